@@ -48,7 +48,7 @@ export class BrokerProcess {
   get pid(): number {
     this.expectAlive();
     const pid = this.#child?.pid;
-    if (pid === undefined) throw new BenchError(`broker ${this.nodeId} does not run`);
+    if (pid === undefined) throw new BenchError(`broker ${this.nodeId} is not running`);
     return pid;
   }
 

@@ -83,14 +83,14 @@ test('a wrong password fails authentication with the same message as in Kafka', 
     name: 'KafkaJSSASLAuthenticationError',
     message: /Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-512/,
   });
-  await expectLine(cluster, /login refused: alice from 127\.0\.0\.1: wrong password/);
+  await expectLine(cluster, /authentication failed for alice from 127\.0\.0\.1: wrong password/);
 });
 
 test('an unsupported SASL mechanism is rejected, and the enabled ones are logged', async (context) => {
   await assert.rejects(write(context, { mechanism: 'plain' }), { type: 'UNSUPPORTED_SASL_MECHANISM' });
   await expectLine(
     cluster,
-    /login refused: somebody from 127\.0\.0\.1: mechanism PLAIN is not offered; this listener has SCRAM-SHA-512/,
+    /authentication failed for an unknown user from 127\.0\.0\.1: mechanism PLAIN is not enabled; this listener supports SCRAM-SHA-512/,
   );
 });
 
@@ -109,7 +109,7 @@ test('an expired client certificate is rejected with a TLS alert', async (contex
   const { username = '', password = '' } = at.login ?? {};
   const expired = issueCertificate({ commonName: 'billing', usage: 'client', ...dates(-8, -2) }, authority);
   await assert.rejects(write(context, { at, username, password, certificate: expired }), /alert/);
-  await expectLine(at, /login refused: CN=billing from 127\.0\.0\.1: the client's certificate is not accepted: it has expired/);
+  await expectLine(at, /authentication failed for CN=billing from 127\.0\.0\.1: the client's certificate was rejected: it or a CA in its chain has expired/);
 });
 
 test('an expired broker certificate is rejected by the client and logged by the broker', async (context) => {
@@ -121,5 +121,5 @@ test('an expired broker certificate is rejected by the client and logged by the 
   const at = await startCluster({ secure: true, config });
   context.after(() => at.stop());
   await assert.rejects(write(context, { at, ca: authority.certificate }), /certificate has expired/);
-  assert.match(at.logs(), /a certificate of listener SASL_SSL has expired: clients refuse it/);
+  assert.match(at.logs(), /a certificate of listener SASL_SSL has expired: clients will reject it/);
 });

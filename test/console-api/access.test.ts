@@ -47,7 +47,7 @@ test('without a login, the console reveals only that a login is required', async
   }
   assert.equal(await api.logIn('anna', 'wrong'), 401);
   assert.equal(await api.logIn('nobody', 'wrong'), 401);
-  assert.match(cluster.logs(), /login refused: nobody/);
+  assert.match(cluster.logs(), /authentication failed for nobody/);
 });
 
 test('the session cookie is HttpOnly and SameSite=Strict, and logout ends the session', async () => {

@@ -45,7 +45,7 @@ const unreadable: readonly (readonly [name: string, type: string, schema: string
     'AVRO',
     arrayOf('null'),
     Buffer.concat([avroArrayOf(1e9), Buffer.alloc(900_000)]),
-    /more values than its size allows/,
+    /values, the limit for its size/,
   ],
   [
     'empty Avro records',
@@ -100,10 +100,10 @@ const unwritable: readonly (readonly [name: string, schema: object, value: unkno
     'a long property name above many keywords',
     { properties: { [longName]: { anyOf: times(5_000, () => ({ type: 'null' })) } } },
     1,
-    /paths of its keywords/,
+    /its keyword paths/,
   ],
-  ['a long list of dependencies', { dependencies: { a: times(5_000, (i) => `p${i}`) } }, 1, /paths of its keywords/],
-  ['a schema that applies itself', { allOf: [{ $ref: '#' }] }, 1, /refers to itself/],
+  ['a long list of dependencies', { dependencies: { a: times(5_000, (i) => `p${i}`) } }, 1, /its keyword paths/],
+  ['a schema that applies itself', { allOf: [{ $ref: '#' }] }, 1, /infinite reference cycle/],
   ['uniqueItems', { uniqueItems: true }, [...times(100_000, (i) => [i]), [0]], /duplicate items|of memory/],
 ];
 

@@ -115,7 +115,7 @@ test('fetching pending records requires CLUSTER_ACTION, and a mirror without it 
   assert.deepEqual(await waiting, [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, false]);
   assert.deepEqual(await fetchFrom(0, true), [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, false]);
   const latest = [{ topic: 'delayed', partition: 0, at: 'latest' as const }];
-  await assert.rejects(listOffsets(from, latest, { withDelayed: true }), /not allowed on this cluster/);
+  await assert.rejects(listOffsets(from, latest, { withDelayed: true }), /not authorized for this cluster operation/);
 
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await until('the copy of orders', isCopied(from, to, 'orders'));

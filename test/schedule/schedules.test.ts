@@ -72,7 +72,7 @@ test('a record with missing or invalid delivery headers is rejected with a helpf
     produce({ 'deliver-after': '1s', 'deliver-to': 'nowhere' }),
     /the topic nowhere: the topic does not exist/,
   );
-  await assert.rejects(produce({ 'deliver-after': '1s', 'deliver-to': 'later' }), /records wait there themselves/);
+  await assert.rejects(produce({ 'deliver-after': '1s', 'deliver-to': 'later' }), /it is itself a schedule or retry topic/);
   await assert.rejects(produce({ 'deliver-after': '1s', 'deliver-to': '__consumer_offsets' }), /internal topic/);
 });
 

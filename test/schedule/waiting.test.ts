@@ -71,7 +71,7 @@ test('pending records are listed by due time across partitions and topics, up to
   );
   assert.deepEqual(await listScheduledRecords(client, { limit: 2 }), listed.slice(0, 2));
   assert.deepEqual(await listScheduledRecords(client, { topic: 'retries', limit: 1 }), listed.slice(0, 1));
-  await assert.rejects(waiting(client, 'orders'), /no records wait in orders: it has neither/);
+  await assert.rejects(waiting(client, 'orders'), /orders is not a schedule topic: it has neither/);
 });
 
 test('a record is delivered early exactly once, and one that is not pending is rejected', async (context) => {
@@ -86,16 +86,16 @@ test('a record is delivered early exactly once, and one that is not pending is r
   assert.deepEqual(await alter(client, 'deliver', year), [undefined]);
   assert.deepEqual(await started.values('orders', { count: 1 }), ['year']);
   await started.waitFor('the end of the delivery', async () =>
-    /has been delivered/.test((await alter(client, 'drop', year))[0] ?? ''),
+    /may have been delivered/.test((await alter(client, 'drop', year))[0] ?? ''),
   );
   const [delivered, unknown, done] = await alter(client, 'deliver', year, 99_999, hour);
-  assert.match(delivered ?? '', /^no record waits at offset \d+ of later-0; one that was there has been delivered/);
-  assert.match(unknown ?? '', /^later-0 has no offset 99999; the next record gets \d+$/);
+  assert.match(delivered ?? '', /^there is no pending record at offset \d+ of later-0; it may have been delivered/);
+  assert.match(unknown ?? '', /^later-0 has no offset 99999; its log end offset is \d+$/);
   assert.equal(done, undefined);
   assert.deepEqual(await started.values('orders', { count: 2 }), ['year', 'hour']);
   assert.deepEqual(await alter(client, 'drop', day), [undefined]);
   assert.deepEqual(await waiting(client), []);
-  assert.match((await alter(client, 'deliver', day))[0] ?? '', /no record waits/);
+  assert.match((await alter(client, 'deliver', day))[0] ?? '', /no pending records/);
 });
 
 test('a confirmed deliver or drop survives an immediate leader kill', async (context) => {
@@ -177,15 +177,15 @@ test('the CLI lists, delivers and drops records, and requires confirmation to dr
   const names = listed.map(({ partition, offset }) => `${partition}:${offset}`);
   assert.deepEqual([names.length, typeof listed[0]?.dueMs], [2, 'number']);
   assert.match((await run('schedule list later')).stdout, new RegExp(`^later +${names[1]} +\\S+Z +orders +a +- +\\d+$`, 'm'));
-  assert.match((await run('schedule deliver later 0-1')).stderr, /"0-1" names no record.*PARTITION:OFFSET/s);
+  assert.match((await run('schedule deliver later 0-1')).stderr, /"0-1" is not a valid record position.*PARTITION:OFFSET/s);
   assert.match((await run(`schedule deliver later ${names[0]}`)).stdout, /due now/);
   assert.deepEqual(await started.values('orders', { count: 1 }), ['one']);
   const refused = await run(`schedule drop later ${names[1]}`);
-  assert.match(refused.stderr, /will never be delivered; this needs a confirmation.*--yes/s);
+  assert.match(refused.stderr, /will never be delivered; this requires confirmation.*--yes/s);
   assert.notEqual(refused.code, 0);
   assert.equal((await run(`schedule drop later ${names[1]} --yes`)).code, 0);
-  assert.match((await run('schedule list')).stderr, /no record waits/);
+  assert.match((await run('schedule list')).stderr, /no pending records/);
   const again = await run(`schedule drop later ${names[1]} --yes`);
-  assert.match(again.stderr, /no record waits at offset/);
+  assert.match(again.stderr, /no pending record at offset/);
   assert.equal(again.code, 1);
 });

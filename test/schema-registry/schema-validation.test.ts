@@ -48,7 +48,7 @@ test('records with a registered schema are accepted by every partition leader', 
 
 test('records without a registered schema are rejected with INVALID_RECORD and a reason', async () => {
   const refusal = (value: Uint8Array | string) => cluster.produce('orders', [{ partition: 0, value }]);
-  await assert.rejects(refusal(withSchema(id + 100)), /the value has the schema \d+, which is not registered for orders-value/);
+  await assert.rejects(refusal(withSchema(id + 100)), /the value uses schema \d+, which is not registered for orders-value/);
   await assert.rejects(refusal('plain text'), /the value does not begin with a zero byte and a schema id/);
   assert.equal((await cluster.messages('orders')).length, 3);
   await cluster.produce('open', ['plain text']);

@@ -112,7 +112,7 @@ export const configRows: Rows = {
     const needed = [allow('ops', 'DESCRIBE', 'TOPIC:partial.b'), allow('ops', 'DESCRIBE_CONFIGS', 'TOPIC:partial.b')];
     for (const acl of needed) {
       await grant(acl);
-      await assert.rejects(listed(names), /DESCRIBE and DESCRIBE_CONFIGS .* lack them on partial\.b$/);
+      await assert.rejects(listed(names), /DESCRIBE and DESCRIBE_CONFIGS .* are missing on partial\.b$/);
       await revoke(acl);
     }
     await grant(...needed);

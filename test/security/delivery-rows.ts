@@ -4,7 +4,7 @@ import { alterScheduledRecords, deleteTopics, listScheduledRecords, ShareConsume
 import { allow, type Configs, type Rows, type Tenants, type User } from './tenants.ts';
 
 const takesDeadLetters = { 'errors.deadletterqueue.group.enable': 'true' };
-const topicDenied = /TOPIC_AUTHORIZATION_FAILED|may not write/;
+const topicDenied = /TOPIC_AUTHORIZATION_FAILED|is not authorized to write/;
 const later = (target: string): Configs => ({ 'deliver-after': '1h', 'deliver-to': target });
 
 async function create({ settle }: Tenants, user: User, topics: Readonly<Record<string, Configs>>): Promise<void> {
@@ -51,7 +51,7 @@ export const deliveryRows: Rows = {
     await red.produce('red.jobs.retry', 'revoked');
     await revoke(write);
     await deliverNow(red, 'red.jobs.retry');
-    await logged(tenants, 'blue.jobs does not take it: User:red may not write to it');
+    await logged(tenants, 'cannot deliver to blue.jobs: User:red is not authorized to write to it');
     assert.deepEqual(await cluster.values('blue.jobs'), []);
   },
 
@@ -125,7 +125,7 @@ export const deliveryRows: Rows = {
       return records.length > 0;
     });
     await worker.close();
-    await logged(tenants, 'errors.deadletterqueue.group.enable is false');
+    await logged(tenants, 'does not have errors.deadletterqueue.group.enable=true');
     // Kafka's rule: a topic that accepts dead letters accepts those of any group.
     assert.equal(await red.alter(group, { [topicKey]: 'dlq.blue.open' }), 'NONE');
     const [letter] = await cluster.messages('dlq.blue.open', { count: 1 });

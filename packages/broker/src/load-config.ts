@@ -43,7 +43,7 @@ export function loadConfig(options: LoadOptions): LoadedConfig {
   const nodeId = nodeIdOf(view, complaints);
   const roleNames = view.list('process.roles');
   const roles = { broker: roleNames.includes('broker'), controller: roleNames.includes('controller') };
-  if (roleNames.length === 0) complaints.error('process.roles', 'it must name broker, controller or both');
+  if (roleNames.length === 0) complaints.error('process.roles', 'it must contain broker, controller or both');
   checkValues(view, complaints);
   const logDirs = logDirsOf(view, complaints);
   const cordon = wrongCordon(view.list(cordonedKey), logDirs);
@@ -87,8 +87,8 @@ function nodeIdOf(view: ConfigView, complaints: Complaints): number {
 function logDirsOf(view: ConfigView, complaints: Complaints): string[] {
   const key = view.isSet('log.dirs') ? 'log.dirs' : 'log.dir';
   const dirs = view.list(key);
-  if (dirs.length === 0 || dirs.includes('')) complaints.error(key, 'it must name at least one directory, and no empty one');
+  if (dirs.length === 0 || dirs.includes('')) complaints.error(key, 'it must list at least one directory, with no empty entries');
   const resolved = dirs.map((dir) => resolve(dir));
-  if (new Set(resolved).size !== resolved.length) complaints.error(key, 'a directory comes twice; name each once');
+  if (new Set(resolved).size !== resolved.length) complaints.error(key, 'a directory is listed twice; remove the duplicate');
   return resolved;
 }

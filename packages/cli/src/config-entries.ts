@@ -35,7 +35,8 @@ export async function carryOutConfig(context: Context, resource: Configured, arg
     );
   }
   if (action === 'get') return getConfigs(context, resource, { keys: entries, withDefaults });
-  if (entries.length === 0) throw new UsageError(`which config? ${action} needs ${action === 'set' ? 'key=value' : 'keys'}`);
+  if (entries.length === 0)
+    throw new UsageError(`no config specified: ${action} requires ${action === 'set' ? 'key=value' : 'keys'}`);
   const changes: ConfigChange[] =
     action === 'set'
       ? [...parsePairs(entries, 'set')].map(([key, value]) => ({ key, operation: 'set', value }))
@@ -86,7 +87,7 @@ async function getConfigs(
           `  ${entry.name}=${entry.value ?? 'null'} sensitive=${entry.isSensitive} synonyms={${kafkaSynonyms(entry.synonyms)}}`,
       ),
     ],
-    whenEmpty: `nothing is set on this ${type}; --all shows the defaults`,
+    whenEmpty: `this ${type} has no config overrides; use --all to show the defaults`,
   });
 }
 

@@ -23,7 +23,7 @@ export class UsageError extends Error {
 /** Thrown when a required name is missing from the command line. The error output ends with an example of the command. */
 export class MissingName extends UsageError {
   constructor(kind: string) {
-    super(`which ${kind}? none was given`);
+    super(`no ${kind} specified`);
   }
 }
 
@@ -69,7 +69,7 @@ export function describeFailure(error: unknown): Failure {
       return {
         code: 'UNSUPPORTED',
         message: error.message,
-        hint: 'the broker is older or newer than this command',
+        hint: "the broker's version is not compatible with this command",
         exitCode: exitCodes.failed,
       };
     default:
@@ -87,7 +87,7 @@ function describeTimeout(error: Error): Failure {
   return {
     code: neverConnected ? 'CANNOT_CONNECT' : 'TIMEOUT',
     message: error.message,
-    hint: neverConnected ? connectHint : 'give it longer with --timeout, or look at `jackdaw cluster health`',
+    hint: neverConnected ? connectHint : 'increase --timeout, or check `jackdaw cluster health`',
     exitCode: neverConnected ? exitCodes.unreachable : exitCodes.failed,
   };
 }
@@ -95,22 +95,22 @@ function describeTimeout(error: Error): Failure {
 function describeOther(error: Error): Failure {
   if (error instanceof RangeError) return { code: 'USAGE', message: error.message, hint: undefined, exitCode: exitCodes.usage };
   const code = 'code' in error && typeof error.code === 'string' ? error.code : 'INTERNAL';
-  const hint = code === 'INTERNAL' ? 'this looks like a bug; run again with -v for the stack' : undefined;
+  const hint = code === 'INTERNAL' ? 'this looks like a bug; run again with -v for a stack trace' : undefined;
   return { code, message: error.message, hint, exitCode: exitCodes.failed };
 }
 
 const connectHint = 'is a broker running there? try `jackdaw doctor`, or start one with `jackdaw dev up`';
 
-const mayNot = 'somebody who may has to allow it; `jackdaw acl test` says what is missing';
+const mayNot = 'ask an administrator for the required ACL; `jackdaw acl test` shows what is missing';
 
 /** Hints for common Kafka error codes. */
 const hints: ReadonlyMap<string, string> = new Map([
   ['TOPIC_ALREADY_EXISTS', 'use --if-not-exists to accept an existing topic'],
   ['UNKNOWN_TOPIC_OR_PARTITION', 'see `jackdaw topic list`, or create it with `jackdaw topic create NAME`'],
-  ['INVALID_REPLICATION_FACTOR', 'see `jackdaw broker list` for the brokers there are'],
-  ['INVALID_PARTITIONS', 'partitions can be added, never removed'],
+  ['INVALID_REPLICATION_FACTOR', 'see `jackdaw broker list` for the available brokers'],
+  ['INVALID_PARTITIONS', 'the number of partitions can only be increased'],
   ['GROUP_ID_NOT_FOUND', 'see `jackdaw group list`'],
-  ['NON_EMPTY_GROUP', 'stop the members of the group first'],
+  ['NON_EMPTY_GROUP', "stop the group's members first"],
   ['UNKNOWN_MEMBER_ID', 'the group has active members; stop them first'],
   ['NOT_ENOUGH_REPLICAS', 'too few replicas are in sync; see `jackdaw topic describe`'],
   ['SASL_AUTHENTICATION_FAILED', 'check sasl.jaas.config in the file given with --command-config'],

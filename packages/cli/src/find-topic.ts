@@ -36,12 +36,15 @@ export async function expectTarget(
     return created;
   });
   if (partition !== undefined && partition >= topic.partitions.length)
-    throw new UsageError(`${name} has no partition ${partition}`, `it has ${topic.partitions.length}, from 0`);
+    throw new UsageError(
+      `${name} has no partition ${partition}`,
+      `it has ${topic.partitions.length} partition(s), numbered from 0`,
+    );
 }
 
 function explainMissing(error: unknown, name: string): never {
   if (!(error instanceof KafkaError)) throw error;
-  const message = `${error.message}, and the cluster creates none by itself`;
+  const message = `${error.message}, and topic auto-creation is disabled`;
   throw new CommandError(error.codeName, message, {
     hint: `create it with \`jackdaw topic create ${shellWord(name)}\``,
     cause: error,

@@ -29,12 +29,12 @@ export async function firstVoters(args: VoterArgs, config: BrokerConfig): Promis
   const list = args['join-later'] ? false : args['initial-controllers'];
   if (standalone && list !== undefined) {
     const other = list === false ? '--no-initial-controllers' : '--initial-controllers';
-    throw new UsageError(`--standalone and ${other} exclude each other`);
+    throw new UsageError(`--standalone and ${other} are mutually exclusive`);
   }
   if (typeof list === 'string') {
     if (config.view.list('controller.quorum.voters').length > 0) {
       throw new UsageError(
-        '--initial-controllers: controller.quorum.voters says already who votes',
+        '--initial-controllers cannot be combined with controller.quorum.voters',
         'remove that key, and set controller.quorum.bootstrap.servers instead',
       );
     }
@@ -42,7 +42,7 @@ export async function firstVoters(args: VoterArgs, config: BrokerConfig): Promis
   }
   if (!standalone || config.view.list('controller.quorum.voters').length > 0) return null;
   if (!config.roles.controller) {
-    throw new UsageError('--standalone is only for a controller', 'add controller to process.roles, or leave it out');
+    throw new UsageError('--standalone requires the controller role', 'add controller to process.roles, or omit --standalone');
   }
   const { host, port, advertised } = config.controllerListener;
   return [{ id: config.nodeId, host: advertised?.host ?? host, port: advertised?.port ?? port, directoryId: null }];
@@ -50,11 +50,11 @@ export async function firstVoters(args: VoterArgs, config: BrokerConfig): Promis
 
 /** Parses an `--initial-controllers` list, like Kafka's `DynamicVoters.parse`. */
 export async function parseFirstVoters(text: string): Promise<readonly FirstVoter[]> {
-  const remedy = 'write id@host:port:directory-id,…; ids of directories come from `jackdaw server random-uuid`';
+  const remedy = 'use id@host:port:directory-id,…; generate directory ids with `jackdaw server random-uuid`';
   const parts = text.split(',').map((part) => part.trim());
   const matches = parts.map((part) => {
     const match = /^(.+):([A-Za-z0-9_-]{22})$/.exec(part);
-    if (match === null) throw new UsageError(`--initial-controllers: "${part}" does not end with the id of a directory`, remedy);
+    if (match === null) throw new UsageError(`--initial-controllers: "${part}" does not end with a directory id`, remedy);
     return { address: match[1] ?? '', directoryId: match[2] ?? '' };
   });
   const voters = (await fromBroker('parseVoters'))(matches.map(({ address }) => address));

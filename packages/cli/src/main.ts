@@ -38,14 +38,14 @@ function rootHelp(): string {
   ] as [string, string][];
   const width = Math.max(...rows.map(([name]) => name.length));
   return [
-    'jackdaw: a Kafka-protocol broker, and the tool for it and for any Kafka cluster',
+    'jackdaw: a Kafka-compatible broker, and a CLI for Jackdaw and Kafka clusters',
     '',
     'usage: jackdaw <command> [options]',
     '',
     ...rows.map(([name, text]) => `  ${name.padEnd(width)}  ${text}`),
     '',
-    'Everywhere: -b host:port,…  -o table|wide|json|ndjson|yaml|kafka|name  --timeout 30s  --help',
-    `Begin with: ${completeCommand('dev up -n 3', bareCall(process.env))}`,
+    'Global options: -b host:port,… -o table|wide|json|ndjson|yaml|kafka|name --timeout 30s --help',
+    `Get started: ${completeCommand('dev up -n 3', bareCall(process.env))}`,
   ].join('\n');
 }
 

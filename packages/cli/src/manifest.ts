@@ -16,73 +16,77 @@ export const groups: readonly CommandGroup[] = [
       },
       {
         usage: 'format',
-        describe: 'Prepare a data directory (start does it by itself)',
+        describe: 'Format a data directory (optional; start does this automatically)',
         load: () => import('./commands/server/format.ts'),
       },
       {
         usage: 'random-uuid',
-        describe: 'Print an id for server format -t, as kafka-storage does',
+        describe: 'Generate a cluster id, like kafka-storage random-uuid',
         load: () => import('./commands/server/random-uuid.ts'),
       },
       {
         usage: 'check-config',
-        describe: 'Check a configuration and say what is wrong with it',
+        describe: 'Validate a configuration',
         load: () => import('./commands/server/check-config.ts'),
       },
       {
         usage: 'print-config',
-        describe: 'Print every key: effective value and where it comes from',
+        describe: "Print each config's effective value and source",
         load: () => import('./commands/server/print-config.ts'),
       },
     ],
   },
   {
     name: 'dev',
-    describe: 'A cluster on this machine, for trying and for breaking',
+    describe: 'Run a local cluster for development and failure testing',
     commands: [
       { usage: 'up', describe: 'Start the brokers', load: () => import('./commands/dev/up.ts'), endsInOrder: true },
-      { usage: 'down', describe: 'Stop them all', load: () => import('./commands/dev/down.ts') },
+      { usage: 'down', describe: 'Stop all brokers', load: () => import('./commands/dev/down.ts') },
       {
         usage: 'status',
         describe: 'List the brokers with pids, ports and states',
         load: () => import('./commands/dev/status.ts'),
       },
-      { usage: 'kill <id>', describe: 'Kill a broker (SIGKILL), as a crash would', load: () => import('./commands/dev/kill.ts') },
+      {
+        usage: 'kill <id>',
+        describe: 'Kill a broker with SIGKILL to simulate a crash',
+        load: () => import('./commands/dev/kill.ts'),
+      },
       {
         usage: 'start [id]',
-        describe: 'Start a broker again on its data, or all that are stopped',
+        describe: 'Restart a broker, or all stopped brokers',
         load: () => import('./commands/dev/start.ts'),
         endsInOrder: true,
       },
       {
         usage: 'add [count]',
-        describe: 'Start more brokers for the cluster that runs',
+        describe: 'Add brokers to the running cluster',
         load: () => import('./commands/dev/add.ts'),
         endsInOrder: true,
       },
       {
         usage: 'remove <id>',
         aliases: ['rm'],
-        describe: 'Drain a broker, stop it, and take it out of the cluster',
+        describe: 'Drain, stop and unregister a broker',
         load: () => import('./commands/dev/remove.ts'),
         endsInOrder: true,
       },
-      { usage: 'pause <id>', describe: 'Freeze a broker (SIGSTOP)', load: () => import('./commands/dev/pause.ts') },
-      { usage: 'resume <id>', describe: 'Let a frozen broker go on (SIGCONT)', load: () => import('./commands/dev/resume.ts') },
+      { usage: 'pause <id>', describe: 'Pause a broker (SIGSTOP)', load: () => import('./commands/dev/pause.ts') },
+      { usage: 'resume <id>', describe: 'Resume a paused broker (SIGCONT)', load: () => import('./commands/dev/resume.ts') },
     ],
   },
   {
     name: 'security',
-    describe: 'Certificates and a first user, for a cluster that strangers can reach',
+    describe: 'Set up TLS and authentication for a cluster on an untrusted network',
     commands: [
       {
         usage: 'init',
-        describe: 'Make an authority, certificates, a user, and the configurations with them',
+        describe: 'Create a CA, certificates, an initial user and configuration files',
         load: () => import('./commands/security/init.ts'),
       },
       {
         usage: 'issue <name>',
-        describe: 'Make one more certificate, for a broker or a client',
+        describe: 'Issue a certificate for a broker or a client',
         load: () => import('./commands/security/issue.ts'),
       },
     ],
@@ -120,24 +124,24 @@ export const groups: readonly CommandGroup[] = [
   },
   {
     name: 'partition',
-    describe: 'Move partitions between brokers',
+    describe: 'Reassign partitions',
     commands: [
       {
         usage: 'move [partitions..]',
-        describe: 'Give partitions other brokers',
+        describe: 'Reassign partitions to other brokers',
         load: () => import('./commands/partition/move.ts'),
         endsInOrder: true,
       },
       {
         usage: 'reassign',
-        describe: 'Carry out a plan in the JSON of kafka-reassign-partitions',
+        describe: 'Execute a kafka-reassign-partitions JSON plan',
         load: () => import('./commands/partition/reassign.ts'),
         endsInOrder: true,
       },
       {
         usage: 'list [partitions..]',
         aliases: ['ls'],
-        describe: 'Show the partitions that are moving, and how far they are',
+        describe: 'Show running reassignments and their progress',
         load: () => import('./commands/partition/list.ts'),
         endsInOrder: true,
       },
@@ -145,7 +149,7 @@ export const groups: readonly CommandGroup[] = [
   },
   {
     name: 'group',
-    describe: 'Show, reset and delete consumer groups',
+    describe: 'Describe and delete consumer groups, and reset offsets',
     commands: [
       { usage: 'list', aliases: ['ls'], describe: 'List groups', load: () => import('./commands/group/list.ts') },
       {
@@ -155,7 +159,7 @@ export const groups: readonly CommandGroup[] = [
       },
       {
         usage: 'reset-offsets [group]',
-        describe: 'Move a group (shows the plan; --execute does it)',
+        describe: "Reset a group's offsets (a preview unless --execute is given)",
         load: () => import('./commands/group/reset-offsets.ts'),
       },
       {
@@ -173,7 +177,7 @@ export const groups: readonly CommandGroup[] = [
   {
     name: 'transaction',
     aliases: ['txn'],
-    describe: 'Show transactions and end those that hang',
+    describe: 'Inspect and abort transactions',
     commands: [
       {
         usage: 'list',
@@ -183,17 +187,17 @@ export const groups: readonly CommandGroup[] = [
       },
       {
         usage: 'describe <ids..>',
-        describe: 'Show producer, age and partitions of a transaction',
+        describe: "Show a transaction's producer, age and partitions",
         load: () => import('./commands/transaction/describe.ts'),
       },
       {
         usage: 'find-hanging [topics..]',
-        describe: 'Find open transactions that no coordinator will end',
+        describe: 'Find hanging transactions',
         load: () => import('./commands/transaction/find-hanging.ts'),
       },
       {
         usage: 'abort [id]',
-        describe: 'End the open transaction of an id, or one that hangs in a partition',
+        describe: 'Abort an open or hanging transaction',
         load: () => import('./commands/transaction/abort.ts'),
       },
     ],
@@ -210,48 +214,48 @@ export const groups: readonly CommandGroup[] = [
       },
       {
         usage: 'disks [id]',
-        describe: 'Log directories with size, free space, partitions and state',
+        describe: 'Show log directories with their size, free space, partitions and state',
         load: () => import('./commands/broker/disks.ts'),
       },
       {
         usage: 'drain <ids..>',
-        describe: 'Have a broker hand over everything it has',
+        describe: 'Move all replicas off a broker',
         load: () => import('./commands/broker/drain.ts'),
         endsInOrder: true,
       },
       {
         usage: 'remove <id>',
         aliases: ['rm'],
-        describe: 'Take an empty, stopped broker out of the cluster',
+        describe: 'Unregister a drained and stopped broker',
         load: () => import('./commands/broker/remove.ts'),
       },
     ],
   },
   {
     name: 'cluster',
-    describe: 'The cluster as a whole',
+    describe: 'Inspect and manage the cluster',
     commands: [
       { usage: 'info', describe: 'Cluster id, controller, brokers, counts', load: () => import('./commands/cluster/info.ts') },
       {
         usage: 'health',
-        describe: 'What is wrong, if anything',
+        describe: "Check the cluster's health",
         load: () => import('./commands/cluster/health.ts'),
         endsInOrder: true,
       },
       {
         usage: 'restart-safe [id]',
-        describe: 'Whether a broker can be stopped now without an interruption',
+        describe: 'Check whether a broker can be stopped without downtime',
         load: () => import('./commands/cluster/restart-safe.ts'),
       },
       {
         usage: 'balance',
-        describe: 'How even the cluster is, and what moves; pause and resume that',
+        describe: "Show the cluster's balance, or start, pause and resume balancing",
         load: () => import('./commands/cluster/balance.ts'),
         endsInOrder: true,
       },
       {
         usage: 'features [action]',
-        describe: 'Show feature levels; upgrade raises them after a rolling upgrade',
+        describe: 'Show feature levels, or raise them after a rolling upgrade',
         load: () => import('./commands/cluster/features.ts'),
       },
     ],
@@ -265,53 +269,53 @@ export const groups: readonly CommandGroup[] = [
         describe: 'Leader, term, voters, observers and their lag',
         load: () => import('./commands/quorum/status.ts'),
       },
-      { usage: 'add <id>', describe: 'Make a node a voter', load: () => import('./commands/quorum/add.ts') },
-      { usage: 'remove <id>', describe: 'Take a voter out of the quorum', load: () => import('./commands/quorum/remove.ts') },
+      { usage: 'add <id>', describe: 'Add a voter to the quorum', load: () => import('./commands/quorum/add.ts') },
+      { usage: 'remove <id>', describe: 'Remove a voter from the quorum', load: () => import('./commands/quorum/remove.ts') },
     ],
   },
   {
     name: 'acl',
-    describe: 'Who may do what',
+    describe: 'Manage ACLs',
     commands: [
       {
         usage: 'list [user]',
         aliases: ['ls'],
-        describe: 'List access control entries',
+        describe: 'List ACLs',
         load: () => import('./commands/acl/list.ts'),
       },
       {
         usage: 'allow <user> [operations..]',
-        describe: 'Let a user do something',
+        describe: 'Create an ACL that allows operations',
         load: () => import('./commands/acl/allow.ts'),
       },
       {
         usage: 'deny <user> [operations..]',
-        describe: 'Forbid something, whatever else is allowed',
+        describe: 'Create an ACL that denies operations, overriding any allow ACL',
         load: () => import('./commands/acl/deny.ts'),
       },
       {
         usage: 'remove [user] [operations..]',
         aliases: ['rm'],
-        describe: 'Remove entries',
+        describe: 'Delete ACLs',
         load: () => import('./commands/acl/remove.ts'),
       },
       {
         usage: 'test <user> [operations..]',
-        describe: 'May this user do that, and which entry says so',
+        describe: 'Check whether a user is authorized, and show the matching ACL',
         load: () => import('./commands/acl/test.ts'),
       },
     ],
   },
   {
     name: 'user',
-    describe: 'Users who log in with a password',
+    describe: 'Manage SCRAM users',
     commands: [
       { usage: 'list', aliases: ['ls'], describe: 'List users', load: () => import('./commands/user/list.ts') },
       { usage: 'create <name>', describe: 'Create a user', load: () => import('./commands/user/create.ts') },
-      { usage: 'password <name>', describe: 'Give a user another password', load: () => import('./commands/user/password.ts') },
+      { usage: 'password <name>', describe: "Change a user's password", load: () => import('./commands/user/password.ts') },
       {
         usage: 'import <files..>',
-        describe: 'Take over the users of a Kafka, with their passwords',
+        describe: 'Import SCRAM users and their credentials from Kafka',
         load: () => import('./commands/user/import.ts'),
       },
       { usage: 'delete <names..>', aliases: ['rm'], describe: 'Delete users', load: () => import('./commands/user/delete.ts') },
@@ -319,7 +323,7 @@ export const groups: readonly CommandGroup[] = [
   },
   {
     name: 'quota',
-    describe: 'How much clients may take',
+    describe: 'Manage client quotas',
     commands: [
       { usage: 'list', aliases: ['ls'], describe: 'List quotas', load: () => import('./commands/quota/list.ts') },
       { usage: 'set [limits..]', describe: 'Set quotas', load: () => import('./commands/quota/set.ts') },
@@ -333,7 +337,7 @@ export const groups: readonly CommandGroup[] = [
   },
   {
     name: 'schema',
-    describe: 'Show, register, check and delete schemas of records',
+    describe: 'Manage schemas in the schema registry',
     commands: [
       {
         usage: 'list [prefix]',
@@ -359,73 +363,73 @@ export const groups: readonly CommandGroup[] = [
       },
       {
         usage: 'check <subject> [file]',
-        describe: 'Check whether a schema is compatible with those registered',
+        describe: "Check a schema's compatibility with the registered versions",
         load: () => import('./commands/schema/check.ts'),
       },
       {
         usage: 'delete <subject> [version]',
         aliases: ['rm'],
-        describe: 'Delete a subject or a version of it',
+        describe: 'Delete a subject or one of its versions',
         load: () => import('./commands/schema/delete.ts'),
       },
       {
         usage: 'compat [subject] [level]',
-        describe: 'Show or set the level of compatibility',
+        describe: 'Show or set the compatibility level',
         load: () => import('./commands/schema/compat.ts'),
       },
     ],
   },
   {
     name: 'mirror',
-    describe: 'Copy topics from another Kafka, at the same offsets',
+    describe: 'Mirror topics from another cluster, preserving offsets',
     commands: [
       {
         usage: 'create <name>',
-        describe: 'Copy topics, groups and settings from a running Kafka',
+        describe: 'Start mirroring topics, group offsets and configs from a running Kafka',
         load: () => import('./commands/mirror/create.ts'),
       },
-      { usage: 'status [name]', describe: 'Show the progress of the copies', load: () => import('./commands/mirror/status.ts') },
-      { usage: 'pause <name>', describe: 'Interrupt the copy', load: () => import('./commands/mirror/pause.ts') },
-      { usage: 'resume <name>', describe: 'Continue the copy', load: () => import('./commands/mirror/resume.ts') },
+      { usage: 'status [name]', describe: 'Show mirroring progress', load: () => import('./commands/mirror/status.ts') },
+      { usage: 'pause <name>', describe: 'Pause a mirror', load: () => import('./commands/mirror/pause.ts') },
+      { usage: 'resume <name>', describe: 'Resume a mirror', load: () => import('./commands/mirror/resume.ts') },
       {
         usage: 'promote <name> [topics..]',
-        describe: 'End the copy, and open topics to clients',
+        describe: 'Stop mirroring and make the topics writable',
         load: () => import('./commands/mirror/promote.ts'),
         endsInOrder: true,
       },
       {
         usage: 'delete <name>',
         aliases: ['rm'],
-        describe: 'Delete a mirror; copied topics stay',
+        describe: 'Delete a mirror and keep its topics',
         load: () => import('./commands/mirror/delete.ts'),
       },
     ],
   },
   {
     name: 'schedule',
-    describe: 'Show, deliver and drop records that wait until they are due',
+    describe: 'List, deliver and cancel pending scheduled records',
     commands: [
       {
         usage: 'list [topic]',
         aliases: ['ls'],
-        describe: 'List records that wait, the soonest first',
+        describe: 'List pending records by due time',
         load: () => import('./commands/schedule/list.ts'),
       },
       {
         usage: 'deliver <topic> <records..>',
-        describe: 'Deliver records now',
+        describe: 'Deliver pending records now',
         load: () => import('./commands/schedule/deliver.ts'),
       },
       {
         usage: 'drop <topic> <records..>',
-        describe: 'Drop records that are not to be delivered',
+        describe: 'Cancel pending records',
         load: () => import('./commands/schedule/drop.ts'),
       },
     ],
   },
   {
     name: 'log',
-    describe: 'Segment files',
+    describe: 'Inspect segment files',
     commands: [
       {
         usage: 'dump <files..>',
@@ -449,7 +453,7 @@ export const singles: readonly CommandEntry[] = [
     load: () => import('./commands/consume.ts'),
     endsInOrder: true,
   },
-  { usage: 'doctor', describe: 'Find out why a client cannot reach the cluster', load: () => import('./commands/doctor.ts') },
+  { usage: 'doctor', describe: 'Diagnose why a client cannot reach the cluster', load: () => import('./commands/doctor.ts') },
   {
     usage: 'completion [shell]',
     describe: 'Print the completion script for bash, zsh or fish',

@@ -16,8 +16,8 @@ export function expectNativeDatabase(system: System = thisSystem()): void {
   const { platform, arch, glibc } = system;
   // On x64 there are builds for both C libraries. On unsupported systems, loading fails with its own error.
   if (platform !== 'linux' || !['arm', 'arm64'].includes(arch) || glibc !== undefined) return;
-  throw new CommandError('UNSUPPORTED_SYSTEM', `brokers need glibc on ${arch} processors, and this system has musl`, {
-    hint: 'use a system or an image with glibc, such as node:24-bookworm-slim; all commands for clients work here',
+  throw new CommandError('UNSUPPORTED_SYSTEM', `brokers require glibc on ${arch}, but this system uses musl`, {
+    hint: 'use a system or an image with glibc, such as node:24-bookworm-slim; client commands still work here',
   });
 }
 

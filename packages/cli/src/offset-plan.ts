@@ -75,7 +75,7 @@ export function newOffsetOf(target: ResetTarget, { current, earliest, latest, po
       return within(target.offset);
     case 'shift':
       if (current === undefined)
-        throw new CommandError('NO_OFFSET', 'cannot shift: the group has committed nothing for a partition', {
+        throw new CommandError('NO_OFFSET', 'cannot shift: the group has no committed offset for a partition', {
           hint: 'use --to-earliest or --to-latest',
         });
       return within(current + target.by);

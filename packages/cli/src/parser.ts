@@ -45,7 +45,7 @@ export async function parseCommandLine(argv: readonly string[]): Promise<Selecti
     });
   }
   for (const entry of singles) addCommand(parser, { entry, path: namesOf(entry)[0] as string }, select);
-  parser.demandCommand(1, 'a command is needed');
+  parser.demandCommand(1, 'a command is required');
   await parser.parseAsync();
   return selection;
 }
@@ -111,7 +111,11 @@ export function baseParser(argv: readonly string[]): Argv<GlobalArgs> {
     .help('help', 'Show this help')
     .alias('help', 'h')
     .wrap(Math.min(process.stdout.columns ?? 100, 120))
-    .option('bootstrap-server', { ...text('bootstrap-server', 'host:port,… of the cluster'), alias: 'b', group: global })
+    .option('bootstrap-server', {
+      ...text('bootstrap-server', "The cluster's bootstrap servers, as host:port,…"),
+      alias: 'b',
+      group: global,
+    })
     .option('output', { ...text('output', `One of ${outputFormats.join(', ')}`), alias: 'o', group: global })
     .option('profile', { ...text('profile', 'Name of a properties file in ~/.config/jackdaw'), group: global })
     .option('command-config', {
@@ -119,15 +123,24 @@ export function baseParser(argv: readonly string[]): Argv<GlobalArgs> {
       group: global,
     })
     .option('command-property', { ...repeated('One client property, key=value'), alias: 'X', group: global })
-    .option('timeout', { ...text('timeout', 'Longest time for the whole command’s requests'), default: '30s', group: global })
-    .option('quiet', { ...flag('No remarks on standard error'), alias: 'q', group: global })
-    .option('verbose', { ...flag('More detail; stacks of errors'), alias: 'v', group: global })
-    .option('color', { type: 'boolean', default: true, describe: 'Colours on a terminal (--no-color: none)', group: global })
+    .option('timeout', {
+      ...text('timeout', 'Time limit for the command’s requests, including retries'),
+      default: '30s',
+      group: global,
+    })
+    .option('quiet', { ...flag('Suppress informational messages'), alias: 'q', group: global })
+    .option('verbose', { ...flag('Verbose output, with stack traces'), alias: 'v', group: global })
+    .option('color', {
+      type: 'boolean',
+      default: true,
+      describe: 'Use colors on a terminal; disable with --no-color',
+      group: global,
+    })
     .option('yes', { ...flag('Do not ask for confirmation'), alias: 'y', group: global })
     .group('help', global)
     .fail((message: string | undefined, error: Error | undefined) => {
       if (error !== undefined && error !== null) throw error;
-      const text = (message ?? 'wrong usage').replaceAll(operandMark, '');
+      const text = (message ?? 'invalid usage').replaceAll(operandMark, '');
       throw new ParseFailure(text, unknownNames(text));
     });
   return withoutCachedHelp(parser) as unknown as Argv<GlobalArgs>;

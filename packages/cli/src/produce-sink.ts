@@ -31,7 +31,7 @@ export async function openSink(
     return { isTransactional: false, send: (record) => producer.send(record), finish: () => producer.close() };
   }
   const { acks, ...others } = options;
-  if (acks !== -1) throw new UsageError('--transactional-id needs --acks all');
+  if (acks !== -1) throw new UsageError('--transactional-id requires --acks all');
   const producer = await TransactionalProducer.open(cluster, { ...others, transactionalId });
   producer.begin();
   return {

@@ -63,7 +63,7 @@ function causeText(error: Error): string {
 /** Throws if writing to stdout failed for a reason other than a closed pipe, such as a full disk. */
 function expectWritten(failure: Error | undefined): void {
   if (failure === undefined || isBrokenPipe(failure)) return;
-  throw new CommandError('OUTPUT', `standard output cannot be written: ${failure.message}`, { cause: failure });
+  throw new CommandError('OUTPUT', `cannot write to standard output: ${failure.message}`, { cause: failure });
 }
 
 /** Whether the error is a closed pipe, as in `jackdaw consume t | head`, which is not a failure. */
@@ -79,7 +79,7 @@ interface OpenContext {
 function openContext({ args, endsInOrder }: Selection): OpenContext {
   const settings = connectionSettings(args, process.env);
   const timeoutMs = parseDuration(args.timeout, '--timeout');
-  if (timeoutMs < 1) throw new UsageError(`--timeout: "${args.timeout}" is no time`, 'the default is 30s');
+  if (timeoutMs < 1) throw new UsageError(`--timeout: "${args.timeout}" must be a positive duration`, 'the default is 30s');
   const stop = new AbortController();
   const onSignal = (): void => {
     if (stop.signal.aborted || !endsInOrder) process.exit(exitCodes.interrupted);
@@ -162,7 +162,7 @@ function readFormat(given: string | undefined): OutputFormat {
   if (format !== undefined) return format;
   const nearest = nearestName(name, outputFormats);
   throw new UsageError(
-    `--output: "${name}" is unknown`,
+    `--output: unknown format "${name}"`,
     nearest === undefined ? `one of ${outputFormats.join(', ')}` : `did you mean ${nearest}?`,
   );
 }

@@ -27,12 +27,14 @@ export function serverOptions(yargs: Argv<GlobalArgs>): Argv<ServerArgs> {
     .option('listeners', text('listeners', 'listeners, such as PLAINTEXT://:9092'))
     .option('advertised-listeners', text('advertised-listeners', 'advertised.listeners'))
     .option('data-dir', text('data-dir', 'log.dirs'))
-    .option('join', text('join', 'Controller listeners of a cluster that runs, host:port,…; this node becomes a part of it'))
+    .option('join', text('join', 'Join a running cluster at these controller addresses, as host:port,…'))
     .option(
       'instance',
-      integer('instance', 'Which of several brokers on this machine: each has its own ports, directories and id', { min: 1 }),
+      integer('instance', 'The instance number, to run several brokers on one machine with separate ports, directories and ids', {
+        min: 1,
+      }),
     )
-    .option('set', { ...repeated('Any key, key=value'), alias: 'override' });
+    .option('set', { ...repeated('Set any config, as key=value'), alias: 'override' });
 }
 
 type GoodConfig = Extract<LoadedConfig, { ok: true }>;
@@ -60,10 +62,10 @@ export async function loadServerConfig(args: ServerArgs, context: Context): Prom
   if (!loaded.ok) {
     const errors = loaded.errors.map((error) => context.out.typeable(error));
     context.out.errorLines(errors.slice(0, -1).map((error) => `error: CONFIG: ${error}`));
-    throw new CommandError('CONFIG', errors.at(-1) ?? 'the configuration cannot be used', { exitCode: exitCodes.usage });
+    throw new CommandError('CONFIG', errors.at(-1) ?? 'the configuration is invalid', { exitCode: exitCodes.usage });
   }
   if (args.join !== undefined && loaded.config.bootstrapServers.length === 0) {
-    throw new UsageError(`--join ${args.join}: that is this node itself`, 'name another node of the cluster');
+    throw new UsageError(`--join ${args.join}: that is this node's own address`, 'specify another node of the cluster');
   }
   return loaded;
 }

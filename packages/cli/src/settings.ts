@@ -72,13 +72,13 @@ const nothing: KnownProperties = { origin: '', properties: new Map(), warnings: 
 
 function profileProperties(name: string | undefined, env: Env): KnownProperties {
   if (name === undefined || name === '') return nothing;
-  if (!/^[A-Za-z0-9_-]+$/.test(name)) throw new UsageError(`--profile: "${name}" is not a name`);
+  if (!/^[A-Za-z0-9_-]+$/.test(name)) throw new UsageError(`--profile: "${name}" is not a valid profile name`);
   const base = env['XDG_CONFIG_HOME'] ?? join(homedir(), '.config');
   return readProperties(join(base, 'jackdaw', `${name}.properties`), `--profile ${name}`);
 }
 
 function readProperties(file: string, option: string): KnownProperties {
-  if (!existsSync(file)) throw new UsageError(`${option}: there is no file ${file}`);
+  if (!existsSync(file)) throw new UsageError(`${option}: file not found: ${file}`);
   const origin = `${option} ${file}`;
   return knownProperties(parseProperties(readTextFile(file), origin), origin);
 }

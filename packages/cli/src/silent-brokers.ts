@@ -14,7 +14,7 @@ export class SilentBrokers {
   /** Warns that the listing lacks `missing`, such as "their groups", if any broker did not respond. Returns the exit code. */
   tell(out: Output, missing: string): ExitCode {
     if (this.#ids.size === 0) return exitCodes.done;
-    out.warn(`no answer from ${brokersText([...this.#ids])}: ${missing} is not in this list`);
+    out.warn(`no response from ${brokersText([...this.#ids])}; the output omits ${missing}`);
     return exitCodes.partial;
   }
 }

@@ -22,7 +22,7 @@ export async function explainParseFailure(failure: ParseFailure, argv: readonly 
   const asOption = argv.find((word) => /^--?[^-]/.test(word) && optionWord(word) === name);
   if (asOption === undefined) {
     const meant = await commandMeant(argv);
-    return new UsageError(`unexpected word "${name}"`, meant === undefined ? helpHint(words) : didYouMean(meant));
+    return new UsageError(`unexpected argument "${name}"`, meant === undefined ? helpHint(words) : didYouMean(meant));
   }
   const nearest = nearestName(name, await optionNames(argv));
   const hint = nearest === undefined ? helpHint(words) : `did you mean --${nearest}?`;

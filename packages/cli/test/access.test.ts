@@ -38,7 +38,7 @@ async function expectOutputs(steps: readonly (readonly [words: string, code: num
 
 test('ACLs can be created, listed, tested and removed', async () => {
   await expectOutputs([
-    ['acl list', 0, /^no ACLs: only super\.users may do anything/],
+    ['acl list', 0, /^no ACLs: only super\.users have access/],
     ['acl allow alice produce --topic orders-*', 0, /User:alice write topic orders-\* +allowed\n/],
     [
       'acl deny * all --topic orders-secret --host 192.0.2.0/24',
@@ -60,27 +60,27 @@ test('ACLs can be created, listed, tested and removed', async () => {
       0,
       /^Current ACLs for resource `ResourcePattern\(resourceType=TOPIC, name=orders-, patternType=PREFIXED\)`: \n/,
     ],
-    ['acl remove alice', 0, /2 ACL\(s\) at .* will be gone/],
-    ['acl remove alice', 0, /no such ACLs/],
+    ['acl remove alice', 0, /2 ACL\(s\) at .* will be deleted/],
+    ['acl remove alice', 0, /no matching ACLs/],
   ]);
 });
 
 test('invalid ACL, user and quota arguments are rejected with a hint', async () => {
   await expectOutputs([
-    ['acl allow alice read', 2, /which resource\? none was given\nhint: one of --topic/],
-    ['acl allow alice raed --topic t', 2, /a topic has no operation "raed"\nhint: did you mean read\?/],
-    ['acl allow alice write --group g', 2, /a group has no operation "write"\nhint: /],
+    ['acl allow alice read', 2, /no resource specified\nhint: specify --topic/],
+    ['acl allow alice raed --topic t', 2, /operation "raed" does not apply to a topic\nhint: did you mean read\?/],
+    ['acl allow alice write --group g', 2, /operation "write" does not apply to a group\nhint: /],
     ['acl allow alice read --topic t --resource-pattern-type x', 2, /"x" is neither literal nor prefixed/],
-    ['acl remove', 2, /which ACLs\? name a user or a resource/],
-    ['acl test alice read --topic *', 2, /one topic, not about a pattern/],
-    ['acl allow alice read --topic t --host nowhere', 2, /"nowhere" is no address/],
-    ['user create User:alice --password x', 2, /leave User: out: alice/],
+    ['acl remove', 2, /no ACLs specified: name a user or a resource/],
+    ['acl test alice read --topic *', 2, /only a specific topic can be tested, not a pattern/],
+    ['acl allow alice read --topic t --host nowhere', 2, /"nowhere" is not an IP address/],
+    ['user create User:alice --password x', 2, /omit the User: prefix: alice/],
     ['quota set produce=1', 2, /whose quota\?/],
     ['quota set prodce=1 --user a', 2, /did you mean produce\?/],
     ['quota set produce=10x --user a', 2, /"10x" is not a number of bytes/],
-    ['quota set connections=1 --user a', 2, /connections is no quota of users and clients/],
-    ['quota set produce=1 --user a --user-defaults', 2, /--user-defaults and a name are both given/],
-    ['quota remove --user nobody', 1, /there is no such quota/],
+    ['quota set connections=1 --user a', 2, /the connections quota does not apply to users/],
+    ['quota set produce=1 --user a --user-defaults', 2, /--user-defaults cannot be combined with a name/],
+    ['quota remove --user nobody', 1, /no matching quota/],
   ]);
 });
 
@@ -89,19 +89,19 @@ test('passwords are read from a file, standard input or, with a warning, the com
   writeFileSync(file, 'first\n');
   await expectOutputs([
     [`user create alice --password-file ${file}`, 0, /alice +created/],
-    [`user create alice --password-file ${file}`, 1, /there is a user "alice" already/],
-    ['user create bob --password seen --mechanism scram-sha-256', 0, /warning: --password can be read by everybody/],
-    ['user create carl', 2, /there is no terminal to ask for the password at/],
+    [`user create alice --password-file ${file}`, 1, /user "alice" already exists/],
+    ['user create bob --password seen --mechanism scram-sha-256', 0, /warning: --password is visible to other users/],
+    ['user create carl', 2, /cannot prompt for the password without a terminal/],
     ['user list', 0, /alice +SCRAM-SHA-256, SCRAM-SHA-512\nbob +SCRAM-SHA-256\n/],
     ['acl allow alice read --topic t', 0, /allowed/],
   ]);
   const changed = await run('user password alice --password-file - --mechanism SCRAM-SHA-512', 'second');
-  assert.match(changed.stderr, /the old password still counts for SCRAM-SHA-256/);
+  assert.match(changed.stderr, /the old password is still valid for SCRAM-SHA-256/);
   assert.match((await run('user password alice --password-file -', 'a\nb\n')).stderr, /more than one line/);
   assert.match((await run('user password alice --password-file -', '')).stderr, /the password is empty/);
   await expectOutputs([
-    ['user delete alice', 0, /1 ACL\(s\) still name User:alice/],
-    ['user delete alice', 1, /there is no user "alice"/],
+    ['user delete alice', 0, /1 ACL\(s\) still refer to User:alice/],
+    ['user delete alice', 1, /user "alice" does not exist/],
   ]);
 });
 
@@ -112,7 +112,7 @@ test('quotas can be set, listed in table and Kafka formats, and removed', async 
     ['quota set connections=20 --ip-defaults', 0, /every address .*20\/s/],
     ['quota list -o kafka', 0, /user-principal 'alice' are producer_byte_rate=1\.0E7, consumer_byte_rate=2\.097152E7\n/],
     ['quota remove produce --user alice', 0, /user alice +- +20 MiB\/s/],
-    ['quota remove --user alice', 0, /no quotas are left/],
+    ['quota remove --user alice', 0, /no quotas remain/],
     ['quota list --user alice', 0, /^WHOSE.*\nuser alice, client app .*\n$/],
   ]);
 });

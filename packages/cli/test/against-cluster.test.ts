@@ -112,18 +112,18 @@ test('missing topics, partitions and offsets are reported without waiting', { sk
     run(['topic', 'config', 'set', missing, 'retention.ms=1']),
     run(['consume', missing, '-g', missing, '--timeout-ms', '1']),
   ]);
-  assert.match(partition.stderr, /has no partition 7\nhint: it has 2, from 0/);
+  assert.match(partition.stderr, /has no partition 7\nhint: it has 2 partition\(s\), numbered from 0/);
   for (const { stderr } of [config, change]) assert.match(stderr, /error: UNKNOWN_TOPIC_OR_PARTITION/);
-  assert.match(group.stderr, /-nope" does not exist; the group waits until it does/);
+  assert.match(group.stderr, /-nope" does not exist; waiting for it to be created/);
   const lines = await run(['produce', topic, '-p', '1', '-K', ':'], 'a:1\nb:2\n\nbroken\nc:3\n');
   assert.equal(lines.code, 4);
   assert.match(
     lines.stderr,
-    /BAD_LINE: line 4: no key separator ":": broken; 2 record\(s\) before it are written\nhint: .*tail -n \+4/,
+    /BAD_LINE: line 4: no key separator ":": broken; the preceding 2 record\(s\) were written\nhint: .*tail -n \+4/,
   );
   const beyond = await run(['consume', topic, '--offset', '5', '-e']);
   assert.equal(beyond.stdout, '');
-  assert.match(beyond.stderr, /-1 ends at offset 2, before 5: only new records will come/);
+  assert.match(beyond.stderr, /-1 ends at offset 2, before 5; waiting for new records/);
 });
 
 test('an interrupted produce exits with code 130 and writes the records already read', { skip }, async () => {
@@ -140,8 +140,8 @@ test('an interrupted produce exits with code 130 and writes the records already 
 test('an empty filtered listing says that nothing matched the filter', { skip }, async () => {
   const topic = await makeTopic('filtered', 1);
   const args = ['topic', 'list', '--regex', topic, '--unavailable-partitions'];
-  assert.match((await run(args)).stderr, /^none of \d+ topic\(s\) is like that\n$/);
-  assert.match((await run(['topic', 'describe', topic, '--unavailable-partitions'])).stderr, /^no partition is like that\n$/);
+  assert.match((await run(args)).stderr, /^none of \d+ topic\(s\) matches\n$/);
+  assert.match((await run(['topic', 'describe', topic, '--unavailable-partitions'])).stderr, /^no matching partitions\n$/);
 });
 
 test('a group can consume, show its lag, have its offsets reset and be deleted', { skip }, async () => {

@@ -70,7 +70,7 @@ test('a group without commits lags by all records, and its partitions are listed
   }[];
   assert.deepEqual([totalLag, offsets.map(({ currentOffset, lag }) => [currentOffset, lag])], [count, [[null, count]]]);
   const table = await jackdaw(['group', 'describe', group, '-b', bootstrap]);
-  assert.match(table.stderr, new RegExp(`${group} has committed nothing for ${topic}-0: all its records count as lag`));
+  assert.match(table.stderr, new RegExp(`${group} has no committed offset for ${topic}-0, so all its records count as lag`));
   const kafka = await jackdaw(['group', 'describe', group, '-b', bootstrap, '-o', 'kafka']);
   assert.match(kafka.stdout, new RegExp(`${topic} +0 +- +${count} +- `));
   await consumer.close();
@@ -138,7 +138,7 @@ test('each record of a share group is printed once unless it is released', { ski
 
 test('--share rejects filter, start offset and isolation level options', { skip }, async () => {
   for (const [option, reason] of [
-    ['--filter=true', /would be lost for the group/],
+    ['--filter=true', /the group would lose the records/],
     ['--from-beginning', /share.auto.offset.reset=earliest/],
     ['--isolation-level=read_committed', /share.isolation.level/],
   ] as const) {

@@ -52,18 +52,18 @@ test('reassignments support progress, throttling, cancellation and rollback plan
 
   const slow = await run(['partition', 'move', `${topic}:0`, '--to', '3,1', '--throttle', '1']);
   assert.match(slow.stdout, new RegExp(`^${topic}-0 +1,2 +3,1 +moving$`, 'm'));
-  assert.match(slow.stderr, /the limit stays when the moves are over/);
+  assert.match(slow.stderr, /the throttle remains after the reassignments finish/);
   const list = JSON.parse((await run(['partition', 'list', topic, '-o', 'json'])).stdout) as MoveJson[];
   assert.deepEqual([list[0]?.partition, list[0]?.from, list[0]?.to], [0, [1, 2], [3, 1]]);
   assert.ok((list[0]?.totalBytes ?? 0) > 100_000 && (list[0]?.percent ?? 100) < 100);
   assert.match((await run(['partition', 'list', topic, '-o', 'kafka'])).stdout, /: replicas: 3,1,2\. adding: 3\. removing: 2\./);
   // A replica that is still being added does not count as under-replicated.
   assert.match((await run(['topic', 'list', '--topic', topic])).stdout, new RegExp(`^${topic} +2 +2 +ok$`, 'm'));
-  assert.match((await run(['topic', 'describe', topic, '--under-replicated-partitions'])).stderr, /no partition is like that/);
+  assert.match((await run(['topic', 'describe', topic, '--under-replicated-partitions'])).stderr, /no matching partitions/);
   assert.doesNotMatch((await run(['cluster', 'health'])).stdout, new RegExp(`Under-replicated: .*${topic}`));
   const again = await run(['partition', 'move', `${topic}:0`, '--to', '2,3']);
   assert.equal(again.code, 1);
-  assert.match(again.stderr, /^error: REASSIGNMENT_IN_PROGRESS: .*-0 is moving to 3,1 already\nhint: /);
+  assert.match(again.stderr, /^error: REASSIGNMENT_IN_PROGRESS: .*-0 is already being reassigned to 3,1\nhint: /);
   assert.match((await run(['partition', 'move', `${topic}:0`, '--cancel'])).stdout, /stays where it was/);
   assert.deepEqual((await replicas())[0]?.toSorted(), [1, 2]);
 
@@ -73,13 +73,13 @@ test('reassignments support progress, throttling, cancellation and rollback plan
   writeFileSync(plan, JSON.stringify({ version: 1, partitions }));
   const moved = await run(['partition', 'reassign', '-f', plan, '--save', back, '--throttle', '50MB', '--watch']);
   assert.equal(moved.code, 0, moved.stderr);
-  assert.match(moved.stderr, /2 partition\(s\) have arrived\nthe limit on moves is taken away/);
+  assert.match(moved.stderr, /reassigned 2 partition\(s\)\nremoved the reassignment throttle/);
   assert.deepEqual(await replicas(), [
     [3, 2],
     [3, 2],
   ]);
   assert.match(readFileSync(back, 'utf8'), /"partition":1,"replicas":\[2,1\]/);
-  assert.match((await run(['partition', 'list'])).stderr, /no partition is moving/);
+  assert.match((await run(['partition', 'list'])).stderr, /no reassignments in progress/);
 
   const elsewhere = await run(['partition', 'move', topic, '--from', '3', '--to', '1', '--watch', '-o', 'kafka']);
   assert.match(elsewhere.stdout, new RegExp(`^Successfully started partition reassignments for ${topic}-0,${topic}-1$`, 'm'));
@@ -92,12 +92,12 @@ test('reassignments support progress, throttling, cancellation and rollback plan
 
 test('invalid reassignment arguments are rejected immediately', { skip }, async () => {
   for (const [words, expected] of [
-    [['move', topic], /move to which brokers\?/],
-    [['move', '--to', '1'], /move which partitions\?/],
-    [['move', topic, '--to', '1', '--from', '1'], /broker 1 is named by --from and by --to/],
+    [['move', topic], /no target brokers specified/],
+    [['move', '--to', '1'], /no partitions specified/],
+    [['move', topic, '--to', '1', '--from', '1'], /broker 1 is in both --from and --to/],
     [['move', topic, '--to', '1,2', '--throttle', 'fast'], /--throttle: "fast" is not a number of bytes/],
     [['reassign'], /which plan\?/],
-    [['move', topic, '--to', '1,99'], /broker 99 is not registered; there are 1, 2, 3/],
+    [['move', topic, '--to', '1,99'], /broker 99 is not registered; the brokers are 1, 2, 3/],
   ] as const) {
     const { stderr, code } = await run(['partition', ...words]);
     assert.match(stderr, expected);

@@ -39,7 +39,7 @@ test('produce --transactional-id commits all records or none', { skip }, async (
   assert.equal(whole.code, 0, whole.stderr);
   const broken = await run(`produce ${topic} -K : --transactional-id ${id}`, 'c:3\nno key\n');
   assert.equal(broken.code, 1);
-  assert.match(broken.stderr, /error: ABORTED: the transaction was aborted, nothing was written: line 2/);
+  assert.match(broken.stderr, /error: ABORTED: the transaction was aborted, so nothing was written: line 2/);
   assert.equal(await committed(), '1\n2\n');
 });
 
@@ -53,7 +53,7 @@ test('an open transaction can be listed, described and aborted', { skip }, async
   assert.equal(described[0]?.state, 'Ongoing');
   assert.deepEqual(described[0].partitions, [{ topic, partition: 0 }]);
   const hanging = await run(`txn find-hanging ${topic} --older-than 0s`);
-  assert.match(hanging.stdout + hanging.stderr, /no transaction hangs/);
+  assert.match(hanging.stdout + hanging.stderr, /no hanging transactions/);
   const aborted = await run(`transaction abort ${transactionalId}`);
   assert.match(aborted.stderr, /aborted the transaction of/);
   await assert.rejects(producer.commit(), { name: 'KafkaError' });

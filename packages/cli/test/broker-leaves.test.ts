@@ -55,17 +55,17 @@ test('draining and removing a broker under load causes no errors, losses or dupl
 
   const drained = await run('broker drain 3 --watch');
   assert.equal(drained.code, 0, drained.stderr);
-  assert.match(drained.stderr, /broker 3: empty; stop it, then take it out with `.* broker remove 3 /);
+  assert.match(drained.stderr, /broker 3: drained; stop it, then unregister it with `.* broker remove 3 /);
   assert.equal(await replicasOn(3), 0);
   await cluster.createTopic('late', { partitions: 4, replicationFactor: 2 });
   assert.equal(await replicasOn(3), 0, 'new topics pass it by');
 
-  await expectRefusal('broker remove 3', /BROKER_RUNNING: broker 3 is running, and would register again at once\nhint: stop it/);
+  await expectRefusal('broker remove 3', /BROKER_RUNNING: broker 3 is running, and would register again immediately\nhint: stop it/);
   await cluster.broker(3).stop();
   const removed = await run('broker remove 3');
   assert.equal(removed.code, 0, removed.stderr);
-  assert.match(removed.stderr, /^without node 3, nodes 1 and 2 are the only voters: .* quorum add ID .*makes another/);
-  assert.match(removed.stderr, /node 3 does not vote any more; the voters are 1, 2\nbroker 3 is removed/);
+  assert.match(removed.stderr, /^without node 3, nodes 1 and 2 are the only voters: .*add another voter with .* quorum add ID/);
+  assert.match(removed.stderr, /node 3 is no longer a voter; the voters are 1, 2\nbroker 3 is removed/);
   const health = await run('cluster health --exit-code');
   assert.match(health.stdout, /At risk: +nodes 1 and 2 are the only voters: when one of them stops/);
   assert.equal(health.code, 0, 'all that there is works');
@@ -87,14 +87,14 @@ test('draining and removing a broker under load causes no errors, losses or dupl
 });
 
 test('unsafe or invalid drain and remove commands are rejected', async () => {
-  await expectRefusal('broker drain 9', /BROKER_ID_NOT_REGISTERED: there is no broker 9; there are 1, 2/);
-  await expectRefusal('broker remove 9', /BROKER_ID_NOT_REGISTERED: there is no broker 9; there are 1, 2/);
+  await expectRefusal('broker drain 9', /BROKER_ID_NOT_REGISTERED: broker 9 is not registered; the brokers are 1, 2/);
+  await expectRefusal('broker remove 9', /BROKER_ID_NOT_REGISTERED: broker 9 is not registered; the brokers are 1, 2/);
   await expectRefusal('broker drain 2', /NOT_ENOUGH_BROKERS: \S+ has 2 replica\(s\), one on broker 2, and only 1 other\(s\)/);
   await expectRefusal('broker drain 2 --cancel', /NOT_DRAINED: broker 2 is not being drained/);
   for (const topic of ['orders', 'late']) assert.equal((await run(`topic delete ${topic} --yes`)).code, 0);
   await expectRefusal(
     'broker remove 2',
-    /without it 1 of 2 voters run, and 2 must\nhint: take it out of the quorum with `.* quorum remove 2 /,
+    /without it 1 of 2 voters run, and 2 must\nhint: remove it from the quorum with `.* quorum remove 2 /,
   );
 });
 
@@ -103,6 +103,6 @@ test('after a drain is cancelled, the broker receives its share of replicas agai
   assert.equal((await run('broker drain 2 --watch')).code, 0);
   assert.equal(await replicasOn(2), 0);
   const { stderr } = await run('broker drain 2 --cancel');
-  assert.match(stderr, /broker 2: no longer drained; it gets its share again/);
+  assert.match(stderr, /broker 2: drain cancelled; partitions will be rebalanced onto it/);
   await cluster.waitFor('broker 2 to have its share', async () => (await replicasOn(2)) === 3);
 });

@@ -58,7 +58,7 @@ test('a hint to delete a cluster includes its directory and works when pasted in
   assert.equal(refused.code, 2);
   const hinted = /`([^`]+ dev down --clean [^`]+)`/.exec(refused.stderr)?.[1] ?? '';
   const said = execFileSync('sh', ['-c', `${hinted} 2>&1`], { env: { ...process.env, ...env }, encoding: 'utf8' });
-  assert.match(said, /the data of 1 broker\(s\) in .* will be gone for good: 1 topic\(s\), /);
+  assert.match(said, /the data of 1 broker\(s\) in .* will be permanently deleted: 1 topic\(s\), /);
   assert.deepEqual(
     clusters.map((directory) => existsSync(join(directory, 'broker-1'))),
     [true, false],

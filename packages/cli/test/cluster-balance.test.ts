@@ -26,7 +26,7 @@ function run(words: string): Promise<Finished> {
 test('--now balances the cluster, and a pause survives controller failover', async () => {
   assert.match((await run('cluster balance')).stdout, /Even: +no: 4 partition\(s\) would move, 0 B to copy/);
   assert.match((await run('cluster balance --dry-run')).stdout, /^orders-\d +1 +[23] +would move$/m);
-  assert.match((await run('cluster balance --pause')).stderr, /^paused: no more moves begin/);
+  assert.match((await run('cluster balance --pause')).stderr, /^paused: running reassignments continue/);
   assert.match((await run('cluster balance --now')).stderr, /get their share; .*\nwarning: balancing is paused/);
 
   const controller = await cluster.controller();
@@ -39,7 +39,7 @@ test('--now balances the cluster, and a pause survives controller failover', asy
 
   assert.match((await run('cluster balance --resume')).stderr, /^resumed/);
   await cluster.waitFor('an even cluster', async () => (await run('cluster balance -o name')).stdout.trim() === 'even');
-  assert.match((await run('cluster balance --dry-run')).stderr, /nothing would move: the cluster is even/);
+  assert.match((await run('cluster balance --dry-run')).stderr, /nothing to move: the cluster is balanced/);
 });
 
 test('a blocked reassignment names the broker that is down, and cancelling restores the replica order', async () => {
@@ -59,8 +59,8 @@ test('a blocked reassignment names the broker that is down, and cancelling resto
 
 test('conflicting options are rejected as usage errors', async () => {
   for (const [words, expected] of [
-    ['--pause --resume', /USAGE: --pause and --resume exclude each other/],
-    ['--dry-run --pause', /USAGE: --dry-run changes nothing/],
+    ['--pause --resume', /USAGE: --pause and --resume are mutually exclusive/],
+    ['--dry-run --pause', /USAGE: --dry-run cannot be combined/],
   ] as const) {
     const { code, stderr } = await run(`cluster balance ${words}`);
     assert.match(stderr, expected);

@@ -125,12 +125,12 @@ test('conflicting or malformed voter options are rejected and nothing is formatt
   const [broker] = (await configured(context, 1, 'broker')) as [Node];
   const id = directoryIds[0];
   for (const [at, words, expected] of [
-    [node, ['-s', '-I', `1@h:9:${id}`], /--standalone and --initial-controllers exclude each other/],
-    [node, ['-s', '--no-initial-controllers'], /--standalone and --no-initial-controllers exclude each other/],
-    [node, ['-I', '1@h:9'], /"1@h:9" does not end with the id of a directory\nhint: .*random-uuid/],
+    [node, ['-s', '-I', `1@h:9:${id}`], /--standalone and --initial-controllers are mutually exclusive/],
+    [node, ['-s', '--no-initial-controllers'], /--standalone and --no-initial-controllers are mutually exclusive/],
+    [node, ['-I', '1@h:9'], /"1@h:9" does not end with a directory id\nhint: .*random-uuid/],
     [node, ['-I', `1@h:0:${id}`], /USAGE: --initial-controllers: "1@h:0"/],
-    [node, ['-I', `1@h:9:${id}`, '--set', 'controller.quorum.voters=1@h:9'], /controller\.quorum\.voters says already who votes/],
-    [broker, ['-s'], /--standalone is only for a controller\nhint: add controller to process\.roles/],
+    [node, ['-I', `1@h:9:${id}`, '--set', 'controller.quorum.voters=1@h:9'], /cannot be combined with controller\.quorum\.voters/],
+    [broker, ['-s'], /--standalone requires the controller role\nhint: add controller to process\.roles/],
   ] as const) {
     const { code, stderr, stdout } = await format(at, ...words);
     assert.match(stderr, expected);

@@ -47,10 +47,10 @@ test('the health check uses the admin port from the broker config file', needsPr
   const serves = new Promise<void>((resolve) => {
     broker.stderr.on('data', (chunk) => {
       said += String(chunk);
-      if (said.includes(' serves on port ')) resolve();
+      if (said.includes(' is serving on port ')) resolve();
     });
   });
   await Promise.race([serves, ended]);
-  assert.match(said, new RegExp(`admin on port ${port}`));
+  assert.match(said, new RegExp(`admin server on port ${port}`));
   assert.deepEqual(await check(broker.pid ?? 0), { code: 0, text: '{"status":"ok"}\n' });
 });

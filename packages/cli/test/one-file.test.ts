@@ -43,7 +43,7 @@ test('the bytecode cache is used when it matches, and ignored otherwise', (conte
   for (const name of ['bin/bundle.js', 'dist/jackdaw.cjs']) cpSync(join(cli, name), join(copy, name));
   // The copy has no node_modules, so link to the original one.
   symlinkSync(fileURLToPath(new URL('../../../node_modules', binaries)), join(copy, 'node_modules'));
-  assert.equal(isCachedIn(copy), false, 'there is none');
+  assert.equal(isCachedIn(copy), false, 'no active controller');
   const cache = readFileSync(join(cli, 'dist/jackdaw.cache'));
   writeFileSync(join(copy, 'dist/jackdaw.cache'), cache);
   assert.equal(isCachedIn(copy), true);

@@ -36,12 +36,12 @@ test('no other broker is safe to stop while one is down, and all are once it rec
   await cluster.waitFor('the loss to be seen', async () => (await settled(1)).status === 503);
   const { reasons } = await settled(1);
   assert.match(reasons.join('\n'), /partition\(s\) would fall below min.insync.replicas if another broker stopped: orders-0, /);
-  assert.match(reasons.join('\n'), /the quorum has no voter to spare while 1 of 3 voters is down: 3/);
+  assert.match(reasons.join('\n'), /the quorum cannot lose another voter while 1 of 3 voters is down: 3/);
   const unsafe = await run('cluster restart-safe 2');
   assert.equal(unsafe.code, 1);
   assert.match(
     unsafe.stdout,
-    /^Broker 2 cannot be stopped now without an interruption.\nToo few replicas in sync without it: orders-0/,
+    /^Broker 2 cannot be stopped now without an interruption.\nWould fall below min\.insync\.replicas: orders-0/,
   );
   assert.match(unsafe.stdout, /The quorum would lose its majority, with 1 of 3 voters down: 3/);
   assert.equal((await run('cluster restart-safe 3')).code, 0, 'it has stopped already');
@@ -58,11 +58,11 @@ test('partitions that any restart interrupts are listed but do not fail the chec
   await cluster.createTopic('scratch', { partitions: 1, replicationFactor: 1 });
   const { code, stdout } = await run('cluster restart-safe');
   assert.equal(code, 0);
-  assert.match(stdout, /^Any one broker can be stopped now.\nInterrupted by every restart of their broker: scratch-0\n$/);
+  assert.match(stdout, /^Any one broker can be stopped now.\nUnavailable during any restart of their broker: scratch-0\n$/);
   await cluster.waitFor('the warning', async () => (await settled(1)).warnings.length > 0);
   const { status, warnings } = await settled(1);
   assert.equal(status, 200);
-  assert.match(warnings.join('\n'), /1 partition\(s\) interrupted by each restart of a broker that has them: scratch-0/);
+  assert.match(warnings.join('\n'), /1 partition\(s\) interrupted whenever a broker that hosts them restarts: scratch-0/);
 });
 
 test('an unknown broker id is an error that lists the known brokers', async () => {

@@ -85,7 +85,7 @@ test('schemas can be registered, listed, checked and deleted', async () => {
     ['schema delete orders-value', 0, /\norders-value +2 +deleted\n/],
     ['schema delete orders-value --permanent --yes', 0, /\norders-value +1 +gone\norders-value +2 +gone\n/],
     ['schema get orders-value', 1, /^error: SUBJECT_NOT_FOUND: .*\nhint: see `.*schema list/],
-    ['schema get', 2, /which schema\?/],
+    ['schema get', 2, /no schema specified/],
   ]);
 });
 

@@ -45,11 +45,11 @@ test('format derives one cluster id from a voter list, and detects formatted dir
   assert.ok(ids[0] !== undefined && ids[0].length === 22, formatted[0]?.stderr);
   assert.equal(new Set(ids).size, 1);
   assert.match((await format(1)).stderr, /ALREADY_FORMATTED: .*\nhint: use --ignore-formatted/);
-  assert.match((await format(1, '--ignore-formatted')).stdout, /is formatted already\n$/);
+  assert.match((await format(1, '--ignore-formatted')).stdout, /is already formatted\n$/);
   assert.match((await format(1, '-g', '-t', 'another')).stderr, /OTHER_CLUSTER: .* not to cluster another, node 1/);
   assert.match((await format(2, '-t', 'a b')).stderr, /cluster\.id=a b .*printable ASCII characters without spaces/);
   const other = await format(2, '-t', 'a', '--set', 'cluster.id=b');
-  assert.match(other.stderr, /OTHER_CLUSTER: the configuration says cluster\.id=b, and --cluster-id a/);
+  assert.match(other.stderr, /OTHER_CLUSTER: --cluster-id a conflicts with cluster\.id=b/);
 });
 
 test('nodes formatted with an id from random-uuid form a cluster with that id', async (context) => {
@@ -74,10 +74,10 @@ test('--add-scram users exist from the first start and are not recreated on rest
   const format = (...more: string[]) =>
     jackdaw(['server', 'format', '--node-id', '1', '--data-dir', join(directory, '1'), '-g', ...more]);
   const user = (name: string, password: string) => ['-S', `SCRAM-SHA-256=[name=${name},${password}]`];
-  assert.match((await format(...user('root', 'pass=1'))).stderr, /error: USAGE: --add-scram: something in the brackets/);
+  assert.match((await format(...user('root', 'pass=1'))).stderr, /error: USAGE: --add-scram: unknown field in the brackets/);
   const formatted = await format(...user('root', `password-file=${passwordFile}`), ...user('bob', 'password=seen'));
   assert.equal(formatted.code, 0, formatted.stderr);
-  assert.match(formatted.stderr, /warning: a password in --add-scram can be read/);
+  assert.match(formatted.stderr, /warning: a password in --add-scram is visible/);
   if (process.platform !== 'win32') assert.equal(statSync(join(directory, '1', 'first-users.records')).mode & 0o777, 0o600);
   const cluster = await startCluster({ brokers: 1, directory });
   context.after(() => cluster.stop());
@@ -87,7 +87,7 @@ test('--add-scram users exist from the first start and are not recreated on rest
   await cluster.broker(1).stop();
   await cluster.broker(1).start();
   assert.equal(await list(), 'root\n');
-  assert.match((await format(...user('late', 'password=x'))).stderr, /part of one already\nhint: use `.*user create/);
+  assert.match((await format(...user('late', 'password=x'))).stderr, /already belongs to one\nhint: use `.*user create/);
 });
 
 test('a port in use is reported with the config key that sets it', async (context) => {
@@ -98,7 +98,7 @@ test('a port in use is reported with the config key that sets it', async (contex
     [['admin.port=-1', `listeners=A://127.0.0.1:${port}`], /listener A\) is taken\nhint: .* with listeners/],
     [
       ['admin.port=-1', `listeners=A://127.0.0.1:${port - 100}`],
-      /listener CONTROLLER, for the other brokers\) is taken\nhint: .* with listeners, as CONTROLLER:\/\/host:port/,
+      /inter-broker listener CONTROLLER\) is taken\nhint: .* with listeners, as CONTROLLER:\/\/host:port/,
     ],
   ];
   for (const [settings, expected] of cases) {

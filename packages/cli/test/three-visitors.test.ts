@@ -28,7 +28,7 @@ async function startCluster(context: TestContext): Promise<Place> {
   const [clients = 0, brokers = 0, admin = 0] = await freePorts(3);
   const written = await jackdaw(['security', 'init', '--host', 'localhost', '--dir', join(directory, 'security')]);
   assert.equal(written.code, 0, written.stderr);
-  assert.match(written.stdout, /admin may do everything, and everybody else nothing until you allow it:\n.* user create alice /);
+  assert.match(written.stdout, /admin is a super user\. Other users have no permissions until you create ACLs:\n.* user create alice /);
   const ports = {
     listeners: `SASL_SSL://localhost:${clients},CONTROLLER://localhost:${brokers}`,
     'advertised.listeners': `SASL_SSL://localhost:${clients}`,
@@ -218,7 +218,7 @@ const ofNewUser: readonly string[] = [
   'clients  user password admin --password-file -: CLUSTER_AUTHORIZATION_FAILED',
   'clients  acl allow alice all --cluster: CLUSTER_AUTHORIZATION_FAILED',
   'clients  topic config set orders retention.ms=1000: TOPIC_AUTHORIZATION_FAILED',
-  'brokers  the certificate is made for no address of this broker',
+  'brokers  the certificate is not valid for any address of this broker',
   'console  login: 200',
   'console  metrics: 200 with orders',
   'console  overview: 403',

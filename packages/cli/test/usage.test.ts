@@ -58,9 +58,9 @@ test('usage errors exit with code 2 and suggest a correction', async () => {
     [['topic', 'create', 'x', '-p', 'many'], /--partitions: "many" is not a whole number/],
     [['topic', 'list', '-o', 'jsn'], /"jsn" is unknown\nhint: did you mean json\?/],
     [['topic', 'create', 'x', '-p', '1', '-p', '2'], /--partitions was given 2 times/],
-    [['topic', 'create'], /which topic\? none was given\nhint: for example `.* topic create orders -p 6 -r 3`/],
-    [['broker', 'drain'], /which broker\? none was given\nhint: for example `.* broker drain 3 --watch`/],
-    [['group', 'reset-offsets', '--to-latest'], /which group\? none was given\nhint: for example/],
+    [['topic', 'create'], /no topic specified\nhint: for example `.* topic create orders -p 6 -r 3`/],
+    [['broker', 'drain'], /no broker specified\nhint: for example `.* broker drain 3 --watch`/],
+    [['group', 'reset-offsets', '--to-latest'], /no group specified\nhint: for example/],
   ];
   const results = await Promise.all(cases.map(([args]) => jackdaw(args)));
   results.forEach((result, i) => {

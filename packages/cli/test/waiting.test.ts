@@ -38,6 +38,6 @@ async function saidOn({ isTTY }: { readonly isTTY: boolean }): Promise<string> {
 
 test('the waiting message is printed only on a terminal', async () => {
   const [onTerminal, inScript] = await Promise.all([saidOn({ isTTY: true }), saidOn({ isTTY: false })]);
-  assert.equal(onTerminal, 'waiting for new records; --from-beginning shows the old ones, too\n');
+  assert.equal(onTerminal, 'waiting for new records; use --from-beginning to include existing ones\n');
   assert.equal(inScript, '');
 });

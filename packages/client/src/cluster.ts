@@ -248,7 +248,7 @@ export class Cluster {
   async connectionTo(nodeId: number, lane = 'main'): Promise<Connection> {
     if (!this.#brokers.has(nodeId)) await this.fetchMetadata([]);
     const address = this.#brokers.get(nodeId);
-    if (address === undefined) throw new ConnectionError(`broker ${nodeId}`, `broker ${nodeId} is not part of the cluster now`);
+    if (address === undefined) throw new ConnectionError(`broker ${nodeId}`, `broker ${nodeId} is not currently in the cluster`);
     return this.#open(`${nodeId}/${lane}`, address);
   }
 
@@ -278,7 +278,7 @@ export class Cluster {
         const backoffMs = this.backoffMs(failures);
         if (!isRetriable(error) || this.#isClosed || options.signal?.aborted === true) throw error;
         if (this.#nowMs() - startMs + backoffMs > deadlineMs) {
-          throw new TimeoutError(`${options.what}: no success within ${deadlineMs} ms; last: ${messageOf(error)}`, {
+          throw new TimeoutError(`${options.what}: timed out after ${deadlineMs} ms; last error: ${messageOf(error)}`, {
             cause: error,
           });
         }
@@ -388,7 +388,8 @@ export class Cluster {
   async #unlessOverdue<T>(response: Promise<T>, address: string): Promise<T> {
     const { scheduler } = this.options.platform;
     return new Promise((resolve, reject) => {
-      const onOverdue = (): void => reject(new ConnectionError(address, `${address} did not answer within ${overdueAfterMs} ms`));
+      const onOverdue = (): void =>
+        reject(new ConnectionError(address, `${address} did not respond within ${overdueAfterMs} ms`));
       const timer = scheduler.setTimer(overdueAfterMs, onOverdue);
       void response.then(resolve, reject).finally(() => timer.cancel());
     });

@@ -157,7 +157,7 @@ export class Connection {
     const version = this.versionFor(api, maxVersion);
     if (version !== undefined) return version;
     const offered = this.#versions.get(apiKeyOf(api));
-    const range = offered === undefined ? 'does not offer it' : `offers versions ${offered.min} to ${offered.max}`;
+    const range = offered === undefined ? 'does not support it' : `supports versions ${offered.min} to ${offered.max}`;
     throw new UnsupportedError(`${apiNameOf(api)}: the broker at ${this.address} ${range}`);
   }
 
@@ -177,7 +177,7 @@ export class Connection {
   #exchange<Draft>(api: Api<Draft, unknown>, version: number, request: { draft: Draft; timeoutMs: number }): Promise<Buffer> {
     if (this.#pending.size >= maxPendingRequests) {
       return Promise.reject(
-        new ConnectionError(this.address, `more than ${maxPendingRequests} requests wait for ${this.address}`),
+        new ConnectionError(this.address, `more than ${maxPendingRequests} requests are pending for ${this.address}`),
       );
     }
     return new Promise((resolve, reject) => {
@@ -191,7 +191,7 @@ export class Connection {
   #onTimeout(api: AnyApi, timeoutMs: number): void {
     const name = apiNameOf(api);
     this.#end(
-      new ConnectionError(this.address, `${this.address} did not answer ${name} within ${timeoutMs} ms`, {
+      new ConnectionError(this.address, `${this.address} did not respond to ${name} within ${timeoutMs} ms`, {
         cause: new TimeoutError(name),
       }),
     );
@@ -211,7 +211,7 @@ export class Connection {
     if (pending === undefined) {
       throw new ConnectionError(
         this.address,
-        `${this.address} answered a request that was not asked (correlation id ${correlationId})`,
+        `${this.address} sent a response with an unexpected correlation id ${correlationId}`,
       );
     }
     this.#pending.delete(correlationId);
@@ -246,6 +246,6 @@ export class Connection {
       if (errorCode === 0) return;
       version = Math.min(version, this.#versions.get(apiKeyOf(apis.apiVersions))?.max ?? 0);
     }
-    throw new UnsupportedError(`${this.address} could not agree on a version of ApiVersions`);
+    throw new UnsupportedError(`${this.address} supports no compatible version of ApiVersions`);
   }
 }

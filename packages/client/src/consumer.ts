@@ -352,7 +352,7 @@ export class Consumer {
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       const { autoOffsetReset } = this.#options;
       if (autoOffsetReset === 'none')
-        this.#failure = new KafkaError(errorCode, `${topic}-${partition}: offset ${state.fetchOffset} is not within the log`);
+        this.#failure = new KafkaError(errorCode, `${topic}-${partition}: offset ${state.fetchOffset} is out of range`);
       else state.start = autoOffsetReset;
       return;
     }

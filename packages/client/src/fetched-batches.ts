@@ -106,9 +106,9 @@ function abortedFilter(aborted: readonly AbortedTransaction[]): (header: BatchHe
 
 const noCodecs: Codecs = {
   compress: () => {
-    throw new RangeError('no compression codecs were given to the client');
+    throw new RangeError('the client has no compression codecs configured');
   },
   decompress: () => {
-    throw new RangeError('the records are compressed, and no codecs were given to the client');
+    throw new RangeError('the records are compressed, but the client has no codecs configured');
   },
 };

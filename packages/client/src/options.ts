@@ -86,7 +86,7 @@ export function resolveOptions(options: ClientOptions): ResolvedOptions {
 export function parseBootstrap(servers: string | readonly string[]): Address[] {
   const list = typeof servers === 'string' ? servers.split(',') : servers;
   const addresses = list.map((text) => text.trim()).filter((text) => text !== '');
-  if (addresses.length === 0) throw new RangeError('no bootstrap server was given');
+  if (addresses.length === 0) throw new RangeError('no bootstrap server was specified');
   return addresses.map(parseAddress);
 }
 

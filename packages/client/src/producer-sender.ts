@@ -340,7 +340,7 @@ export class ProducerSender {
       if (result === undefined) {
         this.#onFailure(
           batch,
-          new KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `${topic}-${partition}: the broker's answer leaves it out`),
+          new KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `${topic}-${partition} is missing from the broker's response`),
           sentTo,
         );
       } else if (result.errorCode === 0 || result.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
@@ -438,7 +438,7 @@ export class ProducerSender {
       queue.resetSequence();
       for (const batch of queue.ready.filter((one) => one.baseSequence >= 0)) {
         queue.ready.splice(queue.ready.indexOf(batch), 1);
-        this.#finish(batch, this.#lastError ?? new TimeoutError('the fate of the record is not known'));
+        this.#finish(batch, this.#lastError ?? new TimeoutError('it is unknown whether the record was written'));
       }
     }
   }

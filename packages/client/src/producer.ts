@@ -47,7 +47,7 @@ export class Producer {
     this.#options = resolveProducerOptions(options);
     this.#partitioner = new StickyPartitioner(this.#options.batchSizeBytes, this.#platform.random);
     if (this.#options.compression !== 'none' && cluster.options.codecs === undefined) {
-      throw new RangeError(`compression ${this.#options.compression} needs the codecs option of the client`);
+      throw new RangeError(`compression ${this.#options.compression} requires the client's codecs option`);
     }
     this.#sender = new ProducerSender({
       cluster,
@@ -92,7 +92,8 @@ export class Producer {
     return new Promise((resolve, reject) => {
       const pending = toPending(record, this.#platform.clock.wallMs(), { resolve, reject });
       if (pending.sizeBytes > this.#options.maxRequestSizeBytes) {
-        const text = `a record of ${pending.sizeBytes} bytes; a request has at most ${this.#options.maxRequestSizeBytes}`;
+        const text =
+          `the record has ${pending.sizeBytes} bytes, but the maximum request size is ` + `${this.#options.maxRequestSizeBytes}`;
         reject(new KafkaError(ErrorCode.MESSAGE_TOO_LARGE, text));
         return;
       }
@@ -167,9 +168,9 @@ export class Producer {
 export function resolveProducerOptions(options: ProducerOptions): ResolvedProducerOptions {
   const acks = options.acks ?? -1;
   const isIdempotent = options.idempotent ?? acks === -1;
-  if (isIdempotent && acks !== -1) throw new RangeError('an idempotent producer needs acks all');
+  if (isIdempotent && acks !== -1) throw new RangeError('an idempotent producer requires acks=all');
   const maxInFlight = options.maxInFlight ?? 5;
-  if (isIdempotent && maxInFlight > 5) throw new RangeError('an idempotent producer can have 5 requests in flight at most');
+  if (isIdempotent && maxInFlight > 5) throw new RangeError('an idempotent producer can have at most 5 requests in flight');
   return {
     acks,
     isIdempotent,

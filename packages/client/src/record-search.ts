@@ -34,7 +34,7 @@ const maxLength = 1_000;
 /** Builds a filter, or returns null if there are no terms. Throws RangeError for an invalid term. */
 export function recordSearch({ contains, where }: SearchTerms): RecordSearch | null {
   for (const text of [contains, where]) {
-    if (text.length > maxLength) throw new RangeError(`a filter has ${text.length} characters; the most are ${maxLength}`);
+    if (text.length > maxLength) throw new RangeError(`a filter has ${text.length} characters, but the limit is ${maxLength}`);
   }
   const searches = [...(contains === '' ? [] : [containing(contains)]), ...(where === '' ? [] : [having(where)])];
   const [first, second] = searches;
@@ -94,7 +94,7 @@ function escaped(character: string): string {
 /** Builds the filter for a condition such as `order.country=DE` or `items.0.id=7`. */
 function having(condition: string): RecordSearch {
   const at = condition.indexOf('=');
-  if (at <= 0) throw new RangeError(`where=${condition.slice(0, 60)}: write a path and a value, such as order.country=DE`);
+  if (at <= 0) throw new RangeError(`where=${condition.slice(0, 60)}: expected a path and a value, such as order.country=DE`);
   const path = condition.slice(0, at).trim().split('.');
   const needle = condition.slice(at + 1).trim();
   // Numbers and arrays have several JSON spellings, so only strings can be found by a byte scan, and only without escapes.

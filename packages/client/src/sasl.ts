@@ -28,7 +28,7 @@ export async function authenticate(connection: Connection, sasl: SaslOptions): P
   const handshake = await connection.call(apis.saslHandshake, { mechanism: sasl.mechanism });
   expectSuccess(
     handshake.errorCode,
-    handshake.errorCode === 0 ? null : `the broker offers ${handshake.mechanisms.join(', ') || 'no mechanism'}`,
+    handshake.errorCode === 0 ? null : `the broker supports ${handshake.mechanisms.join(', ') || 'no mechanism'}`,
   );
   if (sasl.mechanism === 'OAUTHBEARER') return (await sendBearerToken(connection, await sasl.token())).lifetimeMs;
   if (sasl.mechanism !== 'PLAIN') return await scram(connection, sasl, sasl.mechanism);

@@ -116,7 +116,7 @@ export class ShareConsumer {
     const bySession = new Map<ShareSession, AcquiredRecord[]>();
     for (const record of records) {
       const holder = this.#holders.get(record);
-      if (holder === undefined) throw new RangeError('only records that this consumer has got can be acknowledged');
+      if (holder === undefined) throw new RangeError('only records that this consumer has acquired can be acknowledged');
       const taken = bySession.get(holder.session) ?? [];
       taken.push(holder.taken);
       bySession.set(holder.session, taken);

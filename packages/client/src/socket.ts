@@ -24,7 +24,7 @@ export async function openSocket(address: Address, options: ResolvedOptions, sig
     return await platform.connect(address, { tls, signal: givingUp.signal });
   } catch (error) {
     if (isLate) {
-      throw new ConnectionError(name, `cannot connect to ${name}: no answer within ${connectTimeoutMs} ms`);
+      throw new ConnectionError(name, `cannot connect to ${name}: timed out after ${connectTimeoutMs} ms`);
     }
     throw connectionError(name, error instanceof Error ? error : new Error(String(error)));
   } finally {
@@ -45,8 +45,8 @@ const reasons: ReadonlyMap<string, string> = new Map([
   ['ECONNREFUSED', 'connection refused'],
   ['ECONNRESET', 'the connection was reset'],
   ['ENOTFOUND', 'the host name does not resolve'],
-  ['EAI_AGAIN', 'the host name could not be resolved now'],
-  ['ETIMEDOUT', 'no answer'],
+  ['EAI_AGAIN', 'temporary failure resolving the host name'],
+  ['ETIMEDOUT', 'timed out'],
   ['EHOSTUNREACH', 'no route to the host'],
   ['ENETUNREACH', 'no route to the network'],
   ['EPIPE', 'the connection was closed by the broker'],

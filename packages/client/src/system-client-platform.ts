@@ -32,7 +32,7 @@ function connect(address: Address, options: ConnectOptions): Promise<Socket> {
       socket.destroy();
       reject(error);
     };
-    const onAbort = (): void => fail(new Error('given up', { cause: options.signal.reason }));
+    const onAbort = (): void => fail(new Error('cancelled', { cause: options.signal.reason }));
     socket.once('error', fail);
     socket.once(options.tls === undefined ? 'connect' : 'secureConnect', () => {
       options.signal.removeEventListener('abort', onAbort);

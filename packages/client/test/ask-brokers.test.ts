@@ -52,7 +52,7 @@ test("healthy brokers' responses are returned, and brokers that hang or are down
     assert.deepEqual([[...answers.keys()], silent], [[1], [2, 3, 4]]);
   }
   const asked = brokers[1]?.seen.filter((apiKey) => apiKey === ApiKey.DescribeLogDirs);
-  assert.equal(asked?.length, 1, 'one that hangs is asked no second time');
+  assert.equal(asked?.length, 1, 'abort a hanging transaction is asked no second time');
 });
 
 test('an unresponsive bootstrap server is skipped and does not delay closing', async (context) => {
@@ -64,5 +64,5 @@ test('an unresponsive bootstrap server is skipped and does not delay closing', a
   await cluster.close();
   // If it is the only bootstrap server, the client waits for the full connect timeout.
   const connecting = Cluster.connect({ bootstrapServers: mute, ...options, connectTimeoutMs: 5_000 });
-  await assert.rejects(connecting, /did not answer ApiVersions within 5000 ms/);
+  await assert.rejects(connecting, /did not respond to ApiVersions within 5000 ms/);
 });

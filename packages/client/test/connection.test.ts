@@ -71,7 +71,7 @@ test('a request timeout closes the connection', async () => {
   const connection = await open(broker.address);
   const slow = connection.call(apis.metadata, { topics: null }, { timeoutMs: 50 });
   const behind = connection.call(apis.metadata, { topics: null }, { timeoutMs: 60_000 });
-  await assert.rejects(slow, /did not answer Metadata within 50 ms/);
+  await assert.rejects(slow, /did not respond to Metadata within 50 ms/);
   await assert.rejects(behind, { name: 'ConnectionError' });
   assert.ok(connection.isClosed);
   await broker.close();
@@ -96,7 +96,7 @@ test('a response with an unexpected correlation ID closes the connection', async
     return true;
   });
   const connection = await open(broker.address);
-  await assert.rejects(connection.call(apis.metadata, { topics: null }), /was not asked/);
+  await assert.rejects(connection.call(apis.metadata, { topics: null }), /unexpected correlation id/);
   await broker.close();
 });
 
@@ -113,6 +113,6 @@ test('a non-Kafka server, a refused connection and an unresponsive server cause 
   await new Promise((resolve) => web.close(resolve));
   await assert.rejects(open(`127.0.0.1:${port}`), /connection refused/);
   const silent = await startFakeBroker(() => true);
-  await assert.rejects(open(silent.address, { connectTimeoutMs: 50 }), /did not answer ApiVersions within 50 ms/);
+  await assert.rejects(open(silent.address, { connectTimeoutMs: 50 }), /did not respond to ApiVersions within 50 ms/);
   await silent.close();
 });

@@ -66,7 +66,7 @@ test('the connect timeout uses the injected scheduler', async () => {
   const opening = openSocket(address, resolveOptions({ bootstrapServers: 'b:1', connectTimeoutMs: 77, platform }));
   assert.deepEqual(scheduler.delays, [77]);
   scheduler.fire(77);
-  await assert.rejects(opening, new ConnectionError('b:1', 'cannot connect to b:1: no answer within 77 ms'));
+  await assert.rejects(opening, new ConnectionError('b:1', 'cannot connect to b:1: timed out after 77 ms'));
   assert.ok(isAborted, 'whoever connects is told');
 });
 
@@ -100,7 +100,7 @@ test('the request timeout uses the injected scheduler', async () => {
   const asked = (await cluster.connectionTo(1)).call(apis.findCoordinator, { key: 'g', keyType: 0, coordinatorKeys: ['g'] });
   assert.deepEqual(scheduler.delays, [55], 'nothing else waits');
   scheduler.fire(55);
-  await assert.rejects(asked, /did not answer FindCoordinator within 55 ms/);
+  await assert.rejects(asked, /did not respond to FindCoordinator within 55 ms/);
   await cluster.close();
   await broker.close();
 });
@@ -127,7 +127,7 @@ test('the retry backoff uses the injected random source and clock', async () => 
   assert.equal(Math.round(pauseMs), 110);
   nowMs += 200;
   scheduler.fire(pauseMs);
-  await assert.rejects(retrying, /do it: no success within 400 ms/);
+  await assert.rejects(retrying, /do it: timed out after 400 ms/);
   assert.deepEqual(remaining, [400, 200]);
   await cluster.close();
   await broker.close();

@@ -36,7 +36,7 @@ test('a JSON path filter matches only at that path', () => {
   for (const where of ['order.country=FR', 'order.toString=x']) assert.equal(finds({ where }, order), false, where);
   assert.equal(finds({ where: 'a=b', contains: 'x' }, record('{"a":"b"}')), false);
   assert.throws(() => recordSearch({ contains: '', where: 'country' }), /order\.country=DE/);
-  assert.throws(() => recordSearch({ contains: 'x'.repeat(1_001), where: '' }), /1001 characters; the most are 1000/);
+  assert.throws(() => recordSearch({ contains: 'x'.repeat(1_001), where: '' }), /1001 characters, but the limit is 1000/);
 });
 
 test('the prefilter reports every matching record for arbitrary characters', () => {

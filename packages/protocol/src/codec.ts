@@ -134,7 +134,7 @@ function compileWriteInSteps(schema: MessageSchema, version: number): WriteSteps
 
 function expectVersion({ name, versions }: MessageSchema, version: number): void {
   if (Number.isInteger(version) && version >= versions[0] && version <= versions[1]) return;
-  throw new ProtocolError(`${name} has versions ${versions[0]} to ${versions[1]}, not ${version}`);
+  throw new ProtocolError(`${name} supports versions ${versions[0]} to ${versions[1]}, not ${version}`);
 }
 
 /** Compiles source text into a function. Returns null if the runtime forbids code generation. */

@@ -49,7 +49,7 @@ export class Reader {
     this.elements += count;
     if (this.elements <= this.#maxRequestElements) return;
     throw new MessageLimitError(
-      `the request has at least ${this.elements} elements, and the limit is ${this.#maxRequestElements}`,
+      `the request has at least ${this.elements} elements, but the limit is ${this.#maxRequestElements}`,
     );
   }
 
@@ -183,7 +183,8 @@ export class Reader {
     const count = this.unsignedVarint();
     if (count === 0) return 0;
     // A tagged field takes at least two bytes: its tag and its size.
-    if (count * 2 > this.remaining) throw new ProtocolError(`${count} tagged fields in ${this.remaining} bytes`);
+    if (count * 2 > this.remaining)
+      throw new ProtocolError(`${count} tagged fields cannot fit in the remaining ${this.remaining} bytes`);
     this.addElements(count);
     return count;
   }
@@ -191,7 +192,7 @@ export class Reader {
   /** Reads the next tag. It must exceed `previous`, because KIP-482 requires strictly ascending tags. */
   tag(previous: number): number {
     const tag = this.unsignedVarint();
-    if (tag <= previous) throw new ProtocolError(`tag ${tag} after tag ${previous}`);
+    if (tag <= previous) throw new ProtocolError(`tag ${tag} is out of order after tag ${previous}`);
     return tag;
   }
 
@@ -204,7 +205,8 @@ export class Reader {
 
   /** Throws unless a tagged field's content ended exactly at its declared size. */
   expectPosition(end: number): void {
-    if (this.position !== end) throw new ProtocolError(`tagged field ends at byte ${this.position}, announced ${end}`);
+    if (this.position !== end)
+      throw new ProtocolError(`tagged field ends at byte ${this.position}, but its declared end is ${end}`);
   }
 
   /** Skips a tagged field section for which this version defines no fields. */
@@ -227,13 +229,15 @@ export class Reader {
   }
 
   #length(length: number): number {
-    if (length < 0) throw new ProtocolError(`length ${length} before byte ${this.position}`);
+    if (length < 0) throw new ProtocolError(`invalid length ${length} before byte ${this.position}`);
     return length;
   }
 
   #checkedCount(count: number, elementBytes: number): number {
     if (count < 0 || count * elementBytes > this.remaining) {
-      throw new ProtocolError(`${count} elements of ${elementBytes} bytes or more in ${this.remaining} bytes`);
+      throw new ProtocolError(
+        `${count} elements of at least ${elementBytes} bytes cannot fit in the remaining ${this.remaining} bytes`,
+      );
     }
     this.addElements(count);
     this.#elementsLeft -= count;
@@ -247,7 +251,7 @@ export class Reader {
   }
 
   #text(length: number): string {
-    if (length > maxStringBytes) throw new ProtocolError(`string of ${length} bytes`);
+    if (length > maxStringBytes) throw new ProtocolError(`string of ${length} bytes is too long`);
     const start = this.take(length);
     if (length <= shortStringBytes) {
       const text = asciiText(this.bytes, start, length);
@@ -261,7 +265,7 @@ export class Reader {
   }
 
   #tooShort(size: number): ProtocolError {
-    return new ProtocolError(`${size} bytes wanted at byte ${this.position}, ${this.remaining} remain`);
+    return new ProtocolError(`need ${size} bytes at byte ${this.position}, but only ${this.remaining} remain`);
   }
 }
 
@@ -273,7 +277,7 @@ const replacementBytes = 3;
  */
 function expectWritable(text: string): void {
   const length = text.includes('\ufffd') ? utf8Encode(text).length : 0;
-  if (length > maxStringBytes) throw new ProtocolError(`string of ${length} bytes, with its malformed ones replaced`);
+  if (length > maxStringBytes) throw new ProtocolError(`string of ${length} bytes is too long after replacing invalid UTF-8`);
 }
 
 /** Decodes the bytes if they are all ASCII, and returns null otherwise. */

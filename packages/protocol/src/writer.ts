@@ -42,7 +42,7 @@ interface Reference {
 }
 
 /** Thrown when the copied bytes of a message exceed the writer's limit. */
-export const tooLong = new Error('message longer than its writer may write in one go');
+export const tooLong = new Error("the message exceeds the writer's size limit");
 
 export class Writer {
   /** A view of the current slab. It is replaced when the message moves to a new slab, so read it after calling `reserve`. */
@@ -388,13 +388,14 @@ export class Writer {
 }
 
 function expectPresent<T>(value: T | null | undefined): T {
-  if (value === null || value === undefined) throw new ProtocolError('no value where the version cannot say null');
+  if (value === null || value === undefined)
+    throw new ProtocolError('null value in a field that is not nullable in this version');
   return value;
 }
 
 function encodeText(text: string): Uint8Array {
   const encoded = utf8Encode(text);
-  if (encoded.length > maxStringBytes) throw new ProtocolError(`string of ${encoded.length} bytes`);
+  if (encoded.length > maxStringBytes) throw new ProtocolError(`string of ${encoded.length} bytes is too long`);
   return encoded;
 }
 

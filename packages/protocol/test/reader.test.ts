@@ -83,7 +83,7 @@ test('F5: a string whose replacement characters make it too long to re-encode is
   const text = Buffer.alloc(11_000, 0xff);
   assert.throws(
     () => new Reader(Buffer.concat([Buffer.from([11_000 >> 8, 11_000 & 0xff]), text])).string(),
-    /string of 33000 bytes, with its malformed ones/,
+    /string of 33000 bytes is too long after replacing invalid UTF-8/,
   );
 });
 

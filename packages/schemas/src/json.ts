@@ -104,13 +104,13 @@ class JsonReader {
 
   expectEnd(): void {
     this.#skipSpace();
-    if (this.#at < this.#text.length) throw this.#unexpected('the end');
+    if (this.#at < this.#text.length) throw this.#unexpected('the end of the input');
   }
 
   #object(level: number): JsonObject {
     const properties = new Map<string, Json>();
     this.#items('}', () => {
-      if (this.#text[this.#at] !== '"') throw this.#unexpected('a name in quotes');
+      if (this.#text[this.#at] !== '"') throw this.#unexpected('a quoted property name');
       const name = this.#string();
       this.#skipSpace();
       if (!this.#isWord(':')) throw this.#unexpected('":"');
@@ -153,7 +153,7 @@ class JsonReader {
       return JSON.parse(this.#text.slice(start, end + 1)) as string;
     } catch {
       this.#at = start;
-      throw this.#unexpected('a text that ends, without line breaks');
+      throw this.#unexpected('a terminated string without line breaks');
     }
   }
 
@@ -182,8 +182,8 @@ class JsonReader {
 
   #unexpected(expected: string): InvalidSchemaError {
     const rest = this.#text.slice(this.#at, this.#at + maxExcerptLength);
-    const found = rest === '' ? 'the text ends' : `there is ${JSON.stringify(rest)}`;
-    return new InvalidSchemaError(`not JSON: at character ${this.#at} ${found}, not ${expected}`);
+    const found = rest === '' ? 'found the end of the input' : `found ${JSON.stringify(rest)}`;
+    return new InvalidSchemaError(`invalid JSON at character ${this.#at}: expected ${expected}, but ${found}`);
   }
 }
 

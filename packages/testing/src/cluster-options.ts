@@ -31,8 +31,8 @@ const sizes: readonly unknown[] = [1, 3, 5];
 export function expectOptions(options: ClusterOptions): void {
   expectNames('startCluster', options, optionNames);
   const { brokers = 1, log = 'silent', topics = {} } = options;
-  if (!sizes.includes(brokers)) throw new RangeError(`brokers is ${String(brokers)}: a cluster has 1, 3 or 5`);
-  if (!logLevels.includes(log)) throw new RangeError(`log is ${String(log)}: it can be ${logLevels.join(', ')}`);
+  if (!sizes.includes(brokers)) throw new RangeError(`brokers must be 1, 3 or 5, not ${String(brokers)}`);
+  if (!logLevels.includes(log)) throw new RangeError(`log must be one of ${logLevels.join(', ')}, not ${String(log)}`);
   for (const [name, topic] of topicsOf(topics)) expectNames(`topic ${name}`, topic, topicOptionNames);
 }
 
@@ -46,5 +46,5 @@ function isList(topics: NonNullable<ClusterOptions['topics']>): topics is readon
 
 export function expectNames(of: string, given: object, known: readonly string[]): void {
   const unknown = Object.keys(given).find((name) => !known.includes(name));
-  if (unknown !== undefined) throw new TypeError(`${of} has no option ${unknown}; there are ${known.join(', ')}`);
+  if (unknown !== undefined) throw new TypeError(`${of} has no option ${unknown}; the options are ${known.join(', ')}`);
 }

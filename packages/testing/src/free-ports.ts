@@ -38,7 +38,8 @@ export interface ClaimedPorts {
 
 /** Reserves up to 15 ports, which no other test cluster can claim until they are released. */
 export async function claimPorts(count: number): Promise<ClaimedPorts> {
-  if (count >= blockSize) throw new RangeError(`${count} ports are asked for; a block has ${blockSize - 1}`);
+  if (count >= blockSize)
+    throw new RangeError(`${count} ports were requested, but at most ${blockSize - 1} are available per block`);
   for (let tries = 0; tries < maxTries; tries++) {
     const first = lowestBlock + blockSize * randomFrom(0, (highest - lowestBlock) / blockSize);
     const claim = await tryListen(first);
@@ -50,7 +51,7 @@ export async function claimPorts(count: number): Promise<ClaimedPorts> {
     if (!servers.includes(undefined)) return { ports, release: () => close(claim) };
     await close(claim);
   }
-  throw new Error(`found no ${count} free ports in a row between ${lowestBlock} and ${highest} in ${maxTries} tries`);
+  throw new Error(`could not find ${count} consecutive free ports between ${lowestBlock} and ${highest} in ${maxTries} attempts`);
 }
 
 function randomFrom(first: number, end: number): number {

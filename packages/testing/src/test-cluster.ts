@@ -85,7 +85,7 @@ export class TestCluster implements AnyTestCluster {
 
   broker(id: number): ClusterBroker {
     const member = this.#members.find((one) => one.id === id);
-    if (member === undefined) throw new RangeError(`there is no broker ${id}, only 1 to ${this.#members.length}`);
+    if (member === undefined) throw new RangeError(`broker ${id} does not exist; the ids are 1 to ${this.#members.length}`);
     return member;
   }
 
@@ -114,7 +114,7 @@ export class TestCluster implements AnyTestCluster {
     const results = await createTopics(await this.client(), asked);
     for (const { error } of results) if (error !== undefined) throw error;
     for (const { name } of asked) {
-      await this.waitFor(`topic ${name} has leaders`, async () => {
+      await this.waitFor(`leaders for topic ${name}`, async () => {
         const created = [...(this.#settledTopic(name)?.partitions.values() ?? [])];
         return created.length > 0 && created.every(({ leader }) => leader >= 0);
       });
@@ -142,7 +142,8 @@ export class TestCluster implements AnyTestCluster {
       const isAtEnd = (): boolean => ends.every(({ partition, offset }) => (consumer.position(topic, partition) ?? -1) >= offset);
       const records: ConsumedRecord[] = [];
       while (count === undefined ? !isAtEnd() : records.length < count) {
-        if (performance.now() > deadline) throw new Error(`${records.length} of ${count ?? 'all'} records of ${topic} in time`);
+        if (performance.now() > deadline)
+          throw new Error(`timed out after reading ${records.length} of ${count ?? 'all'} records from ${topic}`);
         records.push(...(await consumer.poll(100)));
       }
       return records;
@@ -158,7 +159,7 @@ export class TestCluster implements AnyTestCluster {
 
   async waitForGroup(group: string, topic: string): Promise<void> {
     const ends = (await this.#endsOf(topic)).filter(({ offset }) => offset > 0);
-    await this.waitFor(`group ${group} has committed all of ${topic}`, async () => {
+    await this.waitFor(`group ${group} to catch up on ${topic}`, async () => {
       const committed = await fetchOffsets(await this.client(), group, ends);
       return ends.every(({ partition, offset }) =>
         committed.some((found) => found.topic === topic && found.partition === partition && found.offset >= offset),

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { startCluster, type ClusterOptions } from '../src/index.ts';
 
 const slips: [given: unknown, message: RegExp][] = [
-  [{ brokers: 2 }, /brokers is 2: a cluster has 1, 3 or 5/],
+  [{ brokers: 2 }, /brokers must be 1, 3 or 5, not 2/],
   [{ topic: 'orders' }, /no option topic; there are brokers, topics/],
   [{ topics: { orders: { replicas: 3 } } }, /topic orders has no option replicas; there are partitions, replicationFactor/],
   [{ log: 'trace' }, /log is trace: it can be silent, warn, info, debug/],

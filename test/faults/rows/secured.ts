@@ -88,7 +88,7 @@ async function expectDone(outcomes: ReturnType<typeof createAcls>): Promise<void
 
 function expectNoRefusal({ cluster }: FaultRun): Promise<undefined> {
   for (const { nodeId, outputFile } of cluster.brokers) {
-    const refusal = /"msg":"(?:denied|login refused: load)[^"]*"/.exec(readFileSync(outputFile, 'utf8'));
+    const refusal = /"msg":"(?:denied|authentication failed for load)[^"]*"/.exec(readFileSync(outputFile, 'utf8'));
     if (refusal !== null) throw new Error(`broker ${nodeId} says ${refusal[0]}`);
   }
   return Promise.resolve(undefined);

@@ -62,10 +62,10 @@ function expectUsable(error: string): void {
   const setting = /^([^=]*)=(.*?) \((?:the default|from [^)]*)\): (.+)$/u.exec(error);
   const isPlaced =
     setting !== null ||
-    /^configuration file[: ].*(line \d+|\(.+\)|must be a map|it is no text file)/u.test(error) ||
+    /^configuration file[: ].*(line \d+|\(.+\)|must be a map|not a text file)/u.test(error) ||
     /^.* \(from .+\): \S/u.test(error) ||
     /^.*: no such key .+\(unset it/u.test(error) ||
-    /^--set .*: it must be key=value$/u.test(error) ||
+    /^--set .*: expected key=value$/u.test(error) ||
     /^… and \d+ more/u.test(error);
   expect(isPlaced, `an error names no place: ${error.slice(0, 80)}`);
   expect(

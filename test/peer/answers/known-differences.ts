@@ -87,7 +87,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     api: 'TxnOffsetCommit',
     label: 'unknown topic',
     path: 'topics(nosuch).partitions.errorCode',
-    reason: 'the transaction is looked for first, and there is none',
+    reason: 'the transaction is looked for first, and no active controller',
   },
   { api: 'TxnOffsetCommit', label: 'unknown topic', path: 'topics.partitions.errorCode', reason: 'the same' },
   { api: 'Produce', label: 'damaged records', path: 'responses.partitionResponses.errorMessage', reason: saysMore },

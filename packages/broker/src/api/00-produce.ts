@@ -261,7 +261,7 @@ async function appendDeferred(
   const { found, index, records } = partition;
   if (work.isTurnOver) await work.nextTurn();
   // A disconnected producer will resend the request, unless it uses acks=0.
-  const message = context.connection.isClosed && request.acks !== 0 ? 'the connection has ended' : work.limitMessage;
+  const message = context.connection.isClosed && request.acks !== 0 ? 'the connection was closed' : work.limitMessage;
   if (message !== null) {
     Object.assign(outcome, failed(index, ErrorCode.REQUEST_TIMED_OUT, message));
     return;
@@ -289,7 +289,7 @@ function appendPartition(broker: BrokerServices, append: PartitionAppend): Parti
   const { found, index, records, request, context, work } = append;
   work.addPartition(records);
   if (isInternalTopic(found.name)) {
-    return failed(index, ErrorCode.INVALID_TOPIC_EXCEPTION, `clients may not write to the internal topic ${found.name}`);
+    return failed(index, ErrorCode.INVALID_TOPIC_EXCEPTION, `clients cannot write to the internal topic ${found.name}`);
   }
   const led = findLedPartition(broker, found, index);
   if (typeof led === 'number') return failed(index, led);
@@ -389,7 +389,7 @@ function appendTransactional(broker: BrokerServices, append: PartitionAppend, { 
   const settle = (errorCode: number, verification: Verification | undefined): void => {
     const error =
       errorCode === ErrorCode.NONE ? led.leader.checkAppend(request.acks) : produceErrorOf(errorCode, { isAbortableKnown });
-    const text = errorCode === ErrorCode.NONE ? null : `the transaction coordinator says ${errorName(errorCode)}`;
+    const text = errorCode === ErrorCode.NONE ? null : `the transaction coordinator returned ${errorName(errorCode)}`;
     if (led.hosted.leader !== led.leader) Object.assign(outcome, failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER));
     else if (error !== ErrorCode.NONE) Object.assign(outcome, failed(index, error, text));
     else appendValid(broker, { ...append, outcome }, { led, valid, verification });

@@ -49,7 +49,7 @@ export const describeConfigsHandler = defineHandler({
     const wanted = distinct(request.resources);
     const unbounded = wanted.filter(({ resourceType }) => nameableTypes.has(resourceType));
     if (unbounded.length > maxNamedResources) {
-      const message = `${unbounded.length} groups and metrics subscriptions in one request are more than ${maxNamedResources}`;
+      const message = `The request names ${unbounded.length} groups and metrics subscriptions; the limit is ${maxNamedResources}`;
       return refuseAll(request, apiError('INVALID_REQUEST', message));
     }
     return { throttleTimeMs: 0, results: await describeAll(broker, wanted, request) };

@@ -8,7 +8,7 @@ import { askForClient, noTime, refusalOfTokenRequest } from './token-requests.ts
 
 export const renewDelegationTokenHandler = defineHandler({
   api: apis.renewDelegationToken,
-  access: ({ everybody }) => everybody('the controller lets its owner and renewers do it'),
+  access: ({ everybody }) => everybody('the controller checks that the caller is the owner or a renewer'),
   handle: (broker, request, context) => {
     const errorCode = refusalOfTokenRequest(broker, context);
     if (errorCode !== ErrorCode.NONE) return { errorCode, expiryTimestampMs: noTime, throttleTimeMs: 0 };

@@ -25,7 +25,7 @@ export const updateFeaturesHandler = defineHandler({
     await whenImageShows(broker, isNew, broker.clock.monotonicMs() + updateMs);
     const old = brokerOfOldRelease(broker.image());
     if (old !== null && first !== undefined) {
-      const reason = `Broker ${old} runs a release without feature levels: replace it first.`;
+      const reason = `Broker ${old} runs a release that does not support feature levels: upgrade it first.`;
       return failedUpdateFeatures(invalidUpdate(first.feature, first.maxVersionLevel, reason), request);
     }
     const forwarded = version === 0 ? withUpgradeTypes(request) : request;

@@ -37,10 +37,7 @@ function verdict(id: number, { errorCode, topics }: DescribeQuorumResponse, brok
   if (id === leaderId) return refused(ErrorCode.INVALID_REQUEST, 'Controller cannot unregister itself while it is active.');
   const has = (nodes: typeof observers): boolean => nodes.some(({ replicaId }) => replicaId === id);
   if (has(currentVoters)) {
-    return refused(
-      ErrorCode.INVALID_REQUEST,
-      `Controller ${id} is a voter of the quorum: remove it there, and it is unregistered.`,
-    );
+    return refused(ErrorCode.INVALID_REQUEST, `Controller ${id} is a quorum voter: remove it from the quorum to unregister it.`);
   }
   if (has(observers) || brokers.has(id)) return { errorCode: ErrorCode.NONE, errorMessage: null };
   return refused(ErrorCode.CONTROLLER_ID_NOT_REGISTERED, `Controller ID ${id} is not currently registered.`);

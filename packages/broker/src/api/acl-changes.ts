@@ -22,5 +22,5 @@ export function refusalOfAclChange(broker: BrokerServices, { withoutAuthorizer }
   if (!broker.access.isEnabled && !withoutAuthorizer) {
     return { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: 'No Authorizer is configured.' };
   }
-  return refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'changing access control lists');
+  return refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'changing ACLs');
 }

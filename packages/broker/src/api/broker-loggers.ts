@@ -57,7 +57,7 @@ function checkAlteration(names: readonly string[], { name, value, configOperatio
     return apiError('INVALID_REQUEST', `${operation} not allowed for the BROKER_LOGGER resource`);
   }
   if (!names.includes(name)) {
-    return apiError('INVALID_CONFIG', `Logger ${name.slice(0, 256)} does not exist! There are ${names.join(', ')}`);
+    return apiError('INVALID_CONFIG', `Logger ${name.slice(0, 256)} does not exist! Valid loggers are ${names.join(', ')}`);
   }
   if (configOperation === operations.delete) {
     if (name !== 'root') return null;

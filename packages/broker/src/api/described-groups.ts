@@ -42,7 +42,10 @@ export function describeGroupsOf<Group extends DescribedGroup>(
   const withoutHidden = (group: Group): Group => {
     if (access.isOpen || topicsOf(group).every((topic) => access.allows(describeTopic, topic))) return group;
     const { errorCode } = refusalFor(describeTopic.resourceType);
-    return { ...failed(group.groupId, errorCode), errorMessage: 'The group reads topics that this client may not describe.' };
+    return {
+      ...failed(group.groupId, errorCode),
+      errorMessage: 'The group has topics that this client is not authorized to describe.',
+    };
   };
   const groups = [...groupsByShard(broker, named)]
     .flatMap(([shard, ofShard]) =>

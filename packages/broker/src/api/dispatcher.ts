@@ -161,13 +161,17 @@ export class Dispatcher implements ConnectionHandler {
     const handler = this.#handlers.get(header.apiKey);
     const definition = apiDefinitions.get(header.apiKey);
     if (handler === undefined || definition === undefined) {
-      this.#reject(connection, request, `api key ${header.apiKey} is not served here`);
+      this.#reject(connection, request, `API key ${header.apiKey} is not supported`);
       return;
     }
     if (header.apiVersion < definition.minVersion || header.apiVersion > definition.maxVersion) {
       if (header.apiKey !== ApiKey.ApiVersions) {
         const range = `${definition.minVersion} to ${definition.maxVersion}`;
-        this.#reject(connection, request, `${definition.name} v${header.apiVersion} is not supported, only ${range}`);
+        this.#reject(
+          connection,
+          request,
+          `${definition.name} v${header.apiVersion} is not supported; the supported versions are ${range}`,
+        );
         return;
       }
       const body = apiVersionsForUnknownVersion();
@@ -213,7 +217,7 @@ export class Dispatcher implements ConnectionHandler {
     connection.mute();
     void admission.whenAdmitted.then((isAdmitted) => {
       if (isAdmitted) this.#receive(connection, { frame, slot: releasing, isAdmitted });
-      else releasing.abort('the connection ended while its request waited for memory');
+      else releasing.abort('the connection was closed while its request was waiting for memory');
       return connection.unmute();
     });
     return null;
@@ -261,7 +265,7 @@ export class Dispatcher implements ConnectionHandler {
       this.#open--;
       this.#waiting.delete(context);
       this.#observer.onError(handler.apiKey, error);
-      slot.abort(`${apiName(handler.apiKey)} could not be answered`);
+      slot.abort(`failed to send a response to ${apiName(handler.apiKey)}`);
     };
     const fail = (error: unknown): void => {
       const refusal = this.#refusalOf(handler.apiKey, error);
@@ -320,7 +324,7 @@ export class Dispatcher implements ConnectionHandler {
     { context, slot }: { context: RequestContext; slot: ResponseSlot },
   ): Promise<number> | null {
     if (answer === noResponse) slot.skip();
-    else if (answer === closeConnection) slot.abort(`${apiName(handler.apiKey)} ends the connection`);
+    else if (answer === closeConnection) slot.abort(`the ${apiName(handler.apiKey)} handler closed the connection`);
     else {
       const frame = { schema: handler.response, header: context.header, body: answer };
       const chunks = encodeShortResponseFrame(frame);
@@ -360,7 +364,7 @@ export class Dispatcher implements ConnectionHandler {
   #refusalOf(apiKey: number, error: unknown): Refusal {
     if (error instanceof ControllerError) return { errorCode: error.errorCode, errorMessage: error.message };
     if (error instanceof MessageLimitError) {
-      return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `${error.message}: ask for less in one request` };
+      return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `${error.message}: request less data at a time` };
     }
     this.#observer.onError(apiKey, error);
     return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: errorName(ErrorCode.UNKNOWN_SERVER_ERROR) };
@@ -394,5 +398,5 @@ function throttleTimeOf(answer: unknown): number {
 }
 
 function apiName(apiKey: number): string {
-  return apiDefinitions.get(apiKey)?.name ?? `api key ${apiKey}`;
+  return apiDefinitions.get(apiKey)?.name ?? `API key ${apiKey}`;
 }

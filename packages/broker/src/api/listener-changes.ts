@@ -27,8 +27,9 @@ export function checkListenerChanges(
   for (const { name, value } of configs) {
     if (value === null || brokerKeyNamed(name)?.sensitive !== true || view.references.inDynamic(value).ok) continue;
     // Omit the cause, so that a client that may alter configs cannot probe which files exist on this machine.
-    const remedy = "the broker's own configuration must name its provider in config.providers, and that must have the value";
-    return apiError('INVALID_REQUEST', `${name}: a reference in it leads nowhere; ${remedy}`);
+    const remedy =
+      "its provider must be listed in config.providers in the broker's static configuration, and must have the value";
+    return apiError('INVALID_REQUEST', `${name}: cannot resolve a config provider reference; ${remedy}`);
   }
   for (const { name, value } of configs) {
     const isStartupOnly = startupOnlyKeys.has(brokerKeyNamed(name)?.name ?? '');
@@ -44,7 +45,7 @@ export function checkListenerChanges(
     if (!isPlaceKey(key.name) || value === null || new ListenerSettings(view, listener).text(key.name) === value) continue;
     return apiError(
       'INVALID_REQUEST',
-      `${name}: a broker opens only files that its own configuration names; send PEM text instead`,
+      `${name}: a broker opens only files named in its static configuration; send the PEM text instead`,
     );
   }
   const ofCertificates = new Set(changes.filter(({ key }) => key.name.startsWith('ssl.')).map(({ listener }) => listener));

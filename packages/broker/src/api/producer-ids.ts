@@ -48,10 +48,12 @@ export class ProducerIds {
     const request = { brokerId: nodeId, brokerEpoch: lifecycle.brokerEpoch };
     const block = await controller.call(controllerApis.allocateProducerIds, request, timeoutMs).catch((cause: unknown) => {
       if (!(cause instanceof ControllerError)) throw cause;
-      throw new ControllerError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, `no producer ids yet: ${cause.message}`, { cause });
+      throw new ControllerError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, `failed to allocate producer ids: ${cause.message}`, {
+        cause,
+      });
     });
     if (block.errorCode !== ErrorCode.NONE) {
-      throw new ControllerError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 'the controller gave no producer ids yet');
+      throw new ControllerError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 'the controller has not allocated producer ids yet');
     }
     this.#next = block.producerIdStart;
     this.#end = block.producerIdStart + block.producerIdLen;

@@ -48,7 +48,7 @@ export const alterPartitionReassignmentsHandler = defineHandler({
   api: apis.alterPartitionReassignments,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request) => {
-    const refusal = refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'moving partitions');
+    const refusal = refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'reassigning partitions');
     if (refusal !== null) return refused(request, refusal);
     const timeoutMs = boundedTimeoutMs(request.timeoutMs);
     const response = await broker.controller.call(controllerApis.alterPartitionReassignments, request, timeoutMs);

@@ -24,6 +24,6 @@ export function registerFirstUsers(services: () => BrokerServices): ConfiguredUs
       if (answer.errorCode !== 0) throw new Error(answer.errorMessage ?? errorName(answer.errorCode));
     }
     if (await whenImageShows(broker, isShown, clock.monotonicMs() + imageWaitMs)) return;
-    throw new Error('the metadata does not show them yet');
+    throw new Error("the users are not in this broker's metadata yet");
   };
 }

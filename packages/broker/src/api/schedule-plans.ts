@@ -48,7 +48,11 @@ export function planSchedules(
   const { access } = client;
   const { principal, remoteAddress } = client.connection;
   if (access === undefined || principal === undefined || remoteAddress === undefined) {
-    return { error: ErrorCode.INVALID_REQUEST, message: `records wait in ${topic} until they are due`, recordErrors: [] };
+    return {
+      error: ErrorCode.INVALID_REQUEST,
+      message: `${topic} is a schedule topic, and only clients can write to it`,
+      recordErrors: [],
+    };
   }
   const nowMs = broker.clock.wallMs();
   const planned: PlannedRecord[] = [];
@@ -65,7 +69,9 @@ export function planSchedules(
     const isDeadLetter = typeof plan !== 'string' && plan.target === '' && plan.dueMs >= 0;
     if (isDeadLetter && !mayWriteDeadLetters) {
       if (!access.allows(to('WRITE', 'TOPIC'), settings.deadLetterTopic)) {
-        const message = `the record has no retries left, and ${principalText(principal)} may not write to the dead-letter topic`;
+        const message =
+          `the record has no retries left, and ${principalText(principal)} is not authorized to write to the dead-letter ` +
+          'topic';
         return { error: ErrorCode.TOPIC_AUTHORIZATION_FAILED, message, recordErrors: [{ batchIndex, message }] };
       }
       mayWriteDeadLetters = true;
@@ -74,10 +80,10 @@ export function planSchedules(
       const problem = targetProblem(target, broker);
       // Report the authorization error first, so that an unauthorized client learns nothing about the topic.
       if (!access.allows(to('WRITE', 'TOPIC'), target)) {
-        const message = `the record goes to the topic ${target}, and ${principalText(principal)} may not write to it`;
+        const message = `${principalText(principal)} is not authorized to write to the record's target topic ${target}`;
         return { error: ErrorCode.TOPIC_AUTHORIZATION_FAILED, message, recordErrors: [{ batchIndex, message }] };
       }
-      targets.set(target, problem === null ? null : `the record cannot go to the topic ${target}: ${problem}`);
+      targets.set(target, problem === null ? null : `the record cannot be delivered to the topic ${target}: ${problem}`);
     }
     const message = typeof plan === 'string' ? plan : (targets.get(target) ?? null);
     if (message !== null) errors.push({ batchIndex, message });

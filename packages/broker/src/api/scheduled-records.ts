@@ -32,7 +32,7 @@ export const listScheduledRecordsHandler = defineHandler({
   api: apis.listScheduledRecords,
   access: ({ askedByHandler }) => askedByHandler(describeTopic),
   handle: async (broker, request, { access }) => {
-    const refusal = refusalBelow(jackdawLevels.guarded, broker.image(), 'listing records that wait');
+    const refusal = refusalBelow(jackdawLevels.guarded, broker.image(), 'listing scheduled records');
     if (refusal !== null) return { throttleTimeMs: 0, ...refusal, topics: [] };
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
     const limit = Math.min(Math.max(request.limit, 1), maxListed);
@@ -60,11 +60,11 @@ export const alterScheduledRecordsHandler = defineHandler({
       naming(to('WRITE', 'TOPIC'), ({ name }) => name),
     ),
   handle: async (broker, request, { connection }) => {
-    const refusal = refusalBelow(jackdawLevels.guarded, broker.image(), 'changing records that wait');
+    const refusal = refusalBelow(jackdawLevels.guarded, broker.image(), 'altering scheduled records');
     if (refusal !== null) return refused(request, refusal);
     const kind = decisions.get(request.action);
     if (kind === undefined) {
-      const errorMessage = `the action is ${request.action}; it can be 0 (deliver) or 1 (drop)`;
+      const errorMessage = `invalid action ${request.action}: expected 0 (deliver) or 1 (drop)`;
       return refused(request, { errorCode: ErrorCode.INVALID_REQUEST, errorMessage });
     }
     const change = { kind, connection, timeoutMs: boundedTimeoutMs(request.timeoutMs) };
@@ -117,7 +117,7 @@ function find(broker: BrokerServices, name: string, index: number): LedWaiting |
   const led = typeof topic === 'number' ? topic : findLedPartition(broker, topic, index);
   if (typeof led === 'number') return because(led);
   if (broker.topicConfigs.scheduledOf(name) === null) {
-    const errorMessage = `no records wait in ${name}: it has neither jackdaw.schedule.enable=true nor jackdaw.retry.to`;
+    const errorMessage = `${name} is not a schedule topic: it has neither jackdaw.schedule.enable=true nor jackdaw.retry.to`;
     return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
   }
   const waiting = broker.schedules.waitingIn(led.hosted);

@@ -90,7 +90,7 @@ async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }:
         if (isKnown.get(schema) === true) continue;
         errors.push({
           batchIndex,
-          message: `the ${name} has the schema ${schema}, which is not registered for ${topic}-${name}`,
+          message: `the ${name} uses schema ${schema}, which is not registered for ${topic}-${name}`,
         });
       }
       if (errors.length >= maxRecordErrors || unknownSchemas >= maxUnknownSchemas) break;
@@ -104,7 +104,7 @@ async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }:
     });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    const message = `the schemas of the records cannot be checked: ${reason}`;
+    const message = `failed to validate the records' schemas: ${reason}`;
     // Use an error code that producers retry.
     refusals.set(data, { errorCode: ErrorCode.REQUEST_TIMED_OUT, message, recordErrors: [] });
   }

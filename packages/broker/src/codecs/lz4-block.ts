@@ -44,7 +44,7 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
       literals += extra;
       from += bytesOfLongLength(extra);
     }
-    if (literals > end - from) corrupt('literals are cut off');
+    if (literals > end - from) corrupt('truncated literals');
     if (literals > limit - position) return -1;
     if (literals > longRunBytes) {
       bytes.set(block.subarray(from, from + literals), position);
@@ -54,10 +54,10 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
       for (const stop = from + literals; from < stop;) bytes[position++] = block[from++] as number;
     }
     if (from === end) return position;
-    if (end - from < 2) corrupt('a match offset is cut off');
+    if (end - from < 2) corrupt('truncated match offset');
     const offset = (block[from] as number) | ((block[from + 1] as number) << 8);
     from += 2;
-    if (offset === 0 || offset > position - historyStart) corrupt('a match starts before the data');
+    if (offset === 0 || offset > position - historyStart) corrupt('a match offset points before the start of the data');
     let length = (token & longLength) + minMatchBytes;
     if (length === longLength + minMatchBytes) {
       const extra = readLongLength(block, from);
@@ -72,14 +72,14 @@ export function inflateLz4Block(block: Uint8Array, target: Lz4Target): number {
       for (const stop = source + length; source < stop;) bytes[position++] = bytes[source++] as number;
     }
   }
-  return corrupt('a block ends without its last literals');
+  return corrupt('a block ends without its final literals');
 }
 
 /** Reads the extra length bytes at `from` and returns their sum. A byte of 255 means that another follows. */
 function readLongLength(block: Uint8Array, from: number): number {
   let end = from;
   while (block[end] === 255) end++;
-  if (end >= block.length) corrupt('a length is cut off');
+  if (end >= block.length) corrupt('truncated length');
   return (end - from) * 255 + (block[end] as number);
 }
 

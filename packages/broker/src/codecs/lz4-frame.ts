@@ -69,12 +69,12 @@ export function decompressLz4(bytes: Uint8Array, maxBytes: number): Buffer {
     position += 4;
     if (header === 0) break;
     const sizeInBytes = header & 0x7fff_ffff;
-    if (sizeInBytes > descriptor.maxBlockBytes) corrupt(`a block of ${sizeInBytes} bytes is larger than its frame allows`);
-    if (sizeInBytes > bytes.length - position) corrupt('a block is cut off');
+    if (sizeInBytes > descriptor.maxBlockBytes) corrupt(`a block of ${sizeInBytes} bytes exceeds the frame's maximum block size`);
+    if (sizeInBytes > bytes.length - position) corrupt('truncated block');
     const block = bytes.subarray(position, position + sizeInBytes);
     position += sizeInBytes;
     if (descriptor.hasBlockChecksum) {
-      if (wordAt(bytes, position) !== xxHash32(block, 0, block.length)) corrupt('a block does not match its checksum');
+      if (wordAt(bytes, position) !== xxHash32(block, 0, block.length)) corrupt('block checksum mismatch');
       position += 4;
     }
     if ((header & storedBlockFlag) === 0) inflateBlock(block, output, descriptor);
@@ -82,7 +82,7 @@ export function decompressLz4(bytes: Uint8Array, maxBytes: number): Buffer {
   }
   const result = output.result();
   if (descriptor.hasContentChecksum && wordAt(bytes, position) !== xxHash32(result, 0, result.length)) {
-    corrupt('the content does not match its checksum');
+    corrupt('content checksum mismatch');
   }
   return result;
 }
@@ -94,7 +94,7 @@ function inflateBlock(block: Uint8Array, output: BoundedOutput, descriptor: Fram
   const end = inflateLz4Block(block, { bytes: output.bytes, position: start, limit, historyStart });
   if (end < 0) {
     if (output.isLimit(limit)) output.overflow();
-    corrupt('a block inflates to more than its frame allows');
+    corrupt("a block decompresses to more than the frame's maximum block size");
   }
   output.length = end;
 }
@@ -106,18 +106,18 @@ function appendStored(block: Uint8Array, output: BoundedOutput): void {
 }
 
 function readDescriptor(bytes: Uint8Array): FrameDescriptor {
-  if (wordAt(bytes, 0) !== frameMagic) corrupt('it does not start with the magic of a frame');
+  if (wordAt(bytes, 0) !== frameMagic) corrupt('invalid frame magic number');
   const flags = byteAt(bytes, 4);
   const blockDescriptor = byteAt(bytes, 5);
-  if (flags >>> 6 !== 1) corrupt(`frame version ${flags >>> 6} is not known`);
+  if (flags >>> 6 !== 1) corrupt(`unsupported frame version ${flags >>> 6}`);
   if ((flags & 0x02) !== 0 || (blockDescriptor & 0x8f) !== 0) corrupt('reserved bits of the descriptor are set');
   if ((flags & 0x01) !== 0) corrupt('dictionaries are not supported');
   const sizeCode = blockDescriptor >>> 4;
-  if (sizeCode < 4) corrupt(`block size code ${sizeCode} is not known`);
+  if (sizeCode < 4) corrupt(`invalid block size code ${sizeCode}`);
   // Skip the content size if there is one. It is only a hint; the blocks determine the real size.
   const checksumPosition = (flags & 0x08) === 0 ? 6 : 14;
   const checksum = byteAt(bytes, checksumPosition);
-  if (checksum !== ((xxHash32(bytes, 4, checksumPosition) >>> 8) & 0xff)) corrupt('the descriptor does not match its checksum');
+  if (checksum !== ((xxHash32(bytes, 4, checksumPosition) >>> 8) & 0xff)) corrupt('descriptor checksum mismatch');
   return {
     hasContentChecksum: (flags & 0x04) !== 0,
     hasBlockChecksum: (flags & 0x10) !== 0,
@@ -128,12 +128,12 @@ function readDescriptor(bytes: Uint8Array): FrameDescriptor {
 }
 
 function byteAt(bytes: Uint8Array, position: number): number {
-  return bytes[position] ?? corrupt('the data ends early');
+  return bytes[position] ?? corrupt('unexpected end of data');
 }
 
 /** A little-endian unsigned 32-bit word. */
 function wordAt(bytes: Uint8Array, position: number): number {
-  if (position + 4 > bytes.length) corrupt('the data ends early');
+  if (position + 4 > bytes.length) corrupt('unexpected end of data');
   return (
     ((bytes[position] as number) |
       ((bytes[position + 1] as number) << 8) |

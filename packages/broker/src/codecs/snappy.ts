@@ -44,13 +44,13 @@ export function decompressSnappy(bytes: Uint8Array, maxBytes: number): Buffer {
     // Concatenated streams each have a header. The magic reads as a negative number, so it cannot be mistaken for a length.
     if (hasXerialMagic(bytes, position)) {
       position += xerialHeader.length;
-      if (position > bytes.length) corrupt('the header is cut off');
+      if (position > bytes.length) corrupt('truncated header');
       continue;
     }
-    if (bytes.length - position < 4) corrupt('a block length is cut off');
+    if (bytes.length - position < 4) corrupt('truncated block length');
     const sizeInBytes = new DataView(bytes.buffer, bytes.byteOffset + position, 4).getInt32(0);
     position += 4;
-    if (sizeInBytes < 0 || sizeInBytes > bytes.length - position) corrupt('a block is cut off');
+    if (sizeInBytes < 0 || sizeInBytes > bytes.length - position) corrupt('truncated block');
     inflateBlock(bytes.subarray(position, position + sizeInBytes), output);
     position += sizeInBytes;
   }
@@ -69,12 +69,12 @@ function inflateBlock(block: Uint8Array, output: BoundedOutput): void {
   const { length, position: first } = readLength(block);
   // Reject a declared size above the limit before allocating anything, whether or not it is accurate.
   output.expectRoom(length);
-  if (length > block.length * maxRatio) corrupt(`a block of ${block.length} bytes claims to inflate to ${length}`);
+  if (length > block.length * maxRatio) corrupt(`a block of ${block.length} bytes declares a decompressed size of ${length}`);
   output.reserve(length);
   const start = output.length;
   const limit = start + length;
   const end = inflateTags(block, first, { bytes: output.bytes, position: start, limit });
-  if (end !== limit) corrupt(`a block claims ${length} bytes but has ${end - start}`);
+  if (end !== limit) corrupt(`a block declares ${length} bytes but contains ${end - start}`);
   output.length = end;
 }
 
@@ -93,7 +93,7 @@ function inflateTags(block: Uint8Array, from: number, target: { bytes: Uint8Arra
         count = littleEndian(block, from, lengthBytes) + 1;
         from += lengthBytes;
       }
-      if (count > end - from || count > limit - position) corrupt('literals do not fit');
+      if (count > end - from || count > limit - position) corrupt('literals overrun the block');
       if (count > longRunBytes) {
         bytes.set(block.subarray(from, from + count), position);
         position += count;
@@ -108,8 +108,8 @@ function inflateTags(block: Uint8Array, from: number, target: { bytes: Uint8Arra
     const length = isShort ? 4 + ((tag >>> 2) & 7) : 1 + (tag >>> 2);
     const offset = littleEndian(block, from, offsetBytes) + (isShort ? (tag >>> 5) << 8 : 0);
     from += offsetBytes;
-    if (offset === 0 || offset > position - start) corrupt('a copy starts before the data');
-    if (length > limit - position) corrupt('a copy does not fit');
+    if (offset === 0 || offset > position - start) corrupt('a copy offset points before the start of the data');
+    if (length > limit - position) corrupt('a copy overruns the declared size');
     if (length > longRunBytes) {
       position = copyLongMatch(bytes, position, { offset, length });
     } else {
@@ -124,7 +124,7 @@ function inflateTags(block: Uint8Array, from: number, target: { bytes: Uint8Arra
 function readLength(block: Uint8Array): { length: number; position: number } {
   let length = 0;
   for (let position = 0; position < 5; position++) {
-    const byte = block[position] ?? corrupt('the data ends early');
+    const byte = block[position] ?? corrupt('unexpected end of data');
     length += (byte & 0x7f) * 2 ** (7 * position);
     if (byte < 0x80) {
       if (length > 0xffff_ffff) break;
@@ -136,7 +136,7 @@ function readLength(block: Uint8Array): { length: number; position: number } {
 
 /** Reads an unsigned little-endian integer of 1 to 4 bytes. */
 function littleEndian(bytes: Uint8Array, position: number, count: number): number {
-  if (count > bytes.length - position) corrupt('a tag is cut off');
+  if (count > bytes.length - position) corrupt('truncated tag');
   let value = bytes[position] as number;
   if (count > 1) value |= (bytes[position + 1] as number) << 8;
   for (let index = 2; index < count; index++) value += (bytes[position + index] as number) * 2 ** (8 * index);

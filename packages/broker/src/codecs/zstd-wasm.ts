@@ -125,5 +125,5 @@ function growTo(zstd: ZstdExports, sizeInBytes: number): boolean {
 }
 
 function unexpected(): never {
-  throw new Error('zstd.wasm called a function that it should not need');
+  throw new Error('zstd.wasm called an unexpected import');
 }

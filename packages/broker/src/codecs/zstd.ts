@@ -67,18 +67,18 @@ export function scanZstd(bytes: Uint8Array, maxBytes: number): ZstdScan {
         position += 8 + view.getUint32(position + 4, true);
         continue;
       }
-      if (magic !== frameMagic) corrupt('it does not start with the magic of a frame');
+      if (magic !== frameMagic) corrupt('invalid frame magic number');
       const frame = measureFrame(view, position + 4);
       bound += frame.bound;
       position = frame.end;
       if (frame.isDeclared && bound > maxBytes) throw new DecompressedTooLargeError(codecZstd, maxBytes, bound);
     }
   } catch (error) {
-    if (error instanceof RangeError) corrupt('the data ends early');
+    if (error instanceof RangeError) corrupt('unexpected end of data');
     throw error;
   }
-  if (frames === 0) corrupt('there is no frame');
-  if (position > bytes.length) corrupt('the last frame is cut off');
+  if (frames === 0) corrupt('no frame found');
+  if (position > bytes.length) corrupt('the last frame is truncated');
   return { bound, isOneFrame: frames === 1 };
 }
 
@@ -101,7 +101,7 @@ function measureFrame(view: DataView, start: number): { end: number; bound: numb
     isLast = (block & 1) !== 0;
     const kind = (block >>> 1) & 3;
     const size = block >>> 3;
-    if (kind === 3) corrupt('a block of a reserved type');
+    if (kind === 3) corrupt('a block has a reserved type');
     // Raw and run-length blocks state their output size. A compressed block yields at most 128 KiB.
     blocksBound += kind === 2 ? maxBlockBytes : size;
     position += 3 + (kind === 1 ? 1 : size);

@@ -27,15 +27,18 @@ export function authorizerSettingsOf(view: ConfigView): AuthorizerSettings | nul
 export function checkAccess(view: ConfigView, complaints: Complaints): void {
   const overridesKey = 'max.connections.per.ip.overrides';
   if (perAddressLimits(view.string(overridesKey) ?? '') === null)
-    complaints.error(overridesKey, 'write addresses with their numbers, as 10.0.0.1:100,10.0.0.2:200; names are not looked up');
+    complaints.error(
+      overridesKey,
+      'expected address:limit pairs, such as 10.0.0.1:100,10.0.0.2:200; host names are not resolved',
+    );
   const className = (view.string(classKey) ?? '').trim();
   if (className !== '' && !isStandard(className)) {
-    complaints.error(classKey, 'only StandardAuthorizer is known, which goes by access control lists (docs/security.md)');
+    complaints.error(classKey, 'only the ACL-based StandardAuthorizer is supported (docs/security.md)');
   }
   for (const principal of superUsersOf(view.string(superUsersKey))) {
     if (/^[^:]+:./.test(principal)) continue;
-    const meant = principal.includes(',') ? 'super users are separated by semicolons' : `write User:${principal}`;
-    complaints.error(superUsersKey, `${principal} is no principal: ${meant}`);
+    const meant = principal.includes(',') ? 'separate super users with semicolons' : `use User:${principal}`;
+    complaints.error(superUsersKey, `${principal} is not a valid principal: ${meant}`);
   }
 }
 
@@ -48,8 +51,8 @@ export function warnOfAccess(view: ConfigView, complaints: Complaints): void {
   }
   if (settings.superUsers.size > 0 || settings.allowsWithoutAcl) return;
   complaints.warn(
-    `${classKey} is set without ${superUsersKey}: until there are access control lists nobody may do anything, not even ` +
-      `create them. Set ${superUsersKey}=User:<name> of an administrator, or ${openKey}=true for the time until there are`,
+    `${classKey} is set without ${superUsersKey}: until ACLs exist, all requests are denied, including those that ` +
+      `create ACLs. Set ${superUsersKey}=User:<name> for an administrator, or temporarily set ${openKey}=true`,
   );
 }
 

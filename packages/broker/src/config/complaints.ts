@@ -70,7 +70,7 @@ export function shownName(name: string): string {
 export function listed(errors: readonly string[]): string[] {
   const shown = errors.slice(0, maxListedErrors).map(printable);
   const rest = errors.length - shown.length;
-  return rest > 0 ? [...shown, `… and ${rest} more of the same kind: is this a configuration of Jackdaw?`] : shown;
+  return rest > 0 ? [...shown, `… and ${rest} more errors: is this a Jackdaw configuration file?`] : shown;
 }
 
 export function printable(sentence: string): string {

@@ -16,14 +16,14 @@ export function isYamlFile(path: string): boolean {
 }
 
 export function parseConfigFile(path: string, text: string): ParsedFile {
-  if (text.includes('\0')) return { ok: false, error: 'it is no text file: it holds bytes that are zero' };
+  if (text.includes('\0')) return { ok: false, error: 'it is not a text file: it contains NUL bytes' };
   const plain = withPlainSpaces(text);
   return isYamlFile(path) ? parseYamlFile(plain) : parsePropertiesFile(plain);
 }
 
 export function readSmallFile(path: string): string {
   const { size } = statSync(path);
-  if (size > maxConfigFileBytes) throw new Error(`it has ${size} bytes, more than ${maxConfigFileBytes}`);
+  if (size > maxConfigFileBytes) throw new Error(`it is ${size} bytes long; the limit is ${maxConfigFileBytes}`);
   return decodeText(readFileSync(path));
 }
 

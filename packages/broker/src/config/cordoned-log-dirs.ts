@@ -18,7 +18,7 @@ export function cordonedPaths(view: ConfigView, logDirs: readonly string[]): rea
 
 /** Validates the entries against the broker's log directories. Returns the problem, or null. */
 export function wrongCordon(entries: readonly string[], logDirs: readonly string[]): string | null {
-  if (entries.includes(all)) return entries.length === 1 ? null : `${all} cordons all log directories and must stand alone`;
+  if (entries.includes(all)) return entries.length === 1 ? null : `${all} cordons all log directories and must be the only entry`;
   const unknown = entries.filter((path) => !logDirs.includes(resolve(path)));
-  return unknown.length === 0 ? null : `each entry must be one of log.dirs, which these are not: ${unknown.join(', ')}`;
+  return unknown.length === 0 ? null : `these entries are not in log.dirs: ${unknown.join(', ')}`;
 }

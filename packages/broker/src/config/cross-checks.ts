@@ -38,12 +38,12 @@ export function checkValues(view: ConfigView, complaints: Complaints): void {
   atMost(view, complaints, [
     'group.min.session.timeout.ms',
     'group.max.session.timeout.ms',
-    'or no session timeout would be allowed',
+    'otherwise no session timeout would be valid',
   ]);
   atMost(view, complaints, [
     'log.cleaner.min.compaction.lag.ms',
     'log.cleaner.max.compaction.lag.ms',
-    'or a record would be due for compaction before it may be compacted',
+    'otherwise a record would be due for compaction before it is eligible',
   ]);
 }
 
@@ -54,21 +54,19 @@ export function warnOfChoices(view: ConfigView, network: NetworkConfig, complain
   warnOfAddresses(network, complaints);
   if (view.string('jackdaw.durability') === 'page-cache') {
     complaints.warn(
-      'jackdaw.durability=page-cache: records are acknowledged before they are on disk; ' +
-        'a power cut on all replicas at once loses acknowledged records (fsync is the default)',
+      'jackdaw.durability=page-cache: records are acknowledged before they are on disk, so a simultaneous power ' +
+        'failure on all replicas loses acknowledged records (the default is fsync)',
     );
   }
   const largest = view.number('message.max.bytes');
   if (largest > largestBatchBytes) {
     complaints.warn(
-      `message.max.bytes=${largest}: batches above ${largestBatchBytes} bytes are refused all the same, for no other broker ` +
-        'could have a copy; send large things as several records',
+      `message.max.bytes=${largest}: batches above ${largestBatchBytes} bytes are still rejected, because they cannot ` +
+        'be replicated; split large payloads into several records',
     );
   }
   if (view.boolean('unclean.leader.election.enable')) {
-    complaints.warn(
-      'unclean.leader.election.enable=true: a replica that is behind may become leader, losing acknowledged records',
-    );
+    complaints.warn('unclean.leader.election.enable=true: an out-of-sync replica may become leader, losing acknowledged records');
   }
   warnOfIgnored(view, complaints);
   warnOfSmallSegments(view, complaints);
@@ -76,8 +74,8 @@ export function warnOfChoices(view: ConfigView, network: NetworkConfig, complain
   warnOfAccess(view, complaints);
   if (view.isSet('zookeeper.connect') && !view.isSet('controller.quorum.voters') && network.bootstrapServers.length === 0) {
     complaints.warn(
-      'zookeeper.connect: there is no ZooKeeper here, and this broker is a cluster of its own; ' +
-        'brokers that are to form one need controller.quorum.voters',
+      'zookeeper.connect: Jackdaw does not use ZooKeeper, so this broker forms a single-node cluster; set ' +
+        'controller.quorum.voters to run several brokers as one cluster',
     );
   }
 }
@@ -94,7 +92,7 @@ function warnOfIgnored(view: ConfigView, complaints: Complaints): void {
     const successor = foreignBrokerKeys.get(name.toLowerCase())?.successor ?? null;
     return successor === null || view.isSet(successor) ? name : `${name} (use ${successor})`;
   });
-  complaints.warn(`taken and ignored, for they mean nothing here (docs/configuration.md says why): ${told.join(', ')}`);
+  complaints.warn(`these settings have no effect in Jackdaw and are ignored (see docs/configuration.md): ${told.join(', ')}`);
 }
 
 function checkClusterId(view: ConfigView, complaints: Complaints): void {
@@ -119,24 +117,24 @@ function warnOfReplication(view: ConfigView, network: NetworkConfig, complaints:
     ['replica.fetch.response.max.bytes', maxPushBytes],
   ] as const) {
     if (view.isSet(name) && view.number(name) > most) {
-      complaints.warn(`${name}=${view.number(name)} counts as ${most}: followers never get more at once`);
+      complaints.warn(`${name}=${view.number(name)} is capped at ${most}: followers never receive more at once`);
     }
   }
   if (voters > 0 && factor > voters) {
     complaints.warn(
-      `default.replication.factor=${factor} is more than the ${voters} broker(s) of controller.quorum.voters: ` +
-        'topics are created only while that many brokers are registered',
+      `default.replication.factor=${factor} exceeds the ${voters} broker(s) in controller.quorum.voters: topics can be ` +
+        'created only while that many brokers are registered',
     );
   }
   if (minIsr > factor) {
     complaints.warn(
-      `min.insync.replicas=${minIsr} is more than default.replication.factor=${factor}: ` +
-        'writes with acks=all to such a topic always fail',
+      `min.insync.replicas=${minIsr} exceeds default.replication.factor=${factor}: writes with acks=all to such topics ` +
+        'always fail',
     );
   } else if (minIsr === factor && factor > 1) {
     complaints.warn(
-      `min.insync.replicas=${minIsr} equals default.replication.factor: one broker down stops writes with acks=all; ` +
-        `${factor - 1} lets one fail`,
+      `min.insync.replicas=${minIsr} equals default.replication.factor: writes with acks=all fail when one broker is ` +
+        `down; set it to ${factor - 1} to tolerate one failure`,
     );
   }
 }
@@ -156,15 +154,15 @@ function warnOfAddresses(network: NetworkConfig, complaints: Complaints): void {
   for (const { name, host, port, advertised } of network.listeners) {
     if (advertised === null || isLoopbackHost(host) || !isLoopbackHost(advertised.host)) continue;
     complaints.warn(
-      `listener ${name} takes connections at ${addressText({ host: host === '' ? '*' : host, port })} but tells clients to use ` +
-        `${addressText(advertised)}: clients on other machines will fail; set advertised.listeners`,
+      `listener ${name} binds ${addressText({ host: host === '' ? '*' : host, port })} but advertises ` +
+        `${addressText(advertised)}: clients on other machines will fail to connect; set advertised.listeners`,
     );
   }
   const { controllerListener, linkProtection } = network;
   if (!isLoopbackHost(controllerListener.host) && linkProtection === 'none') {
     complaints.warn(
-      `${controllerListener.name} takes connections from other machines without TLS: keep its port ` +
-        `${controllerListener.port} on a network that only brokers reach`,
+      `${controllerListener.name} accepts connections from other machines without TLS: keep port ` +
+        `${controllerListener.port} on a network that only brokers can reach`,
     );
   }
 }
@@ -177,7 +175,9 @@ function warnOfGroups(view: ConfigView, complaints: Complaints): void {
   warnOfLimits({ kind: 'share', settings: [...timings, ...records] }, view, complaints);
   const unknown = unknownAssignors(view.list('group.consumer.assignors'));
   if (unknown.length > 0) {
-    complaints.warn(`group.consumer.assignors: ${unknown.join(', ')} cannot run here; there are uniform and range`);
+    complaints.warn(
+      `group.consumer.assignors: ${unknown.join(', ')} cannot be used; the supported assignors are uniform and range`,
+    );
   }
 }
 
@@ -193,15 +193,15 @@ function warnOfLimits({ kind, settings }: LimitedSettings, view: ConfigView, com
     const [least, most] = [view.number(`${key}.min.${setting}`), view.number(`${key}.max.${setting}`)];
     if (value >= least && value <= most) continue;
     complaints.warn(
-      `${key}.${setting}=${value} is not within ${key}.min.${setting}=${least} and ${key}.max.${setting}=${most}: ` +
-        'it counts for groups without a value of their own, and no group can be given it',
+      `${key}.${setting}=${value} is not between ${key}.min.${setting}=${least} and ${key}.max.${setting}=${most}: it ` +
+        'applies to groups without an override, but cannot be set as an override',
     );
   }
   const [heartbeat, session] = [view.number(`${key}.heartbeat.interval.ms`), view.number(`${key}.session.timeout.ms`)];
   if (heartbeat < session) return;
   complaints.warn(
-    `${key}.heartbeat.interval.ms=${heartbeat} is not less than ${key}.session.timeout.ms=${session}: ` +
-      `members of ${kind} groups are removed between their heartbeats`,
+    `${key}.heartbeat.interval.ms=${heartbeat} is not less than ${key}.session.timeout.ms=${session}: members of ` +
+      `${kind} groups will time out between heartbeats`,
   );
 }
 

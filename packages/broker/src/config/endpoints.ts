@@ -45,7 +45,7 @@ export function parseEndpoints(texts: readonly string[]): Parsed<Endpoint[]> {
     if (!address.ok) return { ok: false, error: `"${text}": ${address.error}` };
     const name = (match[1] ?? '').toUpperCase();
     if (endpoints.some((endpoint) => endpoint.name === name)) {
-      return { ok: false, error: `the listener ${name} comes twice; each listener needs a name of its own` };
+      return { ok: false, error: `duplicate listener ${name}; each listener needs a unique name` };
     }
     endpoints.push({ name, ...address.value });
   }
@@ -62,12 +62,15 @@ export function parseVoters(texts: readonly string[]): Parsed<VoterConfig[]> {
     const id = Number(match[1]);
     if (id > 2 ** 31 - 1) return { ok: false, error: `"${text}": the id must be at most 2147483647` };
     if (isWildcardHost(address.value.host)) {
-      return { ok: false, error: `"${text}": the other brokers cannot connect to "${address.value.host}"; name the host` };
+      return {
+        ok: false,
+        error: `"${text}": other brokers cannot connect to "${address.value.host}"; specify a host name or address`,
+      };
     }
-    if (voters.some((voter) => voter.id === id)) return { ok: false, error: `the id ${id} comes twice` };
+    if (voters.some((voter) => voter.id === id)) return { ok: false, error: `duplicate id ${id}` };
     const { host, port } = address.value;
     if (voters.some((voter) => voter.host === host && voter.port === port)) {
-      return { ok: false, error: `the address ${host}:${port} comes twice` };
+      return { ok: false, error: `duplicate address ${host}:${port}` };
     }
     voters.push({ id, host, port });
   }
@@ -90,7 +93,7 @@ export function parseAddress(text: string, limits: { readonly minPort: number })
   const match = /^(?:\[([0-9A-Fa-f:.%]+)\]|([A-Za-z0-9._-]*)):(\d{1,5})$/.exec(text);
   if (match === null) {
     const hint = /:.*:/.test(text) && !text.startsWith('[') ? ' (an IPv6 address goes in brackets: [::1]:9092)' : '';
-    return { ok: false, error: `"${text}" is not host:port${hint}` };
+    return { ok: false, error: `"${text}" is not of the form host:port${hint}` };
   }
   const port = Number(match[3]);
   if (port < limits.minPort || port > 65_535) {

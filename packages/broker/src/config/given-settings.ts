@@ -79,9 +79,9 @@ function addFile(settings: Settings, { entries, error }: ConfigFile, path: strin
     const origin: SettingOrigin = { source: 'file', place: `${path} line ${line}` };
     if (settings.add({ name, value, origin, isVerbatim: isYamlFile(path) })) known++;
   }
-  if (entries.length === 0) settings.warn(`configuration file ${path} sets nothing: the defaults count`);
+  if (entries.length === 0) settings.warn(`configuration file ${path} contains no settings: using the defaults`);
   if (known > 0 || entries.length < minForeignNames) return;
-  const what = `a broker has none of its ${entries.length} settings (the first is ${shownName(entries[0]?.name ?? '')})`;
+  const what = `none of its ${entries.length} settings is a broker config (the first is ${shownName(entries[0]?.name ?? '')})`;
   settings.errors.push(`configuration file ${path}: ${what}; is it the right file?`);
 }
 
@@ -103,8 +103,11 @@ function addVariables(settings: Settings, entries: readonly EnvironmentEntry[], 
       continue;
     }
     if (hasLostBackslash === true && brokerKeyNamed(name)?.sensitive === true) {
-      const remedy = `${environmentName(name)} is taken as it is`;
-      settings.warn(`${variable}: a backslash begins an escape, as in Kafka's images, and \\\\ is one; ${remedy}`);
+      const remedy = `${environmentName(name)} takes the value literally`;
+      settings.warn(
+        `${variable}: a backslash starts an escape sequence, as in Kafka's images, so write \\\\ for a literal one; ` +
+          `${remedy}`,
+      );
     }
     if (variable.startsWith('KAFKA_CFG_')) aliased.push(variable);
     const text = isFile ? readSecretFile(value, readFile) : { ok: true as const, value };
@@ -114,7 +117,7 @@ function addVariables(settings: Settings, entries: readonly EnvironmentEntry[], 
     else settings.errors.push(`${name} (from ${variable}): ${text.error}`);
   }
   if (aliased.length > 0) {
-    settings.warn(`KAFKA_CFG_ is taken for KAFKA_ (an alias, for Bitnami's files): ${aliased.join(', ')}`);
+    settings.warn(`KAFKA_CFG_ is treated as an alias of KAFKA_, for Bitnami compatibility: ${aliased.join(', ')}`);
   }
 }
 
@@ -137,7 +140,7 @@ function readFlags({ flags = new Map(), sets = [] }: GivenOptions): Flag[] {
 
 function addFlags(settings: Settings, flags: readonly Flag[]): void {
   for (const { name, value, place } of flags) {
-    if (name === '') settings.errors.push(`${place}: it must be key=value`);
+    if (name === '') settings.errors.push(`${place}: expected key=value`);
     else settings.add({ name, value, origin: { source: 'flag', place } });
   }
 }

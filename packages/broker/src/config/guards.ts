@@ -13,7 +13,7 @@ export function checkGuards(view: ConfigView, complaints: Complaints): void {
   const all = new Set([...ignored, ...missing.map(({ guard }) => guard.name)]);
   for (const { name, value, guard } of missing) {
     if (ignored.includes(guard.name)) continue;
-    complaints.error(name, `${guardProblem(guard, value)}. To start all the same, set ${ignoredKey}=${[...all].join(',')}`);
+    complaints.error(name, `${guardProblem(guard, value)}. To start anyway, set ${ignoredKey}=${[...all].join(',')}`);
   }
 }
 
@@ -21,7 +21,7 @@ export function checkGuards(view: ConfigView, complaints: Complaints): void {
 export function ignoredGuards(view: ConfigView): string[] {
   return missingGuards(view).map(({ name, value, guard }) => {
     if (!guard.preventsStartup) return `${name}=${value} is ignored, as in Kafka 4: ${guard.lost}; ${guardRemedy(guard, value)}`;
-    return `${name} is ignored, for ${ignoredKey} names it: ${guard.lost}`;
+    return `${name} is ignored because it is listed in ${ignoredKey}: ${guard.lost}`;
   });
 }
 

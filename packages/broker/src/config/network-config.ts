@@ -156,7 +156,10 @@ function derivedController(input: NetworkInput, kafka: Endpoint | undefined, vot
   const kafkaPort = kafka?.port ?? 0;
   const port = kafkaPort === 0 ? 0 : kafkaPort + controllerPortOffset;
   if (port > 65_535) {
-    input.complaints.error('listeners', `the controller listener would get port ${port}; give it one, as ${name}://host:port`);
+    input.complaints.error(
+      'listeners',
+      `the controller listener would default to port ${port}; set its port explicitly, as ${name}://host:port`,
+    );
   }
   return { name, host, port };
 }
@@ -178,7 +181,10 @@ function checkPorts(input: NetworkInput, endpoints: readonly Endpoint[]): void {
   for (const endpoint of endpoints) {
     const other = taken.find((candidate) => endpoint.port !== 0 && collide(candidate, endpoint));
     if (other !== undefined) {
-      complaints.error('listeners', `${other.name} and ${endpoint.name} both take port ${endpoint.port}; give each its own`);
+      complaints.error(
+        'listeners',
+        `${other.name} and ${endpoint.name} both use port ${endpoint.port}; give each a different port`,
+      );
     }
     taken.push(endpoint);
   }
@@ -190,12 +196,15 @@ function checkPorts(input: NetworkInput, endpoints: readonly Endpoint[]): void {
     if (clash !== undefined) {
       complaints.error(
         `${http.name}.port`,
-        `the listener ${clash.name} takes this port; choose another one, 0 for a free one or -1 for none`,
+        `the listener ${clash.name} already uses this port; choose another, or use 0 for a free port or -1 to disable ` + 'it',
       );
     }
   }
   if (view.isSet('admin.port') && api.port > 0 && collide(admin, api)) {
-    complaints.error('schema.registry.port', 'admin.port is the same; choose another one, 0 for a free one or -1 for none');
+    complaints.error(
+      'schema.registry.port',
+      'admin.port uses the same port; choose another, or use 0 for a free port or -1 to disable it',
+    );
   }
 }
 
@@ -213,7 +222,7 @@ function listenerProtocols({ view, complaints }: NetworkInput): (name: string) =
   const known = map.ok ? map.value : new Map<string, string>();
   for (const [name, protocol] of known) {
     if (isSecurityProtocol(protocol)) continue;
-    complaints.error(key, `${protocol}, for ${name}, is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL`);
+    complaints.error(key, `invalid protocol ${protocol} for ${name}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`);
   }
   return (name) => {
     const protocol = known.get(name) ?? name;
@@ -245,8 +254,8 @@ function checkAdvertised(input: NetworkInput, advertised: readonly Endpoint[], e
       const shown = addressText(endpoint);
       complaints.error(
         'advertised.listeners',
-        `${endpoint.name}://${shown} is no address that a client can connect to; ` +
-          'write the name or address by which clients reach this broker',
+        `clients cannot connect to ${endpoint.name}://${shown}; use the host name or address at which they reach this ` +
+          'broker',
       );
     }
   }
@@ -263,8 +272,8 @@ function listenerOf(input: NetworkInput, endpoint: Endpoint, advertised: readonl
     const { name, port } = endpoint;
     input.complaints.error(
       'listeners',
-      `${name} binds ${addressText(endpoint)}, which no client can connect to, and nothing else is advertised; ` +
-        `set advertised.listeners=${name}://<host that clients use>:${port}`,
+      `${name} binds ${addressText(endpoint)}, which clients cannot connect to, and has no advertised address; set ` +
+        `advertised.listeners=${name}://<host that clients use>:${port}`,
     );
   }
   return { ...endpoint, advertised: { host: endpoint.host === '' ? input.hostname : endpoint.host, port: endpoint.port } };
@@ -280,8 +289,8 @@ interface ControllerParts {
 function controllerListenerOf(input: NetworkInput, { controller, advertised, voter }: ControllerParts): Place {
   if (voter !== undefined && voter.port !== controller.port) {
     input.complaints.warn(
-      `controller.quorum.voters says port ${voter.port} of this node, but ${controller.name} listens on ${controller.port}: ` +
-        'right only if something forwards the one to the other',
+      `controller.quorum.voters lists port ${voter.port} for this node, but ${controller.name} listens on ` +
+        `${controller.port}: this works only with port forwarding`,
     );
   }
   const told = advertised.find(({ name }) => name === controller.name) ?? voter;
@@ -299,7 +308,7 @@ function bootstrapOf(input: NetworkInput): Address[] {
   return input.view.list(bootstrapKey).flatMap((text) => {
     const parsed = parseAddress(text, { minPort: 1 });
     if (parsed.ok && !isWildcardHost(parsed.value.host)) return [parsed.value];
-    input.complaints.error(bootstrapKey, parsed.ok ? `"${text}" names no host` : parsed.error);
+    input.complaints.error(bootstrapKey, parsed.ok ? `"${text}" does not specify a host` : parsed.error);
     return [];
   });
 }
@@ -322,19 +331,22 @@ function checkVoters(input: NetworkInput, voters: readonly VoterConfig[]): void 
   if (voters.length === 0) {
     if (roles.controller || complaints.errors.length > 0 || view.list(bootstrapKey).length > 0) return;
     const remedy = `set ${bootstrapKey}=host:port,…`;
-    complaints.error(key, `a node without the controller role must be told where the controllers are: ${remedy}`);
+    complaints.error(key, `a node without the controller role needs the controllers' addresses: ${remedy}`);
     return;
   }
   if (!voterCounts.includes(voters.length)) {
-    const reason = voters.length % 2 === 0 ? 'an even number tolerates no more failures than one less' : 'more only slow it down';
-    complaints.error(key, `${voters.length} voters; a quorum has 1, 3 or 5 (${reason})`);
+    const reason =
+      voters.length % 2 === 0
+        ? 'an even number tolerates no more failures than one voter fewer'
+        : 'more voters only slow it down';
+    complaints.error(key, `${voters.length} voters are listed; a quorum must have 1, 3 or 5 (${reason})`);
   }
   if (roles.controller && !isVoter) {
     const ids = voters.map(({ id }) => id).join(', ');
     complaints.error(
       key,
-      `node.id=${nodeId} has the controller role but is not among the voters (${ids}); change node.id, or, to add a voter to ` +
-        `a cluster that runs, set ${bootstrapKey} in place of this key`,
+      `node.id=${nodeId} has the controller role but is not among the voters (${ids}); change node.id or, to add a ` +
+        `voter to a running cluster, set ${bootstrapKey} instead of this key`,
     );
   }
   if (!roles.controller && isVoter) {

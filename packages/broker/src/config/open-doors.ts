@@ -16,14 +16,14 @@ export function openDoors({ view, linkProtection, controllerListener }: DoorSett
   return [
     ...(isOpenToBrokers
       ? [
-          `jackdaw.plaintext.brokers.allowed=true: whoever reaches ${name}, port ${port}, can join as a broker ` +
-            'without any secret, and read and change everything. Remove it once no broker speaks PLAINTEXT any more',
+          `jackdaw.plaintext.brokers.allowed=true: anyone who can reach ${name} on port ${port} can join as a broker ` +
+            'without authenticating, and read or change all data. Remove this setting once no broker uses PLAINTEXT',
         ]
       : []),
     ...(isOpenWithoutAcl
       ? [
-          'allow.everyone.if.no.acl.found=true: everybody may do everything with what no ACL names. ' +
-            'Remove it once there are ACLs for all who need them',
+          'allow.everyone.if.no.acl.found=true: every principal has full access to resources without ACLs. Remove this ' +
+            'setting once all required ACLs exist',
         ]
       : []),
   ];

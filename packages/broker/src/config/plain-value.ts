@@ -24,12 +24,12 @@ export function plainValue(key: ConfigKey, value: string, source: SettingSource)
   if (key.sensitive || key.name === 'cluster.id' || (key.status === 'accepted' && textTypes.has(key.type))) return { value };
   const bare = withoutQuotes(key, value);
   if (bare !== value && directoryKeys.has(key.name)) {
-    return { error: `the quotes would be part of the name, and nobody would find the data; write ${key.name}=${bare}` };
+    return { error: `the quotes would be part of the directory name; write ${key.name}=${bare}` };
   }
   // The shell has already removed any comment from a flag.
   if (bare !== value || source === 'flag' || !commentStart.test(value)) return { value: bare };
   const meant = withoutQuotes(key, value.slice(0, value.search(commentStart)).trimEnd());
-  return { error: `a comment behind a value becomes part of it; give it a line of its own, and write ${key.name}=${meant}` };
+  return { error: `a trailing comment becomes part of the value; move it to its own line, and write ${key.name}=${meant}` };
 }
 
 function withoutQuotes(key: ConfigKey, value: string): string {

@@ -63,7 +63,7 @@ export class Settings {
     const told = this.#passedOver.slice(0, maxToldNames);
     const more = this.#passedOver.length - told.length;
     const rest = more === 0 ? '' : ` and ${more} more`;
-    return [...this.#warnings, `passed over, for a broker has no such setting: ${told.join(', ')}${rest}`];
+    return [...this.#warnings, `ignoring unknown settings: ${told.join(', ')}${rest}`];
   }
 
   /** Adds a setting, or records its error. Returns false if the name is not a broker config. */
@@ -71,7 +71,7 @@ export class Settings {
     const { name, origin } = setting;
     const key = brokerConfigKeys.get(name) ?? brokerConfigKeys.get(name.toLowerCase());
     if (key !== undefined) {
-      if (key.name !== name) this.warn(`${name} (from ${origin.place}) is taken for ${key.name}: keys are in small letters`);
+      if (key.name !== name) this.warn(`${name} (from ${origin.place}) is treated as ${key.name}: keys are lowercase`);
       this.#addKnown(key, setting);
       return true;
     }
@@ -82,7 +82,7 @@ export class Settings {
     }
     const meant = this.#misspelt(name);
     if (meant !== null) {
-      const hint = `did you mean ${meant}?; docs/configuration.md lists all`;
+      const hint = `did you mean ${meant}? See docs/configuration.md for all keys`;
       this.errors.push(`${shownName(name)} (from ${origin.place}): no such key; ${hint}`);
       return true;
     }
@@ -162,9 +162,10 @@ export class Settings {
       return null;
     }
     if (key.sensitive && withoutProvider.test(setting.value)) {
-      const remedy = '${env:NAME} would stand for a variable';
+      const remedy = 'use ${env:NAME} to refer to an environment variable';
       this.warn(
-        `${setting.name} (from ${setting.origin.place}) has a \${…} without a provider, which is taken as it stands; ${remedy}`,
+        `${setting.name} (from ${setting.origin.place}) contains \${…} without a config provider, so it is used ` +
+          `literally; ${remedy}`,
       );
     }
     return resolved.isSame ? setting : { ...setting, value: resolved.value };
@@ -177,7 +178,7 @@ export class Settings {
 
   #hint(name: string): string {
     const ofBrokers = topicConfigKeys.get(name)?.synonyms[0]?.name;
-    if (ofBrokers !== undefined) return `: topics have it, for brokers it is ${ofBrokers}`;
+    if (ofBrokers !== undefined) return `: this is a topic config; the broker config is ${ofBrokers}`;
     const nearest = this.#passedOver.length < maxToldNames ? nearestName(name, brokerConfigKeys.keys()) : null;
     return nearest === null ? '' : `: did you mean ${nearest}?`;
   }
@@ -193,7 +194,7 @@ export class Settings {
     }
     const { value } = plain;
     if (value !== setting.value) {
-      this.warn(`${settingText(key.name, setting.value, origin)}: taken without the quotes, which mean nothing here`);
+      this.warn(`${settingText(key.name, setting.value, origin)}: the quotes are not needed and were removed`);
     }
     const parsed = parseConfigValue(key, value);
     if (parsed.ok) {
@@ -207,7 +208,7 @@ export class Settings {
   #put({ name, value, origin }: Setting): void {
     const earlier = this.origins.get(name);
     if (earlier?.source === origin.source && this.values.get(name) !== value) {
-      this.warn(`${shownName(name)} is set twice: ${origin.place} goes before ${earlier.place}`);
+      this.warn(`${shownName(name)} is set twice: ${origin.place} overrides ${earlier.place}`);
     }
     this.values.set(name, value);
     this.origins.set(name, origin);

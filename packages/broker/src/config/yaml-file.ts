@@ -16,7 +16,7 @@ export function parseYamlFile(content: string): ParsedFile {
   const text = content.replaceAll(/\r\n?/g, '\n');
   const lineCounter = new LineCounter();
   const deepLine = tooDeepLine(text);
-  if (deepLine !== null) return { ok: false, error: `line ${deepLine}: it is nested too deeply; no key has so many parts` };
+  if (deepLine !== null) return { ok: false, error: `line ${deepLine}: the nesting is too deep for any config key` };
   // The library's pretty errors and duplicate key check can take minutes on a large file.
   const options = { schema: 'failsafe', lineCounter, uniqueKeys: false, prettyErrors: false } as const;
   const document = parseDocument(text, options);
@@ -27,7 +27,7 @@ export function parseYamlFile(content: string): ParsedFile {
   }
   if (document.contents === null) return { ok: true, entries: [] };
   if (!isMap(document.contents)) {
-    const hint = /^[\w.]+=/m.test(text) ? '; lines of the form key=value belong into a .properties file' : '';
+    const hint = /^[\w.]+=/m.test(text) ? '; lines of the form key=value belong in a .properties file' : '';
     return { ok: false, error: `the file must be a map of keys to values${hint}` };
   }
   const flattening: Flattening = { entries: [], lineOf: (offset) => lineCounter.linePos(offset).line, error: null };
@@ -51,7 +51,7 @@ function flattenMap(pairs: readonly Pair[], prefix: string, flattening: Flatteni
       return;
     }
     const name = prefix === '' ? String(key.value) : `${prefix}.${String(key.value)}`;
-    if (seen.has(name)) flattening.error ??= `line ${line}: ${name} comes twice; leave one of them`;
+    if (seen.has(name)) flattening.error ??= `line ${line}: duplicate key ${name}; remove one of them`;
     seen.add(name);
     if (name.split('.').length > maxDepth) {
       flattening.error ??= `line ${line}: ${name} is nested more than ${maxDepth} deep`;
@@ -74,7 +74,7 @@ function flattenValue(value: Node | null, at: { name: string; line: number }, fl
     return;
   }
   if (!isScalar(value)) {
-    flattening.error ??= `line ${at.line}: ${at.name} is an alias, which configuration files may not hold`;
+    flattening.error ??= `line ${at.line}: ${at.name} is a YAML alias, which is not allowed in configuration files`;
     return;
   }
   // With the failsafe schema, every scalar is a string.

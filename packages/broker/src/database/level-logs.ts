@@ -78,7 +78,7 @@ function lostSyncedData(directory: string, problem: string): StorageError {
   const lastResort =
     `If no other voter has the metadata, restore a backup, or remove ${join(directory, syncMarkFile)} ` +
     'to start without the lost changes (keep a copy of the directory)';
-  return new StorageError('corrupt', directory, `the quorum's database is damaged: ${problem}. ${lastResort}`);
+  return new StorageError('corrupt', directory, `the quorum's database is corrupt: ${problem}. ${lastResort}`);
 }
 
 /** Returns the log up to its first torn record. */
@@ -90,7 +90,7 @@ function checkLog(directory: string, path: string, onDamagedFile?: (damage: Dama
     const bit = flippedBit(log, start);
     if (bit === null && isTornWrite(log, start)) break;
     if (bit === null) {
-      const message = `the quorum's database is damaged: ${path}: its record at ${start} is not what was written`;
+      const message = `the quorum's database is corrupt: ${path}: the record at byte ${start} fails its checksum`;
       throw new StorageError('corrupt', directory, message);
     }
     const position = start + (bit >>> 3);
@@ -99,7 +99,7 @@ function checkLog(directory: string, path: string, onDamagedFile?: (damage: Dama
     onDamagedFile?.({
       path,
       problem: `a bit has flipped at byte ${position}`,
-      consequence: 'the bit is corrected, and nothing is lost',
+      consequence: 'the bit was corrected, and no data was lost',
     });
   }
   return log.subarray(0, start);

@@ -35,9 +35,9 @@ export function expectSoundTables(directory: string, tables: ReadonlyMap<number,
     const file = join(directory, `${String(number).padStart(6, '0')}.ldb`);
     const table = contentOf(directory, file);
     if (table === undefined) continue;
-    const problem = table.length === size ? problemOf(table) : `it has ${table.length} bytes and not ${size}`;
+    const problem = table.length === size ? problemOf(table) : `it has ${table.length} bytes instead of ${size}`;
     if (problem !== undefined)
-      throw new StorageError('corrupt', directory, `the quorum's database is damaged: ${file}: ${problem}`);
+      throw new StorageError('corrupt', directory, `the quorum's database is corrupt: ${file}: ${problem}`);
   }
 }
 
@@ -56,15 +56,15 @@ function contentOf(directory: string, file: string): Uint8Array | undefined {
 function problemOf(table: Uint8Array): string | undefined {
   const view = new DataView(table.buffer, table.byteOffset, table.byteLength);
   const end = table.length - footerBytes;
-  if (end < 0 || view.getBigUint64(table.length - 8, true) !== magic) return 'it does not end as a table does';
+  if (end < 0 || view.getBigUint64(table.length - 8, true) !== magic) return 'its footer has an invalid magic number';
   const others = placeAt(table, end);
   const index = others && placeAt(table, others.next);
   if (others === undefined || index === undefined) return 'its footer cannot be read';
   for (const list of [others.place, index.place]) {
     const places = hasSoundBlock(view, list) ? placesIn(table, list) : undefined;
-    if (places === undefined) return `its index at ${list.offset} is not what was written`;
+    if (places === undefined) return `its index at byte ${list.offset} fails the checksum`;
     const wrong = places.find((place) => !hasSoundBlock(view, place));
-    if (wrong !== undefined) return `its block at ${wrong.offset} is not what was written`;
+    if (wrong !== undefined) return `its block at byte ${wrong.offset} fails the checksum`;
   }
   return undefined;
 }

@@ -46,11 +46,7 @@ export function sealed(key: string, value: Uint8Array): Buffer {
 function unsealed(key: string, stored: Buffer): Buffer {
   const value = stored.subarray(sealBytes);
   if (stored.length < sealBytes || stored.readUInt32BE() !== sumOf(key, value))
-    throw new StorageError(
-      'corrupt',
-      'raft',
-      `the quorum's database is damaged: the checksum of ${JSON.stringify(key)} is wrong`,
-    );
+    throw new StorageError('corrupt', 'raft', `the quorum's database is corrupt: checksum mismatch for ${JSON.stringify(key)}`);
   return value;
 }
 

@@ -65,7 +65,10 @@ export class LineBursts {
   #summariseLater(window: Window, level: Level, message: string): void {
     const summarise = (): void => {
       this.#summaries.delete(timer);
-      this.#logger[level]({ more: window.untold }, `${message}: more of them in the same second, each at the debug level`);
+      this.#logger[level](
+        { more: window.untold },
+        `${message}: further occurrences in the same second were logged at debug level`,
+      );
     };
     const timer = this.#timers.setTimer(window.beganMs + windowMs - this.#clock.monotonicMs(), summarise);
     this.#summaries.set(timer, summarise);

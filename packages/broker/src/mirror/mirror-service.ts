@@ -173,7 +173,7 @@ export class MirrorService {
 
   #connect(name: string): ReturnType<typeof connectTo> {
     const mirror = this.#mirrors.get(name);
-    if (mirror === undefined) return Promise.reject(new Error(`mirror ${name} is gone`));
+    if (mirror === undefined) return Promise.reject(new Error(`mirror ${name} no longer exists`));
     if (mirror.connectionProblem !== null) return Promise.reject(new Error(mirror.connectionProblem));
     return connectTo(mirror.definition, this.#host.platform);
   }

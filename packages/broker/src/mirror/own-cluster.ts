@@ -71,7 +71,7 @@ export class OwnCluster implements TargetCluster {
     };
     const { topics: results } = await controller.call(controllerApis.createTopics, request, timeoutMs);
     const failed = results.find(({ errorCode }) => errorCode !== 0 && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS);
-    if (failed !== undefined) throw failure(`topic ${failed.name ?? ''} cannot be created`, failed);
+    if (failed !== undefined) throw failure(`failed to create topic ${failed.name ?? ''}`, failed);
   }
 
   async addPartitions(name: string, count: number): Promise<void> {
@@ -80,7 +80,7 @@ export class OwnCluster implements TargetCluster {
     const [result] = results;
     // Another broker may have added them.
     if (result !== undefined && result.errorCode !== 0 && result.errorCode !== ErrorCode.INVALID_PARTITIONS) {
-      throw failure(`topic ${name} cannot get ${count} partitions`, result);
+      throw failure(`failed to increase topic ${name} to ${count} partitions`, result);
     }
   }
 
@@ -110,7 +110,7 @@ export class OwnCluster implements TargetCluster {
     if (image().topicByName(offsetsTopic) === null) await createTopic(offsetsTopic);
     const partitions = image().topicByName(offsetsTopic)?.partitions;
     const leader = partitions?.get(partitionFor(groupId, partitions.size))?.leader ?? -1;
-    if (leader < 0) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, `group ${groupId} has no coordinator now`);
+    if (leader < 0) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, `no coordinator is available for group ${groupId}`);
     const topics = grouped(offsets, ({ topic }) => topic);
     const request = {
       groupId,
@@ -130,7 +130,7 @@ export class OwnCluster implements TargetCluster {
     if (codes.some((code) => ofLivingGroups.has(code))) return false;
     const failed = codes.find((code) => code !== ErrorCode.NONE);
     if (failed === undefined) return true;
-    throw new KafkaError(failed, `they cannot be committed: ${errorName(failed)}`);
+    throw new KafkaError(failed, `the offset commit failed: ${errorName(failed)}`);
   }
 
   async progressOf(names: readonly string[]): Promise<ReadonlyMap<string, readonly PartitionProgress[]>> {
@@ -178,7 +178,7 @@ export class OwnCluster implements TargetCluster {
     }));
     const { results } = await this.#broker.controller.call(controllerApis.createAcls, { creations }, timeoutMs);
     const failed = results.find(({ errorCode }) => errorCode !== 0);
-    if (failed !== undefined) throw failure('access control lists cannot be taken over', failed);
+    if (failed !== undefined) throw failure('failed to copy ACLs', failed);
   }
 
   async setQuotas(quotas: readonly EntityQuotas[]): Promise<void> {
@@ -190,7 +190,7 @@ export class OwnCluster implements TargetCluster {
     const request = { entries, validateOnly: false };
     const response = await this.#broker.controller.call(controllerApis.alterClientQuotas, request, timeoutMs);
     const failed = response.entries.find(({ errorCode }) => errorCode !== 0);
-    if (failed !== undefined) throw failure('quotas cannot be taken over', failed);
+    if (failed !== undefined) throw failure('failed to copy quotas', failed);
   }
 
   async #alter(resource: {
@@ -201,7 +201,8 @@ export class OwnCluster implements TargetCluster {
     const request = { resources: [resource], validateOnly: false };
     const { responses } = await this.#broker.controller.call(controllerApis.incrementalAlterConfigs, request, timeoutMs);
     const [response] = responses;
-    if (response !== undefined && response.errorCode !== 0) throw failure(`${resource.resourceName} cannot be changed`, response);
+    if (response !== undefined && response.errorCode !== 0)
+      throw failure(`failed to alter the configs of ${resource.resourceName}`, response);
   }
 }
 

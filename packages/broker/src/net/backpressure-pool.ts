@@ -75,7 +75,7 @@ export class BackpressurePool {
   }
 
   #lease(client: PoolClient): Lease {
-    const reason = `${this.#options.description} is full, and this user holds more than a fair share`;
+    const reason = `${this.#options.description} is exhausted, and this user holds more than a fair share`;
     return this.#budget.open(client.owner, () => client.close(reason));
   }
 
@@ -131,7 +131,7 @@ export class BackpressurePool {
       if (count >= most) [victim, most] = [waiting, count];
     }
     this.#stopWaiting(victim);
-    victim.client.close(`${description} is full, and ${maxWaiting} connections already wait for it`);
+    victim.client.close(`${description} is exhausted, and ${maxWaiting} connections are already waiting for it`);
   }
 
   #stopWaiting(entry: Entry): void {
@@ -166,7 +166,7 @@ export class BackpressurePool {
     const nowMs = clock.monotonicMs();
     for (const entry of this.#entries) {
       if (entry.lease.amount === 0 || entry.client.isStalled?.(nowMs) !== true) continue;
-      entry.client.close(`${description} is full, and this connection has stopped in the middle of a request`);
+      entry.client.close(`${description} is exhausted, and this connection stalled in the middle of a request`);
     }
     this.#planGrant();
   };

@@ -100,8 +100,8 @@ export class FrameReader {
 
   #checkLength(length: number): number {
     if (length >= this.#minFrameBytes && length <= this.#maxFrameBytes) return length;
-    const taken = `this listener takes ${this.#minFrameBytes} to ${this.#maxFrameBytes}`;
-    throw new FrameLengthError(`frame of ${length} bytes announced; ${taken}${otherProtocol(length)}`);
+    const taken = `this listener accepts ${this.#minFrameBytes} to ${this.#maxFrameBytes} bytes`;
+    throw new FrameLengthError(`invalid frame size of ${length} bytes; ${taken}${otherProtocol(length)}`);
   }
 }
 
@@ -110,10 +110,10 @@ const minRequestBytes = 8;
 
 /** Recognizes the first bytes of TLS or HTTP in an invalid length, and returns a hint for the error message. */
 function otherProtocol(length: number): string {
-  if (length >>> 16 === 0x1603) return ' (the client speaks TLS, and this listener does not: see security.protocol)';
+  if (length >>> 16 === 0x1603) return ' (the client uses TLS, but this listener does not: check security.protocol)';
   return /^(GET|POST|HEAD|PRI) ?/.test(
     String.fromCharCode(length >>> 24, (length >> 16) & 0xff, (length >> 8) & 0xff, length & 0xff),
   )
-    ? ' (the client speaks HTTP)'
+    ? ' (the client sent an HTTP request)'
     : '';
 }

@@ -118,7 +118,7 @@ class ConnectionLimiter {
 
   #refusal(address: string, { open, own }: Door): string | null {
     const { quotas } = this.#options;
-    if (open >= own.most()) return `max.connections=${own.most()} of the listener reached`;
+    if (open >= own.most()) return `the listener's max.connections=${own.most()} reached`;
     if ((own.isApart === true ? open : this.#open) >= quotas.most()) return `max.connections=${quotas.most()} reached`;
     const most = quotas.mostOf(address);
     return (this.#perAddress.get(address) ?? 0) >= most ? `max.connections.per.ip=${most} reached` : null;

@@ -113,7 +113,7 @@ export class Listener {
 
   #onSocket(socket: ClientSocket): void {
     const ip = socket.remoteAddress;
-    const refusal = ip === undefined ? 'gone already' : this.#refusal(ip);
+    const refusal = ip === undefined ? 'the client has already disconnected' : this.#refusal(ip);
     if (ip === undefined || refusal !== null) {
       socket.destroy();
       this.#options.onRefused(ip ?? '-', refusal ?? '');
@@ -181,7 +181,7 @@ export class Listener {
     for (const [stranger, { sinceMs }] of this.#strangers) {
       if (!(stranger instanceof Connection) || now - sinceMs <= guard.loginTimeoutMs) continue;
       guard.onLoginTimeout(stranger);
-      stranger.close(`no login within jackdaw.login.timeout.ms=${guard.loginTimeoutMs}`);
+      stranger.close(`not authenticated within jackdaw.login.timeout.ms=${guard.loginTimeoutMs}`);
     }
   }
 

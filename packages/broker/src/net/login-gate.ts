@@ -37,14 +37,14 @@ function refuse(connection: Connection, login: SaslLogin, { frame, slot }: { fra
       if (answer === null) slot.skip();
       else slot.send([lengthOf(answer), answer]);
     });
-    answered.catch((error: unknown) => slot.abort(`login failed: ${String(error)}`));
+    answered.catch((error: unknown) => slot.abort(`authentication failed: ${String(error)}`));
   } else if (login.isDone) {
     login.onExpired();
-    slot.abort('the login has ended (connections.max.reauth.ms, or its token), and the client has not logged in again');
+    slot.abort('the SASL session expired (connections.max.reauth.ms or token expiry), and the client did not re-authenticate');
   } else {
     const apiKey = frame.length < minRequestBytes ? -1 : frame.readInt16BE(0);
-    const what = apiDefinitions.get(apiKey)?.name ?? 'something that is no request';
-    void login.onOtherRequest(what).then(() => slot.abort(`${what} before the login`));
+    const what = apiDefinitions.get(apiKey)?.name ?? 'an invalid request';
+    void login.onOtherRequest(what).then(() => slot.abort(`received ${what} before authentication`));
   }
   if (connection.isClosed) slot.skip();
 }

@@ -129,12 +129,13 @@ class RunningNode implements Broker {
   async #close(): Promise<void> {
     const { core, membership, environment } = this.#parts;
     const { config, health, platform, log } = environment;
-    health.onStopping(new Error('the broker was stopped before it served'));
+    health.onStopping(new Error('the broker was stopped before it became ready'));
     const startedMs = platform.clock.monotonicMs();
     if (config.roles.broker && config.view.boolean('controlled.shutdown.enable')) {
       const outcome = await membership.lifecycle.shutDown(controlledShutdownMs);
-      if (outcome === 'notLetGo') log.warn({}, 'no controller has taken over the leaderships in time; stopping without');
-      if (outcome === 'noQuorum') log.info({}, 'a majority of the voters has stopped: no controller is waited for');
+      if (outcome === 'notLetGo')
+        log.warn({}, 'controlled shutdown timed out; stopping without transferring partition leadership');
+      if (outcome === 'noQuorum') log.info({}, 'a majority of the voters has stopped; skipping controlled shutdown');
     }
     // Transfer quorum leadership, so that the next controller does not have to wait for an election timeout.
     await core.quorum.handOver(config.view.number('controller.quorum.election.timeout.ms'));
@@ -144,7 +145,7 @@ class RunningNode implements Broker {
 
   async #tearDown(isClean: boolean): Promise<void> {
     const { core, membership, ownVote, ports, web, logManager, maintenance, metrics, environment } = this.#parts;
-    environment.health.onStopping(new Error('the broker was stopped before it served'));
+    environment.health.onStopping(new Error('the broker was stopped before it became ready'));
     membership.stop();
     ownVote?.close();
     // A failed disk may also hang, so leave the cluster first to let the other nodes notice immediately.
@@ -187,7 +188,7 @@ class RunningNode implements Broker {
       await logManager.checkpointHighWatermarks((log) => highWatermark(services, log));
       await logManager.shutdown({ brokerEpoch: registration.brokerEpoch });
     } catch (error) {
-      environment.log.error(error, 'the logs could not be closed cleanly; the next start will check them');
+      environment.log.error(error, 'failed to close the logs cleanly; they will be recovered at the next startup');
     }
   }
 
@@ -196,14 +197,14 @@ class RunningNode implements Broker {
     const { membership, environment } = this.#parts;
     const { log, health, options } = environment;
     if (this.#closing !== null) {
-      log.error(error, 'this node cannot go on; it is stopping already');
+      log.error(error, 'fatal error during shutdown');
       // Abort the controlled shutdown, which can no longer complete.
       membership.lifecycle.stop();
       return;
     }
-    log.fatal(error, 'this node cannot go on');
+    log.fatal(error, 'fatal error, shutting down');
     health.onStopping(error);
-    const killed = this.kill().catch((failure: unknown) => log.error(failure, 'this node has not stopped in order'));
+    const killed = this.kill().catch((failure: unknown) => log.error(failure, 'failed to shut down cleanly'));
     void killed.finally(() => options.onFatal?.(error));
   }
 }

@@ -67,6 +67,6 @@ export function enforceProducerLimit({ platform, log }: NodeEnvironment, logMana
   const remedy = 'reuse producers instead of creating new ones, or give the broker more memory';
   log.warnSometimes(
     { evicted, maxProducers },
-    `too many idempotent producers, so the longest-silent ones were forgotten: ${remedy}`,
+    `too many idempotent producers, so the least recently active ones were evicted: ${remedy}`,
   );
 }

@@ -73,7 +73,7 @@ export class Coordinators implements Coordinator {
     this.markers = new MarkerSender({
       ...{ scheduler: platform.scheduler, image, peers },
       timeoutMs: () => config.view.number('request.timeout.ms'),
-      onFailure: (error) => log.error(error, 'transaction markers could not be sent, they will be sent again'),
+      onFailure: (error) => log.error(error, 'failed to send transaction markers, will retry'),
     });
     this.transactions = new TransactionService({
       ...this.#common('transactions', coordinatorTopics.transaction),

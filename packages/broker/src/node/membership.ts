@@ -78,12 +78,16 @@ export class Membership {
         log.warn({}, 'fenced by the controller');
       },
       onForgotten: () => {
-        health.onOut('the controller has taken this broker out of the cluster: it registers again');
-        log.warn({}, 'the controller does not know this process any more: it takes no records before it is registered again');
+        health.onOut("the controller has dropped this broker's registration; registering again");
+        log.warn(
+          {},
+          "the controller no longer recognizes this broker's registration: writes are rejected until it has registered " +
+            'again',
+        );
         this.ownId.lookSoon();
       },
       onDuplicate: () => this.ownId.lookSoon(),
-      onFailure: (what, error) => log.warnSometimes({ err: error }, `cannot ${what}, will try again`),
+      onFailure: (what, error) => log.warnSometimes({ err: error }, `failed to ${what}, will retry`),
       onRefused: (error) => onFatal(this.ownId.explain(error)),
     });
   }
@@ -111,7 +115,7 @@ export class Membership {
       onFree: () => {
         health.onIdTaken(null);
         this.lifecycle.onIdTaken(false);
-        log.info({}, `the other process with node.id=${nodeId} has ended`);
+        log.info({}, `the other process with node.id=${nodeId} has exited`);
       },
       onRefused: onFatal,
     });

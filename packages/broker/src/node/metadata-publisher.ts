@@ -79,7 +79,7 @@ export class MetadataPublisher {
     const ofDirectory = clusterId();
     if (ofMetadata === null || ofMetadata === '' || ofMetadata === ofDirectory) return;
     const path = join(config.logDirs[0] ?? config.metadataLogDir, 'meta.properties');
-    const message = `${path} says cluster ${ofDirectory}, but the metadata of this node is that of cluster ${ofMetadata}`;
+    const message = `${path} has cluster id ${ofDirectory}, but this node's metadata belongs to cluster ${ofMetadata}`;
     throw new StorageError('corrupt', path, message);
   }
 

@@ -193,7 +193,7 @@ export class NodeCore {
       application: this.metadata,
       onSoftState: (state) => this.#onSoftState(state),
       onVoters: (voters) => {
-        this.#options.log.info({ voters: [...voters.keys()] }, 'voters of the quorum');
+        this.#options.log.info({ voters: [...voters.keys()] }, 'quorum voters changed');
         this.members.onVoters(voters);
       },
       onApplied: () => this.controllerDriver.onApplied(),
@@ -312,7 +312,7 @@ export class NodeCore {
         this.quorum.onQuorumGone();
         this.#options.onQuorumGone();
       },
-      onRefused: (peer, reason) => log.warnSometimes({ peer, reason }, `quorum link of node ${peer} refused`),
+      onRefused: (peer, reason) => log.warnSometimes({ peer, reason }, `rejected the quorum link from node ${peer}`),
       onIdTaken: (address) => this.#options.onIdTaken(address),
     });
   }

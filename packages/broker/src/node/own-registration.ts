@@ -82,7 +82,7 @@ export class OwnRegistration {
     try {
       saveLastRegistration(platform.fs, paths, { incarnationIds, durability: config.durability, directoryIds });
     } catch (error) {
-      log.error(error, 'this start could not be noted: after a crash this broker must catch up before it may lead');
+      log.error(error, 'failed to record this startup: after a crash, this broker must catch up before it can lead');
     }
   }
 }

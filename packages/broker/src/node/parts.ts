@@ -101,7 +101,7 @@ export class NodeParts {
     });
     this.services = this.#newServices();
     this.peerService = peerServiceOf(this.services, (error, apiKey) =>
-      environment.log.error(error, 'request of a broker failed', { apiKey }),
+      environment.log.error(error, 'request from another broker failed', { apiKey }),
     );
     this.metrics = this.#newMetrics();
     this.dispatcher = new Dispatcher(
@@ -263,7 +263,7 @@ export class NodeParts {
       topicCreation: new TopicCreation(services, (topic, reason) =>
         this.environment.log.warnSometimes(
           { topic },
-          `topic ${topic} cannot be created, and groups or transactions wait for it: ${reason}`,
+          `failed to create the internal topic ${topic}, which groups or transactions need: ${reason}`,
         ),
       ),
       codecs: nodeCodecs,
@@ -315,8 +315,9 @@ export class NodeParts {
         const guard = this.services.access.guardOf({ principal, host: clientHost(host) }, 'scheduled delivery');
         return guard.allows(to('WRITE', 'TOPIC'), topic);
       },
-      onWaiting: (topic, reason) => log.warnSometimes({ topic, reason }, `records of ${topic} that are due wait: ${reason}`),
-      onError: (topic, error) => log.error(error, 'records that are due cannot be delivered', { topic }),
+      onWaiting: (topic, reason) =>
+        log.warnSometimes({ topic, reason }, `delivery of due records from ${topic} is blocked: ${reason}`),
+      onError: (topic, error) => log.error(error, 'failed to deliver due scheduled records', { topic }),
     }));
   }
 
@@ -333,7 +334,7 @@ export class NodeParts {
       onWaiting: (group, topic, reason) =>
         log.warnSometimes(
           { group, topic, reason },
-          `dead letters of the share group ${group} wait for the topic ${topic}: ${reason}`,
+          `share group ${group} cannot write to its dead-letter topic ${topic} yet: ${reason}`,
         ),
     };
   }
@@ -408,7 +409,7 @@ export class NodeParts {
       ...{ nodeId: config.nodeId, clusterId: services.clusterId, controller, quorum: core.quorum, timers: platform.scheduler },
       endpoint: () => core.endpoint,
       mayJoin: config.view.boolean('controller.quorum.auto.join.enable'),
-      onFailure: (what, error) => log.warnSometimes({ err: error }, `cannot ${what}, will try again`),
+      onFailure: (what, error) => log.warnSometimes({ err: error }, `failed to ${what}, will retry`),
     });
   }
 
@@ -424,7 +425,9 @@ export class NodeParts {
   #onUnfenced(): void {
     const { log } = this.environment;
     // The metadata is now current, so any partition directory that it does not list is a stray.
-    this.replica.replicas.onMetadataCurrent().catch((error: unknown) => log.error(error, 'cannot put strays aside'));
+    this.replica.replicas
+      .onMetadataCurrent()
+      .catch((error: unknown) => log.error(error, 'failed to quarantine stray partition directories'));
     this.services.configuredUsers.whenSettled(() => this.#serve());
   }
 

@@ -54,12 +54,12 @@ export class Ports {
     if (this.#isClosing) {
       // The shutdown ran before this server existed, so close it here.
       await rpc.close();
-      throw new Error('the node stopped while it started');
+      throw new Error('the node was stopped during startup');
     }
     await this.listeners.start(listeners, {
       ...clients,
       ...{ view, platform },
-      onRefused: (remoteAddress, reason) => log.warnSometimes({ client: remoteAddress, reason }, 'connection refused'),
+      onRefused: (remoteAddress, reason) => log.warnSometimes({ client: remoteAddress, reason }, 'connection rejected'),
     });
     if (admin !== null) await this.#openAdmin(admin);
   }
@@ -87,8 +87,8 @@ export class Ports {
     });
     const { port } = this.#admin;
     if (admin.port !== 0 && port !== admin.port) {
-      log.warn({ taken: admin.port, port }, 'the default of admin.port is taken: another one is used');
+      log.warn({ taken: admin.port, port }, 'the default admin.port is in use, so another port was chosen');
     }
-    log.info({ host: admin.host, port }, 'admin server listens');
+    log.info({ host: admin.host, port }, 'admin server listening');
   }
 }

@@ -117,7 +117,7 @@ export class ReplicaCore {
       },
       onFailure: (error) => {
         this.failedIsrUpdates++;
-        log.warnSometimes({ err: error }, 'an ISR change is not answered, it will be asked for again');
+        log.warnSometimes({ err: error }, 'an ISR change request failed, will retry');
       },
     });
   }
@@ -214,7 +214,7 @@ export class ReplicaCore {
       assign: (request) => controller.call(controllerApis.assignReplicasToDirs, request, alterPartitionTimeoutMs),
       onLastCopy: (partition, isNew) => this.replicas.onLastCopy(partition, isNew),
       onFailure: (error) =>
-        log.warnSometimes({ err: error }, 'the controller could not be told where replicas are, it will be told again'),
+        log.warnSometimes({ err: error }, 'failed to report replica directory assignments to the controller, will retry'),
     });
   }
 

@@ -34,7 +34,7 @@ export async function settledNode(config: BrokerConfig, options: StartOptions): 
   const onWaiting = (reasons: Readonly<Record<string, string>>): void => {
     if (clock.monotonicMs() - toldMs < waitingRepeatMs) return;
     toldMs = clock.monotonicMs();
-    ownLog().warn({ controllerQuorumBootstrapServers: reasons }, 'no quorum to join has answered yet: still asking');
+    ownLog().warn({ controllerQuorumBootstrapServers: reasons }, 'no quorum has responded yet, retrying');
   };
   try {
     return await settleNode(config, { fs, network, clock, timers, signal: options.signal ?? null, onWaiting });

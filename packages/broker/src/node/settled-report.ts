@@ -37,7 +37,7 @@ export function settledReport(facts: SettledFacts): HealthReport {
   ];
   const warnings = [
     ...(ready.warnings ?? []),
-    ...reasonAbout(interrupted, 'interrupted by each restart of a broker that has them'),
+    ...reasonAbout(interrupted, 'interrupted whenever a broker that hosts them restarts'),
   ];
   return { isOk: reasons.length === 0, reasons, warnings };
 }
@@ -79,5 +79,5 @@ function quorumReasons({ image, voterIds, unreached }: SettledFacts): string[] {
   const away = voterIds.filter((id) => unreached.includes(id) || image.brokers.get(id)?.fenced === true);
   if (hasVoterToSpare({ voters: voterIds.length, running: voterIds.length - away.length })) return [];
   const who = `${away.length} of ${voterIds.length} voters ${away.length > 1 ? 'are' : 'is'} down: ${away.join(', ')}`;
-  return [`the quorum has no voter to spare while ${who}`];
+  return [`the quorum cannot lose another voter while ${who}`];
 }

@@ -146,7 +146,7 @@ async function handOver(
     await application.handle(request, response, (owner) => connections.assign(socket, owner));
   } else {
     response.shouldKeepAlive = false;
-    const error = `${application.name} has ${application.maxConnections} connections, its most`;
+    const error = `${application.name} has reached its limit of ${application.maxConnections} connections`;
     const { status, contentType, body } = json(503, { error });
     response.writeHead(status, { 'content-type': contentType, 'retry-after': '1' }).end(body);
   }
@@ -208,8 +208,8 @@ function isHangUp(error: unknown): boolean {
 }
 
 async function replyTo(options: AdminServerOptions, request: IncomingMessage): Promise<Reply> {
-  if (request.method !== 'GET' && request.method !== 'HEAD') return json(405, { error: 'only GET and HEAD' });
-  if (hasBody(request)) return json(413, { error: 'a request has no body here' });
+  if (request.method !== 'GET' && request.method !== 'HEAD') return json(405, { error: 'only GET and HEAD are allowed' });
+  if (hasBody(request)) return json(413, { error: 'a request body is not allowed' });
   const path = pathOf(request);
   const route = routes.get(path);
   if (path === '/') return json(200, { paths: [...routes.keys()] });
@@ -218,7 +218,7 @@ async function replyTo(options: AdminServerOptions, request: IncomingMessage): P
     return await route(options);
   } catch (error) {
     options.onError(error);
-    return json(500, { error: 'internal error; see the log of the broker' });
+    return json(500, { error: "internal error; see the broker's log" });
   }
 }
 

@@ -122,7 +122,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     const line = type.replaceAll('-', ' ');
     if (event.type === 'leader-elected' && event.onlyReplica === true) {
       // The controller knows only that the broker may have lost records, not in which logs.
-      const warning = `broker ${event.leader} leads its unreplicated partitions again; check its log for lost records`;
+      const warning = `broker ${event.leader} is the leader of its unreplicated partitions again; check its log for lost records`;
       this.warnSometimes({ brokerId: event.leader }, warning, 'controller');
       this.#controllerBursts.tell('info', fields, line);
     } else if (event.type === 'leader-elected' && event.unclean)
@@ -169,8 +169,8 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .of('replicas')
       .error(
         { ...idsOf(partition), offset: plan.offset, highWatermark: partition.highWatermark },
-        'the leader lacks records that were committed: this replica keeps its log and stops following (A6). ' +
-          'If the records are lost for good, enable unclean.leader.election.enable for the topic or delete this directory',
+        'the leader is missing committed records, so this replica keeps its log and stops following (A6). If the ' +
+          'records are permanently lost, set unclean.leader.election.enable for the topic or delete this directory',
       );
   }
 
@@ -179,7 +179,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onUncleanable(partition: string, offset: number): void {
-    this.#loggers.of('cleaner').warn({ partition, offset }, 'log not compacted: the records of a batch cannot be read');
+    this.#loggers.of('cleaner').warn({ partition, offset }, "log not compacted: a batch's records cannot be read");
   }
 
   onFailure(partition: PartitionName, error: unknown): void {
@@ -189,19 +189,22 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   onCorrupt(partition: Partition, offset: number): void {
     this.#loggers
       .of('replicas')
-      .error({ ...idsOf(partition), offset }, 'corrupt batch on disk: not served, another replica is to lead');
+      .error(
+        { ...idsOf(partition), offset },
+        'corrupt batch on disk: it will not be served, and leadership will move to another replica',
+      );
   }
 
   onLastCopy(partition: Partition): void {
     const what =
       partition.role.kind === 'leader'
-        ? 'it goes on leading, without the corrupt batch'
-        : 'the partition waits for another one that was in sync';
+        ? 'it remains the leader, without the corrupt batch'
+        : 'the partition is waiting for another replica that was in sync';
     this.#loggers
       .of('replicas')
       .error(
         { ...idsOf(partition), offset: partition.damagedFrom },
-        `no other replica can lead instead of this damaged one: ${what}`,
+        `no other replica can take over from this corrupt one: ${what}`,
       );
   }
 
@@ -211,7 +214,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       lost.length === 0
         ? 'every intact batch was recovered'
         : `the records at offsets ${ranges} are lost, and consumers skip them`;
-    this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `the only copy of a log was damaged on disk: ${outcome}`);
+    this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `the only copy of a log was corrupted on disk: ${outcome}`);
   }
 
   onEpochsMended(partition: Partition, offset: number): void {
@@ -219,18 +222,22 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .of('replicas')
       .error(
         { ...idsOf(partition), offset, leaderEpoch: partition.leaderEpoch },
-        'the leader epochs of the last batches were damaged on disk, and no other replica can lead: ' +
-          'their records are sound, and count from now on as written in the epoch of this leader',
+        'the leader epochs of the last batches were corrupted on disk, and no other replica can lead: their records ' +
+          'are intact, and have been assigned to the current leader epoch',
       );
   }
 
   onRefetching(partition: Partition, offset: number): void {
     const fields = { ...idsOf(partition), offset, leader: partition.leaderId };
-    this.#loggers.of('replicas').warn(fields, 'damaged log cut, fetching it again from the leader');
+    this.#loggers.of('replicas').warn(fields, 'corrupt log truncated, refetching from the leader');
   }
 
   onFollowFailure(partition: Partition, error: unknown): void {
-    this.warnSometimes({ ...idsOf(partition), err: error }, `following ${partition.name} failed, will try again`, 'replicas');
+    this.warnSometimes(
+      { ...idsOf(partition), err: error },
+      `replication of ${partition.name} from its leader failed, will retry`,
+      'replicas',
+    );
   }
 
   onRemoved(partition: PartitionName): void {
@@ -238,20 +245,20 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onMoveBegun(partition: Partition, directory: string): void {
-    this.#loggers.of('replicas').info({ ...idsOf(partition), directory }, 'replica moves to another log directory');
+    this.#loggers.of('replicas').info({ ...idsOf(partition), directory }, 'moving replica to another log directory');
   }
 
   onMoved(partition: Partition, directory: string): void {
-    this.#loggers.of('replicas').info({ ...idsOf(partition), directory }, 'replica is in another log directory now');
+    this.#loggers.of('replicas').info({ ...idsOf(partition), directory }, 'replica moved to another log directory');
   }
 
   onMoveFailed(partition: Partition, error: unknown): void {
-    const what = `${partition.name} could not be moved to another log directory, will try again`;
+    const what = `failed to move ${partition.name} to another log directory, will retry`;
     this.warnSometimes({ ...idsOf(partition), err: error }, what, 'replicas');
   }
 
   onQuarantined(name: string, keptAs: string | null, reason: string): void {
-    this.#loggers.of('replicas').warn({ directory: name, keptAs, reason }, 'partition directory put aside');
+    this.#loggers.of('replicas').warn({ directory: name, keptAs, reason }, 'partition directory quarantined');
   }
 
   onIsrChanged(partition: Partition, before: readonly NodeId[], after: readonly NodeId[]): void {
@@ -297,7 +304,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     };
     if (header === null || !isOutdated(header)) this.warnSometimes(fields, 'request rejected, connection closed', 'network');
     else {
-      const what = `client too old for the record format, connection closed. These work: ${clientsThatWork}`;
+      const what = `the client is too old for record format 2, connection closed. Supported clients: ${clientsThatWork}`;
       this.warnSometimes(fields, what, 'network');
     }
   }
@@ -309,7 +316,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     const { clientId, connection } = context;
     const fields = { api: apiDefinitions.get(apiKey)?.name ?? apiKey, version, clientId, client: connection.remoteAddress };
     const [local, remote] = [localMs, remoteMs].map((ms) => Math.round(ms * 1_000) / 1_000);
-    logger.debug({ ...fields, localMs: local, remoteMs: remote, error: errorName(errorCode) }, 'request answered');
+    logger.debug({ ...fields, localMs: local, remoteMs: remote, error: errorName(errorCode) }, 'request completed');
   }
 
   onRequestFailed(apiKey: number, error: unknown): void {
@@ -324,7 +331,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   /** Logs the user, address and reason of a failed authentication. Repeats are logged only every few seconds. */
   onLoginRefused(login: LoginReport, reason: string): void {
     const fields = { ...shownLogin(login), reason: clientText(reason) };
-    const line = `login refused: ${fields.user ?? 'somebody'} from ${fields.client}: ${fields.reason}`;
+    const line = `authentication failed for ${fields.user ?? 'an unknown user'} from ${fields.client}: ${fields.reason}`;
     if (!this.#isToldAgain(line)) return;
     if (this.#loginLines.hasRoom()) this.#loggers.of('network').warn({ ...fields, ...this.#loginLines.takeLeftOut() }, line);
     else {
@@ -334,10 +341,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onKeySetFailure(listener: string, error: unknown): void {
-    this.warnSometimes(
-      { listener, err: error },
-      'the keys of the identity provider cannot be fetched: new tokens may be refused',
-    );
+    this.warnSometimes({ listener, err: error }, "failed to fetch the identity provider's keys: new tokens may be rejected");
   }
 
   /** Logs every stall of 20 ms or more at debug level. Stalls that clients notice are warnings, rate-limited per kind of work. */
@@ -345,7 +349,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     const { computingMs, garbageMs, diskMs, waitingMs } = parts;
     const [ms, computing, garbage, disk, waiting] = [heldMs, computingMs, garbageMs, diskMs, waitingMs].map(Math.round);
     const fields = { work, ms, computing, garbage, disk, waiting };
-    const line = `event loop held up for ${ms} ms by ${work}`;
+    const line = `event loop blocked for ${ms} ms by ${work}`;
     const isNoticed = heldMs >= noticedStallMs && this.#isToldAgain(`stall ${work}`);
     this.#loggers.of('eventLoop')[isNoticed ? 'warn' : 'debug'](fields, line);
   }

@@ -16,12 +16,12 @@ const transactionGauges: readonly (readonly [string, (stats: TransactionStats) =
   [
     `${markers}unknowndestinationqueuesize`,
     (stats) => stats.markersWithoutLeader,
-    'Transaction markers that wait for their partition to have a leader',
+    'Transaction markers waiting for their partition to have a leader',
   ],
   [
     `${markers}logappendretryqueuesize`,
     (stats) => stats.appendRetries,
-    'Transactions whose end is decided and could not be written to the log yet',
+    'Transactions whose outcome is decided but not yet written to the log',
   ],
 ];
 
@@ -39,7 +39,7 @@ export function coordinatorFamilies(sources: CountedSources): Family[] {
     },
     {
       name: 'jackdaw_transactions_ended_total',
-      help: 'Transactions that ended, by what became of them',
+      help: 'Completed transactions, by outcome',
       type: 'counter',
       samples: () => {
         const { committed, aborted } = sources.transactions();
@@ -60,7 +60,7 @@ function groupFamilies(sources: CountedSources): Family[] {
   return [
     {
       name: `${groups}group_count`,
-      help: 'Groups that this broker coordinates, by their protocol',
+      help: 'Groups that this broker coordinates, by protocol',
       type: 'gauge',
       samples: () => {
         const { byState, consumerByState } = sources.groups();
@@ -72,7 +72,7 @@ function groupFamilies(sources: CountedSources): Family[] {
     },
     {
       name: `${groups}consumer_group_count`,
-      help: 'Groups of the consumer protocol that this broker coordinates, by state',
+      help: 'Consumer-protocol groups that this broker coordinates, by state',
       type: 'gauge',
       samples: () =>
         consumerGroupStates.map((state) => ({
@@ -82,7 +82,7 @@ function groupFamilies(sources: CountedSources): Family[] {
     },
     {
       name: `${groups}classic_group_count`,
-      help: 'Groups of the classic protocol that this broker coordinates, by state',
+      help: 'Classic-protocol groups that this broker coordinates, by state',
       type: 'gauge',
       samples: () => {
         const { byState, consumerByState } = sources.groups();
@@ -94,17 +94,21 @@ function groupFamilies(sources: CountedSources): Family[] {
     },
     {
       name: `${groups}consumer_group_rebalance_count`,
-      help: 'Times that a group of the consumer protocol needed a new assignment',
+      help: 'Rebalances of consumer-protocol groups',
       type: 'counter',
       samples: () => [{ labels: {}, value: sources.groups().rebalances.count }],
     },
-    gauge(`${groups}consumer_group_rebalance_rate`, 'The same, a second', () => sources.groups().rebalances.perSecond),
+    gauge(
+      `${groups}consumer_group_rebalance_rate`,
+      'Rebalances of consumer-protocol groups per second',
+      () => sources.groups().rebalances.perSecond,
+    ),
   ];
 }
 
 function loadFamilies(kind: 'transaction' | 'group', read: () => LoadStats | null): Family[] {
   const stem = `kafka_server_${kind}_coordinator_metrics_partition_load_time`;
-  const what = `to load a partition of the ${kind} coordinator in the last minute, milliseconds`;
+  const what = `to load a ${kind} coordinator partition in the last minute, in milliseconds`;
   const family = (suffix: string, help: string, valueOf: (stats: LoadStats) => number): Family => ({
     ...{ name: `${stem}_${suffix}`, help, type: 'gauge' },
     samples: () => {

@@ -100,13 +100,13 @@ export class LoopStats {
       },
       {
         name: 'jackdaw_eventloop_stalls_total',
-        help: 'Turns of the event loop of 20 ms and more, by what ran in them',
+        help: 'Event loop stalls of 20 ms or more, by the work that caused them',
         type: 'counter',
         samples: () => Array.from(this.#stalls, ([work, { count }]) => ({ labels: { work }, value: count })),
       },
       {
         name: 'jackdaw_eventloop_stall_seconds_total',
-        help: 'Time of these turns, by what ran in them and where the time went',
+        help: 'Time spent in event loop stalls, by the work that caused them and how it was spent',
         type: 'counter',
         samples: () =>
           [...this.#stalls].flatMap(([work, { ms }]) =>

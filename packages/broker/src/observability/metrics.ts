@@ -108,7 +108,7 @@ export class BrokerMetrics {
     const idle = [
       'kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent',
       'kafka_network_socketserver_networkprocessoravgidle_percent',
-    ].map((name) => gauge(name, 'Idle share of the event loop since the scrape before', () => idleShare));
+    ].map((name) => gauge(name, 'Idle fraction of the event loop since the previous scrape', () => idleShare));
     const { count, sumSeconds } = this.raftCommitDuration;
     const meanMs = count === 0 ? 0 : (sumSeconds / count) * 1_000;
     const latency = 'kafka_server_raftmetrics_commit_latency_avg';
@@ -134,7 +134,7 @@ export class BrokerMetrics {
       ),
       {
         name: 'jackdaw_failover_duration_seconds',
-        help: 'Time from losing a leader to having the next one; of partitions, told by the active controller',
+        help: 'Time from losing a leader to having a new one; partition failovers are reported by the active controller',
         series: Object.entries(this.failoverDuration).map(([kind, histogram]) => ({ labels: { kind }, histogram })),
       },
     ];

@@ -25,10 +25,10 @@ export function mirrorFamilies({ mirrors }: CountedSources): Family[] {
       },
       samples: () => mirrors().map(({ mirror, copiedBytes }) => ({ labels: { mirror }, value: copiedBytes })),
     },
-    ofEach('lag_records', 'Records that the source has and the copy has not', ({ lagRecords }) => lagRecords),
+    ofEach('lag_records', 'Source records that have not been mirrored yet', ({ lagRecords }) => lagRecords),
     ofEach(
       'stopped_partitions',
-      'Partitions that a problem keeps from being copied',
+      'Partitions whose mirroring has stopped because of an error',
       ({ stoppedPartitions }) => stoppedPartitions,
     ),
   ];

@@ -15,16 +15,20 @@ type PartitionRow = readonly [name: string, help: string, read: (stats: Partitio
 const asFlag = (condition: boolean): number => (condition ? 1 : 0);
 
 const everyReplica: readonly PartitionRow[] = [
-  ['kafka_log_log_size', 'Bytes of the log', (stats) => stats.sizeBytes],
-  ['kafka_log_log_logstartoffset', 'First offset of the log', (stats) => stats.logStartOffset],
-  ['kafka_log_log_logendoffset', 'Next offset of the log', (stats) => stats.logEndOffset],
-  ['kafka_log_log_numlogsegments', 'Segments of the log', (stats) => stats.segmentCount],
+  ['kafka_log_log_size', 'Size of the log in bytes', (stats) => stats.sizeBytes],
+  ['kafka_log_log_logstartoffset', 'Log start offset', (stats) => stats.logStartOffset],
+  ['kafka_log_log_logendoffset', 'Log end offset', (stats) => stats.logEndOffset],
+  ['kafka_log_log_numlogsegments', 'Number of log segments', (stats) => stats.segmentCount],
 ];
 
 const leaderOnly: readonly PartitionRow[] = [
   ['kafka_cluster_partition_replicascount', 'Replicas', (stats) => stats.replicaCount],
   ['kafka_cluster_partition_insyncreplicascount', 'In-sync replicas', (stats) => stats.inSyncCount],
-  ['kafka_cluster_partition_underreplicated', 'Whether the ISR is not whole', (stats) => asFlag(isUnderReplicated(stats))],
+  [
+    'kafka_cluster_partition_underreplicated',
+    'Whether the partition is under-replicated',
+    (stats) => asFlag(isUnderReplicated(stats)),
+  ],
   [
     'kafka_cluster_partition_underminisr',
     'Whether the ISR is below min.insync.replicas',
@@ -35,7 +39,11 @@ const leaderOnly: readonly PartitionRow[] = [
     'Whether the ISR is exactly min.insync.replicas',
     (stats) => asFlag(stats.inSyncCount === stats.minInsyncReplicas),
   ],
-  ['kafka_cluster_partition_laststableoffsetlag', 'Records of open transactions', (stats) => stats.lastStableLagRecords],
+  [
+    'kafka_cluster_partition_laststableoffsetlag',
+    'Records between the last stable offset and the log end offset',
+    (stats) => stats.lastStableLagRecords,
+  ],
   ['kafka_topic_partition_current_offset', 'Next offset of the partition', (stats) => stats.logEndOffset],
   ['kafka_topic_partition_oldest_offset', 'First offset of the partition', (stats) => stats.logStartOffset],
   ['kafka_topic_partition_in_sync_replica', 'In-sync replicas', (stats) => stats.inSyncCount],
@@ -43,23 +51,23 @@ const leaderOnly: readonly PartitionRow[] = [
   ['kafka_topic_partition_leader', 'Node id of the leader', (stats) => stats.leaderId],
   [
     'kafka_topic_partition_leader_is_preferred',
-    'Whether the preferred replica leads',
+    'Whether the preferred replica is the leader',
     (stats) => asFlag(stats.isPreferredLeader),
   ],
   [
     'kafka_topic_partition_under_replicated_partition',
-    'Whether the ISR is not whole',
+    'Whether the partition is under-replicated',
     (stats) => asFlag(isUnderReplicated(stats)),
   ],
 ];
 
 /** Per-topic series, reported only by the leader of partition 0 so that each appears once. */
 const onceForTopic: readonly PartitionRow[] = [
-  ['kafka_topic_partitions', 'Partitions of the topic', (stats) => stats.topicPartitionCount],
+  ['kafka_topic_partitions', 'Number of partitions in the topic', (stats) => stats.topicPartitionCount],
 ];
 
 const followerOnly: readonly PartitionRow[] = [
-  ['kafka_server_fetcherlagmetrics_consumerlag', 'Records by which this follower is behind', (stats) => stats.lagRecords],
+  ['kafka_server_fetcherlagmetrics_consumerlag', 'Records by which this follower lags its leader', (stats) => stats.lagRecords],
 ];
 
 export interface LabelledPartition {
@@ -104,7 +112,8 @@ export function groupFamilies(offsets: readonly LabelledOffset[]): Family[] {
     },
     {
       name: 'kafka_consumergroup_lag',
-      help: 'Records between the committed offset and the end of the partition; all of them without a commit',
+      help:
+        'Records between the committed offset and the end of the partition, or all records if there is no committed ' + 'offset',
       type: 'gauge',
       samples: () =>
         offsets.flatMap(({ labels, item }) => (item.lagRecords === null ? [] : [{ labels, value: item.lagRecords }])),
@@ -116,8 +125,8 @@ const quantiles = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999];
 const timings: readonly (readonly [name: string, help: string, read: (api: ApiMetrics) => DurationCounts])[] = [
   ['totaltimems', 'Milliseconds from the request to its response', (api) => api.total],
   ['localtimems', 'Milliseconds in the handler', (api) => api.local],
-  ['remotetimems', 'Milliseconds of waiting for replicas, data or a group', (api) => api.remote],
-  ['throttletimems', 'Milliseconds for which clients were told to pause by their quotas', (api) => api.throttle],
+  ['remotetimems', 'Milliseconds spent waiting for replicas, data or a group', (api) => api.remote],
+  ['throttletimems', 'Milliseconds for which clients were throttled by their quotas', (api) => api.throttle],
 ];
 
 export function requestFamilies(apis: readonly ApiMetrics[]): Family[] {
@@ -134,7 +143,7 @@ export function requestFamilies(apis: readonly ApiMetrics[]): Family[] {
     },
     {
       name: `${prefix}errors_total`,
-      help: 'Responses by API and the error code of the request as a whole, 0 for none',
+      help: 'Responses by API and request-level error code, 0 for none',
       type: 'counter',
       samples: () =>
         apis.flatMap(({ api, errors }) => [...errors].map(([error, value]) => ({ labels: { request: api, error }, value }))),
@@ -148,7 +157,7 @@ export function requestFamilies(apis: readonly ApiMetrics[]): Family[] {
       },
       {
         name: `${prefix}${name}_count`,
-        help: `${help}: how many were measured`,
+        help: `${help}: number of samples`,
         type: 'counter',
         samples: () => apis.map((api) => ({ labels: { request: api.api }, value: api.sinceStart.count })),
       },

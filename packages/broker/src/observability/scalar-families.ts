@@ -22,60 +22,80 @@ const groupStates = ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stab
 
 const replicaGauges: readonly (readonly [string, keyof ReplicaStats, string])[] = [
   ['kafka_server_replicamanager_leadercount', 'leaderCount', 'Partitions that this broker leads'],
-  ['kafka_server_replicamanager_partitioncount', 'partitionCount', 'Partitions of which this broker has a replica'],
+  ['kafka_server_replicamanager_partitioncount', 'partitionCount', 'Partitions with a replica on this broker'],
   ['kafka_server_replicamanager_offlinereplicacount', 'offlineReplicaCount', 'Replicas in log directories that failed'],
-  ['kafka_server_replicamanager_underreplicatedpartitions', 'underReplicatedCount', 'Led partitions whose ISR is not whole'],
+  [
+    'kafka_server_replicamanager_underreplicatedpartitions',
+    'underReplicatedCount',
+    'Under-replicated partitions that this broker leads',
+  ],
   [
     'kafka_server_replicamanager_underminisrpartitioncount',
     'underMinIsrCount',
-    'Led partitions with an ISR below min.insync.replicas',
+    'Partitions that this broker leads whose ISR is below min.insync.replicas',
   ],
   [
     'kafka_server_replicamanager_atminisrpartitioncount',
     'atMinIsrCount',
-    'Led partitions with an ISR of exactly min.insync.replicas',
+    'Partitions that this broker leads whose ISR is exactly min.insync.replicas',
   ],
-  ['kafka_server_replicamanager_reassigningpartitions', 'reassigningCount', 'Led partitions on their way to other brokers'],
+  [
+    'kafka_server_replicamanager_reassigningpartitions',
+    'reassigningCount',
+    'Partitions that this broker leads and that are being reassigned',
+  ],
   [
     'kafka_server_leaderreplication_byte_rate',
     'leaderThrottledBytesPerSecond',
-    'Bytes a second given of the replicas in leader.replication.throttled.replicas',
+    'Bytes per second sent for the replicas in leader.replication.throttled.replicas',
   ],
   [
     'kafka_server_followerreplication_byte_rate',
     'followerThrottledBytesPerSecond',
-    'Bytes a second taken of the replicas in follower.replication.throttled.replicas',
+    'Bytes per second received for the replicas in follower.replication.throttled.replicas',
   ],
-  ['kafka_server_replicafetchermanager_maxlag', 'maxLagRecords', 'Records by which the furthest follower here is behind'],
+  [
+    'kafka_server_replicafetchermanager_maxlag',
+    'maxLagRecords',
+    'Maximum lag, in records, of any follower replica on this broker',
+  ],
   ['kafka_log_logmanager_offlinelogdirectorycount', 'offlineLogDirCount', 'Log directories that failed'],
 ];
 
 const replicaMeters: readonly (readonly [string, keyof ReplicaStats, string])[] = [
-  ['kafka_server_replicamanager_isrshrinks', 'isrShrinks', 'Times that a follower left an ISR'],
-  ['kafka_server_replicamanager_isrexpands', 'isrExpands', 'Times that a follower came back to an ISR'],
-  ['kafka_server_replicamanager_failedisrupdates', 'failedIsrUpdates', 'ISR changes that the controller refused'],
-  ['kafka_server_brokertopicmetrics_replicationbytesin', 'replicationBytesIn', 'Bytes taken from leaders'],
-  ['kafka_server_brokertopicmetrics_replicationbytesout', 'replicationBytesOut', 'Bytes given to followers'],
-  ['kafka_server_brokertopicmetrics_reassignmentbytesin', 'reassignmentBytesIn', 'Bytes taken for replicas that a move brings'],
-  ['kafka_server_brokertopicmetrics_reassignmentbytesout', 'reassignmentBytesOut', 'Bytes given to replicas that a move brings'],
+  ['kafka_server_replicamanager_isrshrinks', 'isrShrinks', 'Times that an ISR shrank'],
+  ['kafka_server_replicamanager_isrexpands', 'isrExpands', 'Times that an ISR expanded'],
+  ['kafka_server_replicamanager_failedisrupdates', 'failedIsrUpdates', 'Failed ISR updates'],
+  ['kafka_server_brokertopicmetrics_replicationbytesin', 'replicationBytesIn', 'Bytes received from leaders'],
+  ['kafka_server_brokertopicmetrics_replicationbytesout', 'replicationBytesOut', 'Bytes sent to followers'],
+  [
+    'kafka_server_brokertopicmetrics_reassignmentbytesin',
+    'reassignmentBytesIn',
+    'Bytes received for replicas that a reassignment is adding',
+  ],
+  [
+    'kafka_server_brokertopicmetrics_reassignmentbytesout',
+    'reassignmentBytesOut',
+    'Bytes sent to replicas that a reassignment is adding',
+  ],
 ];
 
 function replicaFamilies(sources: CountedSources): Family[] {
   return [
     ...meter({
       stem: 'jackdaw_log_corruptbatches',
-      help: 'Damaged batches found on disk, by a read or when a log was opened',
+      help: 'Corrupt batches found on disk, by a read or during log recovery',
       samples: () => [{ labels: {}, value: sources.replicas().corruptBatches }],
     }),
     ...meter({
       stem: 'jackdaw_log_damagedfiles',
-      help: 'Checkpoints, indexes, journals and other files beside the segments that were found damaged',
+      help: 'Corrupt checkpoints, indexes, journals and other non-segment files found on disk',
       samples: () => [{ labels: {}, value: sources.replicas().damagedFiles }],
     }),
     ...replicaGauges.map(([name, field, help]) => gauge(name, help, () => sources.replicas()[field])),
     {
       name: 'kafka_log_logmanager_logdirectoryoffline',
-      help: 'Whether a log directory has failed: 1, or 0',
+      help: '1 if the log directory is offline, otherwise 0',
       type: 'gauge',
       samples: () =>
         [...sources.logDirectories()].map(({ path, isOffline }) => ({
@@ -96,17 +116,17 @@ const controllerGauges: readonly (readonly [string, (stats: ControllerStats) => 
   ['offlinepartitionscount', (stats) => stats.offlinePartitionCount, 'Partitions without a leader'],
   ['activebrokercount', (stats) => stats.activeBrokerCount, 'Brokers that are registered and not fenced'],
   ['fencedbrokercount', (stats) => stats.fencedBrokerCount, 'Brokers that are registered and fenced'],
-  ['globaltopiccount', (stats) => stats.topicCount, 'Topics of the cluster'],
-  ['globalpartitioncount', (stats) => stats.partitionCount, 'Partitions of the cluster'],
+  ['globaltopiccount', (stats) => stats.topicCount, 'Topics in the cluster'],
+  ['globalpartitioncount', (stats) => stats.partitionCount, 'Partitions in the cluster'],
   [
     'preferredreplicaimbalancecount',
     (stats) => stats.preferredReplicaImbalanceCount,
     'Partitions not led by the preferred replica',
   ],
-  ['newactivecontrollerscount', (stats) => stats.newActiveControllers, 'Changes of the active controller seen here'],
+  ['newactivecontrollerscount', (stats) => stats.newActiveControllers, 'Changes of the active controller seen by this broker'],
   ['timedoutbrokerheartbeatcount', (stats) => stats.timedOutHeartbeats, 'Broker sessions that timed out'],
-  ['metadataerrorcount', (stats) => stats.metadataErrors, 'Metadata records that could not be used'],
-  ['lastappliedrecordoffset', (stats) => stats.lastAppliedOffset, 'Offset of the last metadata record that was used'],
+  ['metadataerrorcount', (stats) => stats.metadataErrors, 'Errors while processing metadata records'],
+  ['lastappliedrecordoffset', (stats) => stats.lastAppliedOffset, 'Offset of the last applied metadata record'],
 ];
 
 function controllerFamilies(sources: CountedSources): Family[] {
@@ -123,12 +143,20 @@ function controllerFamilies(sources: CountedSources): Family[] {
 const raftStates: readonly RaftState[] = ['leader', 'candidate', 'prospective', 'follower', 'observer', 'unattached'];
 const raftGauges: readonly (readonly [string, (stats: RaftStats) => number, string])[] = [
   ['current_leader', (stats) => stats.leaderId, 'Node id of the quorum leader, -1 for none'],
-  ['current_epoch', (stats) => stats.term, 'Term of the quorum'],
-  ['current_vote', (stats) => stats.votedFor, 'Node id that got the vote in this term, -1 for none'],
+  ['current_epoch', (stats) => stats.term, 'Current term of the quorum'],
+  ['current_vote', (stats) => stats.votedFor, 'Node id that this node voted for in this term, -1 for none'],
   ['high_watermark', (stats) => stats.highWatermark, 'Offset up to which the metadata log is committed'],
   ['log_end_offset', (stats) => stats.logEndOffset, "End of this node's metadata log"],
-  ['append_records_rate', (stats) => stats.appendedPerSecond, 'Metadata records a second that this node wrote as the leader'],
-  ['fetch_records_rate', (stats) => stats.fetchedPerSecond, 'Metadata records a second that this node got from the leader'],
+  [
+    'append_records_rate',
+    (stats) => stats.appendedPerSecond,
+    'Metadata records per second that this node appended as the leader',
+  ],
+  [
+    'fetch_records_rate',
+    (stats) => stats.fetchedPerSecond,
+    'Metadata records per second that this node received from the leader',
+  ],
 ];
 
 function raftFamilies(sources: CountedSources): Family[] {
@@ -145,7 +173,7 @@ function raftFamilies(sources: CountedSources): Family[] {
     })),
     {
       name: 'kafka_server_raftmetrics_current_state',
-      help: 'State of this node in the quorum: 1 for the one it is in',
+      help: "This node's quorum state: 1 for the current state, 0 for the others",
       type: 'gauge',
       // Strimzi's dashboards read the current_state label and ignore the sample's value.
       samples: withStats(({ state: current }) =>
@@ -165,19 +193,19 @@ function raftFamilies(sources: CountedSources): Family[] {
 function otherFamilies(sources: CountedSources): Family[] {
   const numGroups = 'kafka_coordinator_group_groupmetadatamanager_numgroups';
   return [
-    gauge('kafka_server_brokerstate', "Kafka's number of this broker's state; 3 is running", () => sources.brokerState()),
-    gauge('kafka_network_requestchannel_requestqueuesize', 'Requests that are not answered yet', () =>
-      sources.requestQueueSize(),
+    gauge('kafka_server_brokerstate', "This broker's state as Kafka's BrokerState code; 3 is running", () =>
+      sources.brokerState(),
     ),
+    gauge('kafka_network_requestchannel_requestqueuesize', 'Requests in progress', () => sources.requestQueueSize()),
     {
       name: 'jackdaw_waiting_requests',
-      help: 'Requests that wait for replicas, records, a group or the controller',
+      help: 'Requests waiting for replicas, records, a group or the controller',
       type: 'gauge',
       samples: () => sources.waitingRequests().map(({ request, count }) => ({ labels: { request }, value: count })),
     },
     {
       name: 'jackdaw_waiting_requests_age_seconds',
-      help: 'Seconds since the first of them came',
+      help: 'Age of the oldest waiting request, in seconds',
       type: 'gauge',
       samples: () => sources.waitingRequests().map(({ request, ageMs }) => ({ labels: { request }, value: ageMs / 1_000 })),
     },
@@ -209,7 +237,7 @@ function otherFamilies(sources: CountedSources): Family[] {
     })),
     {
       name: 'kafka_brokers',
-      help: 'Brokers of the cluster, told by the active controller alone',
+      help: 'Brokers in the cluster, reported only by the active controller',
       type: 'gauge',
       samples: () => {
         const { isActive, activeBrokerCount } = sources.controller();
@@ -221,11 +249,11 @@ function otherFamilies(sources: CountedSources): Family[] {
 
 /** The authentication meters, named as in Kafka's `Selector` and `SocketServer`. */
 const loginMeters: readonly (readonly [string, keyof LoginCounts, string])[] = [
-  ['successful_authentication', 'accepted', 'Logins that succeeded'],
-  ['failed_authentication', 'refused', 'Logins that failed, TLS handshakes among them'],
-  ['successful_reauthentication', 'acceptedAgain', 'Logins on open connections that succeeded'],
-  ['failed_reauthentication', 'refusedAgain', 'Logins on open connections that failed'],
-  ['expired_connections_killed', 'expired', 'Connections that went on after their login had ended'],
+  ['successful_authentication', 'accepted', 'Successful authentications'],
+  ['failed_authentication', 'refused', 'Failed authentications, including TLS handshakes'],
+  ['successful_reauthentication', 'acceptedAgain', 'Successful re-authentications'],
+  ['failed_reauthentication', 'refusedAgain', 'Failed re-authentications'],
+  ['expired_connections_killed', 'expired', 'Connections closed because their SASL session had expired'],
 ];
 
 function securityFamilies(sources: CountedSources): Family[] {
@@ -241,13 +269,13 @@ function securityFamilies(sources: CountedSources): Family[] {
     })),
     {
       name: 'jackdaw_access_denied_total',
-      help: 'What clients have asked for and may not have',
+      help: 'Operations denied by the authorizer',
       type: 'counter',
       samples: () => [{ labels: {}, value: sources.denials() ?? 0 }],
     },
     {
       name: 'jackdaw_certificate_expiry_timestamp_seconds',
-      help: 'When the first certificate of a listener ends',
+      help: "Earliest expiry time of a listener's certificates",
       type: 'gauge',
       samples: () =>
         [...sources.certificates()].map(({ listener, expiresMs }) => ({

@@ -11,7 +11,7 @@ export function scheduleFamilies({ schedules }: CountedSources): Family[] {
       schedules().map((stats) => ({ labels: { topic: stats.topic, partition: stats.partition }, value: read(stats) })),
   });
   return [
-    ofEach('waiting_records', 'Records that wait until they are due', ({ waitingRecords }) => waitingRecords),
-    ofEach('late_seconds', 'Time since the first record was due that is not delivered', ({ lateMs }) => lateMs / 1_000),
+    ofEach('waiting_records', 'Scheduled records that have not been delivered yet', ({ waitingRecords }) => waitingRecords),
+    ofEach('late_seconds', 'Time since the oldest undelivered record became due', ({ lateMs }) => lateMs / 1_000),
   ];
 }

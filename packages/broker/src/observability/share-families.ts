@@ -18,37 +18,45 @@ export function shareFamilies({ shares }: CountedSources): Family[] {
     samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: read(stats) })),
   });
   return [
-    gauge(`${sessions}sharesessionscount`, 'Members of share groups that are connected', () => shares().sessionCount),
-    gauge(`${sessions}sharepartitionscount`, 'Partitions in their sessions', () => shares().sessionPartitionCount),
+    gauge(`${sessions}sharesessionscount`, 'Open share sessions', () => shares().sessionCount),
+    gauge(`${sessions}sharepartitionscount`, 'Partitions in all share sessions', () => shares().sessionPartitionCount),
     ...meter({
       stem: `${sessions}sharesessionevictions`,
-      help: 'Sessions that ended with their connections',
+      help: 'Share sessions evicted because their connection closed',
       samples: () => [{ labels: {}, value: shares().sessionEvictions }],
     }),
     ...meter({
       stem: 'kafka_server_sharegroupmetrics_recordacknowledgements',
-      help: 'Records of share groups that members have acknowledged, by type',
+      help: 'Records acknowledged by share group members, by type',
       samples: () =>
         acknowledgeTypes.map((ackType, i) => ({ labels: { ackType }, value: shares().acknowledgedRecords[i + 1] ?? 0 })),
     }),
     ...meter({
       stem: `${partitions}acquisitionlocktimeout`,
-      help: 'Records whose lock timed out',
+      help: 'Records whose acquisition lock timed out',
       samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.timedOutRecords })),
     }),
     ...meter({
       stem: 'kafka_server_sharegroupmetrics_deadletterqueuerecordcount',
-      help: 'Dead letters that were written',
+      help: 'Records written to dead-letter topics',
       samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.deadLetters.written })),
     }),
     {
-      ...{ name: 'jackdaw_share_dead_letters_waiting', help: 'Records whose dead letters are not written yet', type: 'gauge' },
+      ...{
+        name: 'jackdaw_share_dead_letters_waiting',
+        help: 'Records waiting to be written to a dead-letter topic',
+        type: 'gauge',
+      },
       samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.deadLetters.waiting })),
     },
-    ofEach('inflightmessagecount', 'Records from the first that is not done to the last that was handed out', (stats) => {
-      return stats.inFlightRecords;
-    }),
-    ofEach('inflightbatchcount', 'Ranges of them in the same state', ({ inFlightRanges }) => inFlightRanges),
+    ofEach(
+      'inflightmessagecount',
+      "In-flight records, from the share partition's start offset to the last acquired record",
+      (stats) => {
+        return stats.inFlightRecords;
+      },
+    ),
+    ofEach('inflightbatchcount', 'Ranges of in-flight records that share the same state', ({ inFlightRanges }) => inFlightRanges),
   ];
 }
 

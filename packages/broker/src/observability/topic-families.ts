@@ -9,9 +9,9 @@ const topicMeters: readonly (readonly [string, keyof TrafficCounts, string])[] =
   ['messagesin', 'messagesIn', 'Records that producers wrote'],
   ['bytesin', 'bytesIn', 'Bytes that producers wrote'],
   ['bytesout', 'bytesOut', 'Bytes that consumers read'],
-  ['bytesrejected', 'bytesRejected', 'Bytes of batches that were refused'],
-  ['totalproducerequests', 'produceRequests', 'Produce requests, one for each topic in them'],
-  ['totalfetchrequests', 'fetchRequests', 'Fetch requests of consumers, one for each topic in them'],
+  ['bytesrejected', 'bytesRejected', 'Bytes in rejected batches'],
+  ['totalproducerequests', 'produceRequests', 'Produce requests, counted once per topic'],
+  ['totalfetchrequests', 'fetchRequests', 'Consumer fetch requests, counted once per topic'],
   ['failedproducerequests', 'failedProduceRequests', 'Produce requests with an error'],
   ['failedfetchrequests', 'failedFetchRequests', 'Fetch requests with an error'],
 ];

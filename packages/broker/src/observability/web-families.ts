@@ -11,14 +11,14 @@ export function webFamilies(sources: CountedSources): Family[] {
   const requests = web?.requests ?? [];
   return [
     {
-      ...{ name: 'jackdaw_http_requests_total', help: 'Requests to the API port that have ended', type: 'counter' },
+      ...{ name: 'jackdaw_http_requests_total', help: 'Completed requests on the API port', type: 'counter' },
       samples: () => requests.map(({ application, status, count }) => ({ labels: { application, status }, value: count })),
     },
     single('jackdaw_gateway_event_streams', 'Open event streams', web?.eventStreams),
     single('jackdaw_gateway_consumers', 'Consumers that were created over HTTP', web?.consumers),
-    single('jackdaw_registry_registrations_total', 'New versions that this broker has committed', registry?.registrations),
-    single('jackdaw_registry_subjects', 'Subjects, with those that are deleted softly', registry?.subjects),
-    single('jackdaw_registry_schemas', 'Different schemas of these subjects', registry?.schemas),
+    single('jackdaw_registry_registrations_total', 'New schema versions that this broker has committed', registry?.registrations),
+    single('jackdaw_registry_subjects', 'Subjects, including soft-deleted ones', registry?.subjects),
+    single('jackdaw_registry_schemas', 'Distinct schemas across all subjects', registry?.schemas),
   ];
 }
 

@@ -81,7 +81,7 @@ export class PeerClient {
     const { local, timers, nodeId } = this.#options;
     return answeredWithin(local(apiKey, apiVersion, payload), {
       ...{ timers, timeoutMs },
-      silent: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `broker ${nodeId} does not answer itself`),
+      silent: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `a local request on broker ${nodeId} timed out`),
     });
   }
 
@@ -89,13 +89,15 @@ export class PeerClient {
     const peer = this.#peerAt(brokerId);
     if (peer === null) return Promise.reject(new PeerError(ErrorCode.NETWORK_EXCEPTION, `no address for broker ${brokerId}`));
     if (peer.calls.size >= maxCalls) {
-      return Promise.reject(new PeerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, `${maxCalls} calls wait for broker ${brokerId}`));
+      return Promise.reject(
+        new PeerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, `${maxCalls} requests to broker ${brokerId} are already in flight`),
+      );
     }
     const stream = (peer.stream ??= this.#open(brokerId, peer));
     return peer.calls.begin({
       timeoutMs,
       send: (correlationId) => void stream.write({ correlationId, ...message, clusterId: this.#options.clusterId() }),
-      silent: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `broker ${brokerId} is silent`),
+      silent: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `the request to broker ${brokerId} timed out`),
     });
   }
 
@@ -103,7 +105,7 @@ export class PeerClient {
     const address = this.#options.addressOf(brokerId);
     const known = this.#peers.get(brokerId);
     if (known !== undefined && known.address === address) return known;
-    if (known !== undefined) this.#drop(brokerId, 'the broker has moved');
+    if (known !== undefined) this.#drop(brokerId, "the broker's address has changed");
     if (address === undefined) return null;
     const { rpc, timers } = this.#options;
     const peer: Peer = { address, channel: rpc.channel(address, 'control'), calls: new PendingCalls(timers), stream: null };
@@ -141,5 +143,5 @@ export class PeerClient {
 
 function onResponse({ calls }: Peer, { correlationId, error, payload }: PeerResponseMessage): void {
   if (error === ErrorCode.NONE) calls.resolve(correlationId, payload);
-  else calls.reject(correlationId, new PeerError(error, `the broker answered with error ${error}`));
+  else calls.reject(correlationId, new PeerError(error, `the broker returned error ${error}`));
 }

@@ -55,7 +55,7 @@ export class PeerService {
   /** Handles an encoded request. Rejects if the API is unknown or its handler fails. */
   async handle(apiKey: number, apiVersion: number, payload: Uint8Array): Promise<Uint8Array> {
     const handler = this.#handlers.get(apiKey);
-    if (handler === undefined) throw new ProtocolError(`api key ${apiKey} is not served to brokers`);
+    if (handler === undefined) throw new ProtocolError(`API key ${apiKey} is not supported between brokers`);
     return await handler.answer(apiVersion, payload);
   }
 
@@ -76,7 +76,7 @@ export class PeerService {
       response.error = error instanceof ProtocolError ? ErrorCode.INVALID_REQUEST : ErrorCode.UNKNOWN_SERVER_ERROR;
     }
     if (!this.#streams.has(stream)) return;
-    if (stream.queuedMessages > maxQueuedResponses) stream.cancel(new Error('the broker does not read its answers'));
+    if (stream.queuedMessages > maxQueuedResponses) stream.cancel(new Error('the broker is not reading its responses'));
     else stream.write(response);
   }
 }

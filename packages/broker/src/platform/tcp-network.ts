@@ -23,7 +23,12 @@ async function listen(options: ListenOptions, highestDescriptor: number): Promis
   const accept = (socket: Socket): void => {
     if (descriptorOf(socket) < highestDescriptor) return onSocket(socket);
     socket.destroy();
-    onAcceptError(new Error(`more than ${highestDescriptor} files and sockets are open, the rest is for files (ulimit -n)`));
+    onAcceptError(
+      new Error(
+        `more than ${highestDescriptor} files and sockets are open, and the remaining descriptors are reserved for files ` +
+          '(ulimit -n)',
+      ),
+    );
   };
   const [first = host, ...others] = await addressesOf(host);
   const servers = [await bind(first, options, accept)];

@@ -152,11 +152,11 @@ export class BrokerLifecycle {
 
   /** The reason why this broker must reject writes even if it has not seen a leader change, or null if it may accept them. */
   get whyOut(): string | null {
-    if (this.#isIdTaken) return `another process is broker ${this.#options.nodeId} now`;
-    if (this.#isOut) return 'the controller has taken this broker out of the cluster';
+    if (this.#isIdTaken) return `another process has taken over broker id ${this.#options.nodeId}`;
+    if (this.#isOut) return 'the controller has fenced or unregistered this broker';
     const nowMs = this.#options.clock.monotonicMs();
     const isStalled = this.#isLate(nowMs);
-    return isStalled || nowMs < this.#unsureUntilMs ? 'this process stood still, and may have been replaced' : null;
+    return isStalled || nowMs < this.#unsureUntilMs ? 'this process was paused and may have been replaced' : null;
   }
 
   /** Records whether another running process has this node's id. */
@@ -273,7 +273,7 @@ export class BrokerLifecycle {
     const isDuplicate = errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
     const error = isDuplicate
       ? new NodeIdTakenError(nodeId, null)
-      : new Error(`the controller refused the registration of broker ${nodeId}: ${errorName(errorCode)}`);
+      : new Error(`the controller rejected the registration of broker ${nodeId}: ${errorName(errorCode)}`);
     // A broker that has served may hold records that others lack, so it keeps retrying instead of exiting.
     const mayPass = isDuplicate
       ? this.#hasServed || this.#options.clock.monotonicMs() < this.#duplicateUntilMs

@@ -88,7 +88,7 @@ export class ControllerClient {
       async (leftMs) => decodeBody(api.response, api.apiVersion, await this.#ask(call, leftMs)),
       (last) => {
         const reason = last instanceof Error ? last.message : 'no controller is known';
-        const text = `the controller did not answer within ${timeoutMs} ms: ${reason}`;
+        const text = `the controller did not respond within ${timeoutMs} ms: ${reason}`;
         return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, text);
       },
     );
@@ -96,7 +96,7 @@ export class ControllerClient {
 
   /** Called when the quorum leader changes, so that in-flight requests are retried on the new controller. */
   onControllerChanged(): void {
-    if (this.#streamTo !== this.#options.controllerId()) this.#dropStream('the controller has moved');
+    if (this.#streamTo !== this.#options.controllerId()) this.#dropStream('the active controller has changed');
   }
 
   close(): void {
@@ -115,7 +115,7 @@ export class ControllerClient {
     }
     if (this.#calls.size >= maxCalls) {
       return Promise.reject(
-        new ControllerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, `${maxCalls} calls wait for the controller`),
+        new ControllerError(ErrorCode.THROTTLING_QUOTA_EXCEEDED, `${maxCalls} requests to the controller are already in flight`),
       );
     }
     const { clusterId, nodeId: brokerId, brokerEpoch } = this.#options;
@@ -125,7 +125,7 @@ export class ControllerClient {
       send: (correlationId) => void stream.write({ correlationId, ...call, ...sender }),
       silent: () => {
         sometimes('broker: controller is silent');
-        return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `controller ${controllerId} is silent`);
+        return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `the request to controller ${controllerId} timed out`);
       },
     });
   }
@@ -139,7 +139,7 @@ export class ControllerClient {
       ...{ timers: this.#options.timers, timeoutMs },
       silent: () => {
         sometimes('broker: its own controller is silent');
-        return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `controller ${this.#options.nodeId} is silent`);
+        return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `the request to controller ${this.#options.nodeId} timed out`);
       },
     });
   }
@@ -149,7 +149,7 @@ export class ControllerClient {
     // If the controller's address has changed, another node may be at the old one and would reject every request.
     const isSame = this.#streamTo === controllerId && this.#channels.get(controllerId)?.address === address;
     if (this.#stream !== null && isSame) return this.#stream;
-    this.#dropStream('the controller has moved');
+    this.#dropStream('the active controller has changed');
     if (address === undefined) return null;
     const channel = this.#channelTo(controllerId, address);
     const stream = channel.open(

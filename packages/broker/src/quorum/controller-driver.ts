@@ -149,7 +149,10 @@ export class ControllerDriver {
       if (this.#deciding() !== controller) {
         sometimes('broker: no decision on the rest of a request after a step-down');
         await committed;
-        throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node leads the quorum no longer, and has done a part of it');
+        throw new ControllerError(
+          ErrorCode.NOT_CONTROLLER,
+          'this node lost quorum leadership after applying part of the request',
+        );
       }
       step = during(work, () => answer.next(this.#moment()));
     }
@@ -252,7 +255,7 @@ export class ControllerDriver {
         // The controller has already applied the decision to its own image, so it must be rebuilt from the committed state.
         this.#rebuild();
         committed.catch(() => undefined);
-        throw new ControllerError(refusalCode(result.kind), `the quorum did not take the change: ${result.kind}`);
+        throw new ControllerError(refusalCode(result.kind), `the quorum rejected the change: ${result.kind}`);
       }
       committed.catch(() => undefined);
       this.#lastCommitted = committed;

@@ -20,7 +20,7 @@ export function refusalOfControllers(
     for (const { id, features } of controllers) {
       const reason =
         features === null
-          ? `Controller ${id} does not answer, and may not support this feature.`
+          ? `Controller ${id} did not respond, and may not support this feature.`
           : reasonNotSupported(`Controller ${id}`, features, { name, level });
       if (reason !== null) return failedUpdateFeatures(invalidUpdate(name, level, reason), request);
     }

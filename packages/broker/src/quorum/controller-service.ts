@@ -146,7 +146,7 @@ export class ControllerService {
   async handleCall({ apiKey, apiVersion, payload, principal }: ControllerCall): Promise<Uint8Array> {
     const schemas = controllerSchemas.get(apiKey);
     if (schemas === undefined)
-      throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, `api key ${apiKey} is not the controller's`);
+      throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, `API key ${apiKey} is not supported by the controller`);
     const sent = decodeBody(schemas.request, apiVersion, payload) as object;
     const body = apiKey === allocateNodeIdKey ? { takenIds: this.#options.followerIds() } : sent;
     if (apiKey === ApiKey.BrokerRegistration) await this.#beforeRegistration(body as BrokerRegistrationRequest);
@@ -164,7 +164,7 @@ export class ControllerService {
   async #answerOfQuorum(apiKey: number, body: object): Promise<object | null> {
     if (!quorumApiKeys.has(apiKey)) return null;
     const { controllerId, nodeId, describeQuorum, voterRequests } = this.#options;
-    if (controllerId() !== nodeId) throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node does not lead the quorum');
+    if (controllerId() !== nodeId) throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node is not the quorum leader');
     if (apiKey === ApiKey.AddRaftVoter) return await voterRequests.add(body as AddRaftVoterRequest);
     if (apiKey === ApiKey.RemoveRaftVoter) return await voterRequests.remove(body as RemoveRaftVoterRequest);
     if (apiKey === ApiKey.UpdateRaftVoter) return await voterRequests.update(body as UpdateRaftVoterRequest);
@@ -209,7 +209,7 @@ export class ControllerService {
     try {
       const own = this.#options.clusterId();
       if (clusterId !== '' && own !== '' && clusterId !== own) {
-        throw new ControllerError(ErrorCode.INCONSISTENT_CLUSTER_ID, `cluster id ${clusterId} is not ${own}`);
+        throw new ControllerError(ErrorCode.INCONSISTENT_CLUSTER_ID, `cluster id ${clusterId} does not match ${own}`);
       }
       response.payload = await this.handleCall(request);
     } catch (error) {
@@ -218,7 +218,7 @@ export class ControllerService {
       response.errorMessage = error instanceof Error ? error.message : String(error);
     }
     if (!this.#streams.has(stream)) return;
-    if (stream.queuedMessages > maxQueuedResponses) stream.cancel(new Error('the broker does not read its answers'));
+    if (stream.queuedMessages > maxQueuedResponses) stream.cancel(new Error('the broker is not reading its responses'));
     else stream.write(response);
   }
 

@@ -16,8 +16,8 @@ export function refusalBelow(level: number, image: MetadataImage, what: string):
   const current = jackdawLevel(image);
   if (current >= level) return null;
   const errorMessage =
-    `${what} needs the feature level ${jackdawVersionFeature} ${level}; the cluster is at ${current}. ` +
-    'Once every broker runs this release, raise it: jackdaw cluster features upgrade';
+    `${what} requires feature level ${jackdawVersionFeature} ${level}; the cluster is at ${current}. Once every broker ` +
+    'runs this release, raise it: jackdaw cluster features upgrade';
   return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage };
 }
 

@@ -21,7 +21,7 @@ export function readInitialVoters(fs: Fs, directory: string): readonly VoterConf
   const bytes = readSmallFile(fs, path);
   if (bytes === null) return null;
   const voters = parse(utf8Decode(bytes));
-  if (voters === null) throw new StorageError('corrupt', path, `${path} is no list of voters of version 1`);
+  if (voters === null) throw new StorageError('corrupt', path, `${path} is not a valid version 1 voter list`);
   return voters;
 }
 

@@ -52,7 +52,7 @@ export async function settleNode(config: BrokerConfig, options: JoinOptions): Pr
   if (await isOwnAddress(settled, options)) return { config: alone(settled), view: null };
   const found = await findQuorum(settled, options);
   if (settled.clusterId !== null && settled.clusterId !== found.clusterId) {
-    throw new Error(`the quorum at ${found.address} is of cluster ${found.clusterId}, and cluster.id=${settled.clusterId}`);
+    throw new Error(`the quorum at ${found.address} belongs to cluster ${found.clusterId}, but cluster.id=${settled.clusterId}`);
   }
   sometimes('broker: a new node is told which cluster it is in');
   const joined = { ...settled, clusterId: found.clusterId };
@@ -150,12 +150,12 @@ async function findQuorum({ bootstrapServers }: BrokerConfig, options: JoinOptio
 async function askForQuorum(address: string, { network }: JoinOptions): Promise<FoundQuorum | NoQuorum> {
   const none = (reason: string): NoQuorum => ({ address, view: null, reason });
   const answer = await askNode(network(), address, { clusterId: '', timeoutMs: answerTimeoutMs });
-  if (answer === 'refused') return none('nothing listens there');
+  if (answer === 'refused') return none('connection refused');
   if (answer === 'failed')
-    return none('no broker answers; it has to be the address of a controller listener, by default port 9192');
+    return none('no broker responded; the address must be that of a controller listener, by default port 9192');
   if (answer.features === undefined || answer.features.length === 0)
     return none('it runs release 0.1.0: set controller.quorum.voters');
-  if (!answer.quorum || answer.quorum.voters.length === 0) return none('it waits for a quorum itself');
+  if (!answer.quorum || answer.quorum.voters.length === 0) return none('it is also waiting for a quorum');
   return { address, clusterId: answer.clusterId, view: answer.quorum };
 }
 
@@ -168,7 +168,7 @@ async function takeNodeId(config: BrokerConfig, found: FoundQuorum, options: Joi
       options.onWaiting({ [quorum.address]: 'the quorum has no leader' });
       await sleep(options.timers, firstPauseMs);
     } else if (answer.errorCode === ErrorCode.NONE) return answer.nodeId;
-    else throw new Error(`the quorum has no id for this node: ${answer.errorMessage ?? errorName(answer.errorCode)}`);
+    else throw new Error(`the quorum could not allocate a node id: ${answer.errorMessage ?? errorName(answer.errorCode)}`);
   }
 }
 

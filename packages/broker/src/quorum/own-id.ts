@@ -36,12 +36,12 @@ export interface OwnIdOptions {
 /** Another running process in the cluster has this node's id. */
 export class NodeIdTakenError extends Error {
   override readonly name = 'NodeIdTakenError';
-  readonly remedy = 'stop one of the two, or give this one another node.id and an empty data directory';
+  readonly remedy = 'stop one of the two processes, or give this one a different node.id and an empty data directory';
 
   /** `address` is null if the other process's address is unknown. */
   constructor(nodeId: NodeId, address: string | null) {
-    const place = address === null ? 'by the word of the controller' : `and runs at ${address}`;
-    super(`node.id=${nodeId} is taken: another process of this cluster has it, ${place}`);
+    const place = address === null ? 'according to the controller' : `at ${address}`;
+    super(`node.id=${nodeId} is already in use by another process in this cluster, ${place}`);
   }
 }
 

@@ -60,7 +60,7 @@ export class OwnVote {
         if (mayJoin) await this.#join(directoryId, endpoint);
       } else if (own.directoryId === directoryId && !isReachedAt(endpoint, own.data)) await this.#move(directoryId, endpoint);
     } catch (error) {
-      if (!this.#isClosed) onFailure(own === undefined ? 'become a voter' : 'tell the quorum the own address', error);
+      if (!this.#isClosed) onFailure(own === undefined ? 'become a voter' : "update this voter's address", error);
     }
   }
 

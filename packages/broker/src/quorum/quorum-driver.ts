@@ -246,7 +246,7 @@ export class QuorumDriver {
     const readId = this.#nextReadId++;
     this.#ticker.catchUp();
     const asked = this.#node.requestRead(readId);
-    if (asked.kind !== 'accepted') throw new LeadershipLostError('this node does not lead the quorum');
+    if (asked.kind !== 'accepted') throw new LeadershipLostError('this node is not the quorum leader');
     const answered = new Promise<void>((resolve, reject) => this.#reads.set(readId, { resolve, reject }));
     this.#run();
     await answered;

@@ -38,7 +38,7 @@ export class RaftStore {
     const db = sealedDatabase(database);
     const stored = await db.get(directoryIdKey);
     const directoryId = stored?.toString() ?? uuidOf(random.bytes(uuidBytes));
-    if (!isUuid(directoryId)) throw damaged(`${directoryIdKey} is no uuid`);
+    if (!isUuid(directoryId)) throw damaged(`${directoryIdKey} is not a valid UUID`);
     const values = await readValues(db);
     if (stored === undefined) {
       if (!isEmpty(values)) throw damaged(`${directoryIdKey} is missing`);

@@ -224,5 +224,5 @@ const addressHeader = 'jackdaw-address';
 /** Returns an error if the stream is from another cluster, or null. An unknown cluster id on either side matches anything. */
 function clusterMismatch(headers: RpcHeaders, own: string): string | null {
   const theirs = headers[clusterIdHeader] ?? '';
-  return own !== '' && theirs !== '' && own !== theirs ? `cluster id ${theirs} is not ${own}` : null;
+  return own !== '' && theirs !== '' && own !== theirs ? `cluster id ${theirs} does not match ${own}` : null;
 }

@@ -45,7 +45,7 @@ export function readStoredState(values: StoredValues): StoredState {
     entries: values.entries.map(([index, value]) => reading(`entry ${index}`, () => decodeStoredEntry(index, value))),
   };
   // A node with a log or a snapshot must have persisted a term.
-  if (values.hard === undefined && !isEmpty(values)) throw damaged('hard is missing');
+  if (values.hard === undefined && !isEmpty(values)) throw damaged('the hard state is missing');
   expectLog(state);
   return state;
 }
@@ -55,14 +55,15 @@ function expectLog({ hardState, snapshot, cut, entries }: StoredState): void {
   let { index, term } = cut;
   for (const entry of entries) {
     if (entry.index !== index + 1) throw damaged(`entry ${entry.index} follows entry ${index}`);
-    if (entry.term < term) throw damaged(`entry ${entry.index} is of term ${entry.term}, the one before of term ${term}`);
+    if (entry.term < term) throw damaged(`entry ${entry.index} has term ${entry.term}, but the previous entry has term ${term}`);
     ({ index, term } = entry);
   }
   const snapshotIndex = snapshot?.metadata.index ?? 0;
-  if (cut.index > snapshotIndex) throw damaged(`the log was cut at ${cut.index}, the snapshot ends at ${snapshotIndex}`);
+  if (cut.index > snapshotIndex)
+    throw damaged(`the log was compacted up to ${cut.index}, but the snapshot ends at ${snapshotIndex}`);
   if (snapshotIndex > index) throw damaged(`the log ends at ${index}, before its snapshot at ${snapshotIndex}`);
-  if (hardState.term < term) throw damaged(`entry ${index} is of term ${term}, the node itself in term ${hardState.term}`);
-  if (hardState.commitIndex > index) throw damaged(`entry ${hardState.commitIndex} is committed, the log ends at ${index}`);
+  if (hardState.term < term) throw damaged(`entry ${index} has term ${term}, but the node's current term is ${hardState.term}`);
+  if (hardState.commitIndex > index) throw damaged(`entry ${hardState.commitIndex} is committed, but the log ends at ${index}`);
 }
 
 function hardStateOf(bytes: Buffer | undefined): HardState {
@@ -74,7 +75,7 @@ function hardStateOf(bytes: Buffer | undefined): HardState {
 function snapshotOf(bytes: Buffer | undefined, data: Buffer | undefined): Snapshot | null {
   const stored = parse(bytes);
   if (stored === null && data === undefined) return null;
-  if (stored === null || data === undefined) throw new TypeError('one half of it is missing');
+  if (stored === null || data === undefined) throw new TypeError('its metadata or its data is missing');
   return { metadata: { ...positionOf(stored), ...whoVotes(stored) }, data };
 }
 
@@ -91,17 +92,17 @@ function positionOf({ index, term }: Partial<Record<string, unknown>>): { index:
 function parse(bytes: Buffer | undefined): Partial<Record<string, unknown>> | null {
   if (bytes === undefined) return null;
   const value: unknown = JSON.parse(bytes.toString());
-  if (typeof value !== 'object' || value === null) throw new TypeError('it is no object');
+  if (typeof value !== 'object' || value === null) throw new TypeError('it is not an object');
   return value;
 }
 
 function countOf(value: unknown): number {
-  if (!Number.isSafeInteger(value) || (value as number) < 0) throw new TypeError(`${String(value)} is no index or term`);
+  if (!Number.isSafeInteger(value) || (value as number) < 0) throw new TypeError(`${String(value)} is not a valid index or term`);
   return value as number;
 }
 
 function nodeIdOf(value: unknown): number {
-  if (!Number.isSafeInteger(value)) throw new TypeError(`${String(value)} is no node id`);
+  if (!Number.isSafeInteger(value)) throw new TypeError(`${String(value)} is not a valid node id`);
   return value as number;
 }
 
@@ -114,5 +115,5 @@ function reading<T>(key: string, read: () => T): T {
 }
 
 export function damaged(what: string, cause?: unknown): StorageError {
-  return new StorageError('corrupt', 'raft', `the quorum's database is damaged: ${what}`, cause);
+  return new StorageError('corrupt', 'raft', `the quorum's database is corrupt: ${what}`, cause);
 }

@@ -143,7 +143,7 @@ export class VoterLink {
     if (stranger !== null) {
       this.#stream = null;
       stream.cancel();
-      this.#onEnd({ reason: `node ${stranger} listens there`, isRefused: false });
+      this.#onEnd({ reason: `that address belongs to node ${stranger}`, isRefused: false });
       return;
     }
     this.#isReached = true;

@@ -126,7 +126,7 @@ export class VoterRequests {
       return refusal(ErrorCode.INCONSISTENT_CLUSTER_ID, `The given id "${clusterId}" doesn't match the cluster id "${own}"`);
     }
     if (voterId < 0 || voterDirectoryId === zeroUuid) {
-      return refusal(ErrorCode.INVALID_REQUEST, 'The request does not name a voter: an id and the id of its directory.');
+      return refusal(ErrorCode.INVALID_REQUEST, 'The request must specify both a voter id and a directory id.');
     }
     return refusalOfVoterChange(this.#options.image());
   }
@@ -135,7 +135,10 @@ export class VoterRequests {
     const { listenerName } = this.#options;
     if (listeners.some(({ name }) => name === listenerName)) return null;
     const named = listeners.map(({ name }) => name).join(', ') || 'none';
-    return refusal(ErrorCode.INVALID_REQUEST, `The voter needs an address for the listener ${listenerName}; there is ${named}.`);
+    return refusal(
+      ErrorCode.INVALID_REQUEST,
+      `The voter needs an address for the listener ${listenerName}; the request has ${named}.`,
+    );
   }
 
   /**
@@ -147,23 +150,23 @@ export class VoterRequests {
     const address = endpoint === undefined ? '' : addressText(endpoint);
     const answer = await this.#options.ask(address);
     if (answer === 'refused' || answer === 'failed') {
-      const what = answer === 'refused' ? 'nothing listens' : 'nobody answers';
+      const what = answer === 'refused' ? 'connection refused' : 'no response';
       return refusal(ErrorCode.REQUEST_TIMED_OUT, `New voter ${id} is not ready to receive requests: ${what} at ${address}.`);
     }
     if (answer.nodeId !== id) {
-      return refusal(ErrorCode.INVALID_REQUEST, `At ${address} is node ${answer.nodeId}, not node ${id}.`);
+      return refusal(ErrorCode.INVALID_REQUEST, `The node at ${address} is node ${answer.nodeId}, not node ${id}.`);
     }
     const features = answer.features ?? [];
     const level = this.#options.image().features.get(kraftVersionFeature) ?? 0;
     const unsupported = reasonNotSupported(`Node ${id}`, features, { name: kraftVersionFeature, level });
     if (unsupported !== null) return refusal(ErrorCode.INVALID_REQUEST, `${unsupported} (${kraftVersionFeature} is ${level})`);
     if (answer.isController !== true) {
-      const remedy = 'add controller to its process.roles and start it again';
+      const remedy = 'add controller to its process.roles and restart it';
       return refusal(ErrorCode.INVALID_REQUEST, `Node ${id} has no controller role, so it cannot vote: ${remedy}.`);
     }
     const directoryId = answer.directoryId ?? '';
     if (asked === directoryId || (answer.logDirectoryIds ?? []).includes(asked)) return directoryId;
-    return refusal(ErrorCode.INVALID_VOTER_KEY, `Node ${id} runs on the directory ${directoryId}, not on ${asked}.`);
+    return refusal(ErrorCode.INVALID_VOTER_KEY, `Node ${id} has directory id ${directoryId}, not ${asked}.`);
   }
 
   #isLogDirectory(id: NodeId, directoryId: string): boolean {
@@ -185,23 +188,23 @@ function verdictOf(outcome: VoterChangeOutcome, change: VoterChange, before: rea
     case 'proposed':
       return done;
     case 'notLeader':
-      return refusal(ErrorCode.NOT_CONTROLLER, 'This node does not lead the quorum.');
+      return refusal(ErrorCode.NOT_CONTROLLER, 'This node is not the quorum leader.');
     case 'busy':
       return timedOut('Request timed out waiting for leader to handle previous voter change request');
     case 'notInLog':
-      return timedOut('Request timed out waiting for the voters of the configuration to be written to the log');
+      return timedOut('Request timed out waiting for the configured voters to be written to the log');
     case 'isVoter':
       return refusal(ErrorCode.DUPLICATE_VOTER, `Node ${id} is already one of the voters ${before.join(', ')}.`);
     case 'noVoter': {
-      const directory = change.directoryId === null ? '' : ` with the directory ${change.directoryId}`;
-      return refusal(ErrorCode.VOTER_NOT_FOUND, `Node ${id}${directory} is none of the voters ${before.join(', ')}.`);
+      const directory = change.directoryId === null ? '' : ` with directory id ${change.directoryId}`;
+      return refusal(ErrorCode.VOTER_NOT_FOUND, `Node ${id}${directory} is not one of the voters ${before.join(', ')}.`);
     }
     case 'lastVoter':
-      return refusal(ErrorCode.INVALID_REQUEST, `Node ${id} is the only voter; add another one before it is removed.`);
+      return refusal(ErrorCode.INVALID_REQUEST, `Node ${id} is the only voter; add another one before removing it.`);
     case 'noMajority':
       return refusal(ErrorCode.INVALID_REQUEST, withoutMajority(change, before, outcome.missing));
     case 'silent':
-      return timedOut(`Node ${id} does not follow the quorum; is it running, and does it reach the voters?`);
+      return timedOut(`Node ${id} is not replicating from the quorum; check that it is running and can reach the voters.`);
     case 'tooSlow':
       return timedOut(`Aborted add voter operation for ${id} since it is lagging behind; try again later.`);
     case 'lost':
@@ -220,7 +223,7 @@ function withoutMajority({ id, kind }: VoterChange, before: readonly NodeId[], m
   const what = kind === 'remove' ? `Without node ${id}` : `With node ${id}`;
   const silent = missing.join(', ');
   const count = `${what}, ${running} of ${size} voters would be running, and a majority is ${Math.floor(size / 2) + 1}`;
-  return `${count}. Node ${silent} does not answer: start it, or remove it first.`;
+  return `${count}. Node ${silent} is not responding: start it, or remove it first.`;
 }
 
 function refusal(errorCode: number, errorMessage: string): Verdict {

@@ -104,7 +104,7 @@ export class FollowerStream {
     if (this.#isClosed) return;
     if (message.hello !== undefined && message.hello !== null) {
       if (message.hello.clusterId !== this.#options.clusterId) {
-        this.close(new Error(`cluster ${message.hello.clusterId} is not ${this.#options.clusterId}`));
+        this.close(new Error(`cluster id ${message.hello.clusterId} does not match ${this.#options.clusterId}`));
         return;
       }
       this.#brokerId = message.hello.brokerId;

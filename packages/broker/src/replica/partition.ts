@@ -173,7 +173,7 @@ export class Partition {
   append(leader: PartitionLeader, batches: Uint8Array, options: AppendOptions = {}): AppendResult {
     const log = this.#log;
     if (log === null || this.leader !== leader) {
-      return { kind: 'error', error: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: `${this.name} is led in another epoch` };
+      return { kind: 'error', error: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: `the leader epoch of ${this.name} has changed` };
     }
     const { clock } = this.#host;
     const result = log.appendAsLeader(batches, { ...options, leaderEpoch: leader.leaderEpoch, nowMs: clock.wallMs() });

@@ -192,7 +192,7 @@ export function failureOfDisk({ name, desired }: Partition, { failed, directoryI
   if (failed.length === 0 || directoryId === null || isReservedDirectory(directoryId) || online.includes(directoryId))
     return null;
   const paths = failed.map(({ path }) => path).join(', ');
-  return new StorageError('offline', paths, `${name} lies in a log directory that failed: ${paths}`, failed[0]?.error);
+  return new StorageError('offline', paths, `${name} is in a failed log directory: ${paths}`, failed[0]?.error);
 }
 
 /**

@@ -412,7 +412,7 @@ export class ReplicaManager implements PartitionHost {
         continue;
       }
       const keptAs = await logManager.quarantine(log);
-      events.onQuarantined(log.name, keptAs, 'the metadata does not place this partition here');
+      events.onQuarantined(log.name, keptAs, 'the metadata does not assign this partition to this broker');
     }
   }
 
@@ -482,7 +482,7 @@ export class ReplicaManager implements PartitionHost {
       sometimes('broker: told to lead in an epoch that its log has reached');
       // The log already has records from this epoch or a later one, so leading in it again could write different ones (A9).
       this.#leaveRole(hosted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-      const text = `told to lead in epoch ${state.leaderEpoch}, but its log has reached epoch ${log.latestEpoch()}`;
+      const text = `elected leader in epoch ${state.leaderEpoch}, but its log has already reached epoch ${log.latestEpoch()}`;
       this.#options.events.onFailure(hosted, new Error(text));
       return;
     }

@@ -72,7 +72,7 @@ export class TopicConfigs {
 
 /** Returns the error message for a client that writes to a mirrored topic. */
 export function readOnlyText(topic: string, { mirror }: MirroredTopic): string {
-  return `topic ${topic} is read-only while mirror ${mirror} copies it; jackdaw mirror promote ends that`;
+  return `topic ${topic} is read-only while mirror ${mirror} copies it; run jackdaw mirror promote to make it writable`;
 }
 
 /** A mirrored topic tracks its source, so it does no retention or compaction of its own. */

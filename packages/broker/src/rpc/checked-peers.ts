@@ -89,7 +89,7 @@ function checkingMessages<In, Out>(
   };
 }
 
-const refusal = 'the certificate is made for no address of this broker';
+const refusal = 'the certificate is not valid for any address of this broker';
 
 function refuse<In, Out>(stream: RpcStream<Out>): RpcStreamEvents<In> {
   stream.cancel(new Error(refusal));

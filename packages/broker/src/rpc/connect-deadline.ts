@@ -42,7 +42,7 @@ function connectInTime(address: TcpNetConnectOpts, limits: { connectMs: number; 
   return new Promise((resolve, reject) => {
     const socket = connect(address);
     const timer = setTimeout(() => {
-      socket.destroy(new Error(`no connection to ${where} within ${limits.connectMs} ms`));
+      socket.destroy(new Error(`connecting to ${where} timed out after ${limits.connectMs} ms`));
     }, limits.connectMs);
     const onClose = (): void => {
       clearTimeout(timer);
@@ -63,7 +63,8 @@ function connectInTime(address: TcpNetConnectOpts, limits: { connectMs: number; 
 /** Closes the socket if nothing arrives in time. An HTTP/2 server always sends its settings first. */
 function expectFirstWord(socket: Socket, where: string, timeoutMs: number): void {
   const timer = setTimeout(() => {
-    if (socket.bytesRead === 0) socket.destroy(new Error(`${where} accepts connections and says nothing for ${timeoutMs} ms`));
+    if (socket.bytesRead === 0)
+      socket.destroy(new Error(`${where} accepted the connection but sent nothing for ${timeoutMs} ms`));
   }, timeoutMs);
   timer.unref();
   socket.once('close', () => clearTimeout(timer));

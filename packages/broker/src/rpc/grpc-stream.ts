@@ -101,7 +101,7 @@ export function isConnectionRefused(details: string): boolean {
 export function serverStream<In, Out>(call: ServerDuplexStream<In, Out>): GrpcStream<Out> {
   // `destroy` would send no status, and the peer would keep waiting on a dead stream.
   const giveUp = (error?: Error): void => {
-    process.nextTick(() => call.emit('error', error ?? new Error('the stream was given up')));
+    process.nextTick(() => call.emit('error', error ?? new Error('the stream was cancelled')));
   };
   return new GrpcStream<Out>(call, giveUp);
 }

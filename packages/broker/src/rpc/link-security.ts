@@ -65,8 +65,8 @@ function handshake(socket: Socket, { security, host }: LinkTarget): Promise<TLSS
       ...(isIP(host) === 0 ? { servername: host } : {}),
       checkServerIdentity: (_name, certificate) => (areNamesChecked ? checkServerIdentity(host, certificate) : undefined),
     });
-    const timer = setTimeout(() => secured.destroy(new Error(`no TLS handshake with ${host} in time`)), handshakeTimeoutMs);
-    const onClose = (): void => reject(new Error(`${host} ended the connection during the TLS handshake`));
+    const timer = setTimeout(() => secured.destroy(new Error(`the TLS handshake with ${host} timed out`)), handshakeTimeoutMs);
+    const onClose = (): void => reject(new Error(`${host} closed the connection during the TLS handshake`));
     // Keep this listener attached: an error may arrive before the next owner listens, and would crash the process.
     secured.on('error', reject);
     secured.once('close', onClose);

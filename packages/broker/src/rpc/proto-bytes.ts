@@ -93,7 +93,7 @@ export class ProtoReader {
       if (byte < 0x80) return value;
       scale *= 0x80;
     }
-    throw new PushDecodeError('varint of more than ten bytes');
+    throw new PushDecodeError('varint is longer than ten bytes');
   }
 
   bytes(): Buffer {
@@ -124,7 +124,7 @@ export class ProtoReader {
     else if (wireType === 1) this.#advance(8);
     else if (wireType === 2) this.bytes();
     else if (wireType === 5) this.#advance(4);
-    else throw new PushDecodeError(`wire type ${wireType} is not known`);
+    else throw new PushDecodeError(`unknown wire type ${wireType}`);
   }
 
   #advance(bytes: number): void {

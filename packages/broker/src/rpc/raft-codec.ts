@@ -217,12 +217,12 @@ export function identitiesOf(wire: readonly WireIdentity[]): Identities {
 
 /** Parses the voter identities stored in the database. Throws if they are malformed. */
 export function storedIdentitiesOf(value: unknown): Identities {
-  if (!Array.isArray(value)) throw new Error('identities are no list');
+  if (!Array.isArray(value)) throw new Error('the identities are not a list');
   return identitiesOf(
     value.map((identity: unknown) => {
       const { voterId, directoryId } = (identity ?? {}) as Partial<Record<keyof WireIdentity, unknown>>;
       if (typeof voterId !== 'number' || typeof directoryId !== 'string')
-        throw new Error('an identity is no voter and directory');
+        throw new Error('an identity lacks a valid voter id or directory id');
       return { voterId, directoryId };
     }),
   );
@@ -257,7 +257,7 @@ const storedHeaderBytes = 9;
 export function decodeStoredEntry(index: number, value: Buffer): Entry {
   if (value.length < storedHeaderBytes) throw new Error(`Raft entry ${index} is ${value.length} bytes long`);
   const term = Number(value.readBigUInt64BE(1));
-  if (term > maxCount) throw new Error(`Raft entry ${index} is of term ${term}`);
+  if (term > maxCount) throw new Error(`Raft entry ${index} has invalid term ${term}`);
   const body = value.subarray(storedHeaderBytes);
   switch (value[0]) {
     case entryKinds.normal:
@@ -269,6 +269,6 @@ export function decodeStoredEntry(index: number, value: Buffer): Entry {
     case entryKinds.voters:
       return { kind: 'voters', index, term, voters: votersOfStored(JSON.parse(body.toString())) };
     default:
-      throw new Error(`Raft entry ${index} is of kind ${value[0]}, which this version does not know`);
+      throw new Error(`Raft entry ${index} has kind ${value[0]}, which this version does not support`);
   }
 }

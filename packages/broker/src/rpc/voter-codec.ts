@@ -53,13 +53,13 @@ export function storedVoters(voters: Voters): StoredVoter[] {
 
 /** Parses the voters stored in the database. Throws if they are malformed. */
 export function votersOfStored(value: unknown): Voters {
-  if (!Array.isArray(value) || value.length === 0) throw new Error('voters are no list of some');
+  if (!Array.isArray(value) || value.length === 0) throw new Error('the voters are not a non-empty list');
   return new Map(
     value.map((voter: unknown): [NodeId, Voter] => {
       const { voterId, directoryId, data, isVacant } = (voter ?? {}) as Partial<Record<keyof StoredVoter, unknown>>;
       const isDirectory = directoryId === null || typeof directoryId === 'string';
       if (typeof voterId !== 'number' || !isDirectory || typeof data !== 'string' || typeof isVacant !== 'boolean') {
-        throw new Error('a voter is no id, directory and address');
+        throw new Error('a voter lacks a valid id, directory id or address');
       }
       return [voterId, { directoryId, data: Buffer.from(data, 'base64'), isVacant }];
     }),

@@ -160,7 +160,7 @@ export class DeliveryRounds {
     const { offsets, partition } = shipment;
     const { topic, topicId } = round;
     const target = broker.image().topicsById.get(topicId);
-    if (target === undefined) return { offsets, reason: `The topic ${topic} does not exist any more.`, isFinal: true };
+    if (target === undefined) return { offsets, reason: `The topic ${topic} no longer exists.`, isFinal: true };
     const leader = target.partitions.get(partition)?.leader ?? -1;
     if (leader < 0) return `${topic}-${partition} has no leader`;
     const { maxMessageBytes } = broker.topicConfigs.of(topic);
@@ -172,9 +172,9 @@ export class DeliveryRounds {
     if ('reason' in outcome) return outcome;
     const { errorCode, errorMessage = null } = outcome;
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) return null;
-    if (passing.has(errorCode)) return `${topic}-${partition} takes nothing: ${errorName(errorCode)}`;
+    if (passing.has(errorCode)) return `${topic}-${partition} is not accepting writes: ${errorName(errorCode)}`;
     const why = errorMessage === null ? errorName(errorCode) : `${errorName(errorCode)}, ${errorMessage}`;
-    return { offsets, reason: `${topic} does not take it: ${why}`, isFinal: !ofNumbers.has(errorCode) };
+    return { offsets, reason: `${topic} rejected the record: ${why}`, isFinal: !ofNumbers.has(errorCode) };
   }
 
   async #buildBatch(round: RoundNote, shipment: Shipment, maxMessageBytes: number): Promise<Uint8Array | { skipped: Refusal }> {

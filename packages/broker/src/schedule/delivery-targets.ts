@@ -34,18 +34,21 @@ export async function findTarget(route: RouteName, { hosted, broker }: LedSchedu
     if (isAllowed) return await findDeadLetters(deadLetterTopic, hosted.partition, broker);
     return {
       kind: 'later',
-      reason: `dead letters cannot go to ${deadLetterTopic}: ${route.writer.principal} may not write to it`,
+      reason:
+        `cannot write to the dead-letter topic ${deadLetterTopic}: ${route.writer.principal} is not authorized to ` +
+        'write to it',
     };
   }
   const problem = targetProblem(route.target, broker);
-  const refusal = problem ?? (mayWrite(route.writer, route.target) ? null : `${route.writer.principal} may not write to it`);
+  const refusal =
+    problem ?? (mayWrite(route.writer, route.target) ? null : `${route.writer.principal} is not authorized to write to it`);
   const topic = image().topicByName(route.target);
   if (refusal === null && topic !== null) {
     const { maxMessageBytes } = topicConfigs.of(route.target);
     const { id: topicId, partitions } = topic;
     return { kind: 'found', topic: route.target, topicId, partitions: partitions.size, partition: null, maxMessageBytes };
   }
-  const reason = `${route.target} does not take it: ${refusal ?? 'the topic does not exist'}`;
+  const reason = `cannot deliver to ${route.target}: ${refusal ?? 'the topic does not exist'}`;
   // Without a dead-letter topic, keep waiting: the target may still be created, or the permission granted.
   return { kind: deadLetterTopic === '' ? 'later' : 'never', reason };
 }
@@ -57,17 +60,18 @@ export function targetProblem(
 ): string | null {
   if (isInternalTopic(name)) return 'it is an internal topic';
   if (image().topicByName(name) === null) return 'the topic does not exist';
-  if (topicConfigs.of(name).mirrored !== null) return 'a mirror fills it';
-  return topicConfigs.scheduledOf(name) === null ? null : 'records wait there themselves';
+  if (topicConfigs.of(name).mirrored !== null) return 'it is a read-only mirrored topic';
+  return topicConfigs.scheduledOf(name) === null ? null : 'it is itself a schedule or retry topic';
 }
 
 async function findDeadLetters(name: string, ownPartition: number, broker: SchedulingBroker): Promise<FoundTarget> {
-  if (name === '') return { kind: 'later', reason: 'there are dead letters, and the topic names none for them' };
+  if (name === '')
+    return { kind: 'later', reason: 'some records are undeliverable, and the topic has no dead-letter topic configured' };
   const { image, view, topicConfigs, createTopic } = broker;
   if (deadLetterPlace(name, ownPartition, { image: image(), view }) === null) await createTopic(name);
   const place = deadLetterPlace(name, ownPartition, { image: image(), view });
-  if (place === null) return { kind: 'later', reason: `the topic ${name} for dead letters is being created` };
-  if (typeof place === 'string') return { kind: 'later', reason: `dead letters cannot go to ${name}: ${place}` };
+  if (place === null) return { kind: 'later', reason: `the dead-letter topic ${name} is being created` };
+  if (typeof place === 'string') return { kind: 'later', reason: `cannot write to the dead-letter topic ${name}: ${place}` };
   const { topicId, partition } = place;
   const { maxMessageBytes } = topicConfigs.of(name);
   return { kind: 'found', topic: name, topicId, partitions: partition + 1, partition, maxMessageBytes };

@@ -129,8 +129,8 @@ export class LedSchedule {
         return log.read({ fetchOffset, maxOffset: leader.highWatermark, maxBytes: maxReadBytes, minOneBatch: true });
       });
       if (this.#isOver) return;
-      if (typeof read === 'number') throw new Error(`${hosted.name} cannot be read at offset ${fetchOffset}: error ${read}`);
-      if (read.kind === 'corrupt') throw new Error(`${hosted.name} is damaged at offset ${read.baseOffset}`);
+      if (typeof read === 'number') throw new Error(`failed to read ${hosted.name} at offset ${fetchOffset}: error ${read}`);
+      if (read.kind === 'corrupt') throw new Error(`${hosted.name} is corrupt at offset ${read.baseOffset}`);
       if (read.kind === 'outOfRange') this.#position = Math.max(fetchOffset, hosted.log?.logStartOffset ?? 0);
       else {
         this.#replay(read.chunks, fetchOffset);

@@ -96,12 +96,12 @@ export class WaitingRecords {
     const { name, log } = this.#options.hosted;
     const end = log?.logEndOffset ?? 0;
     if (offset < 0 || offset >= end) {
-      const errorMessage = `${name} has no offset ${offset}; the next record gets ${end}`;
+      const errorMessage = `${name} has no offset ${offset}; its log end offset is ${end}`;
       return { offset, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage };
     }
     const errorMessage = isLeaving
       ? `the record at offset ${offset} of ${name} is being delivered`
-      : `no record waits at offset ${offset} of ${name}; one that was there has been delivered, replaced or dropped`;
+      : `there is no pending record at offset ${offset} of ${name}; it may have been delivered, replaced or dropped`;
     return { offset, errorCode: ErrorCode.INVALID_RECORD_STATE, errorMessage };
   }
 

@@ -87,8 +87,8 @@ function lineOf({ subject, need, resourceName }: AuditedDecision, outcome: 'allo
 /** Describes the rule behind a decision, in the terms that `jackdaw acl` uses. */
 export function ruleText({ because, acl }: Decision): string {
   if (because === 'superUser') return 'super.users';
-  if (because === 'noAclOfResource') return 'no entry for this resource (allow.everyone.if.no.acl.found)';
-  if (acl === null) return 'no entry allows it';
+  if (because === 'noAclOfResource') return 'no ACL for this resource (allow.everyone.if.no.acl.found)';
+  if (acl === null) return 'no ACL allows it';
   const { permissionType, principal, host, operation, resourceType, patternType, resourceName } = acl;
   const verb = permissionType === 2 ? 'deny' : 'allow';
   const pattern = patternType === AclPattern.PREFIXED ? `${resourceName}*` : resourceName;

@@ -129,7 +129,10 @@ export class BrokerSecurity {
       areOthersTaken: this.links?.isOptional === true,
       onRefused: (nodeId, certificate) => {
         const fields = { nodeId, certificate: subjectOf(certificate.raw), names: certificate.subjectAltName };
-        this.#log.warnSometimes(fields, `link refused: the certificate is made for no address of broker ${nodeId}`);
+        this.#log.warnSometimes(
+          fields,
+          `inter-broker link rejected: the certificate does not match any address of broker ${nodeId}`,
+        );
       },
     };
   }
@@ -161,11 +164,11 @@ export class BrokerSecurity {
       try {
         if (contexts.refresh(this.#platform.clock.wallMs())) {
           const expires = new Date(contexts.expiresMs).toISOString();
-          this.#log.info({ listener: name, expires }, 'new certificates are in use');
+          this.#log.info({ listener: name, expires }, 'reloaded the TLS certificates');
           this.#noticedMs.delete(name);
         }
       } catch (error) {
-        this.#log.error(error, `new certificates of listener ${name} cannot be used, the old ones stay`);
+        this.#log.error(error, `failed to load the new certificates of listener ${name}; keeping the old ones`);
       }
       this.#noticeExpiry(name);
     }
@@ -182,7 +185,7 @@ export class BrokerSecurity {
     else
       this.#log.error(
         new Error(`it expired at ${fields.expires}`),
-        `a certificate of listener ${name} has expired: clients refuse it`,
+        `a certificate of listener ${name} has expired: clients will reject it`,
         fields,
       );
   }

@@ -43,8 +43,8 @@ export function certificateWarnings(identity: TlsIdentity, { host, nowMs }: { ho
   const problems = entries.map(({ chain }) => faultOf(chain, nowMs) ?? (hasLoose ? missingIssuer(chain) : null));
   const isNamed = host === null || entries.some(({ chain: [own] }) => own !== undefined && isNamedFor(own, [host]));
   return [
-    ...problems.flatMap((problem) => (problem === null ? [] : [`${problem}: others refuse it`])),
-    ...(isNamed ? [] : [`its certificate is not made for ${host}, where others find it: they refuse it`]),
+    ...problems.flatMap((problem) => (problem === null ? [] : [`${problem}: clients and brokers will reject it`])),
+    ...(isNamed ? [] : [`its certificate does not match the advertised host ${host}: clients and brokers will reject it`]),
     ...trustWarnings(identity, nowMs),
   ];
 }
@@ -71,12 +71,12 @@ function nameProblem(
 ): string | null {
   const [oldSubject, nextSubject] = [old, next].map((entry) => (entry === undefined ? '' : subjectOfEntry(entry)));
   if (isFirst && oldSubject !== nextSubject && !settings.boolean('ssl.allow.dn.changes')) {
-    const change = `the new certificate is for ${nextSubject}, the old one for ${oldSubject}`;
-    return `${change}; ssl.allow.dn.changes=true allows that`;
+    const change = `the subject of the new certificate is ${nextSubject}, but that of the old one is ${oldSubject}`;
+    return `${change}; set ssl.allow.dn.changes=true to allow this`;
   }
   const missing = missingNames({ old, next });
   if (missing.length === 0 || settings.boolean('ssl.allow.san.changes')) return null;
-  return `the new certificate lacks ${missing.join(', ')}; ssl.allow.san.changes=true allows that`;
+  return `the new certificate lacks ${missing.join(', ')}; set ssl.allow.san.changes=true to allow this`;
 }
 
 function missingNames({ old, next }: Successor): string[] {
@@ -114,7 +114,9 @@ export function isTrustedHere({ entries, trusted }: TlsIdentity): boolean {
 function faultOf(chain: readonly X509Certificate[], nowMs: number): string | null {
   const [own] = chain;
   if (own === undefined || isMadeFor(own, serverAuth)) return timeProblem(chain, nowMs);
-  return `the certificate of ${subjectOf(own.raw)} is not made for servers (extendedKeyUsage lacks serverAuth)`;
+  return (
+    `the certificate of ${subjectOf(own.raw)} is not valid for server authentication (extendedKeyUsage lacks ` + 'serverAuth)'
+  );
 }
 
 export const clientAuth = '1.3.6.1.5.5.7.3.2';
@@ -131,7 +133,7 @@ function timeProblem(chain: readonly X509Certificate[], nowMs: number): string |
   for (const certificate of chain) {
     const { validFrom, validTo, raw } = certificate;
     const what = `the certificate of ${subjectOf(raw)}`;
-    if (Date.parse(validTo) <= nowMs) return `${what} has expired, on ${isoOf(validTo)}`;
+    if (Date.parse(validTo) <= nowMs) return `${what} expired on ${isoOf(validTo)}`;
     if (Date.parse(validFrom) > nowMs) return `${what} is not valid before ${isoOf(validFrom)}`;
   }
   return null;
@@ -141,7 +143,7 @@ function timeProblem(chain: readonly X509Certificate[], nowMs: number): string |
 function missingIssuer(chain: readonly X509Certificate[]): string | null {
   const last = chain.at(-1);
   if (last === undefined || last.checkIssued(last)) return null;
-  return `the certificate of ${issuerOf(last.raw)}, which has signed ${subjectOf(last.raw)}, is missing in the file`;
+  return `the file lacks the certificate of ${issuerOf(last.raw)}, the issuer of ${subjectOf(last.raw)}`;
 }
 
 /** Returns a problem if the trust store has no currently valid certificate. */
@@ -149,7 +151,7 @@ function trustProblem({ trusted }: TlsIdentity, nowMs: number): string | null {
   if (trusted === null || trusted.some((anchor) => timeProblem([anchor], nowMs) === null)) return null;
   const [first] = trusted;
   const what = first === undefined ? 'it is empty' : (timeProblem([first], nowMs) ?? '');
-  return `no certificate in the trust store is valid, so nobody's is accepted: ${what}`;
+  return `the trust store has no valid certificate, so all peer certificates are rejected: ${what}`;
 }
 
 /** Java keeps trusting expired CA certificates, so trust stores migrated from Kafka may contain them. */
@@ -158,7 +160,7 @@ function trustWarnings(identity: TlsIdentity, nowMs: number): string[] {
   if (none !== null) return [none];
   const problems = (identity.trusted ?? []).flatMap((anchor) => timeProblem([anchor], nowMs) ?? []);
   const others = problems.length > 1 ? `, and ${problems.length - 1} more` : '';
-  return problems.slice(0, 1).map((problem) => `in the trust store, ${problem}${others}: what it has signed is refused`);
+  return problems.slice(0, 1).map((problem) => `in the trust store, ${problem}${others}: certificates signed by it are rejected`);
 }
 
 function subjectOfEntry({ chain: [own] }: KeyEntry): string {

@@ -102,13 +102,13 @@ export class ConfiguredUsers {
   warning(): string | null {
     if (this.#users.size === 0 || jackdawLevel(this.#image) >= jackdawLevels.guarded) return null;
     return (
-      `whoever knows the password in the configuration of ${this.#namesOf()} can log in, also when the user is deleted. ` +
-      'Once every broker runs this release, make them users of the cluster: jackdaw cluster features upgrade'
+      `anyone who knows the configured password of ${this.#namesOf()} can log in, even after the user is deleted. Once ` +
+      'every broker runs this release, import these users into the cluster: jackdaw cluster features upgrade'
     );
   }
 
   #retry(error: unknown): void {
-    this.#options.log.warnSometimes({ err: error }, 'the users of the configuration cannot be handed over, will try again');
+    this.#options.log.warnSometimes({ err: error }, 'failed to import the configured users into the cluster; retrying');
     this.#isRetrying = true;
     this.#options.timers.setTimer(retryMs, () => {
       this.#isRetrying = false;
@@ -161,7 +161,7 @@ export class ConfiguredUsers {
     const users = unknown.slice(0, maxNames);
     this.#options.log.info(
       { users, count: unknown.length },
-      'the configuration names users whom the cluster does not have: they cannot log in',
+      'the configuration lists users that do not exist in the cluster; they cannot log in',
     );
   }
 

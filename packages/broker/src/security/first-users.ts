@@ -35,7 +35,7 @@ export function readFirstUsers(fs: Fs, directory: string): readonly AccessRecord
   try {
     return decodeRecordBatch(bytes).filter((record) => record.type === 'userScramCredential');
   } catch (error) {
-    throw new StorageError('corrupt', path, `${path} cannot be read; format again, or remove it`, error);
+    throw new StorageError('corrupt', path, `${path} cannot be read; run format again or remove the file`, error);
   }
 }
 
@@ -44,7 +44,7 @@ async function firstUserOf(text: string): Promise<AccessRecord> {
   if (inner === null) throw new RangeError('--add-scram: write SCRAM-SHA-256=[name=alice,password=…]');
   if (!Object.hasOwn(scramMechanisms, mechanismName))
     throw new RangeError(
-      `--add-scram: there is no mechanism ${mechanismName}; there are ${Object.keys(scramMechanisms).join(', ')}`,
+      `--add-scram: unknown mechanism ${mechanismName}; supported mechanisms are ` + `${Object.keys(scramMechanisms).join(', ')}`,
     );
   const mechanism = mechanismName as ScramMechanism;
   const fields = fieldsOf(inner);
@@ -53,7 +53,7 @@ async function firstUserOf(text: string): Promise<AccessRecord> {
   const iterations = Number(fields.get('iterations') ?? scramIterations.min);
   const { min, max } = scramIterations;
   if (!Number.isInteger(iterations) || iterations < min || iterations > max)
-    throw new RangeError(`--add-scram: iterations=${fields.get('iterations')} of ${name} is outside ${min}..${max}`);
+    throw new RangeError(`--add-scram: iterations=${fields.get('iterations')} for ${name} is outside the range ${min}..${max}`);
   const salt = fields.has('salt') ? bytesOf(fields, 'salt') : randomBytes(24);
   const salted = await saltedOf(fields, (password) => saltedPassword(mechanism, password, { salt, iterations }));
   const number = scramMechanisms[mechanism];
@@ -65,9 +65,10 @@ async function saltedOf(
   derive: (password: string) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
   const given = ['password', 'password-file', 'saltedpassword'].filter((key) => fields.has(key));
-  if (given.length !== 1) throw new RangeError('--add-scram: one of password, password-file and saltedpassword is needed');
+  if (given.length !== 1)
+    throw new RangeError('--add-scram: exactly one of password, password-file and saltedpassword is required');
   if (given[0] === 'saltedpassword') {
-    if (!fields.has('salt')) throw new RangeError('--add-scram: saltedpassword needs its salt');
+    if (!fields.has('salt')) throw new RangeError('--add-scram: saltedpassword requires salt');
     return bytesOf(fields, 'saltedpassword');
   }
   const file = fields.get('password-file');
@@ -83,7 +84,8 @@ function fieldsOf(inner: string): ReadonlyMap<string, string> {
     const at = part.indexOf('=');
     const key = part.slice(0, Math.max(0, at)).trim();
     // The part may be a fragment of a password, so the error must not echo it.
-    if (!keys.has(key)) throw new RangeError(`--add-scram: something in the brackets is none of ${[...keys].join(', ')}`);
+    if (!keys.has(key))
+      throw new RangeError(`--add-scram: unknown field in the brackets; valid fields are ${[...keys].join(', ')}`);
     fields.set(key, part.slice(at + 1).replace(/^"(.*)"$/, '$1'));
   }
   return fields;
@@ -93,6 +95,6 @@ function bytesOf(fields: ReadonlyMap<string, string>, key: string): Buffer {
   const text = fields.get(key) ?? '';
   const bytes = Buffer.from(text, 'base64');
   if (bytes.length === 0 || bytes.toString('base64').replace(/=+$/, '') !== text.replace(/=+$/, ''))
-    throw new RangeError(`--add-scram: ${key} is no base64`);
+    throw new RangeError(`--add-scram: ${key} is not valid base64`);
   return bytes;
 }

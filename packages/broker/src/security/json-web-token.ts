@@ -51,12 +51,12 @@ export async function verifyToken(
     ...(rules.issuer === null ? {} : { issuer: rules.issuer }),
   };
   const claims = await keys.firstOf(keyId, (key) => claimsSignedBy(key, text, options));
-  if (claims === null) throw new TokenError('no key of the provider has signed it');
+  if (claims === null) throw new TokenError("its signature does not match any of the provider's keys");
   const subject = Object.hasOwn(claims, rules.subjectClaim) ? claims[rules.subjectClaim] : undefined;
   if (typeof subject !== 'string' || subject.trim() === '')
-    throw new TokenError(`it does not say whom it is about (${rules.subjectClaim})`);
+    throw new TokenError(`it has no subject claim (${rules.subjectClaim})`);
   const expiresMs = Number(claims.exp) * 1_000;
-  if (!Number.isSafeInteger(Math.round(expiresMs))) throw new TokenError('exp is no time');
+  if (!Number.isSafeInteger(Math.round(expiresMs))) throw new TokenError('exp is not a valid timestamp');
   return { subject: subject.trim(), expiresMs };
 }
 
@@ -66,7 +66,7 @@ function keyIdOf(text: string): string | null {
     if (!algorithms.includes(String(alg))) throw new TokenError(`its algorithm ${String(alg).slice(0, 20)} is not accepted`);
     return typeof kid === 'string' ? kid : null;
   } catch (error) {
-    throw error instanceof TokenError ? error : new TokenError('it is no signed JSON Web Token');
+    throw error instanceof TokenError ? error : new TokenError('it is not a signed JSON Web Token');
   }
 }
 
@@ -78,21 +78,21 @@ async function claimsSignedBy(key: JWK, text: string, options: JWTVerifyOptions)
     if (error instanceof errors.JWTExpired) throw new TokenError('it has expired');
     if (error instanceof errors.JWTClaimValidationFailed) throw new TokenError(claimProblem(error));
     if (error instanceof errors.JWSInvalid || error instanceof errors.JWTInvalid)
-      throw new TokenError('it is no signed JSON Web Token');
+      throw new TokenError('it is not a signed JSON Web Token');
     return null;
   }
 }
 
 const claimProblems: ReadonlyMap<string, string> = new Map([
   ['exp missing', 'it has no expiry (exp)'],
-  ['iat missing', 'it does not say when it was issued (iat)'],
+  ['iat missing', 'it has no issue time (iat)'],
   ['nbf check_failed', 'it is not valid yet (nbf)'],
-  ['iss missing', 'another issuer has made it (iss)'],
-  ['iss check_failed', 'another issuer has made it (iss)'],
-  ['aud missing', 'it is meant for another audience (aud)'],
-  ['aud check_failed', 'it is meant for another audience (aud)'],
+  ['iss missing', 'it has no issuer (iss)'],
+  ['iss check_failed', 'it has an unexpected issuer (iss)'],
+  ['aud missing', 'it has no audience (aud)'],
+  ['aud check_failed', 'it has an unexpected audience (aud)'],
 ]);
 
 function claimProblem({ claim, reason }: { readonly claim: string; readonly reason: string }): string {
-  return claimProblems.get(`${claim} ${reason}`) ?? `${claim} is no time`;
+  return claimProblems.get(`${claim} ${reason}`) ?? `${claim} is not a valid timestamp`;
 }

@@ -57,7 +57,7 @@ export class KeySet {
     const { url, ca, clock, onFailure } = this.#options;
     try {
       const keys = keysIn(await requestJson({ url, ca, timeoutMs: answerTimeoutMs }));
-      if (keys.length === 0) throw new Error('there is no key for signatures in it');
+      if (keys.length === 0) throw new Error('the key set contains no signing key');
       this.#keys = keys;
       this.#fetchedMs = clock.monotonicMs();
     } catch (error) {
@@ -77,7 +77,7 @@ export class KeySet {
 
 function keysIn(keySet: unknown): JWK[] {
   const keys: unknown = isObject(keySet) ? keySet['keys'] : undefined;
-  if (!Array.isArray(keys)) throw new Error('it is no JSON Web Key Set');
+  if (!Array.isArray(keys)) throw new Error('the response is not a JSON Web Key Set');
   return keys.filter((key): key is JWK => {
     return isObject(key) && keyTypes.includes(String(key['kty'])) && (key['use'] === undefined || key['use'] === 'sig');
   });

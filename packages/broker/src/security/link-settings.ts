@@ -27,7 +27,7 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
   const common = {
     isOptional: config.view.boolean('jackdaw.plaintext.brokers.allowed'),
     onRefused: (client: string, reason: string) =>
-      log.warnSometimes({ client, reason }, `link between brokers refused, from ${client}: ${reason}`),
+      log.warnSometimes({ client, reason }, `rejected an inter-broker link from ${client}: ${reason}`),
   };
   if (config.linkProtection === 'login') {
     const { server, client } = sharedSecret(expectOwnLogin(settings));
@@ -48,19 +48,19 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
 /** A broker is both a TLS server and a TLS client, so its certificate must allow both uses and it needs a trust store. */
 export function expectUsable({ entries, trusted }: TlsIdentity, settings: ListenerSettings): void {
   if (trusted === null) {
-    const problem = 'brokers prove themselves to each other by certificates: name the authority that signs them';
+    const problem = 'brokers authenticate each other with certificates, so a trust store with the CA that signs them is required';
     throw new TlsSettingError(settings.nameOf('ssl.truststore.location'), problem);
   }
   const own = entries[0]?.chain[0];
   if (own === undefined || isMadeFor(own, clientAuth)) return;
   const problem =
-    'brokers show this certificate as clients, too, and it is made for servers only (extendedKeyUsage lacks clientAuth); ' +
-    `give listener.name.${settings.listener.toLowerCase()}. one that has both`;
+    'brokers also use this certificate as clients, but it is valid only for servers (extendedKeyUsage lacks ' +
+    `clientAuth); configure one that allows both under listener.name.${settings.listener.toLowerCase()}.`;
   throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), problem);
 }
 
 export const notTrustedHere =
-  'the trust store of this listener has no authority of its own certificate: brokers with the same trust store refuse it';
+  'the trust store of this listener lacks the CA of its own certificate: brokers with the same trust store will reject ' + 'it';
 
 /** Applies Kafka's rule for replacing inter-broker certificates (`SslFactory.SslEngineValidator`). */
 function expectTrustedHere(identity: TlsIdentity, settings: ListenerSettings): void {
@@ -79,8 +79,8 @@ export function expectOwnLogin(settings: ListenerSettings): OwnLogin {
     }
   }
   const problem =
-    'brokers need a common username and password for SASL_PLAINTEXT between them; ' +
-    'set them in the JAAS line of the listener between brokers, or use SASL_SSL with certificates';
+    'SASL_PLAINTEXT between brokers requires a shared username and password; set them in the JAAS config of the ' +
+    'inter-broker listener, or use SASL_SSL with certificates';
   throw new SaslSettingError('security.inter.broker.protocol', problem);
 }
 

@@ -124,7 +124,10 @@ export class ListenerGuard {
   }
 
   onLoginTimeout(connection: Arriving): void {
-    this.#refuse({ client: connection.remoteAddress, mechanism: null, user: null }, `no login within ${this.loginTimeoutMs} ms`);
+    this.#refuse(
+      { client: connection.remoteAddress, mechanism: null, user: null },
+      `the client did not authenticate within ${this.loginTimeoutMs} ms`,
+    );
   }
 
   #eventsOf({ remoteAddress: client }: Arriving): LoginEvents {
@@ -149,7 +152,7 @@ export class ListenerGuard {
     const subject = certificate === null || mapping === null ? null : subjectOf(certificate);
     const name = subject === null ? anonymous.name : (mapping?.(subject) ?? null);
     if (name === null) {
-      this.#refuse({ client, mechanism: 'TLS', user: subject }, 'no rule of ssl.principal.mapping.rules fits its certificate');
+      this.#refuse({ client, mechanism: 'TLS', user: subject }, 'no rule in ssl.principal.mapping.rules matches its certificate');
       return null;
     }
     this.counts.accepted++;

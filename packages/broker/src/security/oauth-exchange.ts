@@ -38,10 +38,10 @@ async function check(message: string, options: OAuthOptions): Promise<SaslStep> 
   const token = /^auth=bearer +([\w~+/.-]+=*)$/i.exec(bearer ?? '')?.[1];
   if (authorization === null || token === undefined || pairs.at(-1) !== '' || pairs.at(-2) !== '') {
     const sentence = 'Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER';
-    return refused(null, 'the message is no OAUTHBEARER', sentence);
+    return refused(null, 'malformed OAUTHBEARER message', sentence);
   }
   const accepted = await accessTokenIn(token, options);
-  if (typeof accepted === 'string') return refused(null, `token refused: ${accepted}`);
+  if (typeof accepted === 'string') return refused(null, `token rejected: ${accepted}`);
   const { subject, expiresMs } = accepted;
   const asked = authorization[1]?.replaceAll('=2C', ',').replaceAll('=3D', '=') ?? '';
   if (asked !== '' && asked !== subject) {

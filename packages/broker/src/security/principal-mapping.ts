@@ -50,7 +50,7 @@ function expectExpression(pattern: string): void {
   try {
     void new RegExp(pattern);
   } catch (cause) {
-    throw new RangeError(`"${pattern}" is no regular expression`, { cause });
+    throw new RangeError(`"${pattern}" is not a valid regular expression`, { cause });
   }
 }
 

@@ -93,12 +93,12 @@ export class SaslLogin {
     const names = [...mechanisms.keys()];
     if (this.isDone && !this.#mayRenew) return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] };
     if (this.#conversation !== null || this.#hasFailed) {
-      await this.#fail('SaslHandshake during a login');
+      await this.#fail('received SaslHandshake while authentication was in progress');
       return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] };
     }
     const offered = mechanisms.get(mechanism);
     if (offered === undefined) {
-      await this.#fail(`mechanism ${mechanism.slice(0, 40)} is not offered; this listener has ${names.join(', ')}`);
+      await this.#fail(`mechanism ${mechanism.slice(0, 40)} is not enabled; this listener supports ${names.join(', ')}`);
       return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms: names };
     }
     if (this.#session !== null) this.#renewedMs = clock.monotonicMs();
@@ -109,7 +109,7 @@ export class SaslLogin {
   async onAuthenticate(token: Buffer): Promise<SaslAuthenticateResponseDraft> {
     if (this.isDone) return illegalState('SaslAuthenticate request received after successful authentication');
     if (this.#conversation === null || this.#hasFailed) {
-      await this.#fail('SaslAuthenticate without a handshake');
+      await this.#fail('received SaslAuthenticate without a SaslHandshake');
       return illegalState('SaslAuthenticate request received without a SaslHandshake');
     }
     const { mechanism } = this.#conversation;
@@ -132,7 +132,7 @@ export class SaslLogin {
 
   /** Fails the authentication, because the client sent a request that requires it to be complete. */
   async onOtherRequest(name: string): Promise<void> {
-    await this.#fail(`${name} before the login`);
+    await this.#fail(`received ${name} before authentication`);
   }
 
   onExpired(): void {
@@ -200,7 +200,7 @@ export class SaslLogin {
     this.#hasFailed = true;
     events.onRefused({ mechanism: this.#conversation?.mechanism ?? null, user, reason, isAgain: this.#session !== null });
     if (failureDelayMs > 0) await sleep(timers, failureDelayMs);
-    end(`login failed: ${reason}`);
+    end(`authentication failed: ${reason}`);
   }
 }
 

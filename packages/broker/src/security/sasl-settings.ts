@@ -67,11 +67,12 @@ function mechanismNames(settings: ListenerSettings): string[] {
   const wanted = isSet ? names : [...moduleNames.keys()].filter((name) => settings.forMechanism(name).ownText(jaasKey) !== null);
   const key = settings.nameOf(mechanismsKey);
   if (wanted.length === 0 || wanted.includes('GSSAPI')) {
-    const isDefault = isSet ? '' : ', which Kafka takes when nothing is set,';
-    throw new SaslSettingError(key, `GSSAPI (Kerberos)${isDefault} is not supported; use some of ${supported}`);
+    const isDefault = isSet ? '' : ", which is Kafka's default,";
+    throw new SaslSettingError(key, `GSSAPI (Kerberos)${isDefault} is not supported; use one or more of ${supported}`);
   }
   const unknown = wanted.filter((name) => !moduleNames.has(name));
-  if (unknown.length > 0) throw new SaslSettingError(key, `${unknown.join(', ')} is unknown; there are ${supported}`);
+  if (unknown.length > 0)
+    throw new SaslSettingError(key, `unknown mechanism ${unknown.join(', ')}; supported mechanisms are ${supported}`);
   return [...new Set(wanted)];
 }
 
@@ -91,7 +92,10 @@ function mechanismSettings(settings: ListenerSettings, name: string): MechanismS
   if (passwords.size === 0) {
     const line = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="her password";';
     const key = `listener.name.${settings.listener.toLowerCase()}.plain.${jaasKey}`;
-    throw new SaslSettingError(settings.nameOf(jaasKey), `PLAIN has no users, so nobody could log in; set ${key}=${line}`);
+    throw new SaslSettingError(
+      settings.nameOf(jaasKey),
+      `PLAIN has no users, so no client could authenticate; set ${key}=${line}`,
+    );
   }
   return { name: 'PLAIN', maxReauthMs, passwords };
 }
@@ -112,7 +116,7 @@ function loginModule(settings: ListenerSettings, mechanism: string): LoginModule
   if (own !== null) {
     const module = parsed(settings.nameOf(jaasKey), () => parseJaasLine(own));
     if (isMeant(module)) return module;
-    throw new SaslSettingError(settings.nameOf(jaasKey), `${module.name.slice(0, 100)} is no login module for ${mechanism}`);
+    throw new SaslSettingError(settings.nameOf(jaasKey), `${module.name.slice(0, 100)} is not a login module for ${mechanism}`);
   }
   const common = settings.text(jaasKey);
   const module = common === null ? null : parsed(jaasKey, () => parseJaasLine(common));
@@ -130,7 +134,7 @@ function withValues({ name, options }: LoginModule, { view }: ListenerSettings):
   const values = [...options].map(([option, text]): [string, string] => {
     const read = view.references.inLoginFile(text);
     if (read.ok) return [option, read.value];
-    throw new SaslSettingError('jackdaw.jaas.file', `what stands for ${option} leads nowhere: ${read.error}`);
+    throw new SaslSettingError('jackdaw.jaas.file', `the reference in ${option} cannot be resolved: ${read.error}`);
   });
   return { name, options: new Map(values) };
 }
@@ -140,7 +144,10 @@ function parsed<T>(key: string, parse: () => T): T {
     return parse();
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new SaslSettingError(key, error instanceof JaasError ? `it is no JAAS: ${reason}` : `it cannot be read (${reason})`);
+    throw new SaslSettingError(
+      key,
+      error instanceof JaasError ? `invalid JAAS syntax: ${reason}` : `it cannot be read (${reason})`,
+    );
   }
 }
 
@@ -148,7 +155,10 @@ function providerSettings(settings: ListenerSettings): ProviderSettings {
   const urlKey = 'sasl.oauthbearer.jwks.endpoint.url';
   const url = settings.string(urlKey);
   if (url === null)
-    throw new SaslSettingError(urlKey, 'OAUTHBEARER needs the keys of the identity provider, or anybody could make tokens');
+    throw new SaslSettingError(
+      urlKey,
+      "OAUTHBEARER requires the identity provider's keys; without them anyone could forge tokens",
+    );
   if (!/^(https?|file):\/\//.test(url) || !URL.canParse(url)) {
     throw new SaslSettingError(settings.nameOf(urlKey), 'it must be a URL that begins with https://, http:// or file://');
   }
@@ -156,8 +166,8 @@ function providerSettings(settings: ListenerSettings): ProviderSettings {
   const issuer = settings.string('sasl.oauthbearer.expected.issuer');
   const isAnyAudienceTaken = settings.boolean('sasl.oauthbearer.allow.unverified.audience');
   const isAnyIssuerTaken = settings.boolean('sasl.oauthbearer.allow.unverified.issuer');
-  if (audiences.length === 0 && !isAnyAudienceTaken) throw unverified('audience', 'meant for another service');
-  if (issuer === null && !isAnyIssuerTaken) throw unverified('issuer', 'of another issuer with the same keys');
+  if (audiences.length === 0 && !isAnyAudienceTaken) throw unverified('audience', 'intended for another service');
+  if (issuer === null && !isAnyIssuerTaken) throw unverified('issuer', 'from another issuer with the same keys');
   const rules: TokenRules = {
     audiences,
     issuer,
@@ -169,8 +179,8 @@ function providerSettings(settings: ListenerSettings): ProviderSettings {
 
 function unverified(claim: 'audience' | 'issuer', what: string): SaslSettingError {
   const key = `sasl.oauthbearer.expected.${claim}`;
-  const remedy = `set it, or sasl.oauthbearer.allow.unverified.${claim}=true if that is meant`;
-  return new SaslSettingError(key, `without it, tokens ${what} would let people in; ${remedy}`);
+  const remedy = `set it, or set sasl.oauthbearer.allow.unverified.${claim}=true if this is intended`;
+  return new SaslSettingError(key, `without it, tokens ${what} would be accepted; ${remedy}`);
 }
 
 /** Kafka's own handler classes are built in. A custom class is rejected, because its checks would silently be skipped. */
@@ -179,6 +189,6 @@ function expectNoPlugIn(settings: ListenerSettings, key: string): void {
   if (name === null || name === '' || name.startsWith('org.apache.kafka.')) return;
   throw new SaslSettingError(
     settings.nameOf(key),
-    'Java classes cannot be loaded here, and what this one checks would go unchecked',
+    'custom Java classes cannot be loaded, so the checks of this class would be skipped',
   );
 }

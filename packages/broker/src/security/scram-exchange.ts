@@ -44,7 +44,7 @@ export function scramExchange(options: ScramOptions): SaslExchange {
       const message = bytes.toString('utf8');
       if (second !== null) {
         const finish = second;
-        second = () => refused(null, 'the conversation is over');
+        second = () => refused(null, 'the SCRAM exchange has already finished');
         return finish(message);
       }
       const first = begin(message, options);
@@ -65,7 +65,7 @@ interface Begun {
 
 function begin(message: string, options: ScramOptions): Begun | SaslStep {
   const match = clientFirst.exec(message);
-  if (match === null) return refused(null, 'the first message is no SCRAM');
+  if (match === null) return refused(null, 'malformed SCRAM client-first message');
   const [, authorizationId, clientFirstBare = '', name = '', clientNonce = '', extensions = ''] = match;
   const user = plainName(name);
   if (user.length > maxNameLength || clientNonce.length > maxNonceLength)
@@ -87,15 +87,15 @@ function finishLogin(message: string, begun: Begun, { mechanism }: ScramOptions)
   const { candidate, header, clientFirstBare, serverFirst, nonce } = begun;
   const { user, credential, principal, expiresMs, flaw } = candidate;
   const match = clientFinal.exec(message);
-  if (match === null) return refused(user, 'the final message is no SCRAM');
+  if (match === null) return refused(user, 'malformed SCRAM client-final message');
   const [, withoutProof = '', binding = '', finalNonce = '', proofText = ''] = match;
-  if (finalNonce !== nonce) return refused(user, 'the final message has another nonce');
+  if (finalNonce !== nonce) return refused(user, 'the nonce in the client-final message does not match');
   if (Buffer.from(binding, 'base64').toString('utf8') !== header)
-    return refused(user, 'the final message has another channel binding');
+    return refused(user, 'the channel binding in the client-final message does not match');
   const conversation = `${clientFirstBare},${serverFirst},${withoutProof}`;
   const proof = Buffer.from(proofText, 'base64');
   const { storedKey, serverKey } = credential;
-  if (proof.length !== storedKey.length) return refused(user, 'the proof has another length');
+  if (proof.length !== storedKey.length) return refused(user, 'the client proof has the wrong length');
   const isProven = timingSafeEqual(storedKeyOfProof(mechanism, proof, { storedKey, conversation }), storedKey);
   if (!isProven || flaw !== null) return refused(user, flaw ?? 'wrong password');
   const answer = Buffer.from(`v=${serverSignature(mechanism, serverKey, conversation).toString('base64')}`);
@@ -116,8 +116,8 @@ function candidateFor(
 
   function flawOf(): string | null {
     if (known === null) return isToken ? 'unknown or expired delegation token' : 'unknown user';
-    if (authorizationId !== '' && authorizationId !== user) return 'it asks to act for somebody else (authorization id)';
-    return known.iterations < minScramIterations ? `its password has fewer than ${minScramIterations} iterations` : null;
+    if (authorizationId !== '' && authorizationId !== user) return 'the authorization id differs from the user name';
+    return known.iterations < minScramIterations ? `its credential has fewer than ${minScramIterations} iterations` : null;
   }
 }
 

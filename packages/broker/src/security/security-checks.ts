@@ -95,8 +95,8 @@ function checkSasl(settings: ListenerSettings, protocol: string, complaints: Com
   const mechanisms = saslSettings(settings).map(({ name }) => name);
   if (protocol !== 'SASL_PLAINTEXT' || !mechanisms.some((name) => name === 'PLAIN' || name === 'OAUTHBEARER')) return;
   complaints.warn(
-    `listener ${settings.listener} has SASL_PLAINTEXT with ${mechanisms.join(', ')}: whoever can listen on the network reads ` +
-      'passwords and tokens; use SASL_SSL, or SCRAM on a network of your own',
+    `listener ${settings.listener} uses SASL_PLAINTEXT with ${mechanisms.join(', ')}: anyone who can intercept network ` +
+      'traffic can read passwords and tokens; use SASL_SSL, or SCRAM on a private network',
   );
 }
 
@@ -118,7 +118,7 @@ function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, co
     if (known.includes(source.toUpperCase())) continue;
     complaints.error(
       passwordSourcesKey,
-      `${source} is neither a SASL listener nor a SCRAM mechanism; use some of ${known.join(', ')}`,
+      `${source} is neither a SASL listener nor a SCRAM mechanism; use one or more of ${known.join(', ')}`,
     );
   }
 }
@@ -133,8 +133,8 @@ function checkHttpLogins(view: ConfigView, { listeners }: NetworkConfig, complai
     if (!hasLogins(view, listeners, 'admin')) complaints.warn(noLoginsWarning('the console', 'admin'));
     else if (isExposed('admin', host)) {
       complaints.warn(
-        `admin.host=${host} serves the console to other machines without TLS: whoever can listen on the network reads ` +
-          'the passwords of its users; set admin.security.protocol=SSL, admin.host=127.0.0.1 or jackdaw.console=off',
+        `admin.host=${host} serves the console to other machines without TLS: anyone who can intercept network traffic ` +
+          "can read its users' passwords; set admin.security.protocol=SSL, admin.host=127.0.0.1 or jackdaw.console=off",
       );
     }
   }
@@ -142,8 +142,8 @@ function checkHttpLogins(view: ConfigView, { listeners }: NetworkConfig, complai
   if (!hasLogins(view, listeners, 'schema.registry')) complaints.warn(noLoginsWarning('schema.registry.port', 'schema.registry'));
   else if (isExposed('schema.registry', apiHostOf(view, listeners))) {
     complaints.warn(
-      'schema.registry.port is served to other machines without TLS: whoever can listen on the network reads the passwords of ' +
-        'its users; set schema.registry.security.protocol=SSL or schema.registry.host=127.0.0.1',
+      'schema.registry.port is served to other machines without TLS: anyone who can intercept network traffic can read ' +
+        "its users' passwords; set schema.registry.security.protocol=SSL or schema.registry.host=127.0.0.1",
     );
   }
 }
@@ -169,19 +169,21 @@ function checkHalfSecured(view: ConfigView, network: NetworkConfig, complaints: 
   const secured = listeners.find(({ protocol }) => protocol !== 'PLAINTEXT');
   if (secured === undefined || linkProtection !== 'none' || isLoopbackHost(controllerListener.host)) return;
   const { name, port } = controllerListener;
-  const open = `brokers speak to each other without protection on ${name}, port ${port}`;
+  const open = `inter-broker traffic on ${name}, port ${port}, is unauthenticated and unencrypted`;
   const isMeant =
     view.isSet('security.inter.broker.protocol') ||
     view.isSet('inter.broker.listener.name') ||
     (view.isSet('listener.security.protocol.map') &&
       (view.string('listener.security.protocol.map') ?? '').toUpperCase().includes(`${name}:`));
   if (isMeant) {
-    complaints.warn(`listener ${secured.name} is secured, and ${open}: whoever reaches that port can read and change everything`);
+    complaints.warn(
+      `listener ${secured.name} is secured, but ${open}: anyone who can reach that port can read and modify all data`,
+    );
     return;
   }
   complaints.error(
     'security.inter.broker.protocol',
-    `listener ${secured.name} is secured, but ${open}; ` +
-      'set SSL here (with certificates), or PLAINTEXT if only brokers reach that port',
+    `listener ${secured.name} is secured, but ${open}; set this to SSL (with certificates), or to PLAINTEXT if only ` +
+      'brokers can reach that port',
   );
 }

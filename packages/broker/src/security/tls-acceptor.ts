@@ -64,7 +64,7 @@ export class TlsAcceptor {
     const key = keyOf(socket);
     this.#handshakes.set(key, { ...handshake, socket });
     // The client may disconnect without sending any TLS data.
-    socket.once('close', () => this.#fail(key, { reason: 'the client left during the handshake', certificate: null }));
+    socket.once('close', () => this.#fail(key, { reason: 'the client disconnected during the handshake', certificate: null }));
     this.#server.emit('connection', socket);
   }
 
@@ -88,9 +88,9 @@ export class TlsAcceptor {
   #problemOf(socket: TLSSocket, hasCertificate: boolean): string | null {
     if (this.#clientAuth === 'none') return null;
     if (!hasCertificate)
-      return this.#clientAuth === 'requested' ? null : 'the client has shown no certificate (ssl.client.auth=required)';
+      return this.#clientAuth === 'requested' ? null : 'the client presented no certificate (ssl.client.auth=required)';
     if (socket.authorized) return null;
-    return `the client's certificate is not accepted: ${tlsFailureText(socket.authorizationError)}`;
+    return `the client's certificate was rejected: ${tlsFailureText(socket.authorizationError)}`;
   }
 
   #settle(socket: TLSSocket, failure: HandshakeFailure): void {

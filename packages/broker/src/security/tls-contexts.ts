@@ -129,7 +129,7 @@ function load(settings: ListenerSettings): Loaded {
     });
     return { identity, options, contexts: options.map((one) => createSecureContext(one)), fingerprint };
   } catch (cause) {
-    const problem = `TLS cannot use it (${cause instanceof Error ? cause.message : String(cause)})`;
+    const problem = `it cannot be used for TLS (${cause instanceof Error ? cause.message : String(cause)})`;
     throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), problem, { cause });
   }
 }
@@ -139,7 +139,7 @@ function versionsOf(settings: ListenerSettings): NonNullable<ReturnType<typeof p
   if (range !== null) return range;
   throw new TlsSettingError(
     settings.nameOf('ssl.enabled.protocols'),
-    'it must have TLSv1.2, TLSv1.3 or both: older ones are broken',
+    'it must include TLSv1.2 or TLSv1.3; older versions are insecure',
   );
 }
 
@@ -149,5 +149,8 @@ function ciphersOf(settings: ListenerSettings): { ciphers?: string } {
   const known = names.map(openSslCipher);
   const unknown = names.filter((_, i) => known[i] === null);
   if (unknown.length < names.length) return { ciphers: known.filter((name) => name !== null).join(':') };
-  throw new TlsSettingError(settings.nameOf('ssl.cipher.suites'), `none of them is known here: ${unknown.join(', ')}`);
+  throw new TlsSettingError(
+    settings.nameOf('ssl.cipher.suites'),
+    `none of these cipher suites is supported: ${unknown.join(', ')}`,
+  );
 }

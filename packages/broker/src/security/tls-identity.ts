@@ -33,7 +33,7 @@ export class TlsSettingError extends Error {
 export function readTlsIdentity(settings: ListenerSettings): TlsIdentity {
   const { entries, loose } = keyStoreOf(settings);
   if (entries.length === 0) {
-    throw new TlsSettingError(keyStoreKey(settings), 'there is no private key in it, so the broker cannot show who it is');
+    throw new TlsSettingError(keyStoreKey(settings), 'it contains no private key, so the broker cannot authenticate itself');
   }
   return { entries, trusted: trustStoreOf(settings)?.trusted ?? null, hasLoose: loose.length > 0 };
 }
@@ -61,14 +61,14 @@ function keyStoreOf(settings: ListenerSettings): KeyStore {
   const keyPassword = settings.string('ssl.key.password');
   if (key !== null || chain !== null) {
     if (key === null)
-      throw new TlsSettingError(settings.nameOf('ssl.keystore.certificate.chain'), 'it needs ssl.keystore.key as well');
+      throw new TlsSettingError(settings.nameOf('ssl.keystore.certificate.chain'), 'it also requires ssl.keystore.key');
     if (chain === null)
-      throw new TlsSettingError(settings.nameOf('ssl.keystore.key'), 'it needs ssl.keystore.certificate.chain as well');
+      throw new TlsSettingError(settings.nameOf('ssl.keystore.key'), 'it also requires ssl.keystore.certificate.chain');
     return explained(settings.nameOf('ssl.keystore.key'), () => readPem(`${unfolded(key)}\n${unfolded(chain)}`, keyPassword));
   }
   const path = settings.string('ssl.keystore.location');
   if (path === null) {
-    const remedy = 'set it to a PEM, PKCS#12 or JKS file; jackdaw security init makes one';
+    const remedy = 'set it to a PEM, PKCS#12 or JKS file, which jackdaw security init can create';
     throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), `a listener with TLS needs a certificate; ${remedy}`);
   }
   const passwords = { store: settings.string('ssl.keystore.password'), key: keyPassword };
@@ -95,7 +95,7 @@ function trustStoreOf(settings: ListenerSettings): KeyStore | null {
   const passwords = { store: settings.string('ssl.truststore.password'), key: null };
   const name = settings.nameOf('ssl.truststore.location');
   const store = explained(name, () => readKeyStore(readFileSync(path), passwords));
-  if (store.trusted.length === 0) throw new TlsSettingError(name, 'there is no certificate in it that it says is to be trusted');
+  if (store.trusted.length === 0) throw new TlsSettingError(name, 'it contains no trusted certificate');
   return store;
 }
 

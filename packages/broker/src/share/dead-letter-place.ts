@@ -31,9 +31,9 @@ export function deadLetterPlace(
   if (!name.startsWith(prefix)) return `its name does not begin with ${prefix} (${topicPrefix})`;
   const topic = image.topicByName(name);
   if (topic === null) return view.boolean(createsTopics) ? null : `it does not exist, and ${createsTopics} is false`;
-  if (!isForDeadLetters(name, image)) return `its ${takesDeadLetters} is false`;
+  if (!isForDeadLetters(name, image)) return `it does not have ${takesDeadLetters}=true`;
   const scheduled = scheduledTopicOf(image.overridesOf(configResourceTypes.topic, name));
-  if (scheduled !== null) return `it is a ${scheduled.kind} topic, and a dead-letter topic must be an ordinary one`;
+  if (scheduled !== null) return `it is a ${scheduled.kind} topic, and a dead-letter topic must be a regular topic`;
   const partition = sourcePartition % topic.partitions.size;
   return { topicId: topic.id, partition, leader: topic.partitions.get(partition)?.leader ?? -1 };
 }

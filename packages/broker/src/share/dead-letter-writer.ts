@@ -132,7 +132,7 @@ export class DeadLetterWriter {
     if (typeof place === 'string') return place;
     if (place.leader < 0) return 'it has no leader';
     const producer = await this.#producerFor(place);
-    if (producer === null) return 'the controller gives no producer id';
+    if (producer === null) return 'failed to get a producer id from the controller';
     const { maxMessageBytes } = this.#options.topicConfigs.of(topic);
     const errorCode = await this.#options.copier.copy(
       maxMessageBytes,

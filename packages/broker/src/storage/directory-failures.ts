@@ -44,7 +44,8 @@ export class DirectoryFailures {
     const fields = { directory: directory.path, replicas: directory.logs.size };
     log.error(
       cause,
-      'a log directory failed: its replicas are offline until a start finds it in order, the others serve on',
+      'a log directory failed: its replicas are offline until it is repaired and the broker restarts; the other ' +
+        'directories keep serving',
       fields,
     );
     replicas.onDirectoryFailed(directory, cause);
@@ -54,7 +55,7 @@ export class DirectoryFailures {
     const patienceMs = config.view.number('log.dir.failure.timeout.ms');
     timers.setTimer(patienceMs, () => {
       if (lifecycle.hasTold(directory.directoryId)) return;
-      const message = `log directory ${directory.path} failed, and the controller could not be told for ${patienceMs} ms`;
+      const message = `log directory ${directory.path} failed, and the controller could not be notified within ${patienceMs} ms`;
       onFatal(new Error(message, { cause }));
     });
   }

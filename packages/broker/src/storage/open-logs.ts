@@ -45,13 +45,17 @@ export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): 
   for (const directory of config.logDirs) makeOrLeave(options.platform.fs, directory);
   const manager = await openDirectories(config, options);
   for (const { path, error } of manager.failed)
-    options.log.error(error, 'a log directory cannot be used: its replicas stay offline until a start finds it in order', {
-      directory: path,
-    });
+    options.log.error(
+      error,
+      'a log directory cannot be used: its replicas stay offline until it is repaired and the broker restarts',
+      {
+        directory: path,
+      },
+    );
   for (const { directory, error } of manager.unreadable)
     options.log.error(error, 'a partition could not be opened', { directory });
   for (const directory of manager.missing)
-    options.log.warn({ directory }, 'a partition is gone from the disk: this broker has to catch up before it may lead');
+    options.log.warn({ directory }, 'a partition is missing from the disk: this broker must catch up before it can lead');
   for (const log of manager.logs()) reportRecovery(options.log, log);
   // A later startup might not notice that a whole partition is missing.
   if (manager.missing.length > 0) forgetLastRegistration(options.platform.fs, config.logDirs);
@@ -84,7 +88,7 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     newUuid: () => uuidOf(random.bytes(uuidBytes)),
     onDamage: () => forgetLastRegistration(fs, config.logDirs),
     onDamagedFile: ({ path, problem, consequence }) =>
-      options.log.warn({ file: path }, `a file is damaged on disk: ${problem}; ${consequence}`),
+      options.log.warn({ file: path }, `a file on disk is corrupt: ${problem}; ${consequence}`),
     minFreeBytes: () => config.view.number('jackdaw.log.min.free.bytes'),
     defer: (callback) => scheduler.defer(callback),
     loop: { clock, scheduler },
@@ -93,7 +97,7 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     onDirectoryHeld: (directory) =>
       options.log.warn(
         { directory },
-        'a directory cannot be moved while another program has a file in it open: waiting for that',
+        'a directory cannot be moved while another program has one of its files open: waiting for the file to be closed',
       ),
     onDirectoryOffline: options.onOffline,
     indispensable: config.metadataLogDir,
@@ -143,6 +147,6 @@ function reportRecovery(log: Notices, { name, directory, recovery }: PartitionLo
   const { truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle } = recovery;
   if (truncatedBytes === 0 && deletedSegments === 0 && !lostDurableRecords) return;
   const isDamaged = lostDurableRecords || wasCutInTheMiddle;
-  const what = isDamaged ? 'log was damaged on disk: cut before the damage' : 'log repaired after an unclean stop';
+  const what = isDamaged ? 'log was corrupt on disk: truncated before the corruption' : 'log recovered after an unclean shutdown';
   log.warn({ partition: name, directory, truncatedBytes, deletedSegments, lostDurableRecords, wasCutInTheMiddle }, what);
 }

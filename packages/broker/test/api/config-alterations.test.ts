@@ -70,7 +70,7 @@ test('log levels can be told and changed, whole or not at all', () => {
   assert.equal(unknown.errorCode, ErrorCode.INVALID_CONFIG);
   assert.match(
     unknown.errorMessage ?? '',
-    /^Logger other does not exist! There are jackdaw\.EventLoop, kafka, kafka\.authorizer\.logger, kafka\.cluster\.Partition, /,
+    /^Logger other does not exist! Valid loggers are jackdaw\.EventLoop, kafka, kafka\.authorizer\.logger, kafka\.cluster\.Partition, /,
   );
   assert.equal(levelOf('root'), 'INFO');
   assert.equal(alter(set('root', 'LOUD')).errorCode, ErrorCode.INVALID_CONFIG);

@@ -103,7 +103,7 @@ test('a cluster that may hold brokers of 0.1.0 moves no partitions yet', async (
 });
 
 test('records that wait are neither listed nor changed before every broker knows them', async () => {
-  const remedy = /needs the feature level jackdaw.version 2; the cluster is at 0\..* jackdaw cluster features upgrade/;
+  const remedy = /requires feature level jackdaw.version 2; the cluster is at 0\..* jackdaw cluster features upgrade/;
   const wanted = { topics: null, limit: 1, timeoutMs: 1_000 };
   const listed = await ask<ListScheduledRecordsResponse>(ApiKey.ListScheduledRecords, wanted);
   const topics = [{ name: 'later', partitions: [{ partitionIndex: 0, offsets: [1] }] }];
@@ -118,11 +118,11 @@ test('records that wait are neither listed nor changed before every broker knows
 test('users are not imported before every broker knows the call', async () => {
   const answer = await ask<ImportUsersResponse>(ApiKey.ImportUsers, { users: [], replaces: false, validateOnly: false });
   assert.equal(errorName(answer.errorCode), 'UNSUPPORTED_VERSION');
-  assert.match(answer.errorMessage ?? '', /^importing users needs the feature level jackdaw.version 2; .* features upgrade$/);
+  assert.match(answer.errorMessage ?? '', /^importing users requires feature level jackdaw.version 2; .* features upgrade$/);
 });
 
 test('a transactional producer tries again until the feature level is raised, and the log says what it waits for', async () => {
-  const remedy = /needs the feature level jackdaw.version 1; the cluster is at 0\..* jackdaw cluster features upgrade/;
+  const remedy = /requires feature level jackdaw.version 1; the cluster is at 0\..* jackdaw cluster features upgrade/;
   const transaction = { keyType: 1, key: 'id', coordinatorKeys: ['id'] };
   const { coordinators } = await ask<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction);
   // librdkafka asks so.

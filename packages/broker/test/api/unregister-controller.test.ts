@@ -30,7 +30,7 @@ test('a node that has no vote is no controller any more', async () => {
 test('a controller that votes stays one, and the answer says what to do', async () => {
   const { errorCode, errorMessage } = await unregister(3);
   assert.equal(errorCode, ErrorCode.INVALID_REQUEST);
-  assert.match(errorMessage ?? '', /Controller 3 is a voter of the quorum: remove it there/);
+  assert.match(errorMessage ?? '', /Controller 3 is a quorum voter: remove it from the quorum/);
 });
 
 test('the active controller and an unknown id are refused in the words of Kafka', async () => {

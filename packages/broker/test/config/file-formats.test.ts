@@ -81,7 +81,7 @@ test('a path of Windows in a properties file is an error that shows how to write
   for (const value of ['C:\\data\\new', '/a, D:\\kafka\\logs']) {
     const parsed = parsePropertiesFile(`node.id=1\nlog.dirs=${value}\n`);
     assert.ok(!parsed.ok);
-    assert.match(parsed.error, /^line 2: a backslash begins an escape .*; write (C:\/data\/new|D:\/kafka\/logs)$/);
+    assert.match(parsed.error, /^line 2: a backslash starts an escape .*; write (C:\/data\/new|D:\/kafka\/logs)$/);
   }
   assert.deepEqual(pairs(parsePropertiesFile('log.dirs=C:\\\\data\\\\new')), [['log.dirs', 'C:\\data\\new']]);
 });
@@ -104,7 +104,7 @@ test('YAML with the line ends of any system is the same', () => {
   }
   const properties = parseYamlFile('node.id=7\nlog.dirs=/a\n');
   assert.ok(!properties.ok);
-  assert.match(properties.error, /key=value belong into a \.properties file/);
+  assert.match(properties.error, /key=value belong in a \.properties file/);
 });
 
 test('a file may be in UTF-8, in UTF-16 as Windows PowerShell writes it, or in Latin-1', () => {
@@ -125,7 +125,7 @@ test('a file may be in UTF-8, in UTF-16 as Windows PowerShell writes it, or in L
   assert.equal(decodeText(Buffer.from('7')), '7');
   const binary = parseConfigFile('c.properties', 'a=1\0');
   assert.ok(!binary.ok);
-  assert.match(binary.error, /no text file/);
+  assert.match(binary.error, /not a text file/);
 });
 
 test('YAML that is no plain map of keys is refused with its line', () => {
@@ -234,10 +234,10 @@ test('endpoints are read with their names in capitals, IPv6 in brackets and empt
 test('endpoints and voters that are wrong say which and why', () => {
   const endpoints: [string[], RegExp][] = [
     [['localhost:9092'], /not of the form NAME:\/\/host:port/],
-    [['A://localhost'], /"localhost" is not host:port/],
+    [['A://localhost'], /"localhost" is not of the form host:port/],
     [['A://::1:9092'], /brackets/],
     [['A://h:70000'], /70000 is not between 0 and 65535/],
-    [['A://h:1', 'a://h:2'], /A comes twice/],
+    [['A://h:1', 'a://h:2'], /duplicate listener A/],
   ];
   for (const [texts, pattern] of endpoints) {
     const parsed = parseEndpoints(texts);
@@ -248,8 +248,8 @@ test('endpoints and voters that are wrong say which and why', () => {
     [['h:1'], /id@host:port/],
     [['1@h:0'], /0 is not between 1/],
     [['1@0.0.0.0:1'], /cannot connect/],
-    [['1@h:1', '1@g:1'], /id 1 comes twice/],
-    [['1@h:1', '2@h:1'], /h:1 comes twice/],
+    [['1@h:1', '1@g:1'], /duplicate id 1/],
+    [['1@h:1', '2@h:1'], /duplicate address h:1/],
     [['9999999999@h:1'], /at most 2147483647/],
   ];
   for (const [texts, pattern] of voters) {

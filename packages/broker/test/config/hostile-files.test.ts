@@ -14,26 +14,26 @@ function errorsOf(file: 'c.yaml' | 'c.properties', text: string): readonly strin
 test('YAML that nests without end is refused before a parser recurses into it', () => {
   const staircase = Array.from({ length: 1_200 }, (_, depth) => `${' '.repeat(depth)}a:`).join('\n');
   const texts = ['['.repeat(20_000), '- '.repeat(20_000), '? '.repeat(20_000), '{a: '.repeat(20_000), staircase];
-  for (const text of texts) assert.match(errorsOf('c.yaml', text).join('\n'), /c\.yaml: line \d+: it is nested too deeply/);
+  for (const text of texts) assert.match(errorsOf('c.yaml', text).join('\n'), /c\.yaml: line \d+: the nesting is too deep/);
   assert.match(errorsOf('c.yaml', 'log: { dirs: [[a]] }').join('\n'), /line 1: log\.dirs must be a list of plain values/);
 });
 
 test('two equal keys of one YAML map are refused with the line of the second', () => {
-  assert.match(errorsOf('c.yaml', 'node.id: 1\nlog:\n  dirs: a\nnode.id: 2\n').join('\n'), /line 4: node\.id comes twice/);
+  assert.match(errorsOf('c.yaml', 'node.id: 1\nlog:\n  dirs: a\nnode.id: 2\n').join('\n'), /line 4: duplicate key node\.id/);
 });
 
 test('a file that is no configuration gets one error, which asks whether it is the right one', () => {
   const text = Array.from({ length: 5_000 }, (_, i) => `some.quite.long.name.that.is.no.key.of.anybody.${i}=1`).join('\n');
   const errors = errorsOf('c.properties', text);
   assert.equal(errors.length, 1);
-  assert.match(errors[0] ?? '', /c\.properties: a broker has none of its 5000 settings .* is it the right file\?/);
+  assert.match(errors[0] ?? '', /c\.properties: none of its 5000 settings is a broker config .* is it the right file\?/);
 });
 
 test('a hundred mistakes are listed, and how many more there are', () => {
   const text = Array.from({ length: 5_000 }, (_, i) => `num.partitions=${i}x`).join('\n');
   const errors = errorsOf('c.properties', text);
   assert.equal(errors.length, 101);
-  assert.match(errors.at(-1) ?? '', /4900 more .* is this a configuration/);
+  assert.match(errors.at(-1) ?? '', /4900 more .* is this a Jackdaw configuration/);
 });
 
 test('what goes to the terminal is one line each, without control characters and not endless', () => {
@@ -45,7 +45,7 @@ test('what goes to the terminal is one line each, without control characters and
   assert.ok(second.length < 1_000, `${second.length} characters`);
   const loaded = loadConfig({ file: 'c.properties', env: {}, readFile: () => `a\\nb\\u001b[2J=1\n${'k'.repeat(100_000)}=1\n` });
   assert.ok(loaded.ok);
-  assert.match(loaded.warnings.join('\n'), /^passed over.*: a\\u000ab\\u001b\[2J \(from c\.properties line 1\), k{100}… \(/);
+  assert.match(loaded.warnings.join('\n'), /^ignoring unknown settings: a\\u000ab\\u001b\[2J \(from c\.properties line 1\), k{100}… \(/);
   assert.ok(loaded.warnings.join('').length < 1_000);
 });
 

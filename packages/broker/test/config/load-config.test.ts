@@ -31,7 +31,7 @@ function errorsOf(keys: Record<string, string>): string {
 
 test('a setting that has no effect above a limit says so', () => {
   const text = warningsOf({ 'replica.fetch.max.bytes': '10485760', 'replica.fetch.response.max.bytes': '1000000' });
-  assert.equal(text, 'replica.fetch.max.bytes=10485760 counts as 524288: followers never get more at once');
+  assert.equal(text, 'replica.fetch.max.bytes=10485760 is capped at 524288: followers never receive more at once');
 });
 
 function warningsOf(keys: Record<string, string>): string {
@@ -102,7 +102,7 @@ test('a slip in a name stops the start with the name that was meant, wherever it
   assert.match(text, /KAFKA_NODEID: no such key nodeid; did you mean KAFKA_NODE_ID\?/);
   assert.match(text, /did you mean advertised\.listeners\?/);
   assert.match(text, /log_dirs .* did you mean log\.dirs\?/);
-  assert.match(text, /--set novalue: it must be key=value/);
+  assert.match(text, /--set novalue: expected key=value/);
 });
 
 test('variables of an application that talks to Kafka are passed over, and named in one warning', () => {
@@ -120,11 +120,11 @@ test('variables of an application that talks to Kafka are passed over, and named
   const loaded = load({ env });
   assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
   assert.deepEqual(loaded.warnings, [
-    'passed over, for a broker has no such setting: KAFKA_AUTO_OFFSET_RESET, KAFKA_COMPRESSION_TYPE=none, KAFKA_GROUP_ID, ' +
+    'ignoring unknown settings: KAFKA_AUTO_OFFSET_RESET, KAFKA_COMPRESSION_TYPE=none, KAFKA_GROUP_ID, ' +
       'KAFKA_LOG_LEVEL=nothing, KAFKA_SASL_MECHANISM, KAFKA_SECURITY_PROTOCOL, KAFKA_TOPIC, JACKDAW_QQQQ',
   ]);
   assert.equal(loaded.config.view.text('compression.type'), 'producer');
-  assert.ok(!load({ env: { JACKDAW_LOG_LEVEL: 'nothing' } }).ok, 'what is set for Jackdaw must be right');
+  assert.ok(!load({ env: { JACKDAW_LOG_LEVEL: 'nothing' } }).ok, 'show the config overrides for Jackdaw must be right');
 });
 
 test('no setting of a client of Kafka counts as a slip of a broker key', () => {
@@ -148,7 +148,7 @@ test('keys of older versions of Kafka, of ZooKeeper and of Bitnami are taken, wh
   assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
   assert.equal(loaded.warnings.length, 1);
   const [text = ''] = loaded.warnings;
-  assert.match(text, /^taken and ignored.*: controlled\.shutdown\.max\.retries, .*zookeeper\.clientCnxnSocket/);
+  assert.match(text, /^these settings have no effect.*: controlled\.shutdown\.max\.retries, .*zookeeper\.clientCnxnSocket/);
   assert.match(text, /port \(use listeners\)/);
   const shown = effectiveSettings(loaded.config.view, loaded.sources).find(({ name }) => name === 'port');
   assert.deepEqual(shown, { name: 'port', value: '9093', source: 'file', place: '/s.properties line 6' });
@@ -158,12 +158,12 @@ test('a key in other letters is taken for the one in small letters', () => {
   const loaded = load({ keys: { 'Num.Partitions': '5' } });
   assert.ok(loaded.ok);
   assert.equal(loaded.config.view.number('num.partitions'), 5);
-  assert.match(loaded.warnings.join('\n'), /^Num\.Partitions \(from --set Num\.Partitions\) is taken for num\.partitions/);
+  assert.match(loaded.warnings.join('\n'), /^Num\.Partitions \(from --set Num\.Partitions\) is treated as num\.partitions/);
 });
 
 test('any other name is passed over with a hint where one can be given', () => {
   const text = warningsOf({ 'foo.bar': '1', 'retention.ms': '5' });
-  assert.match(text, /passed over.*: foo\.bar \(from --set foo\.bar\), retention\.ms \(.*for brokers it is log\.retention\.ms\)/);
+  assert.match(text, /ignoring unknown settings: foo\.bar \(from --set foo\.bar\), retention\.ms \(.*the broker config is log\.retention\.ms\)/);
 });
 
 test('quotes around a value go, a comment behind it is an error, and YAML has its own rules for both', () => {
@@ -176,13 +176,13 @@ test('quotes around a value go, a comment behind it is an error, and YAML has it
   assert.equal(quoted.config.view.number('num.partitions'), 3);
   assert.equal(quoted.config.rack, 'r 1');
   assert.equal(quoted.config.view.text('ssl.keystore.password'), '"x"');
-  assert.match(quoted.warnings.join('\n'), /broker\.rack='r 1' \(from \/c\.properties line 2\): taken without the quotes/);
+  assert.match(quoted.warnings.join('\n'), /broker\.rack='r 1' \(from \/c\.properties line 2\): the quotes are not needed and were removed/);
   const directories = read('log.dirs="/a","/b"');
   assert.ok(!directories.ok, 'a broker that opens other directories than before seems to have lost its data');
-  assert.match(directories.errors[0] ?? '', /the quotes would be part of the name.*; write log\.dirs=\/a,\/b$/);
+  assert.match(directories.errors[0] ?? '', /the quotes would be part of the directory name; write log\.dirs=\/a,\/b$/);
   const commented = read('log.dirs="/data" # disk 1\nnum.partitions=3   # three');
   assert.ok(!commented.ok);
-  assert.match(commented.errors[0] ?? '', /a comment behind a value becomes part of it; .* write log\.dirs=\/data$/);
+  assert.match(commented.errors[0] ?? '', /a trailing comment becomes part of the value; .* write log\.dirs=\/data$/);
   assert.match(commented.errors[1] ?? '', /write num\.partitions=3$/);
   const yaml = load({ file: '/c.yaml', files: { '/c.yaml': 'broker.rack: "r #1" # one\n' } });
   assert.ok(yaml.ok);
@@ -192,7 +192,7 @@ test('quotes around a value go, a comment behind it is an error, and YAML has it
 test('a file that sets nothing is told from one that says what it should', () => {
   const loaded = load({ file: '/c.properties', files: { '/c.properties': '# nothing yet\n\n' } });
   assert.ok(loaded.ok);
-  assert.deepEqual(loaded.warnings, ['configuration file /c.properties sets nothing: the defaults count']);
+  assert.deepEqual(loaded.warnings, ['configuration file /c.properties contains no settings: using the defaults']);
 });
 
 test('a wrong value says key, value, place, limit and default', () => {
@@ -220,8 +220,8 @@ test('a password in which Kafka’s images take a backslash away is told from on
     return loaded.ok ? loaded.warnings : loaded.errors;
   };
   assert.deepEqual(warnings({ KAFKA_SSL_KEY_PASSWORD: 'a\\b' }), [
-    "KAFKA_SSL_KEY_PASSWORD: a backslash begins an escape, as in Kafka's images, and \\\\ is one; " +
-      'JACKDAW_SSL_KEY_PASSWORD is taken as it is',
+    "KAFKA_SSL_KEY_PASSWORD: a backslash starts an escape sequence, as in Kafka's images, so write \\\\ for a literal one; " +
+      'JACKDAW_SSL_KEY_PASSWORD takes the value literally',
   ]);
   for (const password of ['a\\:b', 'a \\\nb', 'plain']) assert.deepEqual(warnings({ KAFKA_SSL_KEY_PASSWORD: password }), []);
   assert.deepEqual(warnings({ JACKDAW_SSL_KEY_PASSWORD: 'a\\b' }), []);
@@ -267,7 +267,7 @@ test("the environment of Apache's three-broker compose example starts", () => {
     protocol: 'PLAINTEXT',
   });
   assert.equal(config.voters.length, 3);
-  assert.match(loaded.warnings.join('\n'), /taken and ignored.*share\.coordinator\.threads/);
+  assert.match(loaded.warnings.join('\n'), /these settings have no effect.*share\.coordinator\.threads/);
 });
 
 test('zookeeper-age keys and vendor add-ons are taken, ignored and named', () => {
@@ -275,7 +275,7 @@ test('zookeeper-age keys and vendor add-ons are taken, ignored and named', () =>
   assert.match(text, /zookeeper\.connect/);
   assert.match(text, /num\.network\.threads/);
   assert.match(text, /confluent\.metrics\.reporter/);
-  assert.match(text, /no ZooKeeper here, and this broker is a cluster of its own/);
+  assert.match(text, /does not use ZooKeeper, so this broker forms a single-node cluster/);
   assert.doesNotMatch(warningsOf({ 'zookeeper.connect': 'zk:1', 'controller.quorum.voters': '1@h:1' }), /of its own/);
 });
 
@@ -287,8 +287,8 @@ test('KAFKA_CFG_ is an alias with a warning', () => {
 });
 
 test('0.0.0.0 is never advertised, be it written or derived', () => {
-  assert.match(errorsOf({ 'advertised.listeners': 'PLAINTEXT://0.0.0.0:9092' }), /no address that a client can connect to/);
-  assert.match(errorsOf({ 'advertised.listeners': 'PLAINTEXT://[::]:9092' }), /no address that a client can connect to/);
+  assert.match(errorsOf({ 'advertised.listeners': 'PLAINTEXT://0.0.0.0:9092' }), /clients cannot connect to/);
+  assert.match(errorsOf({ 'advertised.listeners': 'PLAINTEXT://[::]:9092' }), /clients cannot connect to/);
   assert.match(
     errorsOf({ listeners: 'PLAINTEXT://0.0.0.0:9092' }),
     /set advertised\.listeners=PLAINTEXT:\/\/<host that clients use>:9092/,
@@ -364,7 +364,7 @@ test('without listeners, the controller listener follows the voters and its own 
     ['PLAINTEXT'],
   );
   const forwarded = { listeners: 'A://h:1,CONTROLLER://h:2', 'controller.quorum.voters': '1@h:3' };
-  assert.match(warningsOf(forwarded), /says port 3 of this node, but CONTROLLER listens on 2/);
+  assert.match(warningsOf(forwarded), /lists port 3 for this node, but CONTROLLER listens on 2/);
 });
 
 test('port 0 asks for a free port, for the controller listener too', () => {
@@ -375,8 +375,8 @@ test('port 0 asks for a free port, for the controller listener too', () => {
 });
 
 test('listeners that contradict each other or their neighbours are refused', () => {
-  assert.match(errorsOf({ listeners: 'A://h:9092,B://h:9092' }), /A and B both take port 9092/);
-  assert.match(errorsOf({ listeners: 'A://h:9644', 'admin.host': 'h' }), /admin\.port=9644.*A takes this port/s);
+  assert.match(errorsOf({ listeners: 'A://h:9092,B://h:9092' }), /A and B both use port 9092/);
+  assert.match(errorsOf({ listeners: 'A://h:9644', 'admin.host': 'h' }), /admin\.port=9644.*A already uses this port/s);
   assert.match(errorsOf({ listeners: 'CONTROLLER://h:1' }), /needs a listener for Kafka clients/);
   assert.match(errorsOf({ 'advertised.listeners': 'X://h:1', listeners: 'A://h:1' }), /there is no listener X/);
   assert.match(errorsOf({ 'inter.broker.listener.name': 'X' }), /must be an advertised listener: PLAINTEXT/);
@@ -384,25 +384,25 @@ test('listeners that contradict each other or their neighbours are refused', () 
 });
 
 test('an unknown authorizer is refused, for ignoring it would open a door', () => {
-  assert.match(errorsOf({ 'authorizer.class.name': 'x.Y' }), /only StandardAuthorizer is known/);
+  assert.match(errorsOf({ 'authorizer.class.name': 'x.Y' }), /only the ACL-based StandardAuthorizer is supported/);
   assert.ok(configOf({ 'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT' }));
 });
 
 test('an authorizer that would let nobody in starts with a warning that says what to set', () => {
   const name = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' };
-  assert.match(warningsOf(name), /nobody may do anything.*Set super\.users=User:/);
-  assert.doesNotMatch(warningsOf({ ...name, 'super.users': 'User:admin;User:CN=ops,O=x' }), /nobody may do anything/);
-  assert.doesNotMatch(warningsOf({ ...name, 'allow.everyone.if.no.acl.found': 'true' }), /nobody may do anything/);
-  assert.match(errorsOf({ ...name, 'super.users': 'admin' }), /admin is no principal: write User:admin/);
-  assert.match(errorsOf({ ...name, 'super.users': 'admin,bob' }), /separated by semicolons/);
+  assert.match(warningsOf(name), /all requests are denied.*Set super\.users=User:/);
+  assert.doesNotMatch(warningsOf({ ...name, 'super.users': 'User:admin;User:CN=ops,O=x' }), /all requests are denied/);
+  assert.doesNotMatch(warningsOf({ ...name, 'allow.everyone.if.no.acl.found': 'true' }), /all requests are denied/);
+  assert.match(errorsOf({ ...name, 'super.users': 'admin' }), /admin is not a valid principal: use User:admin/);
+  assert.match(errorsOf({ ...name, 'super.users': 'admin,bob' }), /separate super users with semicolons/);
   assert.match(warningsOf({ 'super.users': 'User:admin' }), /has no effect without authorizer\.class\.name/);
 });
 
 test('a quorum has 1, 3 or 5 voters, this node among them exactly when it is a controller', () => {
-  assert.match(errorsOf({ 'controller.quorum.voters': '1@a:1,2@b:1' }), /2 voters; a quorum has 1, 3 or 5/);
+  assert.match(errorsOf({ 'controller.quorum.voters': '1@a:1,2@b:1' }), /2 voters are listed; a quorum must have 1, 3 or 5/);
   assert.match(errorsOf({ 'node.id': '9', 'controller.quorum.voters': '1@a:1' }), /node\.id=9 has the controller role but/);
   assert.match(errorsOf({ 'process.roles': 'broker', 'controller.quorum.voters': '1@a:1' }), /has no controller role/);
-  assert.match(errorsOf({ 'process.roles': 'broker' }), /must be told where the controllers are/);
+  assert.match(errorsOf({ 'process.roles': 'broker' }), /needs the controllers' addresses/);
   const observer = configOf({ 'process.roles': 'broker', 'node.id': '4', 'controller.quorum.voters': '1@a:1,2@b:1,3@c:1' });
   assert.equal(observer.roles.controller, false);
   assert.equal(observer.controllerListener.port, 9192);
@@ -424,8 +424,8 @@ test('a node that is told only where the quorum is has no voters; its own addres
   }
   const contacts = configOf({ 'controller.quorum.voters': '1@a:1', 'controller.quorum.bootstrap.servers': 'b:1' });
   assert.deepEqual([contacts.voters.length, contacts.bootstrapServers], [1, ['b:1']]);
-  assert.match(errorsOf({ 'controller.quorum.bootstrap.servers': 'a' }), /"a" is not host:port/);
-  assert.match(errorsOf({ 'controller.quorum.bootstrap.servers': '0.0.0.0:1' }), /names no host/);
+  assert.match(errorsOf({ 'controller.quorum.bootstrap.servers': 'a' }), /"a" is not of the form host:port/);
+  assert.match(errorsOf({ 'controller.quorum.bootstrap.servers': '0.0.0.0:1' }), /does not specify a host/);
 });
 
 test('a controller alone has no Kafka listener', () => {
@@ -453,16 +453,16 @@ test('values that contradict each other are refused', () => {
   assert.match(errorsOf({ 'group.min.session.timeout.ms': '2000000' }), /at most group\.max\.session\.timeout\.ms/);
   assert.match(errorsOf({ 'log.retention.ms': '0' }), /-1 \(no limit\) or at least 1/);
   assert.match(errorsOf({ 'log.roll.ms': '-1' }), /at least 1/);
-  assert.match(errorsOf({ 'log.dirs': '/a,/a' }), /comes twice/);
+  assert.match(errorsOf({ 'log.dirs': '/a,/a' }), /listed twice/);
   assert.match(errorsOf({ 'log.dirs': '' }), /at least one directory/);
-  assert.match(errorsOf({ 'process.roles': '' }), /must name broker, controller or both/);
+  assert.match(errorsOf({ 'process.roles': '' }), /must contain broker, controller or both/);
   assert.match(errorsOf({ 'cluster.id': 'a b' }), /printable/);
 });
 
 test('risky choices start with a warning each', () => {
-  assert.match(warningsOf({ 'default.replication.factor': '3' }), /more than the 1 broker/);
+  assert.match(warningsOf({ 'default.replication.factor': '3' }), /exceeds the 1 broker/);
   assert.match(warningsOf({ 'min.insync.replicas': '2' }), /always fail/);
-  assert.match(warningsOf({ 'jackdaw.durability': 'page-cache' }), /power cut/);
+  assert.match(warningsOf({ 'jackdaw.durability': 'page-cache' }), /power failure/);
   assert.match(warningsOf({ 'unclean.leader.election.enable': 'true' }), /losing acknowledged records/);
   assert.match(warningsOf({ 'broker.heartbeat.interval.ms': '6000' }), /one late heartbeat/);
   assert.match(

@@ -22,7 +22,7 @@ test('brokers without TLS are let in only with a warning, at each start and ever
   const told = toldBy({ 'jackdaw.plaintext.brokers.allowed': 'true' });
   assert.match(
     told,
-    /^jackdaw\.plaintext\.brokers\.allowed=true: whoever reaches CONTROLLER, port \d+, can join as a broker without/,
+    /^jackdaw\.plaintext\.brokers\.allowed=true: anyone who can reach CONTROLLER on port \d+ can join as a broker without/,
   );
 });
 

@@ -64,7 +64,7 @@ test('a reference that leads nowhere stops the start, and the message has its pl
   );
   assert.match(
     text,
-    /^listener\.name\.client\.plain\.sasl\.jaas\.config \(from \/c\.properties line 4\): \$\{vault:…\}: no provider/m,
+    /^listener\.name\.client\.plain\.sasl\.jaas\.config \(from \/c\.properties line 4\): \$\{vault:…\}: unknown config provider/m,
   );
   assert.match(text, /^ssl\.key\.password \(from \/c\.properties line 5\): \$\{env:NONE\}: .* NONE is not set$/m);
 });
@@ -97,7 +97,7 @@ test('a secret that comes from a file of its own is taken as it is', () => {
 test('a placeholder of a shell is told from a reference', () => {
   const loaded = load([`${jaasKey}=${module} user_admin="\${ADMIN_PASSWORD}";`]);
   assert.ok(loaded.ok);
-  assert.match(loaded.warnings.join('\n'), /has a \$\{…\} without a provider, which is taken as it stands; \$\{env:NAME\}/);
+  assert.match(loaded.warnings.join('\n'), /contains \$\{…\} without a config provider, so it is used literally; use \$\{env:NAME\}/);
   assert.doesNotMatch(JSON.stringify(effectiveSettings(loaded.config.view, loaded.sources)), /ADMIN_PASSWORD/);
 });
 
@@ -114,6 +114,6 @@ test('a login file has the Java properties of KAFKA_OPTS, as in Kafka, and refer
   assert.equal(passwordBehind('${env:PW}'), 'right');
   assert.throws(
     () => passwordBehind('${admin.password}'),
-    /user_admin.*Java property that is not set; add -DNAME=… to KAFKA_OPTS/,
+    /user_admin.*Java system property that is not set; add -DNAME=… to KAFKA_OPTS/,
   );
 });

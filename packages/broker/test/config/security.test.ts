@@ -45,7 +45,7 @@ test('the variables of a compose file for Apache’s image, with its login file,
     ['admin', 'a'],
     ['alice', 'b'],
   ]);
-  assert.match(loaded.warnings.join('\n'), /brokers speak to each other without protection on CONTROLLER/);
+  assert.match(loaded.warnings.join('\n'), /traffic on CONTROLLER, port \d+, is unauthenticated/);
 });
 
 test('keys of one listener and mechanism go before common ones, also as variables', () => {
@@ -57,7 +57,7 @@ test('keys of one listener and mechanism go before common ones, also as variable
   const [mechanism] = saslSettings(new ListenerSettings(loaded.config.view, 'INSIDE'));
   assert.ok(mechanism?.name === 'PLAIN');
   assert.deepEqual([...mechanism.passwords.keys(), mechanism.maxReauthMs], ['x', 7]);
-  assert.match(loaded.warnings.join('\n'), /SASL_PLAINTEXT with PLAIN: whoever can listen on the network reads passwords/);
+  assert.match(loaded.warnings.join('\n'), /SASL_PLAINTEXT with PLAIN: anyone who can intercept network traffic can read passwords/);
   const shown = JSON.stringify(effectiveSettings(loaded.config.view, loaded.sources));
   assert.ok(!shown.includes('user_x') && !shown.includes('user_y'), 'secrets are hidden');
 });
@@ -69,22 +69,22 @@ test('what cannot work stops the start, with the remedy', () => {
   const cases: readonly (readonly [Record<string, string>, RegExp])[] = [
     [sslOnly, /ssl\.keystore\.location=.*needs a certificate; .*jackdaw security init/],
     [{ ...sslOnly, 'ssl.keystore.location': '/none.p12' }, /ssl\.keystore\.location=\/none\.p12 .*ENOENT/],
-    [{ ...sslOnly, ...tls, 'ssl.enabled.protocols': 'TLSv1.1' }, /TLSv1\.2, TLSv1\.3 or both/],
+    [{ ...sslOnly, ...tls, 'ssl.enabled.protocols': 'TLSv1.1' }, /must include TLSv1\.2 or TLSv1\.3/],
     [{ ...sslOnly, ...tls, 'ssl.principal.mapping.rules': 'RULE:x' }, /neither DEFAULT nor RULE/],
-    [sasl, /GSSAPI \(Kerberos\), which Kafka takes when nothing is set, is not supported; use some of PLAIN, SCRAM/],
+    [sasl, /GSSAPI \(Kerberos\), which is Kafka's default, is not supported; use one or more of PLAIN, SCRAM/],
     [{ ...sasl, 'sasl.enabled.mechanisms': 'GSSAPI' }, /GSSAPI \(Kerberos\) is not supported/],
-    [{ ...sasl, 'sasl.enabled.mechanisms': 'PLAIN' }, /PLAIN has no users, so nobody could log in/],
-    [{ ...sasl, 'sasl.enabled.mechanisms': 'PLAIN', 'sasl.jaas.config': 'x' }, /it is no JAAS/],
-    [oauth, /expected\.audience=.*tokens meant for another service would let people in/],
+    [{ ...sasl, 'sasl.enabled.mechanisms': 'PLAIN' }, /PLAIN has no users, so no client could authenticate/],
+    [{ ...sasl, 'sasl.enabled.mechanisms': 'PLAIN', 'sasl.jaas.config': 'x' }, /invalid JAAS syntax/],
+    [oauth, /expected\.audience=.*tokens intended for another service would be accepted/],
     [{ ...oauth, 'sasl.oauthbearer.expected.audience': 'kafka' }, /expected\.issuer=.*allow\.unverified\.issuer=true/],
-    [{ 'security.inter.broker.protocol': 'SASL_PLAINTEXT' }, /brokers need a common username and password/],
+    [{ 'security.inter.broker.protocol': 'SASL_PLAINTEXT' }, /requires a shared username and password/],
     [{ 'security.inter.broker.protocol': 'SSL' }, /needs a certificate/],
-    [{ 'listener.security.protocol.map': 'PLAINTEXT:TLS' }, /TLS, for PLAINTEXT, is none of/],
+    [{ 'listener.security.protocol.map': 'PLAINTEXT:TLS' }, /invalid protocol TLS for PLAINTEXT/],
     [{ 'listener.name.x.ssl.keystor.location': 'a' }, /did you mean listener\.name\.x\.ssl\.keystore\.location\?/],
     [{ 'listener.name.x.ssl.client.auth': 'maybe' }, /listener\.name\.x\.ssl\.client\.auth=maybe/],
     [
       { ...tls, listeners: 'SSL://:9092', 'advertised.listeners': 'SSL://h:9092' },
-      /brokers speak to each other without protection/,
+      /inter-broker traffic on .* is unauthenticated/,
     ],
   ];
   for (const [settings, expected] of cases) assert.match(errorsOf(settings), expected);
@@ -114,7 +114,7 @@ test('a console that sends passwords in the clear to other machines is told befo
     const loaded = load(settings);
     assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join());
     return loaded.warnings.some((warning) =>
-      /^admin\.host=.* reads the passwords of its users; set admin\.security/.test(warning),
+      /^admin\.host=.* can read its users' passwords; set admin\.security/.test(warning),
     );
   };
   assert.equal(warnsWith(open), true);

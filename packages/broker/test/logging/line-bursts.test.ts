@@ -32,7 +32,7 @@ test('a thousand leaders elected at once are ten lines and one that counts the r
   fire();
   assert.equal(lines.length, 11);
   assert.equal(debug.length, 990);
-  assert.match(lines[10] ?? '', /^leader elected: more of them/);
+  assert.match(lines[10] ?? '', /^leader elected: further occurrences/);
 });
 
 test('kinds are counted apart, and a new second begins anew', () => {

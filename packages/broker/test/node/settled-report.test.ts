@@ -29,10 +29,10 @@ test('replicas that a move is bringing are not waited for, and single replicas o
     { replicas: [2], isr: [2] },
   ]);
   assert.equal(isOk, true);
-  assert.deepEqual(warnings, ['1 partition(s) interrupted by each restart of a broker that has them: t-1']);
+  assert.deepEqual(warnings, ['1 partition(s) interrupted whenever a broker that hosts them restarts: t-1']);
 });
 
 test('a voter that is not reached takes the one that could be spared', () => {
-  assert.deepEqual(report([], { unreached: [3] }).reasons, ['the quorum has no voter to spare while 1 of 3 voters is down: 3']);
+  assert.deepEqual(report([], { unreached: [3] }).reasons, ['the quorum cannot lose another voter while 1 of 3 voters is down: 3']);
   assert.equal(report([], { voterIds: [1] }).isOk, true, 'a single voter is never spared, and not waited for');
 });

@@ -125,7 +125,7 @@ test('each application gets the paths that it takes, and has its own limit of co
   assert.equal((await ask(server, '/metrics')).body, 'a 1\n');
   const refused = await ask(server, '/subjects');
   assert.equal(refused.status, 503);
-  assert.match(refused.body, /the application of subjects has 0 connections, its most/);
+  assert.match(refused.body, /the application of subjects has reached its limit of 0 connections/);
 });
 
 test('the address itself is the console for browsers, and lists the paths for machines', async (context) => {

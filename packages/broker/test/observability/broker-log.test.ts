@@ -26,15 +26,15 @@ function header(apiKey: number, apiVersion: number) {
 
 test('a client that is too old for the record format is told with the versions that work, once in five seconds', () => {
   const { log, lines, clock } = fixture();
-  log.onRejected(connection, 'Produce v2 is not supported, only 3 to 13', header(ApiKey.Produce, 2));
-  log.onRejected(connection, 'Fetch v3 is not supported, only 4 to 18', header(ApiKey.Fetch, 3));
+  log.onRejected(connection, 'Produce v2 is not supported; the supported versions are 3 to 13', header(ApiKey.Produce, 2));
+  log.onRejected(connection, 'Fetch v3 is not supported; the supported versions are 4 to 18', header(ApiKey.Fetch, 3));
   assert.equal(lines.length, 1);
   const { message, ...fields } = lines[0] ?? { message: '' };
   assert.match(message, /too old.*librdkafka 0\.11/);
-  const reason = 'Produce v2 is not supported, only 3 to 13';
+  const reason = 'Produce v2 is not supported; the supported versions are 3 to 13';
   assert.deepEqual(fields, { client: '10.0.0.7', clientSoftware: 'unknown', clientId: 'billing', reason });
   clock.advance(5_000);
-  log.onRejected(connection, 'Fetch v3 is not supported, only 4 to 18', header(ApiKey.Fetch, 3));
+  log.onRejected(connection, 'Fetch v3 is not supported; the supported versions are 4 to 18', header(ApiKey.Fetch, 3));
   assert.equal(lines.length, 2);
 });
 
@@ -45,7 +45,7 @@ test('what holds up the event loop is told when clients notice it, the same work
   assert.deepEqual(lines, [
     {
       ...{ work: 'GET /metrics', ms: 150, computing: 100, garbage: 20, disk: 0, waiting: 30 },
-      message: 'event loop held up for 150 ms by GET /metrics',
+      message: 'event loop blocked for 150 ms by GET /metrics',
     },
   ]);
   log.onStall({ ...stall, work: 'compaction' });
@@ -53,7 +53,7 @@ test('what holds up the event loop is told when clients notice it, the same work
   log.onStall(stall);
   assert.deepEqual(
     lines.slice(1).map(({ message }) => message),
-    ['event loop held up for 150 ms by compaction', 'event loop held up for 150 ms by GET /metrics'],
+    ['event loop blocked for 150 ms by compaction', 'event loop blocked for 150 ms by GET /metrics'],
   );
 });
 

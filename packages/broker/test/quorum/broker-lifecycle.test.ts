@@ -132,9 +132,9 @@ test('E13: a broker that was replaced takes no records, waits for as long as it 
   life.heartbeat = stale;
   life.registration = duplicate;
   await life.pass(60_000);
-  assert.equal(life.lifecycle.whyOut, 'the controller has taken this broker out of the cluster');
+  assert.equal(life.lifecycle.whyOut, 'the controller has fenced or unregistered this broker');
   assert.deepEqual([...new Set(life.events)], ['forgotten', 'duplicate']);
-  assert.ok(life.events.length < 100, 'it does not ask all the time');
+  assert.ok(life.events.length < 100, 'it does not ask continuously');
   life.heartbeat = well;
   life.registration = { errorCode: ErrorCode.NONE, brokerEpoch: 7 };
   await life.pass(1_500);
@@ -157,10 +157,10 @@ test('A26: a process that stood still takes no records before a controller has a
   life.lifecycle.start();
   await life.pass(500);
   life.clock.advance(5_000);
-  assert.match(life.lifecycle.whyOut ?? '', /stood still/, 'at once, whatever comes first then');
+  assert.match(life.lifecycle.whyOut ?? '', /was paused/, 'at once, whatever comes first then');
   life.heartbeat = null;
   await life.pass(1_000);
-  assert.match(life.lifecycle.whyOut ?? '', /stood still/);
+  assert.match(life.lifecycle.whyOut ?? '', /was paused/);
   life.heartbeat = well;
   await life.pass(200);
   assert.equal(life.lifecycle.whyOut, null);

@@ -57,7 +57,7 @@ test('B19: a heartbeat to the controller of its own node, which waits for the di
   const error = await outcome;
   assert.ok(error instanceof ControllerError);
   assert.equal(error.errorCode, ErrorCode.REQUEST_TIMED_OUT);
-  assert.match(error.message, /did not answer within 300 ms: controller 1 is silent/);
+  assert.match(error.message, /did not respond within 300 ms: the request to controller 1 timed out/);
   // What comes afterwards concerns nobody.
   for (const fail of late) fail();
   await pass(1);

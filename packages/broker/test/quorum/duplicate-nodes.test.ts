@@ -88,10 +88,10 @@ test(
     await original.broker.whenReady;
     const copy = await start(context, 2, { directory: join(root, 'second'), port: second, settings });
     const registered = (): string | undefined => controller.services.image().brokers.get(2)?.incarnationId;
-    await until(async () => (await copy.reasons()).some((reason) => reason.startsWith('node.id=2 is taken')));
+    await until(async () => (await copy.reasons()).some((reason) => reason.startsWith('node.id=2 is already in use')));
     assert.match(
       (await copy.reasons()).join(),
-      new RegExp(`another process of this cluster has it, and runs at 127.0.0.1:${first}:`),
+      new RegExp(`in use by another process in this cluster, at 127.0.0.1:${first}:`),
     );
     assert.equal(registered(), original.services.incarnationId);
     assert.deepEqual(await original.reasons(), []);
@@ -115,7 +115,7 @@ test('E9: a copy of a voter’s data does not vote while the voter lives, and en
   const { term } = original.services.quorum.status;
   const copy = await start(context, 1, { directory: join(root, 'copy'), port: other, settings });
   const error = await copy.fatal;
-  assert.equal(error.message, `node.id=1 is taken: another process of this cluster has it, and runs at 127.0.0.1:${port}`);
+  assert.equal(error.message, `node.id=1 is already in use by another process in this cluster, at 127.0.0.1:${port}`);
   assert.deepEqual([original.services.quorum.status.role, original.services.quorum.status.term], ['leader', term]);
 });
 

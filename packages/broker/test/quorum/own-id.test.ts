@@ -67,8 +67,8 @@ class World {
 }
 
 const taken =
-  'node.id=4 is taken: another process of this cluster has it, and runs at there:1: ' +
-  'stop one of the two, or give this one another node.id and an empty data directory';
+  'node.id=4 is already in use by another process in this cluster, at there:1: ' +
+  'stop one of the two processes, or give this one a different node.id and an empty data directory';
 
 test('a process takes part once nobody else answers under its id', async () => {
   const world = new World();

@@ -57,7 +57,7 @@ for (const [what, damage] of damages) {
   test(`E2: ${what} is refused as damage`, () => {
     assert.throws(
       () => readStoredState({ ...sound, ...damage }),
-      (error) => error instanceof StorageError && error.kind === 'corrupt' && error.message.includes('damaged'),
+      (error) => error instanceof StorageError && error.kind === 'corrupt' && error.message.includes('is corrupt'),
     );
   });
 }

@@ -74,7 +74,7 @@ test('another node at an old address is not taken for the voter', async (context
   const { link, events, pass } = linkWith(context, new Map([['old:1', 1], ['new:1', 2]]), ['old:1', 'new:1']); // prettier-ignore
   link.start();
   await pass(4);
-  assert.deepEqual(events, ['not at old:1: node 1 listens there', 'reached at new:1']);
+  assert.deepEqual(events, ['not at old:1: that address belongs to node 1', 'reached at new:1']);
 });
 
 test('a voter is gone when nothing listens at any of its addresses', async (context) => {

@@ -58,7 +58,7 @@ test('below the level, schemas are read from the own copy, and nobody is asked w
   const { registry, asked } = registryAt(1);
   assert.equal((await registry.schemaOf(7, caller))?.text, '"string"');
   await assert.rejects(registry.idFor('notes-value', schema, caller), {
-    message: /registering schemas needs the feature level jackdaw\.version 2; .*jackdaw cluster features upgrade/,
+    message: /registering schemas requires feature level jackdaw\.version 2; .*jackdaw cluster features upgrade/,
   });
   assert.equal(await registry.idFor('orders-value', { ...schema, text: '"string"' }, caller), 7, 'what is there needs no write');
   assert.deepEqual(asked, []);

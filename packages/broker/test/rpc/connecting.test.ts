@@ -33,7 +33,7 @@ test('a peer that accepts connections and says nothing is given up', async (cont
   const end = await new Promise<RpcEnd>((resolve) => {
     channel.open(rpcMethods.raftLink, {}, { onMessage: () => undefined, onEnd: resolve });
   });
-  assert.match(end.reason, /says nothing/);
+  assert.match(end.reason, /sent nothing/);
   assert.equal(end.isRefused, false);
   assert.ok(performance.now() - began >= Number(controlChannelOptions[firstWordTimeoutOption]) - 100);
 });

@@ -121,24 +121,24 @@ test('a token lets in whom it is about, for this audience, from this issuer and 
     [{}, /^alice until 1800000600000$/],
     // RFC 7519, 4.1.3: one audience as a text, several as a list; each counts as a whole.
     [{ aud: ['other', 'kafka'] }, /^alice/],
-    [{ aud: 'other kafka' }, /another audience/],
-    [{ aud: ['other kafka'] }, /another audience/],
-    [{ aud: 'Kafka' }, /another audience/],
-    [{ aud: [] }, /another audience/],
-    [{ aud: { kafka: 'kafka' } }, /another audience/],
-    [{ aud: undefined }, /another audience/],
-    [{ iss: 'https://idp/' }, /another issuer/],
-    [{ iss: undefined }, /another issuer/],
+    [{ aud: 'other kafka' }, /(no|unexpected) audience/],
+    [{ aud: ['other kafka'] }, /(no|unexpected) audience/],
+    [{ aud: 'Kafka' }, /(no|unexpected) audience/],
+    [{ aud: [] }, /(no|unexpected) audience/],
+    [{ aud: { kafka: 'kafka' } }, /(no|unexpected) audience/],
+    [{ aud: undefined }, /(no|unexpected) audience/],
+    [{ iss: 'https://idp/' }, /unexpected issuer/],
+    [{ iss: undefined }, /unexpected issuer/],
     [{ exp: nowSeconds - 29 }, /^alice/],
     [{ exp: nowSeconds - 30 }, /has expired/],
     [{ exp: undefined }, /no expiry/],
     [{ exp: '1800000600' }, /exp/],
-    [{ iat: undefined }, /issued/],
+    [{ iat: undefined }, /no issue time/],
     [{ nbf: nowSeconds + 30 }, /^alice/],
     [{ nbf: nowSeconds + 31 }, /not valid yet/],
-    [{ sub: undefined }, /whom it is about/],
-    [{ sub: '  ' }, /whom it is about/],
-    [{ sub: 7 }, /whom it is about/],
+    [{ sub: undefined }, /no subject claim/],
+    [{ sub: '  ' }, /no subject claim/],
+    [{ sub: 7 }, /no subject claim/],
     [{ sub: 'x'.repeat(10_000) }, /too long/],
   ];
   for (const [claims, expected] of cases) {
@@ -147,7 +147,7 @@ test('a token lets in whom it is about, for this audience, from this issuer and 
   const odd = { ...good, aud: 'x', iss: 'y', login: 'bob' };
   assert.match(await check(tokenOf(odd, signers.rsa), { audiences: [], issuer: null, subjectClaim: 'login' }), /^bob/);
   // What every object has is no claim.
-  assert.match(await check(tokenOf(good, signers.rsa), { subjectClaim: 'constructor' }), /whom it is about/);
+  assert.match(await check(tokenOf(good, signers.rsa), { subjectClaim: 'constructor' }), /no subject claim/);
 });
 
 test('only signatures of the provider’s own keys count, by the algorithm of the key', async (context) => {
@@ -205,13 +205,13 @@ test('keys that the provider changes count from the first token on, and those it
   assert.equal(told.asked, 1);
 
   // Whoever makes up names of keys costs the provider one question in ten seconds.
-  for (let i = 0; i < 20; i++) assert.match(await check(tokenOf(good, { ...stranger, kid: `k${i}` })), /no key of the provider/);
+  for (let i = 0; i < 20; i++) assert.match(await check(tokenOf(good, { ...stranger, kid: `k${i}` })), /does not match any of the provider's keys/);
   assert.equal(told.asked, 1);
   clock.nowMs += 10_000;
   told.keys = [published(next), published(signers.rsa, { use: 'enc' })];
   assert.match(await check(tokenOf(good, next)), /^alice/);
   assert.equal(told.asked, 2);
-  assert.match(await check(old), /no key of the provider/, 'a key that is taken back, or is for something else');
+  assert.match(await check(old), /does not match any of the provider's keys/, 'a key that is taken back, or is for something else');
 
   told.server.close();
   told.server.closeAllConnections();
@@ -256,5 +256,5 @@ test('with a token clients log in to a broker', async (context) => {
   await cluster.close();
   assert.ok(lines('"user":"alice"').length > 0);
   await assert.rejects(connect({ aud: 'other kafka' }));
-  assert.ok(lines('it is meant for another audience (aud)').length > 0);
+  assert.ok(lines('it has an unexpected audience (aud)').length > 0);
 });

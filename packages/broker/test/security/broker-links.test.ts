@@ -83,9 +83,9 @@ test('with certificates three brokers form a cluster, and nobody else gets in', 
       linkOf(port, { certificate: own, method: peerClient }),
       linkOf(port, { certificate: own, method: peerStats }),
     ];
-    for (const end of await Promise.all(opened)) assert.match(end, /made for no address of this broker/);
+    for (const end of await Promise.all(opened)) assert.match(end, /not valid for any address of this broker/);
   }
-  assert.ok(refusals('link refused: the certificate is made for no address of broker 2') > 0);
+  assert.ok(refusals('inter-broker link rejected: the certificate does not match any address of broker 2') > 0);
 });
 
 test('brokers trust an authority that another one has signed, and refuse a broker of another cluster', async (context) => {

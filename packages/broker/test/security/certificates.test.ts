@@ -60,7 +60,7 @@ test('a certificate is replaced under load, by file and by configuration, and a 
   const second = await serialOf(broker.port);
 
   install('somebody-else', loopback);
-  await until('the log says what is wrong', async () => lines('ssl.allow.dn.changes=true allows that').length > 0);
+  await until('the log says what is wrong', async () => lines('ssl.allow.dn.changes=true to allow this').length > 0);
   assert.equal(await serialOf(broker.port), second);
 
   const { key, certificate } = certificateOf('broker', [...loopback, 'more.example']);
@@ -79,11 +79,11 @@ test('a certificate is replaced under load, by file and by configuration, and a 
     { operation: 'set', key: `${prefix}.key`, value: late.key },
     { operation: 'set', key: `${prefix}.certificate.chain`, value: late.certificate },
   ]);
-  assert.match(String(expired.error), /certificate of CN=broker has expired/);
+  assert.match(String(expired.error), /certificate of CN=broker expired on/);
   const refused = await alterConfigs(cluster, { type: 'broker', name }, [
     { operation: 'set', key: `${prefix}.location`, value: '/etc/passwd' },
   ]);
-  assert.match(String(refused.error), /own configuration/);
+  assert.match(String(refused.error), /static configuration/);
 
   isLoaded = false;
   assert.ok((await load) > 0);

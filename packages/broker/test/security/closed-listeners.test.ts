@@ -43,7 +43,7 @@ test('a listener with TLS says nothing to whoever comes without, and neither doe
       assert.ok(answer.length === 0 || isAlert(answer), `${who} on port ${port} gets ${answer.toString('hex')}`);
     }
   }
-  assert.ok(lines('login refused').length > 0);
+  assert.ok(lines('authentication failed for').length > 0);
 
   // Behind TLS the port is still closed: only a login opens it.
   const client = await RawClient.open(kafka, { ca: authority.certificate });

@@ -143,7 +143,7 @@ test('one password of three lines counts, and none once the user is deleted, at 
     await trio.start(id, lineOf(id));
     await expectClosed();
   }
-  assert.equal(trio.running.get(1)?.lines('names users whom the cluster does not have').length, 1);
+  assert.equal(trio.running.get(1)?.lines('lists users that do not exist in the cluster').length, 1);
 });
 
 test('a new password holds after a restart of all brokers with the old line', async (context) => {
@@ -167,7 +167,7 @@ test('in a cluster of 0.2.0 all goes on as it was, with a warning, until its lev
   const lineOf = (id: number): string => `username="admin" password="first" user_only-${id}="his"`;
   await Promise.all(ids.map((id) => trio.start(id, lineOf(id))));
   await trio.stop(3);
-  assert.equal(trio.running.get(1)?.lines('whoever knows the password in the configuration of only-1, admin').length, 1);
+  assert.equal(trio.running.get(1)?.lines('anyone who knows the configured password of only-1, admin').length, 1);
   const cluster = await trio.connect(1, 'admin', 'first');
   assert.deepEqual(await listUsers(cluster), []);
   assert.deepEqual(await trio.letInBy('only-2', 'his'), doorsOf(2));

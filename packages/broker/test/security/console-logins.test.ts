@@ -58,7 +58,7 @@ test('users of a listener log in at the console, with a secure cookie under TLS;
     const { status, cookie } = await session({ port, login: { user, password: 'guess-me' } });
     assert.deepEqual([status, cookie], [401, '']);
   }
-  assert.match(lines('login refused')[0] ?? '', /"listener":"admin".*"mechanism":"console"/);
+  assert.match(lines('authentication failed for')[0] ?? '', /"listener":"admin".*"mechanism":"console"/);
   assert.deepEqual([...lines('guess-me'), ...lines('wonder'), ...lines('s3cret')], []);
 });
 

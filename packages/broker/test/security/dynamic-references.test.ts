@@ -35,14 +35,14 @@ test('a certificate is set by reference, where the broker declares the provider,
   };
 
   const undeclared = ['${env:HOME}', '${file:/etc/hostname}', `\${directory:${place}:other}`, '${mounted:/etc:hostname}'];
-  for (const value of undeclared) assert.match(await set({ 'key.password': value }), /a reference in it leads nowhere/, value);
+  for (const value of undeclared) assert.match(await set({ 'key.password': value }), /cannot resolve a config provider reference/, value);
   const wrong = await set({ 'keystore.key': `\${mounted:${place}:other}` });
   assert.notEqual(wrong, 'undefined');
   assert.doesNotMatch(wrong, /hunter2/);
 
   const right = { 'keystore.key': `\${mounted:${place}:key}`, 'keystore.certificate.chain': `\${mounted:${place}:chain}` };
   assert.equal(await set(right), 'undefined');
-  for (const endMs = performance.now() + 20_000; lines('new certificates are in use').length === 0;) {
+  for (const endMs = performance.now() + 20_000; lines('reloaded the TLS certificates').length === 0;) {
     assert.ok(performance.now() < endMs, 'the new certificate is not used');
     await new Promise((resolve) => void setTimeout(resolve, 50));
   }

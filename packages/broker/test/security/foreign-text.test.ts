@@ -99,7 +99,7 @@ test('names of users, mechanisms and resources cannot forge a line of the log', 
   assert.notEqual((await client.next(findCoordinatorResponse, 4))?.coordinators[0]?.errorCode, 0);
   client.close();
   assert.ok(secured.lines('denied: User:alice').length >= 3, 'the audit log has them');
-  assert.ok(secured.lines('login refused').length >= 2);
+  assert.ok(secured.lines('authentication failed for').length >= 2);
   expectClean(secured);
 });
 

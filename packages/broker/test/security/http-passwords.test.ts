@@ -74,6 +74,6 @@ for (const [name, settings, accepted] of cases) {
 test('an unknown password source stops the start', async (context) => {
   await assert.rejects(
     startSecured(context, { ...tlsSettings(), ...withSasl, [sourcesKey]: 'CLIENT' }),
-    /CLIENT is neither a SASL listener nor a SCRAM mechanism; use some of OTHER, SCRAM-SHA-256/,
+    /CLIENT is neither a SASL listener nor a SCRAM mechanism; use one or more of OTHER, SCRAM-SHA-256/,
   );
 });

@@ -107,7 +107,7 @@ test('a port answers only to whom it should, at the first connection and at ever
     }
   }
   assert.deepEqual(wrong, []);
-  assert.ok(lines('the client has shown no certificate').length > 0);
+  assert.ok(lines('the client presented no certificate').length > 0);
 });
 
 test('a client whose authority has left the trust store is refused, also when it resumes its session', async (context) => {
@@ -131,7 +131,7 @@ test('a client whose authority has left the trust store is refused, also when it
   const first = await visit(broker.port, port, options);
   assert.ok(first.answer > 0);
   trust(authority);
-  for (const endMs = performance.now() + 20_000; lines('new certificates are in use').length === 0;) {
+  for (const endMs = performance.now() + 20_000; lines('reloaded the TLS certificates').length === 0;) {
     assert.ok(performance.now() < endMs, 'the new trust store is read');
     await new Promise((resolve) => void setTimeout(resolve, 100));
   }

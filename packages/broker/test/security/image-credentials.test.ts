@@ -62,13 +62,13 @@ test('a token logs in with its secret as password, until it expires or is remove
 test('a user that cannot be read is refused without a word of its password', async () => {
   const texts: readonly (readonly [text: string, why: RegExp])[] = [
     ['alice:hunter2', /write SCRAM-SHA-256=/],
-    ['PLAIN=[name=a,password=hunter2]', /there is no mechanism PLAIN/],
+    ['PLAIN=[name=a,password=hunter2]', /unknown mechanism PLAIN/],
     ['SCRAM-SHA-256=[password=hunter2]', /name is missing/],
     ['SCRAM-SHA-256=[name=a]', /one of password, password-file and saltedpassword/],
-    ['SCRAM-SHA-256=[name=a,password=x,hunter2]', /something in the brackets/],
+    ['SCRAM-SHA-256=[name=a,password=x,hunter2]', /unknown field in the brackets/],
     ['SCRAM-SHA-256=[name=a,password=hunter2,iterations=100]', /iterations=100 of a is outside 4096\.\.16384/],
-    ['SCRAM-SHA-256=[name=a,saltedpassword=aHVudGVyMg==]', /saltedpassword needs its salt/],
-    ['SCRAM-SHA-256=[name=a,password=hunter2,salt=%]', /salt is no base64/],
+    ['SCRAM-SHA-256=[name=a,saltedpassword=aHVudGVyMg==]', /saltedpassword requires salt/],
+    ['SCRAM-SHA-256=[name=a,password=hunter2,salt=%]', /salt is not valid base64/],
   ];
   for (const [text, why] of texts) {
     await assert.rejects(firstUsers([text]), (error: Error) => why.test(error.message) && !error.message.includes('hunter2'));

@@ -51,7 +51,7 @@ test('users log in over TLS with each mechanism; whoever fails learns nothing bu
     }
     assert.equal(told.size, 1, [...told].join('\n'));
   }
-  const [line = ''] = lines('login refused: nobody');
+  const [line = ''] = lines('authentication failed for nobody');
   assert.match(line, /"client":"127\.0\.0\.1".*unknown user/);
   assert.deepEqual([...lines('guess-me'), ...lines('s3cret'), ...lines('wonder')], []);
 });
@@ -61,7 +61,7 @@ test('a mechanism that is not offered, and a client without SASL or TLS, are tol
   const { bootstrapServers, lines } = await startSecured(context, settings);
   const tls = { ca: authority.certificate };
   const plain = topicsOf({ bootstrapServers, tls, sasl: { mechanism: 'PLAIN', username: 'a', password: 'b' } });
-  await assert.rejects(plain, /offers SCRAM-SHA-256/);
+  await assert.rejects(plain, /supports SCRAM-SHA-256/);
   await assert.rejects(topicsOf({ bootstrapServers, tls, deadlineMs: 500 }));
   assert.ok(lines('Metadata before the login').length > 0);
   await assert.rejects(topicsOf({ bootstrapServers, deadlineMs: 500 }));
@@ -87,7 +87,7 @@ test('with SSL a certificate is the login: its subject is mapped, and none that 
   await assert.rejects(topicsOf(shown(certificateOf('Mallory', [], stranger))));
   await assert.rejects(topicsOf(shown(expired)));
   await assert.rejects(topicsOf({ bootstrapServers, tls: { ca }, deadlineMs: 500 }));
-  const reasons = ['not in the trust store', 'it has expired', 'has shown no certificate'];
+  const reasons = ['not in the trust store', 'it or a CA in its chain has expired', 'presented no certificate'];
   for (const reason of reasons) assert.ok(lines(reason).length > 0, reason);
 });
 
@@ -137,7 +137,7 @@ test('a login that lasts for a time is renewed by clients, and ends the connecti
     await cluster.fetchMetadata(null);
     await new Promise((resolve) => void setTimeout(resolve, 50));
   }
-  assert.equal(lines('the login has ended').length, 0);
+  assert.equal(lines('the SASL session expired').length, 0);
   const connection = await cluster.connectionTo([...cluster.brokers.keys()][0] ?? 1);
   await new Promise((resolve) => void setTimeout(resolve, 700));
   const { apis } = await import('@jackdaw/client');

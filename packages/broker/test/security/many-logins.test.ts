@@ -72,7 +72,7 @@ test('hundreds of logins, most of them with wrong names, hold up nobody who is i
   // All may have come within a second; the first line of the next one says how many were left out.
   await new Promise((resolve) => setTimeout(resolve, 1_000));
   await logIn(broker.port, 'the-last-guess', 'wonder');
-  const refusals = lines('"msg":"login refused').filter((line) => !line.includes('"level":"debug"'));
+  const refusals = lines('"msg":"authentication failed for').filter((line) => !line.includes('"level":"debug"'));
   assert.ok(refusals.length >= 20 && refusals.length < 360, `${refusals.length} lines about refused logins`);
   assert.ok(refusals.some((line) => line.includes('"leftOut":')));
 });

@@ -77,7 +77,7 @@ test('rights are made before there is an authorizer, and a producer goes on whil
   }
   await writing.stop();
   const bob = new Producer(await connect(loginOf('bob')));
-  await assert.rejects(bob.send({ topic: 'orders', value: Buffer.from('x') }), /not allowed on this topic/);
+  await assert.rejects(bob.send({ topic: 'orders', value: Buffer.from('x') }), /not authorized to access this topic/);
 });
 
 /** Writes one record after the other; whatever fails once rejects `until` and `stop`. */

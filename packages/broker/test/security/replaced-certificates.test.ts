@@ -58,18 +58,18 @@ function installed(context: TestContext, text: string, { isForLinks = false } = 
 const good = textOf(brokers({}));
 const chained = textOf(brokers({}, below), below);
 const refusals: readonly (readonly [what: string, before: string, after: string, RegExp])[] = [
-  ['has expired', good, textOf(brokers(days(-9, -2))), /certificate of CN=broker has expired, on 20.*Z/],
+  ['has expired', good, textOf(brokers(days(-9, -2))), /certificate of CN=broker expired on 20.*Z/],
   ['is not valid yet', good, textOf(brokers(days(2, 9))), /certificate of CN=broker is not valid before 20/],
-  ['has an issuer that has expired', chained, textOf(brokers({}, past), past), /certificate of CN=past has expired/],
+  ['has an issuer that has expired', chained, textOf(brokers({}, past), past), /certificate of CN=past expired on/],
   [
     'comes without its issuer',
     chained,
     textOf(brokers({}, below)),
-    /certificate of CN=below, which has signed CN=broker, is missing/,
+    /lacks the certificate of CN=below, the issuer of CN=broker/,
   ],
-  ['does not fit its key', good, textOf({ ...brokers({}), key: brokers({}).key }), /no certificate in it belongs to its key/],
-  ['lacks a name', good, textOf(brokers({ hosts: ['localhost'] })), /lacks IP Address:127\.0\.0\.1; ssl\.allow\.san\.changes/],
-  ['is for somebody else', good, textOf(brokers({ commonName: 'admin' })), /is for CN=admin, the old one for CN=broker/],
+  ['does not fit its key', good, textOf({ ...brokers({}), key: brokers({}).key }), /none of its certificates matches its key/],
+  ['lacks a name', good, textOf(brokers({ hosts: ['localhost'] })), /lacks IP Address:127\.0\.0\.1; set ssl\.allow\.san\.changes/],
+  ['is for somebody else', good, textOf(brokers({ commonName: 'admin' })), /is CN=admin, but that of the old one is CN=broker/],
   ['is for clients only', good, textOf(brokers({ usage: 'client' })), /extendedKeyUsage lacks serverAuth/],
   ['is one of two, and the other one is lost', good + textOf(certificateOf('b', ['b.example'])), good, /lacks DNS:b\.example/],
 ];
@@ -98,7 +98,7 @@ test('a certificate that was refused is taken when its time comes, or when the o
 
   const second = installed(context, chained);
   second.install(textOf(brokers(days(0, 200), below)));
-  assert.throws(() => second.contexts.refresh(Date.now()), /is missing in the file/);
+  assert.throws(() => second.contexts.refresh(Date.now()), /the file lacks the certificate/);
   assert.equal(second.contexts.refresh(Date.now() + 80 * dayMs), false);
   assert.equal(second.contexts.refresh(Date.now() + 95 * dayMs), true, 'nothing is worse than an expired one');
 });
@@ -117,14 +117,14 @@ test('authorities may change, and a chain may be shorter where its last issuer i
   }
   const late = issueCertificate({ commonName: 'late', usage: 'authority', ...days(-9, -2) });
   install(good, late.certificate);
-  assert.throws(() => contexts.refresh(Date.now()), /no certificate in the trust store is valid.*CN=late has expired/);
+  assert.throws(() => contexts.refresh(Date.now()), /the trust store has no valid certificate.*CN=late expired on/);
 });
 
 test('between brokers a certificate must also do for clients, and be trusted here', (context) => {
   const { contexts, install, shown } = installed(context, good, { isForLinks: true });
   const first = shown();
   install(textOf(brokers({}, others)));
-  assert.throws(() => contexts.refresh(Date.now()), /the trust store of this listener has no authority of its own certificate/);
+  assert.throws(() => contexts.refresh(Date.now()), /the trust store of this listener lacks the CA of its own certificate/);
   install(good, others.certificate);
   assert.throws(() => contexts.refresh(Date.now()), /the trust store of this listener/);
   assert.equal(shown(), first);
@@ -149,25 +149,25 @@ test('what others will refuse is told when a configuration is checked, once for 
   const alone = brokers({}, below);
   const both = { listeners: 'SSL://127.0.0.1:9092,B://127.0.0.1:9093', 'listener.security.protocol.map': 'B:SSL,SSL:SSL' };
   const cases: readonly (readonly [Record<string, string>, RegExp])[] = [
-    [tlsSettings(expired), /listener SSL: the certificate of CN=broker has expired, on .*: others refuse it/],
-    [{ ...tlsSettings(expired), ...both }, /listeners SSL, B: the certificate of CN=broker has expired/],
+    [tlsSettings(expired), /listener SSL: the certificate of CN=broker expired on .*: clients and brokers will reject it/],
+    [{ ...tlsSettings(expired), ...both }, /listeners SSL, B: the certificate of CN=broker expired on/],
     [tlsSettings(brokers(days(2, 9))), /is not valid before/],
     [
       { ...tlsSettings(), 'advertised.listeners': 'SSL://kafka.example:9092' },
-      /not made for kafka\.example, where others find it/,
+      /does not match the advertised host kafka\.example/,
     ],
-    [{ ...tlsSettings(), 'ssl.truststore.certificates': late.certificate }, /no certificate in the trust store is valid/],
+    [{ ...tlsSettings(), 'ssl.truststore.certificates': late.certificate }, /the trust store has no valid certificate/],
     [
       { ...tlsSettings(), 'ssl.truststore.certificates': authority.certificate + late.certificate },
-      /trust store, .* CN=late has expired/,
+      /trust store, .* CN=late expired on/,
     ],
     [
       tlsSettings({ ...alone, certificate: alone.certificate + others.certificate }),
-      /certificate of CN=below, which has signed CN=broker, is missing in the file: others refuse it/,
+      /lacks the certificate of CN=below, the issuer of CN=broker: clients and brokers will reject it/,
     ],
     [
       { ...tlsSettings(brokers({}, others)), 'security.inter.broker.protocol': 'SSL' },
-      /listener CONTROLLER: the trust store of this listener has no authority of its own certificate/,
+      /listener CONTROLLER: the trust store of this listener lacks the CA of its own certificate/,
     ],
   ];
   for (const [settings, expected] of cases) assert.match(warningsOf(settings), expected);

@@ -90,7 +90,7 @@ describe('dead letters', () => {
       broker.timers.advance(5_000);
     }
     assert.deepEqual([broker.office.letters.length, broker.office.requests.length], [0, 0]);
-    assert.match(broker.office.reasons[0] ?? '', /errors.deadletterqueue.group.enable is false/);
+    assert.match(broker.office.reasons[0] ?? '', /errors.deadletterqueue.group.enable=true/);
     open(broker);
     await settled();
     broker.timers.advance(5_000);

@@ -39,13 +39,16 @@ export type ResourceArgs = Readonly<Record<ResourceOption, string[] | undefined>
 
 export function withResources<T>(yargs: Argv<T>): Argv<T & ResourceArgs> {
   return yargs
-    .option('topic', repeated('A topic; orders-* is every name that begins with orders-, * is every topic'))
-    .option('group', repeated('A consumer group, likewise'))
-    .option('transactional-id', repeated('A transactional id, likewise'))
-    .option('delegation-token', repeated('The id of a delegation token'))
-    .option('user-principal', repeated('A user whose tokens are meant'))
-    .option('cluster', { type: 'boolean', describe: 'The cluster itself' })
-    .option('resource-pattern-type', text('resource-pattern-type', 'literal or prefixed: takes the names as they stand'));
+    .option('topic', repeated('A topic name, a prefix such as orders-*, or * for all topics'))
+    .option('group', repeated('A consumer group name, prefix or *'))
+    .option('transactional-id', repeated('A transactional id, prefix or *'))
+    .option('delegation-token', repeated('A delegation token id'))
+    .option('user-principal', repeated('A user, for delegation token operations'))
+    .option('cluster', { type: 'boolean', describe: 'The cluster resource' })
+    .option(
+      'resource-pattern-type',
+      text('resource-pattern-type', 'literal or prefixed; a trailing * is then not treated as a prefix'),
+    );
 }
 
 /** Returns the resources named by the options, in the order of `resourceOptions`, with the cluster last. */
@@ -61,7 +64,7 @@ export function resourcesOf(args: ResourceArgs): Resource[] {
 export function expectResources(args: ResourceArgs): Resource[] {
   const resources = resourcesOf(args);
   if (resources.length > 0) return resources;
-  throw new UsageError('which resource? none was given', 'one of --topic, --group, --transactional-id, --cluster, …');
+  throw new UsageError('no resource specified', 'specify --topic, --group, --transactional-id, --cluster, …');
 }
 
 function patternOf(given: string | undefined): AclPatternName | null {
@@ -72,7 +75,7 @@ function patternOf(given: string | undefined): AclPatternName | null {
 }
 
 function resourceOf(resourceType: AclResourceName, name: string, pattern: AclPatternName | null): Resource {
-  if (name === '') throw new UsageError('the name of a resource is empty', 'use * for all of them');
+  if (name === '') throw new UsageError('the resource name is empty', 'use * to match all resources');
   if (pattern !== null) return { resourceType, resourceName: name, patternType: pattern };
   const isPrefix = name.length > 1 && name.endsWith('*');
   return { resourceType, resourceName: isPrefix ? name.slice(0, -1) : name, patternType: isPrefix ? 'PREFIXED' : 'LITERAL' };
@@ -83,14 +86,17 @@ export function hostsOf(given: readonly string[] | undefined): readonly string[]
   for (const host of given ?? []) {
     const [address = '', bits, ...rest] = host.split('/');
     if (host === '*' || (isIP(address) !== 0 && (bits === undefined || /^\d+$/.test(bits)) && rest.length === 0)) continue;
-    throw new UsageError(`--host: "${host}" is no address`, 'write for example 10.0.0.7 or 10.0.0.0/8; names are not looked up');
+    throw new UsageError(
+      `--host: "${host}" is not an IP address or CIDR range`,
+      'for example 10.0.0.7 or 10.0.0.0/8; host names are not resolved',
+    );
   }
   return given ?? ['*'];
 }
 
 /** Adds the `User:` prefix unless the name already has a principal type. `*` matches every user. */
 export function principalOf(name: string): string {
-  if (name === '') throw new UsageError('the name of the user is empty', 'use "*" for everybody');
+  if (name === '') throw new UsageError('the user name is empty', 'use "*" to match all users');
   return /^[A-Za-z]+:/.test(name) ? name : `User:${name}`;
 }
 
@@ -119,7 +125,7 @@ function operationOf(word: string, resourceType: AclResourceName): AclOperationN
   const words = [...known.map(wordOf), ...Object.keys(roles).filter((role) => roles[role]?.[resourceType] !== undefined)];
   const nearest = nearestName(word, words);
   const hint = nearest === undefined ? `one of ${words.join(', ')}` : `did you mean ${nearest}?`;
-  throw new UsageError(`a ${wordOf(resourceType)} has no operation "${word}"`, hint);
+  throw new UsageError(`operation "${word}" does not apply to a ${wordOf(resourceType)}`, hint);
 }
 
 function supportedBy(resourceType: AclResourceName): AclOperationName[] {

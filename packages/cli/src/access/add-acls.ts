@@ -14,17 +14,20 @@ export function addingCommand(permission: 'ALLOW' | 'DENY'): Command {
   return defineCommand({
     build: (yargs) =>
       withResources(yargs)
-        .positional('user', { type: 'string', demandOption: true, describe: 'Name as in alice or User:alice; "*" is everybody' })
+        .positional('user', {
+          type: 'string',
+          demandOption: true,
+          describe: 'The principal, such as alice or User:alice; "*" matches all users',
+        })
         .positional('operations', {
           type: 'string',
           array: true,
           describe: 'produce, consume, or read, write, create, delete, alter, describe, …, all',
         })
-        .option('host', repeated('Only from this address or range, as in 10.0.0.0/8')),
+        .option('host', repeated('Apply only to this IP address or range, such as 10.0.0.0/8')),
     run: async (args, context) => {
       const words = args.operations ?? [];
-      if (words.length === 0)
-        throw new UsageError('which operation? none was given', 'for example produce, consume, read or all');
+      if (words.length === 0) throw new UsageError('no operation specified', 'for example produce, consume, read or all');
       const principal = principalOf(args.user);
       const hosts = hostsOf(args.host);
       const acls = expectResources(args).flatMap((resource) =>

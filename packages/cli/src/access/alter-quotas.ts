@@ -18,7 +18,7 @@ export async function changeQuotas(
   await context.out.listing(
     quotaListing(
       before.filter((one) => isSame(one, entity)),
-      'no quotas are left',
+      'no quotas remain',
     ),
   );
 }

@@ -38,10 +38,9 @@ export function commonSettings(found: Settings): AuthorizerSettings | null {
 export function withoutEffect(found: Settings): string | null {
   const open = [...found].filter(([, settings]) => settings === null).map(([id]) => id);
   if (open.length === 0) return null;
-  if (open.length === found.size)
-    return 'ACLs are not in force: the cluster has no authorizer yet, and everybody may do everything';
+  if (open.length === found.size) return 'ACLs are not enforced: the cluster has no authorizer, so all requests are allowed';
   const brokers = open.length === 1 ? `broker ${open[0]}, which has` : `brokers ${open.join(', ')}, which have`;
-  return `ACLs are not in force on ${brokers} no authorizer yet`;
+  return `ACLs are not enforced on ${brokers} no authorizer yet`;
 }
 
 /**

@@ -8,7 +8,7 @@ import { allAcls, authorizers, commonSettings } from './authorizer-settings.ts';
 /** Returns example commands that create a user and grant it access. `options` holds the connection options to append. */
 export function firstStepsLines(administrator: string, options: string, command: (words: string) => string): string[] {
   return [
-    `${administrator} may do everything, and everybody else nothing until you allow it:`,
+    `${administrator} is a super user. Other users have no permissions until you create ACLs:`,
     `  ${command(`user create alice${options}`)}`,
     `  ${command(`${allowing('alice')}${options}`)}`,
   ];
@@ -18,14 +18,14 @@ export function firstStepsLines(administrator: string, options: string, command:
 export async function rightsOfNewUser(cluster: Cluster, name: string): Promise<string | null> {
   try {
     const settings = commonSettings(await authorizers(cluster));
-    if (settings === null) return `${name} may do everything, as everybody: the cluster has no authorizer`;
-    if (settings.superUsers.has(`User:${name}`)) return `${name} is in super.users and may do everything`;
-    if (settings.allowsWithoutAcl) return `${name} may do what no ACL speaks of (allow.everyone.if.no.acl.found)`;
+    if (settings === null) return `${name} has full access, because the cluster has no authorizer`;
+    if (settings.superUsers.has(`User:${name}`)) return `${name} is in super.users and has full access`;
+    if (settings.allowsWithoutAcl) return `${name} can access any resource that has no ACLs (allow.everyone.if.no.acl.found)`;
     const acls = await listAcls(cluster, {}, allAcls);
     const own = acls.filter(({ principal }) => principal === `User:${name}` || principal === 'User:*');
     const word = principalWord(name);
-    if (own.length > 0) return `${own.length} ACL(s) say already what ${name} may do: \`jackdaw acl list ${word}\``;
-    return `${name} may do nothing yet. To let ${name} write to a topic: \`jackdaw ${allowing(name)}\``;
+    if (own.length > 0) return `${own.length} ACL(s) already apply to ${name}: \`jackdaw acl list ${word}\``;
+    return `${name} has no permissions yet. To let ${name} write to a topic: \`jackdaw ${allowing(name)}\``;
   } catch {
     // A principal that can create users may not be authorized to read configs or ACLs.
     return null;

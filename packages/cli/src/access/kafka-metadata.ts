@@ -51,8 +51,8 @@ const partitionName = '__cluster_metadata-0';
 const controlTypes = { leaderChange: 2, snapshotHeader: 3, snapshotFooter: 4 } as const;
 /** The frame version that starts every metadata record (see Kafka's `AbstractApiMessageSerde`). */
 const frameVersion = 1;
-const whatToGive = `give the directory ${partitionName} of a Kafka controller, or the newest *.checkpoint file in it`;
-const whatToRepeat = 'copy the files again, or take those of another controller';
+const whatToGive = `specify a Kafka controller's ${partitionName} directory, or the latest *.checkpoint file in it`;
+const whatToRepeat = 'copy the files again, or copy them from another controller';
 /** No codecs are needed: Kafka does not compress its metadata, and compressed batches are rejected. */
 const noCodecs = {} as Codecs;
 
@@ -69,8 +69,8 @@ export function readKafkaMetadata(paths: readonly string[], onRecord: OnRecord):
   if (unnamed !== undefined && all.length > 1) {
     throw failure(
       unnamed.path,
-      'its name does not say at which offset this snapshot ends',
-      'give it alone, or under its own name',
+      "the snapshot's file name does not include its end offset",
+      'specify only this file, or restore its original name',
     );
   }
   const position = { nextOffset: snapshot?.offset ?? 0, writtenMs: 0 };
@@ -92,7 +92,7 @@ function filesAt(path: string): string[] {
     // A newly rolled segment is empty until the next record is written.
     .filter((file) => !file.endsWith('.log') || statSync(file).size > 0);
   if (files.length === 0)
-    throw failure(path, 'it has no snapshot (*.checkpoint) and no segment (*.log) with records', whatToGive);
+    throw failure(path, 'it contains no snapshot (*.checkpoint) and no segment (*.log) with records', whatToGive);
   return files;
 }
 
@@ -107,7 +107,7 @@ function identify(path: string): MetadataFile {
   }
   const [batch] = first;
   if (batch === undefined || batchMagic(batch.bytes, 0) !== 2) {
-    throw failure(path, `its ${statSync(path).size} bytes do not begin with a batch of Kafka's records`, whatToGive);
+    throw failure(path, `its ${statSync(path).size} bytes do not start with a Kafka record batch`, whatToGive);
   }
   if (!batch.hasValidCrc) throw damagedAt(path, 0);
   const type = controlTypeOf(path, batch);
@@ -129,7 +129,7 @@ function readSnapshot(path: string, onRecord: OnRecord): number {
     last.writtenMs = batchMaxTimestamp(batch.bytes, 0);
     if (last.type === null) for (const record of recordsOf(path, batch)) onRecord(unframed(path, record));
   });
-  if (last.type !== controlTypes.snapshotFooter) throw failure(path, 'the snapshot is cut off: it has no footer', whatToRepeat);
+  if (last.type !== controlTypes.snapshotFooter) throw failure(path, 'the snapshot is truncated: it has no footer', whatToRepeat);
   return last.writtenMs;
 }
 
@@ -142,7 +142,7 @@ function readLog(path: string, position: { nextOffset: number; writtenMs: number
     const framed = records.map((record) => unframed(path, record));
     const baseOffset = batchBaseOffset(bytes, 0);
     if (baseOffset > nextOffset) {
-      throw failure(path, `offsets ${nextOffset} to ${baseOffset - 1} are in none of the files`, whatToGive);
+      throw failure(path, `offsets ${nextOffset} to ${baseOffset - 1} are missing from the files`, whatToGive);
     }
     for (const record of framed) onRecord(record);
     position.nextOffset = batchLastOffset(bytes, 0) + 1;
@@ -166,7 +166,11 @@ function eachBatchOf(path: string, onBatch: (batch: SegmentBatch) => void): void
     }
   });
   if (trailingBytes === 0) return;
-  throw failure(path, `it is cut off: the ${trailingBytes} bytes from byte ${validBytes} on are no whole batch`, whatToRepeat);
+  throw failure(
+    path,
+    `it is truncated: the last ${trailingBytes} bytes, from byte ${validBytes}, are not a complete batch`,
+    whatToRepeat,
+  );
 }
 
 /** Returns the batch's control record type, or null for a data batch. */
@@ -197,16 +201,16 @@ function reading<T>(path: string, read: () => T): T {
     if (error instanceof CorruptRecordError) throw failure(path, error.message, whatToRepeat);
     if (error instanceof CommandError || !(error instanceof Error && 'syscall' in error)) throw error;
     const isMissing = 'code' in error && error.code === 'ENOENT';
-    throw failure(path, isMissing ? 'there is no such file or directory' : error.message, whatToGive);
+    throw failure(path, isMissing ? 'no such file or directory' : error.message, whatToGive);
   }
 }
 
 function damagedAt(path: string, position: number): CommandError {
-  return failure(path, `the batch at byte ${position} is damaged: its checksum is wrong`, whatToRepeat);
+  return failure(path, `the batch at byte ${position} is corrupt: checksum mismatch`, whatToRepeat);
 }
 
 function notMetadata(path: string): CommandError {
-  return failure(path, "it has the records of a topic, not Kafka's metadata", whatToGive);
+  return failure(path, "it contains a topic's records, not Kafka metadata", whatToGive);
 }
 
 function failure(path: string, problem: string, hint: string): CommandError {

@@ -60,7 +60,11 @@ function changeOf(record: KafkaRecord): Change | null {
 function decoded<B, D>(schema: MessageSchema<B, D>, { version, reader }: KafkaRecord): B {
   const [, newest] = schema.versions;
   if (version <= newest) return decodeWhole(schema, version, reader);
-  throw new CommandError('UNSUPPORTED', `a ${schema.name} has version ${version}; this command reads up to version ${newest}`, {
-    hint: 'use a newer release of Jackdaw, or give the users new passwords: `jackdaw user create NAME`',
-  });
+  throw new CommandError(
+    'UNSUPPORTED',
+    `a ${schema.name} has version ${version}, but this command supports versions up to ${newest}`,
+    {
+      hint: 'upgrade Jackdaw, or recreate the users with `jackdaw user create NAME`',
+    },
+  );
 }

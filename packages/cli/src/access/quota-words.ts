@@ -17,7 +17,7 @@ interface QuotaWord {
 
 const rate = (given: string, word: string): number => {
   const value = /^\d+(\.\d+)?$/.test(given.replace(/\/s$/, '')) ? Number(given.replace(/\/s$/, '')) : Number.NaN;
-  if (Number.isNaN(value)) throw new UsageError(`${word}: "${given}" is not a number a second`, `write for example ${word}=5`);
+  if (Number.isNaN(value)) throw new UsageError(`${word}: "${given}" is not a valid rate per second`, `for example ${word}=5`);
   return value;
 };
 
@@ -30,7 +30,7 @@ export const quotaWords: readonly QuotaWord[] = [
     parse: (given, word) => {
       const percent = given.replace(/%$/, '');
       if (!/^\d+(\.\d+)?$/.test(percent))
-        throw new UsageError(`${word}: "${given}" is not a percentage`, `write for example ${word}=50%`);
+        throw new UsageError(`${word}: "${given}" is not a percentage`, `for example ${word}=50%`);
       return Number(percent);
     },
     show: (value) => `${value}%`,
@@ -56,12 +56,12 @@ export function withEntity<T>(yargs: Argv<T>): Argv<T & EntityArgs> {
   const forAll = (who: string) => ({
     type: 'boolean' as const,
     default: false,
-    describe: `Every ${who} without a quota of its own`,
+    describe: `The default for every ${who} that has no specific quota`,
   });
   return yargs
-    .option('user', text('user', 'Of this user; with --client-id, of that client of the user'))
-    .option('client-id', text('client-id', 'Of clients that call themselves so'))
-    .option('ip', text('ip', 'Of connections from this address'))
+    .option('user', text('user', "The user; combine with --client-id for one of that user's clients"))
+    .option('client-id', text('client-id', 'The client id'))
+    .option('ip', text('ip', "The client's IP address"))
     .option('user-defaults', forAll('user'))
     .option('client-defaults', forAll('client'))
     .option('ip-defaults', forAll('address'));
@@ -75,8 +75,8 @@ export function entityOf(args: EntityArgs): QuotaEntity {
     [ip, args['ip-defaults'], 'ip'],
   ] as const;
   for (const [name, isDefault, word] of both) {
-    if (name !== undefined && isDefault) throw new UsageError(`--${word}-defaults and a name are both given`);
-    if (name === '') throw new UsageError('the name is empty', `use --${word}-defaults for all that have no quota of their own`);
+    if (name !== undefined && isDefault) throw new UsageError(`--${word}-defaults cannot be combined with a name`);
+    if (name === '') throw new UsageError('the name is empty', `use --${word}-defaults to set the default quota`);
   }
   return {
     ...(user !== undefined || args['user-defaults'] ? { user: user?.replace(/^User:/, '') ?? null } : {}),
@@ -88,9 +88,9 @@ export function entityOf(args: EntityArgs): QuotaEntity {
 export function expectEntity(args: EntityArgs): QuotaEntity {
   const entity = entityOf(args);
   if (Object.keys(entity).length === 0)
-    throw new UsageError('whose quota?', 'one of --user, --client-id, --ip, or --user-defaults for every user without one');
+    throw new UsageError('whose quota?', 'specify --user, --client-id or --ip, or --user-defaults for the default user quota');
   if ('ip' in entity && Object.keys(entity).length > 1)
-    throw new UsageError('--ip stands alone: addresses have quotas of their own');
+    throw new UsageError('--ip cannot be combined with a user or a client id');
   return entity;
 }
 
@@ -101,8 +101,8 @@ export function expectEntity(args: EntityArgs): QuotaEntity {
 export function expectFitting(word: string, entity: QuotaEntity): void {
   const isOfAddresses = word === 'connections';
   if (isOfAddresses === 'ip' in entity) return;
-  const hint = isOfAddresses ? 'use --ip ADDRESS or --ip-defaults' : 'addresses have a quota for connections only';
-  throw new UsageError(`${word} is no quota of ${isOfAddresses ? 'users and clients' : 'addresses'}`, hint);
+  const hint = isOfAddresses ? 'use --ip ADDRESS or --ip-defaults' : 'IP addresses support only the connections quota';
+  throw new UsageError(`the ${word} quota does not apply to ${isOfAddresses ? 'users and clients' : 'IP addresses'}`, hint);
 }
 
 export function quotaWordOf(given: string): QuotaWord {
@@ -111,7 +111,7 @@ export function quotaWordOf(given: string): QuotaWord {
   const words = quotaWords.map(({ word }) => word);
   const nearest = nearestName(given, words);
   throw new UsageError(
-    `there is no quota "${given}"`,
+    `unknown quota "${given}"`,
     nearest === undefined ? `one of ${words.join(', ')}` : `did you mean ${nearest}?`,
   );
 }

@@ -21,7 +21,10 @@ export const defaultIterations = 4_096;
 export function withMechanisms<T>(yargs: Argv<T>): Argv<T & MechanismArgs> {
   return yargs
     .option('mechanism', repeated(`One of ${scramMechanismNames.join(', ')}`))
-    .option('iterations', integer('iterations', 'Rounds of hashing; more make guessing slower', { min: 4_096, max: 16_384 }));
+    .option(
+      'iterations',
+      integer('iterations', 'SCRAM iteration count; higher values slow down password guessing', { min: 4_096, max: 16_384 }),
+    );
 }
 
 export function mechanismsOf(given: readonly string[] | undefined): ScramMechanismName[] | null {
@@ -31,7 +34,7 @@ export function mechanismsOf(given: readonly string[] | undefined): ScramMechani
     .map((one) => {
       const found = scramMechanismNames.find((name) => name === one.toUpperCase());
       if (found !== undefined) return found;
-      throw new UsageError(`--mechanism: there is no "${one}"`, `one of ${scramMechanismNames.join(', ')}`);
+      throw new UsageError(`--mechanism: unknown mechanism "${one}"`, `one of ${scramMechanismNames.join(', ')}`);
     });
 }
 
@@ -42,6 +45,6 @@ export async function expectUser(cluster: Cluster, name: string): Promise<User> 
     name,
     (await listUsers(cluster)).map((one) => one.name),
   );
-  const hint = nearest === undefined ? '`jackdaw user list` shows who there is' : `did you mean ${nearest}?`;
-  throw new CommandError('RESOURCE_NOT_FOUND', `there is no user "${name}"`, { hint });
+  const hint = nearest === undefined ? 'see `jackdaw user list`' : `did you mean ${nearest}?`;
+  throw new CommandError('RESOURCE_NOT_FOUND', `user "${name}" does not exist`, { hint });
 }

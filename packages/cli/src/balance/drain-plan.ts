@@ -57,7 +57,7 @@ export function moveOf({ topicName: topic, partitionId: partition, before: from,
 export function expectKnown({ brokers }: { readonly brokers: readonly DescribedBroker[] }, id: number): void {
   if (brokers.some(({ nodeId }) => nodeId === id)) return;
   const known = brokers.map(({ nodeId }) => nodeId).join(', ');
-  throw new CommandError('BROKER_ID_NOT_REGISTERED', `there is no broker ${id}; there are ${known}`, {
+  throw new CommandError('BROKER_ID_NOT_REGISTERED', `broker ${id} does not exist; the brokers are ${known}`, {
     hint: 'see `jackdaw broker list`',
   });
 }
@@ -80,24 +80,23 @@ export function whyStuck(situation: BalanceSituation, { topic, partition, id }: 
   const count = partition.replicas.length;
   const open = openBrokers(situation).map(({ nodeId }) => nodeId);
   if (partition.freedom === 'fixed') {
-    return new CommandError(
-      'LEADER_NOT_AVAILABLE',
-      `${name} has no leader, so that nobody can copy what broker ${id} has of it`,
-      {
-        hint: `start the brokers that \`jackdaw topic describe ${shellWord(topic)}\` names, or delete the topic`,
-      },
-    );
+    return new CommandError('LEADER_NOT_AVAILABLE', `${name} has no leader, so its replica on broker ${id} cannot be moved`, {
+      hint: `start the brokers listed by \`jackdaw topic describe ${shellWord(topic)}\`, or delete the topic`,
+    });
   }
   if (open.length >= count) {
-    const message = `no other broker has room for ${name}, of ${formatBytes(partition.sizeBytes)}`;
-    return new CommandError('NO_ROOM', message, { hint: 'see `jackdaw broker disks`, and add a broker or larger disks' });
+    const message = `no other broker has enough disk space for ${name} (${formatBytes(partition.sizeBytes)})`;
+    return new CommandError('NO_ROOM', message, { hint: 'see `jackdaw broker disks`, and add a broker or more disk space' });
   }
-  const others = open.length === 0 ? 'no other broker takes any' : `only ${open.length} other(s) take any: ${open.join(', ')}`;
+  const others =
+    open.length === 0
+      ? 'no other broker accepts replicas'
+      : `only ${open.length} other broker(s) accept replicas: ${open.join(', ')}`;
   const down = situation.brokers.filter(({ nodeId, isFenced }) => isFenced && !situation.drain.has(nodeId));
-  const again = down.length === 0 ? '' : `start ${brokersText(down.map(({ nodeId }) => nodeId))} again, or `;
+  const again = down.length === 0 ? '' : `restart ${brokersText(down.map(({ nodeId }) => nodeId))}, or `;
   const add = `${again}${options.toAdd ?? 'add a broker with `jackdaw server start --join HOST:PORT`'}`;
-  const fewer = `give it fewer replicas with \`jackdaw partition move ${shellWord(topic)} --to ${open.join(',')}\``;
-  const lower = `, after min.insync.replicas, which is ${minIsr}`;
+  const fewer = `lower its replication factor with \`jackdaw partition move ${shellWord(topic)} --to ${open.join(',')}\``;
+  const lower = `, after lowering min.insync.replicas, which is ${minIsr}`;
   const hint = open.length === 0 ? add : `${add}, or ${fewer}${open.length < minIsr ? lower : ''}`;
   return new CommandError('NOT_ENOUGH_BROKERS', `${name} has ${count} replica(s), one on broker ${id}, and ${others}`, { hint });
 }

@@ -28,7 +28,7 @@ function isDown({ brokers, told }: BalanceSituation, id: number): boolean {
 }
 
 function pausedBy(waiting: readonly string[]): Obstacle {
-  const remedy = '`jackdaw cluster balance --resume` lets moves begin again';
+  const remedy = 'resume with `jackdaw cluster balance --resume`';
   return { reason: `${namesText(waiting)}, because balancing is paused`, remedy };
 }
 
@@ -40,7 +40,7 @@ function whyNotBegun(situation: BalanceSituation, waiting: readonly string[]): O
     .map((one) => whyStuck(situation, one, { minIsr: new Map() }));
   const obstacles = [...new Set(stuck.map(({ code }) => code))].map((code) => {
     const [first, ...alike] = stuck.filter((one) => one.code === code);
-    const more = alike.length === 0 ? '' : `, and ${alike.length} more are like it`;
+    const more = alike.length === 0 ? '' : `, and ${alike.length} more with the same problem`;
     return { reason: `${first?.message}${more}`, remedy: first?.hint ?? '' };
   });
   const isHeldBack = stuck.length < waiting.length && pace !== null && pace < 1;
@@ -48,6 +48,6 @@ function whyNotBegun(situation: BalanceSituation, waiting: readonly string[]): O
 }
 
 function heldBack(count: number, ids: readonly number[]): Obstacle {
-  const reason = `${count} partition(s) of ${brokersText(ids)}, for their turn, so that producers notice nothing`;
-  return { reason, remedy: 'more go together when producers write less' };
+  const reason = `${count} partition(s) of ${brokersText(ids)}, which are queued to protect produce latency`;
+  return { reason, remedy: 'more will run in parallel when the produce load drops' };
 }

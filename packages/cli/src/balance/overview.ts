@@ -122,8 +122,8 @@ function factLines(overview: Overview, paint: Paint): string[] {
 }
 
 const modeTexts: Readonly<Record<Overview['mode'], string>> = {
-  brokers: 'when brokers come or leave',
-  continuous: 'all the time',
+  brokers: 'when brokers join or leave',
+  continuous: 'continuously',
   off: 'off',
 };
 

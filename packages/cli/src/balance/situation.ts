@@ -102,12 +102,12 @@ export async function expectBalancer(cluster: Cluster): Promise<void> {
     ({ name }) => name === jackdawVersionFeature,
   );
   if (feature === undefined) {
-    const hint = 'move its partitions with `jackdaw partition move`';
-    throw new CommandError('UNSUPPORTED', 'this cluster is of Apache Kafka, which does not balance by itself', { hint });
+    const hint = 'reassign its partitions with `jackdaw partition move`';
+    throw new CommandError('UNSUPPORTED', 'this is an Apache Kafka cluster, which has no automatic balancing', { hint });
   }
   if (feature.level >= jackdawLevels.elasticAndSecure) return;
-  const message = `the cluster still works as 0.1.0 did (${feature.name} is ${feature.level}), and moves nothing by itself`;
-  throw new CommandError('OLD_LEVEL', message, { hint: 'end its upgrade with `jackdaw cluster features upgrade`' });
+  const message = `automatic balancing is not enabled at this feature level (${feature.name} is ${feature.level})`;
+  throw new CommandError('OLD_LEVEL', message, { hint: 'finish the upgrade with `jackdaw cluster features upgrade`' });
 }
 
 async function readWishes(

@@ -25,26 +25,26 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('topics', { type: 'string', array: true, describe: 'Names' })
-      .option('topic', repeated('A name, as with kafka-console-consumer'))
-      .option('include', text('include', 'Every topic that matches this regular expression'))
-      .option('from-beginning', flag('From the first record'))
+      .option('topic', repeated('Topic to read, as in kafka-console-consumer'))
+      .option('include', text('include', 'Read all topics that match this regular expression'))
+      .option('from-beginning', flag('Start at the earliest offset'))
       .option('offset', text('offset', 'start, end, N, +N, -N, @time, @time:@time'))
-      .option('partition', { ...repeated('Only this partition (or several)'), alias: 'p' })
-      .option('group', { ...text('group', 'As a member of this group'), alias: 'g' })
-      .option('share', flag('Each record to one member of the group (a share group)'))
-      .option('reject', flag('With --share: reject the records, so that nobody gets them again'))
-      .option('release', flag('With --share: give the records back, so that they are delivered again'))
-      .option('max-messages', { ...integer('max-messages', 'End after so many records', { min: 1 }), alias: 'n' })
-      .option('exit', { ...flag('End at the end of the log as it is now'), alias: 'e' })
-      .option('timeout-ms', integer('timeout-ms', 'End when nothing has come for so long', { min: 1 }))
-      .option('format', { ...text('format', 'json, or a text like "%t[%p]@%o %k=%v"'), alias: 'f' })
+      .option('partition', { ...repeated('Read only this partition; can be repeated'), alias: 'p' })
+      .option('group', { ...text('group', 'Consume as a member of this group'), alias: 'g' })
+      .option('share', flag('Join the group as a share group'))
+      .option('reject', flag('With --share: reject the records, so that they are not redelivered'))
+      .option('release', flag('With --share: release the records, so that they are redelivered'))
+      .option('max-messages', { ...integer('max-messages', 'Exit after this many records', { min: 1 }), alias: 'n' })
+      .option('exit', { ...flag('Exit at the current end of the log'), alias: 'e' })
+      .option('timeout-ms', integer('timeout-ms', 'Exit if no record arrives for this long', { min: 1 }))
+      .option('format', { ...text('format', 'json, or a format string such as "%t[%p]@%o %k=%v"'), alias: 'f' })
       .option(
         'filter',
-        text('filter', 'A JavaScript expression of topic, partition, offset, timestamp, key, value, headers, json'),
+        text('filter', 'A JavaScript expression that can use topic, partition, offset, timestamp, key, value, headers and json'),
       )
-      .option('contains', text('contains', 'Only records with this text in key, value or headers, in any case'))
-      .option('where', text('where', 'Only records whose JSON value has this, such as order.country=DE'))
-      .option('range', repeated('Only these offsets, such as 0:17-42,2:5; in the order of time, then end'))
+      .option('contains', text('contains', 'Only records whose key, value or headers contain this text, ignoring case'))
+      .option('where', text('where', 'Only records whose JSON value matches, such as order.country=DE'))
+      .option('range', repeated('Read only these offsets, such as 0:17-42,2:5, in timestamp order, and exit'))
       .option('isolation-level', {
         ...text('isolation-level', 'read_uncommitted or read_committed'),
         default: 'read_uncommitted',
@@ -53,13 +53,13 @@ export const command = defineCommand({
       .option('formatter-property', { ...repeated('print.key=true, print.offset=true, key.separator=…'), alias: 'property' }),
   run: async (args, context) => {
     if (args.exit && args.group !== undefined)
-      throw new UsageError('--exit needs partitions, not a group', 'use --timeout-ms with --group');
+      throw new UsageError('--exit cannot be combined with --group', 'use --timeout-ms with --group');
     const share = shareChoiceOf({ ...args });
     const names = namesFrom(args.topics, args.topic);
     if (names.length === 0 && args.include === undefined) throw new MissingName('topic');
     const isolationLevel = args['isolation-level'];
     if (isolationLevel !== 'read_uncommitted' && isolationLevel !== 'read_committed')
-      throw new UsageError('--isolation-level is read_uncommitted or read_committed');
+      throw new UsageError('--isolation-level must be read_uncommitted or read_committed');
     const ranges = parseOffsetRanges(args);
     const filter = acceptedRecords(args);
     const range = parseOffsetRange(args.offset ?? (args['from-beginning'] ? 'start' : 'end'));
@@ -98,8 +98,8 @@ export const command = defineCommand({
 export function waitingText({ group, isFromEnd }: { readonly group: string | undefined; readonly isFromEnd: boolean }): string {
   if (group !== undefined) return `waiting for records that group ${group} has not read yet`;
   return isFromEnd
-    ? 'waiting for new records; --from-beginning shows the old ones, too'
-    : 'waiting for new records; --exit ends here';
+    ? 'waiting for new records; use --from-beginning to include existing ones'
+    : 'waiting for new records; use --exit to stop at the end of the log';
 }
 
 async function topicNames(cluster: Cluster, names: readonly string[], include: string | undefined): Promise<string[]> {

@@ -100,12 +100,10 @@ async function waitingBrokers(context: Context, host: string): Promise<Finding[]
 
 function remedyForUnready(reasons: readonly string[]): string {
   if (reasons.some((reason) => reason.includes('of controller.quorum.voters is not reached'))) {
-    return 'start the voter that is missing, or correct its address in controller.quorum.voters of every broker';
+    return 'start the missing voter, or correct its address in controller.quorum.voters on every broker';
   }
   const isVoterMissing = reasons.some((reason) => reason.includes('of the quorum is not reached'));
-  return isVoterMissing
-    ? 'start the voter that is missing: without a majority nobody can replace it'
-    : 'wait, or see what its log says';
+  return isVoterMissing ? 'start the missing voter; it cannot be replaced without a majority' : 'wait, or check its log';
 }
 
 async function resolves(address: Address, step: string, findings: Finding[]): Promise<boolean> {
@@ -116,8 +114,8 @@ async function resolves(address: Address, step: string, findings: Finding[]): Pr
     findings.push({
       verdict: 'bad',
       step,
-      text: `the name "${address.host}" does not resolve from here`,
-      remedy: 'use a name or address that this machine knows, or add it to its hosts file',
+      text: `the host name "${address.host}" cannot be resolved from this machine`,
+      remedy: 'use a resolvable name or an IP address, or add the name to the hosts file',
     });
     return false;
   }
@@ -136,8 +134,8 @@ async function dial(context: Context, address: Address, step: string): Promise<F
       return {
         verdict: 'bad',
         step,
-        text: `speaks Kafka, but no version in common of ${missing.join(', ')}`,
-        remedy: 'use a broker of Kafka 4.0 or later',
+        text: `speaks Kafka, but has no compatible version of ${missing.join(', ')}`,
+        remedy: 'use Kafka 4.0 or later',
       };
     return { verdict: 'ok', step, text: `speaks Kafka (${connection.versions.size} APIs, ${tookMs} ms)` };
   } catch (error) {
@@ -148,11 +146,11 @@ async function dial(context: Context, address: Address, step: string): Promise<F
 
 function remedyFor(text: string, address: Address): string {
   if (text.includes('refused'))
-    return `nothing listens on port ${address.port}: start the broker (\`jackdaw dev up\`), or correct the port`;
+    return `nothing is listening on port ${address.port}: start the broker (\`jackdaw dev up\`), or correct the port`;
   if (text.includes('within') || text.includes('no answer'))
-    return 'a firewall or a wrong address: check that the port is published, and that the listener is not TLS';
+    return 'check the address and any firewall, that the port is published, and whether the listener requires TLS';
   if (isHungUp(text))
-    return 'the broker may still be starting (its log says what it waits for), or want TLS or SASL: then set security.protocol';
+    return 'the broker may still be starting (check its log), or it may require TLS or SASL (set security.protocol)';
   return 'see the broker’s log';
 }
 
@@ -169,7 +167,7 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
       findings.push({
         verdict: 'bad',
         step: 'controller',
-        text: 'there is none',
+        text: 'no active controller',
         remedy: 'a majority of the controllers must be up: see `jackdaw quorum status`',
       });
     for (const broker of metadata.brokers) await checkBroker(context, broker, findings);
@@ -179,7 +177,7 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
         verdict: 'bad',
         step: 'partitions',
         text: `${leaderless.length} without a leader`,
-        remedy: 'start the brokers that hold them: see `jackdaw cluster health`',
+        remedy: 'start the brokers that host them: see `jackdaw cluster health`',
       });
     }
   } catch (error) {
@@ -192,7 +190,7 @@ async function checkBrokers(context: Context, findings: Finding[]): Promise<void
 
 async function checkBroker(context: Context, broker: BrokerMetadata, findings: Finding[]): Promise<void> {
   const step = `broker ${broker.nodeId} advertises ${formatAddress(broker)}`;
-  const setting = `KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://<an address that clients reach>:${broker.port}`;
+  const setting = `KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://<an address that clients can reach>:${broker.port}`;
   const remedy = `on broker ${broker.nodeId}: ${setting}`;
   const before = findings.length;
   if (!(await resolves(broker, step, findings))) {
@@ -205,7 +203,7 @@ async function checkBroker(context: Context, broker: BrokerMetadata, findings: F
     findings.push({
       verdict: 'warn',
       step,
-      text: 'a loopback address: clients on other machines will end up at themselves',
+      text: 'a loopback address, which clients on other machines cannot reach',
       remedy,
     });
   } else findings.push(finding);

@@ -20,30 +20,42 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('topic', { type: 'string', describe: 'Name' })
-      .option('topic', text('topic', 'The same, as with kafka-console-producer'))
-      .option('key', { ...text('key', 'Key of every record'), alias: 'k' })
-      .option('value', text('value', 'One record with this value, instead of standard input'))
-      .option('header', { ...repeated('Header of every record, name:value'), alias: 'H' })
-      .option('partition', { ...integer('partition', 'Partition, instead of by key', { min: 0 }), alias: 'p' })
+      .option('topic', text('topic', 'Topic to write to, as in kafka-console-producer'))
+      .option('key', { ...text('key', 'The key for all records'), alias: 'k' })
+      .option('value', text('value', 'Send this value instead of reading standard input'))
+      .option('header', { ...repeated('A header for all records, as name:value'), alias: 'H' })
+      .option('partition', {
+        ...integer('partition', 'Write to this partition instead of partitioning by key', { min: 0 }),
+        alias: 'p',
+      })
       .option('compression', {
         ...text('compression', 'none, gzip, snappy, lz4 or zstd'),
         alias: ['z', 'compression-codec'],
         default: 'none',
       })
       .option('acks', { ...text('acks', 'all, 1 or 0'), alias: 'request-required-acks', default: 'all' })
-      .option('format', { ...text('format', 'How a line is read, such as "%k %v"'), alias: 'f' })
-      .option('key-separator', { ...text('key-separator', 'Lines are key, this, value'), alias: 'K' })
-      .option('null-marker', { ...text('null-marker', 'This text stands for null (a tombstone)'), alias: 'Z' })
+      .option('format', { ...text('format', 'The input line format, such as "%k %v"'), alias: 'f' })
+      .option('key-separator', {
+        ...text('key-separator', 'The separator between the key and the value on each line'),
+        alias: 'K',
+      })
+      .option('null-marker', { ...text('null-marker', 'The text that represents null, for tombstones'), alias: 'Z' })
       .option('file', text('file', 'Read lines from this file'))
-      .option('rate', integer('rate', 'Records a second at most', { min: 1 }))
-      .option('count', { ...integer('count', 'With --value or --tombstone: how many records', { min: 1 }), alias: 'n' })
-      .option('tombstone', flag('Records without a value, for --key'))
-      .option('linger', { ...duration('linger', 'How long a batch waits to be filled'), default: '5ms' })
-      .option('transactional-id', text('transactional-id', 'All records in one transaction of this id'))
-      .option('sync', flag('Wait for each record before the next'))
-      .option('value-schema', text('value-schema', 'Lines are JSON of this schema: latest, an id, a file, or its text'))
-      .option('key-schema', text('key-schema', 'The same for keys'))
-      .option('schema-type', text('schema-type', 'avro, json or protobuf, where it cannot be seen from the schema'))
+      .option('rate', integer('rate', 'The maximum number of records per second', { min: 1 }))
+      .option('count', {
+        ...integer('count', 'With --value or --tombstone: the number of records to send', { min: 1 }),
+        alias: 'n',
+      })
+      .option('tombstone', flag('Send a null value for --key'))
+      .option('linger', { ...duration('linger', 'How long to wait for a batch to fill'), default: '5ms' })
+      .option('transactional-id', text('transactional-id', 'Write all records in one transaction with this transactional id'))
+      .option('sync', flag('Wait for each acknowledgement before sending the next record'))
+      .option(
+        'value-schema',
+        text('value-schema', 'Serialize JSON values with this schema: latest, an id, a file or an inline schema'),
+      )
+      .option('key-schema', text('key-schema', 'Serialize JSON keys with this schema'))
+      .option('schema-type', text('schema-type', 'avro, json or protobuf, if the type cannot be inferred from the schema'))
       .option('schema-registry', registryOption)
       .option('reader-property', { ...repeated('parse.key=true, key.separator=…, null.marker=…'), alias: 'property' }),
   run: async (args, context) => {
@@ -51,7 +63,7 @@ export const command = defineCommand({
     if (topic === undefined) throw new MissingName('topic');
     const cluster = await context.connect({ withCodecs: args.compression !== 'none' });
     await expectTarget(cluster, { topic, partition: args.partition }, ({ partitions }) =>
-      context.out.note(`topic "${topic}" did not exist; the cluster has created it with ${partitions.length} partition(s)`),
+      context.out.note(`topic "${topic}" was auto-created with ${partitions.length} partition(s)`),
     );
     const times = { lingerMs: Number(args.linger ?? 5), timeoutMs: context.timeoutMs };
     const options = producerOptions(args.compression ?? 'none', args.acks ?? 'all', times);
@@ -76,14 +88,14 @@ export const command = defineCommand({
 function producerOptions(compression: string, acks: string, times: { lingerMs: number; timeoutMs: number }): ProducerOptions {
   const names: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
   const codec = names.find((name) => name === compression);
-  if (codec === undefined) throw new UsageError(`--compression: "${compression}" is unknown`, `one of ${names.join(', ')}`);
+  if (codec === undefined) throw new UsageError(`--compression: unknown codec "${compression}"`, `one of ${names.join(', ')}`);
   const level = new Map<string, -1 | 0 | 1>([
     ['all', -1],
     ['-1', -1],
     ['1', 1],
     ['0', 0],
   ]).get(acks);
-  if (level === undefined) throw new UsageError(`--acks: "${acks}" is unknown`, 'one of all, 1, 0');
+  if (level === undefined) throw new UsageError(`--acks: invalid value "${acks}"`, 'one of all, 1, 0');
   return {
     acks: level,
     compression: codec,
@@ -114,7 +126,7 @@ async function* records(context: Context, source: Source): AsyncGenerator<LineOr
     return;
   }
   const parse = lineParser(source);
-  if (source.file === undefined && context.stdin.isTTY) context.out.note('one record a line; Ctrl-D ends');
+  if (source.file === undefined && context.stdin.isTTY) context.out.note('type one record per line; press Ctrl-D to finish');
   const input = source.file === undefined ? context.stdin : createReadStream(source.file);
   const hasParts = [source.keySeparator, source.format, source.headers, source.encode ?? undefined].some(
     (part) => part !== undefined,
@@ -209,14 +221,14 @@ async function sendAll(context: Context, producer: ProduceSink, { source, base, 
 function aborted(cause: Error | undefined): Error {
   const exitCode = cause === undefined ? exitCodes.interrupted : exitCodes.failed;
   const reason = cause === undefined ? 'interrupted' : cause.message;
-  return new CommandError('ABORTED', `the transaction was aborted, nothing was written: ${reason}`, { exitCode, cause });
+  return new CommandError('ABORTED', `the transaction was aborted, so nothing was written: ${reason}`, { exitCode, cause });
 }
 
 /** Builds the error for a bad input line. If earlier records were written, the hint says where to resume to avoid duplicates. */
 function stoppedAt(badLine: BadLineError, delivered: number): Error {
   if (delivered === 0) return badLine;
-  return new CommandError('BAD_LINE', `${badLine.message}; ${delivered} record(s) before it are written`, {
-    hint: `correct it and go on there (tail -n +${badLine.line}): a new start would write the others twice`,
+  return new CommandError('BAD_LINE', `${badLine.message}; the preceding ${delivered} record(s) were written`, {
+    hint: `fix that line and resume from it (tail -n +${badLine.line}); starting over would duplicate the earlier ` + 'records',
     exitCode: exitCodes.partial,
   });
 }

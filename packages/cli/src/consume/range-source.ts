@@ -15,11 +15,14 @@ export async function openRanges(
   ranges: readonly PartitionRange[],
 ): Promise<RecordSource> {
   const [topic = '', another] = topics;
-  if (another !== undefined) throw new UsageError('--range is about one topic');
+  if (another !== undefined) throw new UsageError('--range requires exactly one topic');
   const { partitions } = await cluster.topic(topic);
   const missing = ranges.find((range) => !partitions.some(({ partition }) => partition === range.partition));
   if (missing !== undefined) {
-    throw new UsageError(`${topic} has no partition ${missing.partition}`, `it has ${partitions.length}, from 0`);
+    throw new UsageError(
+      `${topic} has no partition ${missing.partition}`,
+      `it has ${partitions.length} partition(s), numbered from 0`,
+    );
   }
   const logs = await listOffsets(
     cluster,

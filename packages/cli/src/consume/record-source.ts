@@ -47,7 +47,8 @@ export async function openPartitions({
   for (const topic of topics) {
     const known = (await cluster.topic(topic)).partitions.map((one) => one.partition);
     const missing = (partitions ?? []).find((number) => !known.includes(number));
-    if (missing !== undefined) throw new UsageError(`${topic} has no partition ${missing}`, `it has ${known.length}, from 0`);
+    if (missing !== undefined)
+      throw new UsageError(`${topic} has no partition ${missing}`, `it has ${known.length} partition(s), numbered from 0`);
     all.push(...(partitions ?? known).map((partition) => ({ topic, partition })));
   }
   const consumer = new Consumer(cluster, { isolationLevel, autoOffsetReset: 'earliest' });
@@ -66,11 +67,12 @@ export async function openPartitions({
 export async function openGroup(options: SourceOptions, groupId: string): Promise<RecordSource> {
   const { cluster, topics, range, isolationLevel, partitions } = options;
   const { start } = range;
-  if (partitions !== undefined) throw new UsageError('--partition does not go with --group: the group assigns the partitions');
+  if (partitions !== undefined)
+    throw new UsageError('--partition cannot be combined with --group, because the group assigns the partitions');
   if ((start !== 'earliest' && start !== 'latest') || range.untilTimestamp !== undefined) {
     throw new UsageError(
-      '--offset with --group is start or end, for partitions of which the group has committed nothing',
-      `\`jackdaw group reset-offsets ${groupId}\` moves a group`,
+      'with --group, --offset must be start or end, and applies only to partitions without a committed offset',
+      `to change the group's offsets, use \`jackdaw group reset-offsets ${groupId}\``,
     );
   }
   const known = await cluster.fetchMetadata(topics);
@@ -88,7 +90,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
     await consumer.close();
   };
   return {
-    warnings: missing.map((topic) => `topic "${topic.name}" does not exist; the group waits until it does`),
+    warnings: missing.map((topic) => `topic "${topic.name}" does not exist; waiting for it to be created`),
     partitions: [],
     // The caller has processed all earlier records by the time it polls again, so this poll may commit them.
     poll: async (timeoutMs) => {

@@ -30,23 +30,24 @@ export function shareChoiceOf(args: ShareArgs & Readonly<Record<string, unknown>
   const { share, reject, release, group } = args;
   if (!share && (reject || release)) throw new UsageError(`--${reject ? 'reject' : 'release'} needs --share`);
   if (!share) return null;
-  if (reject && release) throw new UsageError('at most one of --reject and --release');
-  if (group === undefined) throw new UsageError('--share needs a group', 'name it with --group');
+  if (reject && release) throw new UsageError('--reject and --release are mutually exclusive');
+  if (group === undefined) throw new UsageError('--share requires a group', 'specify it with --group');
   const isGiven = (name: string): boolean => args[name] !== undefined && args[name] !== false;
   const choice = choosing.find(isGiven);
   if (choice !== undefined) {
-    throw new UsageError(`--${choice} does not go with --share: records that it leaves out would be lost for the group`);
+    throw new UsageError(`--${choice} cannot be combined with --share: the group would lose the records that it filters out`);
   }
   const place = placing.find(isGiven);
   if (place !== undefined) {
     throw new UsageError(
-      `--${place} does not go with --share: the group has one place for all its members`,
-      `\`jackdaw group config set ${group} share.auto.offset.reset=earliest\` makes a new group begin with the first record`,
+      `--${place} cannot be combined with --share: all members share the group's position`,
+      `to start a new group at the earliest offset, run \`jackdaw group config set ${group} ` +
+        'share.auto.offset.reset=earliest`',
     );
   }
   if (args['isolation-level'] === 'read_committed') {
     throw new UsageError(
-      '--isolation-level does not go with --share: it is a setting of the group',
+      '--isolation-level cannot be combined with --share: it is a group config',
       `\`jackdaw group config set ${group} share.isolation.level=read_committed\``,
     );
   }
@@ -70,7 +71,7 @@ export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages
   const acknowledge = async (records: readonly SharedRecord[]): Promise<void> => {
     const refusals = await consumer.acknowledge(records, type);
     const [first] = refusals;
-    if (first !== undefined) warn(`${refusals.length} record(s) may be delivered again: ${first.error.message}`);
+    if (first !== undefined) warn(`${refusals.length} record(s) may be redelivered: ${first.error.message}`);
   };
   return {
     warnings: [],

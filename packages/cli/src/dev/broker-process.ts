@@ -128,7 +128,7 @@ export async function stopBroker(broker: DevBroker): Promise<'stopped' | 'killed
 export async function killBroker(broker: DevBroker): Promise<void> {
   signalProcess(broker.process, 'SIGKILL');
   if (!(await isGone(broker.process, stopTimeoutMs)))
-    throw new CommandError('TIMEOUT', `broker ${broker.id} is still there after SIGKILL`);
+    throw new CommandError('TIMEOUT', `broker ${broker.id} is still running after SIGKILL`);
 }
 
 async function isGone(identity: ProcessIdentity | null, timeoutMs: number): Promise<boolean> {

@@ -16,7 +16,7 @@ export async function withCluster<Result>(
 ): Promise<Result> {
   const running = state.brokers.filter((broker) => stateOf(broker.process) === 'running');
   if (running.length === 0) {
-    throw new CommandError('NOT_RUNNING', 'no broker of this cluster runs', { hint: 'start it with `jackdaw dev up`' });
+    throw new CommandError('NOT_RUNNING', 'no broker of this cluster is running', { hint: 'start it with `jackdaw dev up`' });
   }
   const cluster = await Cluster.connect({
     bootstrapServers: running.map(({ port }) => `127.0.0.1:${port}`).join(','),

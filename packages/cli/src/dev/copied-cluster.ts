@@ -22,11 +22,15 @@ export async function expectNoCopyRunning(directory: string, state: DevState): P
   const at = ids.indexOf(state.clusterId);
   if (at < 0) return;
   const original = originalOf(directory, state);
-  const which = original === undefined ? `the same as in ${directory}: one is a copy` : `of which ${directory} is a copy`;
+  const which =
+    original === undefined
+      ? `which has the same id as the cluster in ${directory}; one is a copy of the other`
+      : `of which ${directory} is a copy`;
   throw new CommandError('SAME_CLUSTER', `127.0.0.1:${ports[at]} serves cluster ${state.clusterId}, ${which}`, {
     hint:
-      `stop that one first${original === undefined ? '' : `, with \`jackdaw dev down --data-dir ${shellWord(original)}\``}; ` +
-      'it can start again once this one has started on ports of its own (--port)',
+      'stop that cluster first' +
+      `${original === undefined ? '' : `, with \`jackdaw dev down --data-dir ${shellWord(original)}\``}; you can ` +
+      'restart it once this copy is running on different ports (--port)',
   });
 }
 

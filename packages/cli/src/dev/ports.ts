@@ -41,8 +41,9 @@ const registryNeighbours = 100;
 export async function choosePorts(plan: PortPlan): Promise<BrokerPorts[]> {
   const taken = new Set<number>();
   for (let i = 0; i < plan.count; i++) taken.add(plan.kafkaPort + i);
-  if (plan.kafkaPort + plan.count - 1 > 65_535) throw new UsageError('--port: the ports of all brokers must be at most 65535');
-  for (const port of taken) await expectFree(port, 'Kafka', 'stop what uses it, or choose others with --port');
+  if (plan.kafkaPort + plan.count - 1 > 65_535) throw new UsageError("--port: every broker's port must be at most 65535");
+  for (const port of taken)
+    await expectFree(port, 'Kafka', 'stop the process that is using it, or choose other ports with --port');
   const result: BrokerPorts[] = [];
   for (let i = 0; i < plan.count; i++) {
     const port = plan.kafkaPort + i;
@@ -118,7 +119,7 @@ async function choose(explicit: number | undefined, index: number, { preferred, 
   if (explicit !== undefined) {
     const port = explicit + index;
     if (taken.has(port)) throw new UsageError(`${option}: port ${port} is used twice`);
-    await expectFree(port, what, `stop what uses it, or choose others with ${option}`);
+    await expectFree(port, what, `stop the process that is using it, or choose other ports with ${option}`);
     taken.add(port);
     return port;
   }
@@ -129,7 +130,7 @@ async function choose(explicit: number | undefined, index: number, { preferred, 
 }
 
 export async function expectFree(port: number, what: string, hint: string): Promise<void> {
-  if (!(await isFree(port))) throw new CommandError('PORT_IN_USE', `port ${port} (${what}) is taken`, { hint });
+  if (!(await isFree(port))) throw new CommandError('PORT_IN_USE', `port ${port} (${what}) is already in use`, { hint });
 }
 
 /**

@@ -43,7 +43,7 @@ export function stateOf(identity: ProcessIdentity | null): ProcessState {
 /** Throws on Windows, which cannot suspend a process. */
 export function expectPauses(): void {
   if (!isWindows) return;
-  const hint = '`jackdaw dev kill ID` stops one as a crash would';
+  const hint = 'to simulate a crash, use `jackdaw dev kill ID`';
   throw new CommandError('NOT_ON_WINDOWS', 'Windows cannot pause a process', { hint });
 }
 

@@ -33,8 +33,8 @@ export async function waitUntilServing(state: DevState, { brokers, timeoutMs, si
     if (problem === undefined) return;
     const signs = [problem, ...brokers.map(({ logFile }) => statSync(logFile, { throwIfNoEntry: false })?.size ?? 0)].join();
     if (patience.isOver(performance.now(), signs))
-      throw new CommandError('TIMEOUT', `the cluster does not serve, and got no further for a while: ${problem}`, {
-        hint: `see the logs, such as ${brokers[0]?.logFile ?? ''}, or give it longer with --timeout`,
+      throw new CommandError('TIMEOUT', `timed out waiting for the cluster to start: ${problem}`, {
+        hint: `check the logs, such as ${brokers[0]?.logFile ?? ''}, or increase --timeout`,
       });
     await sleep(checkIntervalMs);
   }
@@ -65,7 +65,7 @@ function isListening(port: number): Promise<boolean> {
 function expectAlive(brokers: readonly DevBroker[]): void {
   const ended = brokers.find((broker) => stateOf(broker.process) === 'stopped');
   if (ended === undefined) return;
-  const message = [`broker ${ended.id} ended while starting`, ...logTail(ended)].join('\n  ');
+  const message = [`broker ${ended.id} exited during startup`, ...logTail(ended)].join('\n  ');
   throw new CommandError('BROKER_ENDED', message, { hint: `its log is ${ended.logFile}` });
 }
 
@@ -120,8 +120,8 @@ async function whatIsMissing(state: DevState, brokers: readonly DevBroker[]): Pr
 const loginErrors: ReadonlySet<string> = new Set(['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM']);
 
 function refusedLogin(error: KafkaError): CommandError {
-  const hint = 'brokers and `dev` commands read their logins from the directory security beside the data: was it changed?';
-  return new CommandError(error.codeName, `the brokers refuse the login of this command: ${error.message}`, {
+  const hint = 'the brokers and `dev` commands read their credentials from the security directory; check whether it was modified';
+  return new CommandError(error.codeName, `the brokers rejected this command's credentials: ${error.message}`, {
     hint,
     cause: error,
   });

@@ -95,8 +95,8 @@ function readStateFile(directory: string): DevState | undefined {
 export function parseState(text: string, file: string): DevState {
   const content = parsed(text);
   if (!isState(content)) {
-    throw new CommandError('BAD_STATE', `${file} is not a state file of this version`, {
-      hint: 'remove it if no cluster runs from this directory',
+    throw new CommandError('BAD_STATE', `${file} is not a valid state file for this version`, {
+      hint: 'remove it if no cluster is running from this directory',
     });
   }
   return content;
@@ -107,7 +107,7 @@ export function expectState(directory: string): DevState {
   const state = readState(directory);
   if (state !== undefined) return state;
   throw new CommandError('NO_CLUSTER', `there is no development cluster in ${directory}`, {
-    hint: 'start one with `jackdaw dev up`, or name its directory with --data-dir',
+    hint: 'start one with `jackdaw dev up`, or specify its directory with --data-dir',
   });
 }
 
@@ -146,7 +146,7 @@ export function forgetBroker(directory: string, id: number): void {
 export function expectBroker(state: DevState, id: number): DevBroker {
   const broker = state.brokers.find((candidate) => candidate.id === id);
   if (broker !== undefined) return broker;
-  throw new CommandError('NO_BROKER', `there is no broker ${id}`, {
+  throw new CommandError('NO_BROKER', `broker ${id} does not exist`, {
     hint: `the brokers are ${state.brokers.map((one) => one.id).join(', ')}`,
   });
 }

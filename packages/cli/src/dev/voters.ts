@@ -38,7 +38,7 @@ export function missingText({ count, command }: MissingVoters): string {
 export function expectQuorum(state: DevState): void {
   const missing = missingVoters(state);
   if (missing === null) return;
-  throw new CommandError('NO_QUORUM', `the cluster does not serve: it waits for ${missing.count} more voter(s)`, {
+  throw new CommandError('NO_QUORUM', `the cluster is unavailable: it needs ${missing.count} more voter(s)`, {
     hint: `start them with ${missing.command}`,
   });
 }

@@ -101,7 +101,7 @@ export function knownProperties(given: ReadonlyMap<string, string>, origin: stri
   return {
     origin,
     properties,
-    warnings: unknown.length === 0 ? [] : [`${origin}: unknown and without effect: ${unknown.join(', ')}`],
+    warnings: unknown.length === 0 ? [] : [`${origin}: ignoring unknown properties: ${unknown.join(', ')}`],
   };
 }
 

@@ -26,11 +26,11 @@ export interface Question {
 export async function confirm(context: Context, { warning, answer, withoutTerminal }: Question): Promise<void> {
   const canAsk = context.stdin.isTTY && context.out.stderr.isTTY === true;
   if (!context.globals.yes && !canAsk && withoutTerminal === 'refuse') {
-    throw new UsageError(`${warning}; this needs a confirmation, and there is no terminal to ask at`, 'add --yes to go ahead');
+    throw new UsageError(`${warning}; this requires confirmation, but there is no terminal`, 'add --yes to confirm');
   }
   if (context.globals.yes || !canAsk) return context.out.note(warning);
-  if ((await ask(context, `${warning}.\nType "${answer}" to go ahead: `)) !== answer)
-    throw new CommandError('CANCELLED', 'that is not the word; nothing was changed');
+  if ((await ask(context, `${warning}.\nType "${answer}" to confirm: `)) !== answer)
+    throw new CommandError('CANCELLED', 'the confirmation did not match; nothing was changed');
 }
 
 async function ask(context: Context, question: string): Promise<string> {

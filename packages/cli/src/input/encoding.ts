@@ -71,7 +71,8 @@ function mayBeMark(start: Buffer): boolean {
 
 function encodingOf(start: Buffer): Encoding {
   const found = marks.find(([mark]) => mark.every((byte, i) => start[i] === byte));
-  if (found?.[1] === 'UTF-32') throw new UsageError('the text is UTF-32', 'convert it to UTF-8, for example with iconv');
+  if (found?.[1] === 'UTF-32')
+    throw new UsageError('UTF-32 input is not supported', 'convert it to UTF-8, for example with iconv');
   if (found !== undefined) return { name: found[1], markBytes: found[0].length };
   if (isUnmarkedUtf16(start))
     throw new UsageError('the text looks like UTF-16 without a byte-order mark', 'convert it to UTF-8, for example with iconv');

@@ -18,16 +18,16 @@ export interface PasswordArgs {
 
 export function withPassword<T>(yargs: Argv<T>): Argv<T & PasswordArgs> {
   return yargs
-    .option('password-file', text('password-file', 'File with the password; - is standard input'))
-    .option('password', text('password', 'The password itself; others on this machine can see it'));
+    .option('password-file', text('password-file', 'A file that contains the password, or - for standard input'))
+    .option('password', text('password', 'The password; visible to other users of this machine'));
 }
 
 export async function newPassword(context: Context, args: PasswordArgs, user: string): Promise<string> {
   const { password, 'password-file': file } = args;
-  if (password !== undefined && file !== undefined) throw new UsageError('--password and --password-file are both given');
+  if (password !== undefined && file !== undefined) throw new UsageError('--password and --password-file are mutually exclusive');
   const given = password ?? (file === undefined ? await ask(context, user) : await readPassword(context, file));
   if (password !== undefined)
-    context.out.warn('--password can be read by everybody on this machine while the command runs; --password-file cannot');
+    context.out.warn('--password is visible to other users of this machine; use --password-file instead');
   if (given === '') throw new UsageError('the password is empty');
   return given;
 }
@@ -36,19 +36,19 @@ export async function newPassword(context: Context, args: PasswordArgs, user: st
 async function readPassword(context: Context, file: string): Promise<string> {
   const content = file === '-' ? await textOf(context.stdin) : await readFile(file, 'utf8');
   const password = content.replace(/\r?\n$/, '');
-  if (/[\r\n]/.test(password)) throw new UsageError('--password-file: there is more than one line');
+  if (/[\r\n]/.test(password)) throw new UsageError('--password-file: the file has more than one line');
   return password;
 }
 
 async function ask(context: Context, user: string): Promise<string> {
   if (!context.stdin.isTTY || context.out.stderr.isTTY !== true)
     throw new UsageError(
-      'there is no terminal to ask for the password at',
-      'give it with --password-file FILE, or - for standard input',
+      'cannot prompt for the password without a terminal',
+      'use --password-file FILE, or --password-file - for standard input',
     );
   const first = await askUnseen(context, `Password for ${user}: `);
-  const second = await askUnseen(context, 'Once more: ');
-  if (first !== second) throw new CommandError('DIFFERENT_PASSWORDS', 'the two are not the same; nothing was changed');
+  const second = await askUnseen(context, 'Confirm password: ');
+  if (first !== second) throw new CommandError('DIFFERENT_PASSWORDS', 'the passwords do not match; nothing was changed');
   return first;
 }
 

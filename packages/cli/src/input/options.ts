@@ -60,7 +60,7 @@ export function flag(describe: string): { type: 'boolean'; default: false; descr
 function single(value: unknown, name: string): string | undefined {
   if (value === undefined) return undefined;
   if (typeof value === 'string') return value;
-  if (Array.isArray(value)) throw new UsageError(`--${name} was given ${value.length} times; it takes one value`);
+  if (Array.isArray(value)) throw new UsageError(`--${name} was given ${value.length} times, but accepts only one value`);
   throw new UsageError(`--${name} needs a value`);
 }
 

@@ -12,7 +12,7 @@ export function parseDuration(text: string, option: string): number {
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h|d)/g)];
   if (parts.length === 0 || parts.map((part) => part[0]).join('') !== text) {
-    throw new UsageError(`${option}: "${text}" is not a duration`, 'write for example 30s, 500ms, 1h30m');
+    throw new UsageError(`${option}: "${text}" is not a duration`, 'for example 30s, 500ms or 1h30m');
   }
   return parts.reduce((sum, part) => sum + Number(part[1]) * (unitMs[part[2] as string] as number), 0);
 }
@@ -22,7 +22,7 @@ export function parseIsoDuration(text: string, option: string): number {
   if (!/^p/i.test(text)) return parseDuration(text, option);
   const match = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text);
   if (match === null || /T$|^P$/i.test(text))
-    throw new UsageError(`${option}: "${text}" is not an ISO-8601 duration`, 'write for example PT1H30M');
+    throw new UsageError(`${option}: "${text}" is not an ISO-8601 duration`, 'for example PT1H30M');
   const [days, hours, minutes, seconds] = match.slice(1).map((part) => Number(part ?? 0)) as [number, number, number, number];
   return days * 86_400_000 + hours * 3_600_000 + minutes * 60_000 + Math.round(seconds * 1000);
 }
@@ -34,7 +34,10 @@ export function parseTimestamp(text: string, option: string): number {
   const zoned = iso === null ? '' : iso[1] === undefined && text.length > 10 ? `${text}Z` : text;
   const time = Date.parse(zoned.replace(' ', 'T').replace(/([+-]\d{2})(\d{2})$/, '$1:$2'));
   if (Number.isNaN(time))
-    throw new UsageError(`${option}: "${text}" is not a time`, 'write for example 2026-11-22T08:00:00 (UTC) or milliseconds');
+    throw new UsageError(
+      `${option}: "${text}" is not a valid timestamp`,
+      'for example 2026-11-22T08:00:00 (UTC), or Unix milliseconds',
+    );
   return time;
 }
 
@@ -91,7 +94,7 @@ export function parseBytes(text: string, option: string): number {
   const [, number = '', unit = ''] = /^(\d+(?:\.\d+)?) ?([a-z]*)(?:\/s)?$/i.exec(text) ?? [];
   const factor = byteUnits[unit.toLowerCase()];
   if (number === '' || factor === undefined || !Object.hasOwn(byteUnits, unit.toLowerCase()))
-    throw new UsageError(`${option}: "${text}" is not a number of bytes`, 'write for example 10MB, 512KiB, 1048576');
+    throw new UsageError(`${option}: "${text}" is not a number of bytes`, 'for example 10MB, 512KiB or 1048576');
   return Math.round(Number(number) * factor);
 }
 

@@ -77,7 +77,7 @@ function explain(error: unknown, record: ConsumedRecord | undefined): Error {
   // Errors from the other VM context are not instances of this context's Error class.
   const isError = typeof error === 'object' && error !== null && 'message' in error;
   if (isError && 'code' in error && error.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') {
-    return new UsageError(`--filter failed${place}: it took longer than ${timeLimitMs} ms`, 'does a loop in it never end?');
+    return new UsageError(`--filter failed${place}: it took longer than ${timeLimitMs} ms`, 'check it for an infinite loop');
   }
   return new UsageError(`--filter failed${place}: ${isError ? String(error.message) : String(error)}`);
 }

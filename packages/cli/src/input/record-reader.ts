@@ -40,7 +40,7 @@ export function lineParser(options: LineFormat): (line: Buffer) => LineRecord {
     const at = line.indexOf(end);
     if (at >= 0) return [line.subarray(0, at), line.subarray(at + end.length)];
     if (ignoresErrors === true) return [undefined, line];
-    throw new UsageError(`no ${what} "${end.toString()}": ${startOf(line)}`, 'set another with --key-separator');
+    throw new UsageError(`no ${what} "${end.toString()}": ${startOf(line)}`, 'set the separator with --key-separator');
   };
   return (line) => {
     const [headers, record] =
@@ -74,14 +74,14 @@ function formatParser(format: string, toNull: (bytes: Buffer) => Buffer | null):
     .split(/(%[kv%])/);
   const names: string[] = pieces.filter((piece) => piece === '%k' || piece === '%v');
   if (!names.includes('%v') || new Set(names).size !== names.length)
-    throw new UsageError('--format needs one %v, and %k at most once');
+    throw new UsageError('--format requires exactly one %v and at most one %k');
   const source = pieces
     .map((piece) => (piece === '%k' ? '(.*?)' : piece === '%v' ? '(.*)' : literal(binary(piece === '%%' ? '%' : piece))))
     .join('');
   const pattern = new RegExp(`^${source}$`, 's');
   return (line) => {
     const match = pattern.exec(line.toString('latin1'));
-    if (match === null) throw new UsageError(`it does not fit --format: ${startOf(line)}`);
+    if (match === null) throw new UsageError(`the line does not match --format: ${startOf(line)}`);
     const part = (name: string): Buffer | null =>
       names.includes(name) ? toNull(Buffer.from(match[names.indexOf(name) + 1] as string, 'latin1')) : null;
     return { headers: [], key: part('%k'), value: part('%v') };

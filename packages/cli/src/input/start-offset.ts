@@ -21,7 +21,7 @@ export function parseOffsetRange(given: string): OffsetRange {
   }
   if (!/^[+-]?\d+$/.test(given))
     throw new UsageError(
-      `--offset: "${given}" is unknown`,
+      `--offset: invalid value "${given}"`,
       'start, end, N, +N (after the start), -N (before the end), @time, @time:@time',
     );
   if (given.startsWith('+')) return range({ afterStart: Number(given) });
@@ -45,10 +45,10 @@ export async function startsOf(cluster: Cluster, partitions: readonly TopicParti
     const [first, end] = [firsts[i] as number, ends[i] as number];
     const wanted = typeof start === 'number' ? start : 'afterStart' in start ? first + start.afterStart : end - start.beforeEnd;
     const name = `${one.topic}-${one.partition}`;
-    if (wanted > end) warnings.push(`${name} ends at offset ${end}, before ${wanted}: only new records will come`);
+    if (wanted > end) warnings.push(`${name} ends at offset ${end}, before ${wanted}; waiting for new records`);
     // Asking for the last N records of a shorter log needs no warning.
     if (wanted < first && typeof start === 'number')
-      warnings.push(`${name} begins at offset ${first}: what was at ${wanted} is gone`);
+      warnings.push(`${name} starts at offset ${first}; offset ${wanted} has been deleted`);
     return { ...one, start: Math.min(Math.max(wanted, first), end) };
   });
   return { assignments, warnings };

@@ -49,7 +49,7 @@ export function unknownNames(given: Iterable<string>, known: readonly string[], 
     const meant = slipOf(name, known);
     if (meant !== undefined) throw new UsageError(`${origin}: unknown property "${name}"`, `did you mean ${meant}?`);
   }
-  return unknown.length === 0 ? [] : [`${origin}: unknown and without effect: ${unknown.join(', ')}`];
+  return unknown.length === 0 ? [] : [`${origin}: ignoring unknown properties: ${unknown.join(', ')}`];
 }
 
 export function editDistance(a: string, b: string): number {

@@ -9,7 +9,7 @@ export async function expectMirror(cluster: Cluster, name: string): Promise<void
   const names = await listMirrors(cluster);
   if (names.includes(name)) return;
   const hint = names.length === 0 ? 'this cluster has no mirrors' : `the mirrors are ${names.join(', ')}`;
-  throw new CommandError('RESOURCE_NOT_FOUND', `there is no mirror ${name}`, { hint });
+  throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${name} does not exist`, { hint });
 }
 
 export async function changeMirror(cluster: Cluster, name: string, changes: readonly ConfigChange[]): Promise<void> {

@@ -47,5 +47,5 @@ async function oldFormat(source: Cluster, { name: topic, partitions }: TopicMeta
   );
   const stretches = await fetchBatches(source, { topic, from, isolationLevel: 'read_uncommitted', maxBytes: 1024 * from.length });
   const isOld = stretches.some(({ bytes }) => bytes.length > magicPosition && batchMagic(bytes, 0) < currentMagic);
-  return isOld ? 'it has records from before Kafka 0.11; write them again with a newer client first' : null;
+  return isOld ? 'it has records in a format older than Kafka 0.11; rewrite them with a newer client first' : null;
 }

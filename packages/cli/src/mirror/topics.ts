@@ -49,6 +49,6 @@ export function mirrorListing(rows: readonly MirrorRow[]): Listing<MirrorRow> {
       recordsPerSecond: rate,
       partitions,
     }),
-    whenEmpty: 'no topics are copied',
+    whenEmpty: 'no mirrored topics',
   };
 }

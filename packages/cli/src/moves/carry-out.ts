@@ -46,7 +46,7 @@ export async function carryOut(context: Context, moves: readonly Move[], args: M
   const wanted = checkMoves(moves, situation, { mayReplace: args.replace });
   const throttle = throttleOf(args);
   if (wanted.length === 0) {
-    context.out.note('nothing to move: the partitions are there already');
+    context.out.note('nothing to move: the partitions are already on those brokers');
     return exitCodes.done;
   }
   if (args['dry-run']) {
@@ -65,8 +65,10 @@ export async function carryOut(context: Context, moves: readonly Move[], args: M
   if (code === exitCodes.failed) await forgetLimits(context, cluster);
   else if (args.watch) await follow(context, cluster, { chosen: wanted, intervalMs: args.interval ?? defaultIntervalMs });
   else if (typeof throttle === 'number') {
-    context.out.note('the limit stays when the moves are over: take it away then with `jackdaw partition list --throttle off`');
-  } else if (context.out.isForPeople) context.out.note('see how far they are with `jackdaw partition list --watch`');
+    context.out.note(
+      'the throttle remains after the reassignments finish; remove it with `jackdaw partition list --throttle off`',
+    );
+  } else if (context.out.isForPeople) context.out.note('follow the progress with `jackdaw partition list --watch`');
   return code;
 }
 
@@ -102,7 +104,7 @@ export async function callOff(context: Context, chosen: readonly TopicPartition[
   const ongoing = (await listReassignments(cluster)).filter((one) => isAmong(one, chosen));
   if (ongoing.length === 0) {
     if (chosen === null) context.out.note(whenNoneMoves);
-    else throw new CommandError('NO_REASSIGNMENT_IN_PROGRESS', 'none of these partitions is moving');
+    else throw new CommandError('NO_REASSIGNMENT_IN_PROGRESS', 'none of these partitions is being reassigned');
     return exitCodes.done;
   }
   const outcomes = await alterReassignments(
@@ -166,10 +168,10 @@ export async function follow(
     return [...lines, '', summary(moves), ...obstacleLines(obstacles, paint).map((line) => context.out.typeable(line))];
   });
   if (!isOver) {
-    context.out.note('the moves go on without being watched; see `jackdaw partition list`');
+    context.out.note('the reassignments continue in the background; see `jackdaw partition list`');
     return;
   }
-  context.out.note(`${chosen.length} partition(s) have arrived`);
+  context.out.note(`reassigned ${chosen.length} partition(s)`);
   await forgetLimits(context, cluster);
 }
 
@@ -179,7 +181,7 @@ export async function forgetLimits(context: Context, cluster: Cluster): Promise<
   const limits = await currentLimits(cluster);
   if (limits.brokers.size === 0 && limits.topics.length === 0) return;
   await clearLimits(cluster, limits);
-  context.out.note('the limit on moves is taken away');
+  context.out.note('removed the reassignment throttle');
 }
 
 export async function currentLimits(cluster: Cluster): Promise<Awaited<ReturnType<typeof readLimits>>> {

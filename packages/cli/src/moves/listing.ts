@@ -6,7 +6,7 @@ import type { Listing } from '../output/output.ts';
 import type { Move } from './plan.ts';
 import { secondsLeft, shareOf, type MoveProgress } from './progress.ts';
 
-export const whenNoneMoves = 'no partition is moving';
+export const whenNoneMoves = 'no reassignments in progress';
 
 export function planListing(moves: readonly Move[], status: (move: Move) => string): Listing<Move> {
   return {

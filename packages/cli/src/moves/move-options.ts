@@ -17,12 +17,12 @@ export interface MoveArgs {
 
 export function withMoveOptions<Args>(yargs: Argv<Args>): Argv<Args & MoveArgs> {
   return yargs
-    .option('throttle', text('throttle', 'Most bytes a second that each broker gives and takes for moves, such as 50MB'))
-    .option('watch', { ...flag('Show the progress until all have arrived'), alias: 'w' })
-    .option('interval', { ...duration('interval', 'With --watch: how often'), default: '1s' })
-    .option('dry-run', flag('Only show what would be done'))
-    .option('replace', { ...flag('Also partitions that are moving already: they get the new target'), alias: 'additional' })
-    .option('cancel', flag('Call moves off: the partitions stay where they were'));
+    .option('throttle', text('throttle', 'Reassignment throttle per broker, in bytes per second, such as 50MB'))
+    .option('watch', { ...flag('Show progress until the reassignments finish'), alias: 'w' })
+    .option('interval', { ...duration('interval', 'Refresh interval for --watch'), default: '1s' })
+    .option('dry-run', flag('Show the plan without running it'))
+    .option('replace', { ...flag('Replace the target of reassignments that are already running'), alias: 'additional' })
+    .option('cancel', flag('Cancel the reassignments and keep the original replicas'));
 }
 
 /** Parses `--throttle` into bytes per second. Null means remove the throttle, and undefined means leave it unchanged. */
@@ -31,5 +31,5 @@ export function throttleOf({ throttle }: { readonly throttle: string | undefined
   if (throttle === 'off' || throttle === 'none') return null;
   const bytes = parseBytes(throttle, '--throttle');
   if (bytes > 0) return bytes;
-  throw new UsageError('--throttle: with 0 bytes a second nothing would ever arrive', 'take a limit away with --throttle off');
+  throw new UsageError('--throttle must be greater than 0', 'to remove a throttle, use --throttle off');
 }

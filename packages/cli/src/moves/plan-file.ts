@@ -15,12 +15,12 @@ export function parsePlan(text: string): PlannedPartition[] {
   const plan = parseJson(text);
   if (!isRecord(plan)) throw new UsageError('the plan is not a JSON object', example);
   const { version = 1, partitions } = plan;
-  if (version !== 1) throw new UsageError(`the plan has version ${JSON.stringify(version)}; only 1 is known`);
+  if (version !== 1) throw new UsageError(`the plan has version ${JSON.stringify(version)}; only version 1 is supported`);
   if (!Array.isArray(partitions) || partitions.length === 0) throw new UsageError('the plan has no partitions', example);
   const planned = partitions.map(parseEntry);
   const names = planned.map(({ topic, partition }) => `${topic}-${partition}`);
   const repeated = names.find((name, i) => names.indexOf(name) !== i);
-  if (repeated !== undefined) throw new UsageError(`the plan has ${repeated} twice`);
+  if (repeated !== undefined) throw new UsageError(`the plan lists ${repeated} twice`);
   return planned;
 }
 
@@ -28,7 +28,7 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new UsageError(`the plan is not JSON: ${error instanceof Error ? error.message : String(error)}`, example);
+    throw new UsageError(`the plan is not valid JSON: ${error instanceof Error ? error.message : String(error)}`, example);
   }
 }
 
@@ -36,15 +36,15 @@ function parseEntry(entry: unknown, at: number): PlannedPartition {
   const fail = (what: string): never => {
     throw new UsageError(`partitions[${at}] of the plan: ${what}`, example);
   };
-  if (!isRecord(entry)) return fail('it is no object');
+  if (!isRecord(entry)) return fail('must be an object');
   const { topic, partition, replicas, log_dirs: logDirs } = entry;
   if (typeof topic !== 'string' || topic === '') return fail('topic is missing');
-  if (!isId(partition)) return fail('partition is not a number from 0');
+  if (!isId(partition)) return fail('partition must be a non-negative integer');
   if (!Array.isArray(replicas) || replicas.length === 0 || !replicas.every(isId))
-    return fail('replicas is no list of broker ids');
-  if (new Set(replicas).size !== replicas.length) return fail('replicas names a broker twice');
+    return fail('replicas must be a list of broker ids');
+  if (new Set(replicas).size !== replicas.length) return fail('replicas contains a duplicate broker id');
   if (Array.isArray(logDirs) && logDirs.some((directory) => directory !== 'any')) {
-    return fail('log_dirs names directories, which this command does not choose; leave it out, or write "any"');
+    return fail('this command cannot choose log directories; omit log_dirs, or use "any"');
   }
   return { topic, partition, replicas };
 }

@@ -32,7 +32,7 @@ export interface Selection {
 
 export function parseSelection(word: string): Selection {
   const match = /^([A-Za-z0-9._-]+)(?::(\d+(?:,\d+)*))?$/.exec(word);
-  if (match === null) throw new UsageError(`"${word}" names no partition`, 'write TOPIC, TOPIC:0 or TOPIC:0,2');
+  if (match === null) throw new UsageError(`"${word}" is not a valid topic or partition`, 'use TOPIC, TOPIC:0 or TOPIC:0,2');
   return { topic: match[1] as string, partitions: match[2]?.split(',').map(Number) ?? null };
 }
 
@@ -43,7 +43,8 @@ export function parseBrokers(text: string, option: string): number[] {
     throw new UsageError(`${option}: "${text}" is not a list of broker ids`, 'write 4,5,6');
   const numbers = ids.map(Number);
   const repeated = numbers.find((id, i) => numbers.indexOf(id) !== i);
-  if (repeated !== undefined) throw new UsageError(`${option}: broker ${repeated} is named twice`, 'a broker holds one replica');
+  if (repeated !== undefined)
+    throw new UsageError(`${option}: broker ${repeated} is listed twice`, 'a broker can hold only one replica of a partition');
   return numbers;
 }
 
@@ -52,11 +53,11 @@ export function select(selections: readonly Selection[], situation: Situation): 
   return selections.flatMap(({ topic: name, partitions: numbers }) => {
     const topic = situation.topics.get(name);
     if (topic === undefined || topic.errorCode !== 0) {
-      throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`, { hint: 'see `jackdaw topic list`' });
+      throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`, { hint: 'see `jackdaw topic list`' });
     }
     const unknown = numbers?.find((number) => !topic.partitions.some(({ partition }) => partition === number));
     if (unknown !== undefined) {
-      const message = `${name} has no partition ${unknown}: it has ${topic.partitions.length}, from 0`;
+      const message = `${name} has no partition ${unknown}: it has ${topic.partitions.length} partition(s), numbered from 0`;
       throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', message);
     }
     const chosen = topic.partitions.filter(({ partition }) => numbers === null || numbers.includes(partition));
@@ -104,8 +105,8 @@ export function replaceBrokers(
 }
 
 function everywhereAlready({ topic, partition, from }: Omit<Move, 'to'>, to: readonly number[]): CommandError {
-  const message = `${topic}-${partition} is on ${from.join(', ')}, so that broker ${to.join(' or ')} has a replica already`;
-  return new CommandError('INVALID_REPLICA_ASSIGNMENT', message, { hint: 'name another broker with --to' });
+  const message = `${topic}-${partition} is on ${from.join(', ')}, so broker ${to.join(' or ')} already has a replica`;
+  return new CommandError('INVALID_REPLICA_ASSIGNMENT', message, { hint: 'choose another broker with --to' });
 }
 
 export interface CheckOptions {
@@ -126,9 +127,13 @@ export function checkMoves(moves: readonly Move[], situation: Situation, { mayRe
   const { replicas = [], removing = [] } =
     ongoing.find(({ topic, partition }) => topic === moving.topic && partition === moving.partition) ?? {};
   const target = replicas.filter((id) => !removing.includes(id)).join(',');
-  throw new CommandError('REASSIGNMENT_IN_PROGRESS', `${moving.topic}-${moving.partition} is moving to ${target} already`, {
-    hint: 'see `jackdaw partition list`; with --replace it goes to the new brokers instead, with --cancel it stays where it was',
-  });
+  throw new CommandError(
+    'REASSIGNMENT_IN_PROGRESS',
+    `${moving.topic}-${moving.partition} is already being reassigned to ${target}`,
+    {
+      hint: 'see `jackdaw partition list`; use --replace to change the target, or --cancel to cancel the reassignment',
+    },
+  );
 }
 
 function expectLiveBrokers(moves: readonly Move[], { brokers }: Situation): void {
@@ -137,12 +142,12 @@ function expectLiveBrokers(moves: readonly Move[], { brokers }: Situation): void
   const live = brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
   for (const id of newcomers) {
     if (!known.has(id)) {
-      const message = `broker ${id} is not registered; there are ${[...known.keys()].join(', ')}`;
+      const message = `broker ${id} is not registered; the brokers are ${[...known.keys()].join(', ')}`;
       throw new CommandError('BROKER_ID_NOT_REGISTERED', message, { hint: 'see `jackdaw broker list`' });
     }
     if (known.get(id)?.isFenced === true) {
-      const hint = `start it first, or choose among ${live.join(', ')}`;
-      throw new CommandError('BROKER_NOT_AVAILABLE', `broker ${id} is down, and could take no replica`, { hint });
+      const hint = `start it first, or choose from ${live.join(', ')}`;
+      throw new CommandError('BROKER_NOT_AVAILABLE', `broker ${id} is down and cannot receive replicas`, { hint });
     }
   }
 }
@@ -150,7 +155,9 @@ function expectLiveBrokers(moves: readonly Move[], { brokers }: Situation): void
 function expectEnoughReplicas({ topic, partition, from, to }: Move, minIsr: number): void {
   // A partition that is already below min.insync.replicas may move as long as it loses no replicas.
   if (to.length >= Math.min(minIsr, from.length)) return;
-  const message = `${topic}-${partition} would have ${to.length} replica(s), and min.insync.replicas is ${minIsr}`;
+  const message = `${topic}-${partition} would have ${to.length} replica(s), but min.insync.replicas is ${minIsr}`;
   const lower = `\`jackdaw topic config set ${shellWord(topic)} min.insync.replicas=${to.length}\``;
-  throw new CommandError('NOT_ENOUGH_REPLICAS', message, { hint: `name at least ${minIsr} brokers, or lower it with ${lower}` });
+  throw new CommandError('NOT_ENOUGH_REPLICAS', message, {
+    hint: `specify at least ${minIsr} brokers, or lower it with ${lower}`,
+  });
 }

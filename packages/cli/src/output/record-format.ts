@@ -25,7 +25,8 @@ export function formatWriter(format: string): RecordWriter {
 
 function placeholder(name: string): Part {
   const part = placeholders.get(name);
-  if (part === undefined) throw new UsageError(`--format: ${name} is unknown`, `one of ${[...placeholders.keys()].join(' ')}`);
+  if (part === undefined)
+    throw new UsageError(`--format: unknown placeholder ${name}`, `one of ${[...placeholders.keys()].join(' ')}`);
   return part;
 }
 

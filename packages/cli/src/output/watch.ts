@@ -33,7 +33,7 @@ export async function watch(
       if (lines === undefined || lines === null) break;
       const text = lines.join('\n');
       if (isInPlace) {
-        const head = out.paint('dim', `${new Date().toISOString()}  every ${intervalMs} ms, Ctrl-C ends`);
+        const head = out.paint('dim', `${new Date().toISOString()} every ${intervalMs} ms, press Ctrl-C to stop`);
         out.raw(`${homeAndClear}${[head, '', ...fitting(lines, out.screenLines - 2)].join('\n')}`);
       } else if (text !== last) out.line(`${last === '' ? '' : '\n'}${text}`);
       last = text;

@@ -12,13 +12,13 @@ export async function makeVoter(cluster: Cluster, nodeId: number): Promise<numbe
   const found = observers.find(({ replicaId }) => replicaId === nodeId);
   const listeners = nodes.find((node) => node.nodeId === nodeId)?.listeners ?? [];
   if (voters.some(({ replicaId }) => replicaId === nodeId)) {
-    throw new CommandError('DUPLICATE_VOTER', `node ${nodeId} is a voter already`, { hint: 'see `jackdaw quorum status`' });
+    throw new CommandError('DUPLICATE_VOTER', `node ${nodeId} is already a voter`, { hint: 'see `jackdaw quorum status`' });
   }
   if (found === undefined || listeners.length === 0) {
     const others = observers.map(({ replicaId }) => replicaId).join(', ');
     const hint =
-      others === '' ? 'start it with `jackdaw server start --join HOST:PORT`' : `those that could be added are ${others}`;
-    throw new CommandError('UNKNOWN_NODE', `node ${nodeId} does not follow the quorum`, { hint });
+      others === '' ? 'start it with `jackdaw server start --join HOST:PORT`' : `the nodes that can be added are ${others}`;
+    throw new CommandError('UNKNOWN_NODE', `node ${nodeId} is not an observer of the quorum`, { hint });
   }
   await addVoter(cluster, { nodeId, directoryId: found.directoryId, listeners });
   return [...voters.map(({ replicaId }) => replicaId), nodeId].sort((a, b) => a - b);
@@ -30,7 +30,7 @@ export async function confirmRemoval(context: Context, cluster: Cluster, nodeId:
   const left = voters.map(({ replicaId }) => replicaId).filter((id) => id !== nodeId);
   const risk = quorumRisk(left, left.length + observers.length + 1);
   if (risk === null || left.length === voters.length) return;
-  const warning = `without node ${nodeId}, ${risk}; \`jackdaw quorum add ID\` makes another node a voter`;
+  const warning = `without node ${nodeId}, ${risk}; add another voter with \`jackdaw quorum add ID\``;
   await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
 }
 
@@ -40,7 +40,7 @@ export async function dropVoter(cluster: Cluster, nodeId: number): Promise<numbe
   const found = voters.find(({ replicaId }) => replicaId === nodeId);
   if (found === undefined) {
     const hint = `the voters are ${voters.map(({ replicaId }) => replicaId).join(', ')}`;
-    throw new CommandError('VOTER_NOT_FOUND', `node ${nodeId} is no voter`, { hint });
+    throw new CommandError('VOTER_NOT_FOUND', `node ${nodeId} is not a voter`, { hint });
   }
   await removeVoter(cluster, { nodeId, directoryId: found.directoryId });
   return voters.map(({ replicaId }) => replicaId).filter((id) => id !== nodeId);

@@ -17,8 +17,13 @@ export interface NamedRecord {
 
 export function withRecords(yargs: Argv<GlobalArgs>): Argv<RecordArgs> {
   return yargs
-    .positional('topic', { type: 'string', demandOption: true, describe: 'The topic in which they wait' })
-    .positional('records', { type: 'string', array: true, demandOption: true, describe: 'PARTITION:OFFSET of each' });
+    .positional('topic', { type: 'string', demandOption: true, describe: 'The schedule or retry topic' })
+    .positional('records', {
+      type: 'string',
+      array: true,
+      demandOption: true,
+      describe: 'The records, each as PARTITION:OFFSET',
+    });
 }
 
 /** Parses PARTITION:OFFSET arguments, dropping duplicates. */
@@ -26,7 +31,10 @@ export function waitingRecords(words: readonly string[]): NamedRecord[] {
   return [...new Set(words.flatMap((word) => word.split(',')))].map((word) => {
     const [, partition, offset] = /^(\d{1,9}):(\d{1,15})$/.exec(word) ?? [];
     if (partition === undefined || offset === undefined) {
-      throw new UsageError(`"${word}" names no record`, 'PARTITION:OFFSET, such as 0:15; `jackdaw schedule list` shows them');
+      throw new UsageError(
+        `"${word}" is not a valid record position`,
+        'use PARTITION:OFFSET, such as 0:15; see `jackdaw schedule list`',
+      );
     }
     return { partition: Number(partition), offset: Number(offset) };
   });

@@ -35,7 +35,7 @@ export class RegistryRefusal extends CommandError {
 
 export const registryOption = text(
   'schema-registry',
-  'URL of the schema registry, also JACKDAW_SCHEMA_REGISTRY; default: the one of the cluster',
+  "The schema registry URL, or set JACKDAW_SCHEMA_REGISTRY; default the cluster's own registry",
 );
 
 /** Creates the registry client. `given` is the value of {@link registryOption}. */
@@ -66,7 +66,7 @@ interface Surroundings {
 function parsedUrl(given: string): URL {
   const withProtocol = /^https?:\/\//.test(given) ? given : `http://${given}`;
   if (URL.canParse(withProtocol)) return new URL(withProtocol);
-  throw new UsageError(`--schema-registry: "${given}" is not a URL`, 'write it as http://localhost:8081');
+  throw new UsageError(`--schema-registry: "${given}" is not a URL`, 'for example http://localhost:8081');
 }
 
 /** Returns the registry URL of the first broker that serves one. */
@@ -86,7 +86,7 @@ async function urlOfCluster(context: Context): Promise<URL> {
     return new URL(`${protocol}://${host.includes(':') ? `[${host}]` : host}:${port}`);
   }
   throw new CommandError('NO_SCHEMA_REGISTRY', `no broker at ${context.bootstrap} serves a schema registry`, {
-    hint: 'set schema.registry.port=8081 on the brokers, or name one with --schema-registry',
+    hint: 'set schema.registry.port=8081 on the brokers, or pass --schema-registry',
   });
 }
 
@@ -136,7 +136,7 @@ function exchange(
       const options = {
         exitCode: exitCodes.unreachable,
         cause: error,
-        hint: 'check the URL, or give another one with --schema-registry',
+        hint: 'check the URL, or specify another one with --schema-registry',
       };
       reject(new CommandError('CANNOT_CONNECT', `the schema registry at ${url} cannot be reached: ${error.message}`, options));
     };
@@ -147,7 +147,7 @@ function exchange(
       response.on('error', fail);
       response.on('end', () => resolve({ status: response.statusCode ?? 0, answer: parsed(text) }));
     });
-    sent.on('timeout', () => sent.destroy(new Error(`no answer in ${timeoutMs} ms`)));
+    sent.on('timeout', () => sent.destroy(new Error(`no response within ${timeoutMs} ms`)));
     sent.on('error', fail);
     sent.end(body === undefined ? undefined : JSON.stringify(body));
   });
@@ -180,14 +180,14 @@ const words: ReadonlyMap<number, string> = new Map([
 ]);
 
 const hints: ReadonlyMap<number, string> = new Map([
-  [401, 'give a login with --command-config, or in the URL of --schema-registry'],
-  [403, 'an administrator can allow it with `jackdaw acl allow`, on the topic of the subject'],
+  [401, 'provide credentials with --command-config, or in the --schema-registry URL'],
+  [403, "ask an administrator for an ACL on the subject's topic (`jackdaw acl allow`)"],
   [40401, 'see `jackdaw schema list`'],
   [40402, 'see `jackdaw schema versions SUBJECT`'],
   [40405, 'delete it first without --permanent'],
   [40407, 'delete it first without --permanent'],
-  [40901, '`jackdaw schema check SUBJECT FILE` gives the reasons, `jackdaw schema compat SUBJECT` the level'],
-  [42206, 'delete the schemas that refer to it first'],
+  [40901, 'run `jackdaw schema check SUBJECT FILE` for the reasons, and `jackdaw schema compat SUBJECT` for the level'],
+  [42206, 'first delete the schemas that reference it'],
 ]);
 
 function wordOf(code: number): string {

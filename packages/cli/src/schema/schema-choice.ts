@@ -42,12 +42,12 @@ async function schemaFor(schemas: StoredSchemas, subject: string, choice: Schema
   if (text === 'latest') {
     const latest = await schemas.latestOf(subject);
     if (latest !== null) return latest;
-    throw new CommandError('NO_SCHEMA', `the registry has no subject ${subject}`, { hint: `give the schema with ${option}` });
+    throw new CommandError('NO_SCHEMA', `the registry has no subject ${subject}`, { hint: `specify the schema with ${option}` });
   }
   const id = /^\d+$/.test(text) ? Number(text) : await schemas.register(subject, newSchema(choice));
   const schema = await schemas.withId(id);
   if (schema !== null) return schema;
-  throw new CommandError('NO_SCHEMA', `the registry has no schema with the id ${id}`);
+  throw new CommandError('NO_SCHEMA', `the registry has no schema with id ${id}`);
 }
 
 /** Reads a schema from inline text or a file and determines its type. Exported for tests. */
@@ -55,12 +55,12 @@ export function newSchema({ option, text, type }: SchemaChoice): NewSchema {
   if (avroPrimitives.includes(text)) return { type: 'AVRO', text: JSON.stringify(text) };
   const isText = /^\s*[[{"]/.test(text) || /[\n;]/.test(text);
   if (!isText && !existsSync(text)) {
-    throw new UsageError(`${option}: there is no file ${text}`, 'it takes latest, an id, a file, or the text of a schema');
+    throw new UsageError(`${option}: file not found: ${text}`, 'expected latest, an id, a file or an inline schema');
   }
   const schema = isText ? text : readTextFile(text);
   const known = type === undefined ? typeOf(schema, isText ? '' : text) : types.get(type.toLowerCase());
   if (known !== undefined) return { type: known, text: schema };
-  throw new UsageError(`--schema-type: "${type}" is unknown`, 'one of avro, json, protobuf');
+  throw new UsageError(`--schema-type: unknown type "${type}"`, 'one of avro, json, protobuf');
 }
 
 /**

@@ -70,7 +70,7 @@ export class SchemaDecoder {
       this.#texts.add(text);
     } catch (error) {
       if (!(error instanceof Error) || error.name !== 'InvalidDataError') throw error;
-      this.#warn(`a record does not fit its schema ${id}: ${error.message}`);
+      this.#warn(`a record does not match schema ${id}: ${error.message}`);
     }
   }
 
@@ -88,7 +88,7 @@ export class SchemaDecoder {
       // Fail only if --schema-registry was given. Otherwise the record may not be schema-encoded at all.
       if (this.#given !== undefined) throw error;
       if ('code' in error && error.code === 'NO_SCHEMA_REGISTRY') return null;
-      this.#warn(`records are shown without their schema: ${error.message}`);
+      this.#warn(`showing records without decoding them: ${error.message}`);
       return null;
     }
   }

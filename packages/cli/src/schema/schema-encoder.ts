@@ -58,7 +58,7 @@ export async function schemaEncoder(context: Context, topic: string, args: Schem
       return codec.encode(parseExactJson(Buffer.from(data).toString()));
     } catch (error) {
       if (!(error instanceof Error) || error.name !== 'InvalidDataError') throw error;
-      throw new UsageError(`the ${part} does not fit its schema: ${error.message}`);
+      throw new UsageError(`the ${part} does not match its schema: ${error.message}`);
     }
   };
   const [ofKeys, ofValues] = codecs;

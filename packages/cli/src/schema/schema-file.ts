@@ -12,11 +12,11 @@ import { registryOption } from './registry-client.ts';
 /** Adds the arguments shared by the commands that submit a schema for a subject. */
 export function withSchema<T>(yargs: Argv<T>): Argv<T & SubjectSchemaArguments> {
   return yargs
-    .positional('subject', { type: 'string', demandOption: true, describe: 'Such as orders-value, for values of orders' })
-    .positional('file', { type: 'string', describe: 'File with the schema; default: standard input' })
-    .option('type', text('type', 'avro, json or protobuf; default: by the name of the file, else avro'))
-    .option('reference', repeated('A schema that this one refers to: name=subject:version'))
-    .option('normalize', flag('Compare and store the schema in its normal form'))
+    .positional('subject', { type: 'string', demandOption: true, describe: 'The subject, such as orders-value' })
+    .positional('file', { type: 'string', describe: 'The schema file; default standard input' })
+    .option('type', text('type', 'avro, json or protobuf; the default is inferred from the file name, or is avro'))
+    .option('reference', repeated('A schema reference, as name=subject:version'))
+    .option('normalize', flag('Normalize the schema before comparing and storing it'))
     .option('schema-registry', registryOption);
 }
 
@@ -54,7 +54,7 @@ export async function readSchema({ file, type, reference = [] }: SchemaArguments
   // yargs parses a lone dash as an empty string.
   const isFile = file !== undefined && file !== '' && file !== '-';
   if (!isFile && context.stdin.isTTY) {
-    throw new UsageError('which schema? no file was given, and nothing is piped in', 'name a file, such as order.avsc');
+    throw new UsageError('no schema specified: pass a file, or pipe one to standard input', 'for example order.avsc');
   }
   const schemaType = type === undefined ? (typesByExtension.get(extname(file ?? '').toLowerCase()) ?? 'AVRO') : typeNamed(type);
   const schema = isFile ? readFile(file) : await readAll(context.stdin);
@@ -65,7 +65,7 @@ export async function readSchema({ file, type, reference = [] }: SchemaArguments
 function typeNamed(name: string): string {
   const type = types.get(name.toLowerCase());
   if (type !== undefined) return type;
-  throw new UsageError(`--type: "${name}" is unknown`, `one of ${[...types.keys()].join(', ')}`);
+  throw new UsageError(`--type: unknown type "${name}"`, `one of ${[...types.keys()].join(', ')}`);
 }
 
 function referenceIn(given: string): SentSchema['references'][number] {

@@ -74,5 +74,5 @@ export class StoredSchemas {
 /** Returns the schema's type, which registries omit for Avro. */
 function typeOf({ schemaType = 'AVRO' }: Described): SchemaType {
   if (schemaType === 'AVRO' || schemaType === 'JSON' || schemaType === 'PROTOBUF') return schemaType;
-  throw new CommandError('SCHEMA', `the registry has a schema of the type ${schemaType}, which this command does not know`);
+  throw new CommandError('SCHEMA', `the registry returned a schema of unsupported type ${schemaType}`);
 }

@@ -13,7 +13,7 @@ interface WriteOptions {
   readonly hint?: string;
 }
 
-const elsewhere = 'it may be in use: choose another directory, or move it away';
+const elsewhere = 'it may be in use; choose another directory, or move the file';
 
 /** Writes the files, creating the directory if needed. Unless replacing, writes nothing if any of them already exists. */
 export function writeSecretFiles(
@@ -22,7 +22,7 @@ export function writeSecretFiles(
   { replaces = false, hint = elsewhere }: WriteOptions = {},
 ): void {
   const existing = replaces ? undefined : [...files.keys()].find((name) => existsSync(join(directory, name)));
-  if (existing !== undefined) throw new CommandError('EXISTS', `${join(directory, existing)} exists already`, { hint });
+  if (existing !== undefined) throw new CommandError('EXISTS', `${join(directory, existing)} already exists`, { hint });
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   for (const [name, content] of files) {
     const path = join(directory, name);

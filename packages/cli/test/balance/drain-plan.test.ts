@@ -55,20 +55,20 @@ test('a drain that could not finish is rejected with the partition, the constrai
   const cluster = situationWith({ brokers, topics });
   assert.equal(
     refusal(cluster, [7]),
-    'BROKER_ID_NOT_REGISTERED: there is no broker 7; there are 1, 2, 3, 4, 5; see `jackdaw broker list`',
+    'BROKER_ID_NOT_REGISTERED: broker 7 is not registered; the brokers are 1, 2, 3, 4, 5; see `jackdaw broker list`',
   );
   assert.equal(
     refusal(cluster, [3]),
-    'NOT_ENOUGH_BROKERS: orders-0 has 3 replica(s), one on broker 3, and only 2 other(s) take any: 1, 2; ' +
+    'NOT_ENOUGH_BROKERS: orders-0 has 3 replica(s), one on broker 3, and only 2 other broker(s) accept replicas: 1, 2; ' +
       'start broker 4 again, or add a broker with `jackdaw server start --join HOST:PORT`, or ' +
-      'give it fewer replicas with `jackdaw partition move orders --to 1,2`',
+      'lower its replication factor with `jackdaw partition move orders --to 1,2`',
   );
-  assert.match(refusal(cluster, [2, 3], 2), /only 1 other\(s\) take any: 1; .*--to 1`, after min\.insync\.replicas, which is 2$/);
+  assert.match(refusal(cluster, [2, 3], 2), /only 1 other broker\(s\) accept replicas: 1; .*--to 1`, after lowering min\.insync\.replicas, which is 2$/);
   assert.match(
     refusal(cluster, [1, 2, 3]),
-    /and no other broker takes any; start broker 4 again, or add a broker with `jackdaw server start/,
+    /and no other broker accepts replicas; start broker 4 again, or add a broker with `jackdaw server start/,
   );
-  assert.match(refusal({ ...cluster, drain: new Set([1]) }, [2]), /only 1 other\(s\) take any: 3/);
+  assert.match(refusal({ ...cluster, drain: new Set([1]) }, [2]), /only 1 other broker\(s\) accept replicas: 3/);
 });
 
 test('a broker can be drained during a reassignment to it, without counting both old and new replicas', () => {
@@ -89,13 +89,13 @@ test('a drain is rejected if the target disk is full or a partition has no leade
     topics: [topicWith('orders', [[1]])],
     sizes: new Map([[partitionKey('orders', 0), 500]]),
   });
-  assert.match(refusal(full, [1]), /^NO_ROOM: no other broker has room for orders-0, of 500 B; /);
+  assert.match(refusal(full, [1]), /^NO_ROOM: no other broker has enough disk space for orders-0 \(500 B\); /);
   const [topic] = full.topics;
   const partitions = topic?.partitions.map((one) => ({ ...one, leaderId: -1 })) ?? [];
   const leaderless = { ...full, topics: [{ ...topicWith('orders', []), partitions }] };
   assert.match(
     refusal(leaderless, [1]),
-    /^LEADER_NOT_AVAILABLE: orders-0 has no leader, .* broker 1 has of it; start the brokers/,
+    /^LEADER_NOT_AVAILABLE: orders-0 has no leader, so its replica on broker 1 cannot be moved; start the brokers/,
   );
 });
 

@@ -39,7 +39,7 @@ async function start(context: TestContext): Promise<Dev> {
 test('a new user is denied until the suggested acl command is run', async (context) => {
   const { directory, clients, run } = await start(context);
   const created = await run('user create alice --password-file -', 'hers');
-  assert.match(created, /^0 .*alice +created\nalice may do nothing yet\. To let alice write to a topic: `[^`]+`\n$/s);
+  assert.match(created, /^0 .*alice +created\nalice has no permissions yet\. To let alice write to a topic: `[^`]+`\n$/s);
   assert.match(await run('topic create orders'), /^0 /);
   const asAlice = join(directory, 'alice.properties');
   const ofAdmin = readFileSync(clients, 'utf8');
@@ -58,13 +58,13 @@ test('after the admin password changes, dev up, add and remove work and the stal
   const { directory, clients, run } = await start(context);
   assert.match(await run('user password admin --password-file -', 'another'), /^0 /);
   assert.match(await run('dev down'), /^0 /);
-  assert.match(await run('dev up -d --timeout 60s'), /^0 .*warning: the login in .*client\.properties is not valid any more/s);
+  assert.match(await run('dev up -d --timeout 60s'), /^0 .*warning: the credentials in .*client\.properties are no longer valid/s);
   assert.match(await run('dev add'), /^0 /);
   assert.match(await run('dev remove 2'), /^0 /);
   assert.match(await run('user list'), /^1 error: SASL_AUTHENTICATION_FAILED/);
   writeFileSync(clients, readFileSync(clients, 'utf8').replace(/password=".*";/, 'password="another";'));
   assert.match(await run('user list'), /^0 .*admin/s);
-  const refusals = readFileSync(join(directory, 'broker-1.log'), 'utf8').match(/login refused/g) ?? [];
+  const refusals = readFileSync(join(directory, 'broker-1.log'), 'utf8').match(/authentication failed for/g) ?? [];
   assert.ok(refusals.length <= 2, 'those of `dev up` and `user list`, and none of brokers');
 });
 
@@ -72,7 +72,7 @@ test('dev down --clean removes keys and passwords, and reports files that it did
   const { directory, run } = await start(context);
   const own = join(directory, 'security', 'own.txt');
   writeFileSync(own, 'mine');
-  assert.match(await run('dev down --clean'), /what somebody else has put into .*security stays/);
+  assert.match(await run('dev down --clean'), /kept unrelated files in .*security/);
   assert.deepEqual(readdirSync(join(directory, 'security')), ['own.txt']);
   assert.match(await run('dev up --secure -d -n 1'), /^0 /);
   rmSync(own);

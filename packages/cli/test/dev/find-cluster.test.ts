@@ -44,7 +44,7 @@ test('the default cluster takes precedence, and --clean requires --data-dir for 
   const { usual, ofStart, dev } = placesIn(context);
   makeCluster(ofStart, 'of-start');
   const refused = await dev('down', '--clean');
-  assert.match(refused.stderr, /NO_CLUSTER: .* but one in .*data\nhint: .*dev down --clean --data-dir data`/);
+  assert.match(refused.stderr, /NO_CLUSTER: .* but there is one in .*data\nhint: .*dev down --clean --data-dir data`/);
   assert.equal(refused.code, 1);
   assert.ok(existsSync(join(ofStart, 'dev.json')));
   makeCluster(usual, 'usual');

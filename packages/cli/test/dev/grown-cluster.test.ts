@@ -31,9 +31,9 @@ test('the cluster restarts after a broker is added and the original one is remov
   await expectDone(`produce orders ${at(1)}`, 'one\ntwo\nthree\n');
   for (const [words, expected] of [
     ['dev add 0', /USAGE: count: 0 is outside 1\.\.50/],
-    ['dev add 50', /USAGE: 1 brokers and 50 more are too many: a cluster has at most 50/],
+    ['dev add 50', /USAGE: cannot add 50 to 1 brokers: a development cluster has at most 50/],
     ['dev remove 7', /NO_BROKER: there is no broker 7\nhint: the brokers are 1/],
-    ['dev remove 1', /LAST_BROKER: broker 1 is the only one\nhint: add another one with `.* dev add/],
+    ['dev remove 1', /LAST_BROKER: broker 1 is the only broker\nhint: add another one with `.* dev add/],
   ] as const) {
     const { code, stderr } = await run(words);
     assert.match(stderr, expected, words);
@@ -42,7 +42,7 @@ test('the cluster restarts after a broker is added and the original one is remov
 
   assert.match(await expectDone('dev add'), /^ +2 +running /m);
   const removed = await expectDone('dev remove 1');
-  assert.match(removed, /the voters of the quorum are 2 now\nbroker 1 is removed, with its data; there are 2/);
+  assert.match(removed, /the voters are now 2\nremoved broker 1 and its data; the remaining brokers are 2/);
   assert.equal(existsSync(join(directory, 'broker-1')), false);
   assert.doesNotMatch(await expectDone('dev status'), /^ +1 +/m);
 

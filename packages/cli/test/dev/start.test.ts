@@ -24,7 +24,7 @@ test(
       const [port, grpcPort, adminPort] = await freePorts(3);
       await run(`dev up --detach -n 3 --port ${port} --grpc-port ${grpcPort} --admin-port ${adminPort}`);
     }
-    assert.match((await run('dev start')).stderr, /ALREADY_RUNNING: all brokers run already/);
+    assert.match((await run('dev start')).stderr, /ALREADY_RUNNING: all brokers are already running/);
     await run('dev down');
     const first = await run('dev start 1');
     assert.equal(first.code, 0, first.stderr);

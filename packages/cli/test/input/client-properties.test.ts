@@ -51,7 +51,7 @@ test('Java and librdkafka properties are accepted, and other unknown names cause
   ]);
   assert.deepEqual([librdkafka.bootstrap, librdkafka.client.sasl?.mechanism, librdkafka.warnings], ['b:2', 'SCRAM-SHA-256', []]);
   assert.deepEqual(settings(['fetch.min.byte=1', 'my.key=2']).warnings, [
-    '--command-property: unknown and without effect: fetch.min.byte (fetch.min.bytes?), my.key',
+    '--command-property: ignoring unknown properties: fetch.min.byte (fetch.min.bytes?), my.key',
   ]);
 });
 
@@ -90,5 +90,5 @@ test('passwords can come from config providers, and an unresolved reference is a
       error instanceof UsageError &&
       error.message === `--command-config ${file}: sasl.jaas.config: \${env:NONE}: the environment variable NONE is not set`,
   );
-  assert.throws(() => passwordBehind('${vault:x:y}'), /no provider is called vault/);
+  assert.throws(() => passwordBehind('${vault:x:y}'), /unknown config provider vault/);
 });

@@ -18,9 +18,9 @@ test('ranges are parsed into partitions with start and exclusive end offsets', (
 
 test('malformed ranges, duplicate partitions and conflicting options are rejected', () => {
   for (const wrong of ['5', '0:', '0:9-3', '-1:3', '0:1-2-3', '']) {
-    assert.throws(() => parseOffsetRanges({ ...others, range: [wrong] }), /is no range/, wrong);
+    assert.throws(() => parseOffsetRanges({ ...others, range: [wrong] }), /is not a valid range/, wrong);
   }
   assert.throws(() => parseOffsetRanges({ ...others, range: ['0:1,0:2'] }), /partition 0 twice/);
-  assert.throws(() => parseOffsetRanges({ ...others, range: ['0:1'], group: 'g' }), /does not go with --group/);
+  assert.throws(() => parseOffsetRanges({ ...others, range: ['0:1'], group: 'g' }), /cannot be combined with --group/);
   assert.throws(() => parseOffsetRanges({ ...others, range: ['0:1'], 'from-beginning': true }), /--from-beginning/);
 });

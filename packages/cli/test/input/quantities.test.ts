@@ -41,7 +41,7 @@ test('a time without a zone is UTC', () => {
     String(expected),
   ];
   for (const text of texts) assert.equal(parseTimestamp(text, '--x'), expected, text);
-  assert.throws(() => parseTimestamp('yesterday', '--x'), /--x: "yesterday" is not a time/);
+  assert.throws(() => parseTimestamp('yesterday', '--x'), /--x: "yesterday" is not a valid timestamp/);
 });
 
 test('integers are validated against their range, and errors name the option', () => {

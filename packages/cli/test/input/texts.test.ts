@@ -58,7 +58,7 @@ test('lines are parsed into records with key separators, formats, null markers a
   assert.deepEqual(parsedLine({ format: '%k ⇒ %v\\n' }, 'é ⇒ y'), ['é', 'y']);
   assert.throws(() => parsedLine({ keySeparator: ':' }, 'none'), /no key separator/);
   assert.deepEqual(parsedLine({ keySeparator: ':', ignoresErrors: true }, 'none'), [null, 'none']);
-  assert.throws(() => lineParser({ format: '%k' }), /needs one %v/);
+  assert.throws(() => lineParser({ format: '%k' }), /requires exactly one %v/);
   assert.deepEqual(parseHeader('h:a:b'), { key: 'h', value: 'a:b' });
   const properties = ['parse.headers=true', 'parse.key=True', 'key.separator=|', 'headers.separator=;'];
   const none = { 'key-separator': undefined, format: undefined, 'null-marker': undefined };

@@ -71,7 +71,7 @@ test('a drain blocked by a broker that is down names it, and the cluster is repo
   assert.match(text, /^Even: +no: broker 4 still has 28 replica\(s\)$/m);
   assert.match(
     text,
-    /^waiting: orders-0 has 3 replica\(s\), one on broker 4, and only 2 .*, and 27 more are like it; start broker 3 again, or /m,
+    /^waiting: orders-0 has 3 replica\(s\), one on broker 4, and only 2 .*, and 27 more with the same problem; start broker 3 again, or /m,
   );
   assert.match(
     linesOf({ ...stuck, brokers: live, isPaused: true }).join(),
@@ -84,8 +84,8 @@ test('reassignments slowed down to protect producers are reported', () => {
   const drain = new Set([4]);
   const lines = linesOf({ topics, drain, pace: 1 / 8 });
   assert.deepEqual(lines, [
-    'waiting: 2 partition(s) of broker 4, for their turn, so that producers notice nothing; ' +
-      'more go together when producers write less',
+    'waiting: 2 partition(s) of broker 4, which are queued to protect produce latency; ' +
+      'more will run in parallel when the produce load drops',
   ]);
   assert.deepEqual(linesOf({ topics, drain, pace: 1 }), []);
   const ongoing = [{ topic: 'orders', partition: 0, replicas: [2, 4], adding: [2], removing: [4] }];

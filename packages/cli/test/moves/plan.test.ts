@@ -73,7 +73,7 @@ test('--from replaces replicas in place, alternating between targets, and keeps 
   assert.deepEqual(replaceBrokers(chosen, { from: [5], to: [4] }), []);
   assert.match(
     refusal(() => replaceBrokers(chosen, { from: [1], to: [3] })),
-    /^INVALID_REPLICA_ASSIGNMENT: orders-0 is on 1, 2, 3, so that broker 3 has a replica already; name another broker/,
+    /^INVALID_REPLICA_ASSIGNMENT: orders-0 is on 1, 2, 3, so broker 3 already has a replica; choose another broker/,
   );
 });
 
@@ -83,29 +83,29 @@ test('invalid reassignments are rejected with the value, the limit and a remedy'
   assert.equal(check('orders', [4, 5]), 'nothing is refused');
   assert.equal(
     check('orders:0', [9]),
-    'BROKER_ID_NOT_REGISTERED: broker 9 is not registered; there are 1, 2, 3, 4, 5, 6; see `jackdaw broker list`',
+    'BROKER_ID_NOT_REGISTERED: broker 9 is not registered; the brokers are 1, 2, 3, 4, 5, 6; see `jackdaw broker list`',
   );
   assert.equal(
     check('orders:0', [5, 6]),
-    'BROKER_NOT_AVAILABLE: broker 6 is down, and could take no replica; start it first, or choose among 1, 2, 3, 4, 5',
+    'BROKER_NOT_AVAILABLE: broker 6 is down and cannot receive replicas; start it first, or choose from 1, 2, 3, 4, 5',
   );
   assert.match(
     check('orders:0', [4]),
-    /^NOT_ENOUGH_REPLICAS: orders-0 would have 1 replica\(s\), and min.insync.replicas is 2; /,
+    /^NOT_ENOUGH_REPLICAS: orders-0 would have 1 replica\(s\), but min\.insync\.replicas is 2; /,
   );
   assert.match(
     check('payments', [5, 2]),
-    /^REASSIGNMENT_IN_PROGRESS: payments-0 is moving to 4,2 already; .*--replace.*--cancel/,
+    /^REASSIGNMENT_IN_PROGRESS: payments-0 is already being reassigned to 4,2; .*--replace.*--cancel/,
   );
   assert.match(check('nothing', [4]), /^UNKNOWN_TOPIC_OR_PARTITION: there is no topic nothing/);
   assert.match(check('orders:7', [4]), /^UNKNOWN_TOPIC_OR_PARTITION: orders has no partition 7: it has 3, from 0/);
   assert.match(
     refusal(() => parseSelection('orders:one')),
-    /^USAGE: "orders:one" names no partition/,
+    /^USAGE: "orders:one" is not a valid topic or partition/,
   );
   assert.match(
     refusal(() => parseBrokers('1,1', '--to')),
-    /^USAGE: --to: broker 1 is named twice/,
+    /^USAGE: --to: broker 1 is listed twice/,
   );
 });
 
@@ -119,7 +119,7 @@ test('kafka-reassign-partitions plans are parsed, and errors identify the invali
   assert.deepEqual(parsePlan(planText(plan)), plan);
   assert.deepEqual(parsePlan('{"partitions":[{"topic":"orders","partition":0,"replicas":[4,5]}]}'), plan);
   for (const [text, expected] of [
-    ['{', /^USAGE: the plan is not JSON/],
+    ['{', /^USAGE: the plan is not valid JSON/],
     ['[]', /not a JSON object/],
     ['{"version":2,"partitions":[]}', /version 2/],
     ['{"partitions":[]}', /no partitions/],
@@ -127,7 +127,7 @@ test('kafka-reassign-partitions plans are parsed, and errors identify the invali
       '{"partitions":[{"topic":"a","partition":0,"replicas":[1]},{"topic":"a","partition":"1"}]}',
       /partitions\[1\] .* not a number/,
     ],
-    ['{"partitions":[{"topic":"a","partition":0,"replicas":[1,1]}]}', /names a broker twice/],
+    ['{"partitions":[{"topic":"a","partition":0,"replicas":[1,1]}]}', /contains a duplicate broker id/],
     ['{"partitions":[{"topic":"a","partition":0,"replicas":[1],"log_dirs":["/data"]}]}', /log_dirs/],
     ['{"partitions":[{"topic":"a","partition":0,"replicas":[1]},{"topic":"a","partition":0,"replicas":[2]}]}', /a-0 twice/],
   ] as const) {

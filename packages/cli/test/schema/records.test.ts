@@ -71,11 +71,11 @@ test('a line that violates the schema is reported with its field, and later line
   await cluster.createTopic('strict');
   const args = ['produce', 'strict', '--value-schema', JSON.stringify(order)];
   const { code, stderr } = await run(args, `{"id":"x","note":null}\n${line}\n`);
-  assert.match(stderr, /line 1: the value does not fit its schema: id: expected a whole number of 64 bits, not "x"/);
+  assert.match(stderr, /line 1: the value does not match its schema: id: expected a 64-bit integer, not "x"/);
   assert.equal(code, 2);
   assert.equal(await consumed('strict'), '');
   const unknown = await run(['produce', 'strict', '--value-schema', 'missing.avsc'], '');
-  assert.match(unknown.stderr, /--value-schema: there is no file missing\.avsc/);
+  assert.match(unknown.stderr, /--value-schema: file not found: missing\.avsc/);
 });
 
 async function freePort(): Promise<number> {

@@ -39,7 +39,7 @@ test('imported users authenticate with their passwords, and overwrite existing u
 
   assert.match(await run('--dry-run'), /alice +SCRAM-SHA-512 +would be created\nbob .* not replaced\n.*weak: .*1 iterations/s);
   assert.deepEqual(await listUsers(admin, ['alice']), []);
-  assert.match(await run('--exclude', 'weak'), /alice +SCRAM-SHA-512 +created\n.*--replace gives them Kafka's\nexit 0/s);
+  assert.match(await run('--exclude', 'weak'), /alice +SCRAM-SHA-512 +created\n.*use --replace to overwrite them with Kafka's\nexit 0/s);
   const alice = await logIn('alice', 'hers');
   await logIn('bob', 'of here');
   await assert.rejects(logIn('bob', 'his'), /Authentication failed/);
@@ -50,7 +50,7 @@ test('imported users authenticate with their passwords, and overwrite existing u
   assert.match(await run('--replace', '-o', 'json'), /"same".*"replaced".*"UNACCEPTABLE_CREDENTIAL".*exit 4/s);
   await logIn('bob', 'his');
   await assert.rejects(logIn('bob', 'of here'), /Authentication failed/);
-  assert.match(await run('--only', 'nobody'), /leave none of the 3 user.*exit 1/s);
+  assert.match(await run('--only', 'nobody'), /match none of the 3 user.*exit 1/s);
 
   const many = Array.from({ length: 1_500 }, (_, i) => ({ name: `app-${i}`, credentials: [hers] }));
   assert.equal((await importUsers(admin, many)).filter(({ outcome }) => outcome === 'created').length, many.length);

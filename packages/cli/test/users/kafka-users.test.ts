@@ -42,7 +42,7 @@ test('users are read from a snapshot with any file name, and other record types 
   writeFileSync(file, Buffer.concat(snapshotBatches(values)));
   assert.deepEqual(passwordsIn(file), ['alice short', 'alice first', 'bob second']);
   assert.equal(readKafkaUsers([file]).writtenMs, Date.UTC(2026, 0, 2));
-  assert.match(refusalOf(file, writeSegment(directory, 0, [])), /copy: its name does not say at which offset/);
+  assert.match(refusalOf(file, writeSegment(directory, 0, [])), /copy: the snapshot's file name does not include its end offset/);
 });
 
 test('a directory yields the users of its latest snapshot plus later changes in the log', (context) => {
@@ -61,8 +61,8 @@ test('a directory yields the users of its latest snapshot plus later changes in 
   for (const paths of [[directory], [logDirectory], [newer, snapshot, older]]) {
     assert.deepEqual(passwordsIn(...paths), ['alice second', 'carol first']);
   }
-  assert.match(refusalOf(snapshot, newer), /13\.log: offsets 12 to 12 are in none of the files; give the directory/);
-  assert.match(refusalOf(older, newer), /10\.log: offsets 0 to 9 are in none of the files/);
+  assert.match(refusalOf(snapshot, newer), /13\.log: offsets 12 to 12 are missing from the files; specify/);
+  assert.match(refusalOf(older, newer), /10\.log: offsets 0 to 9 are missing from the files/);
 });
 
 test('records in a metadata transaction apply only if it is committed', (context) => {
@@ -78,13 +78,13 @@ test('a file that is not Kafka metadata is rejected with a hint', (context) => {
     writeFileSync(join(directory, 'file'), bytes);
     return refusalOf(join(directory, 'file'));
   };
-  assert.match(refusalOf(directory), /has no snapshot .* give the directory __cluster_metadata-0/);
-  assert.match(refusalOf(join(directory, 'none')), /none: there is no such file or directory; give/);
-  assert.match(refusalOfBytes(''), /its 0 bytes do not begin with a batch/);
-  assert.match(refusalOfBytes('0\n1\norders 0 1234567\n'), /its 21 bytes do not begin with a batch/);
-  for (const offset of [0, 500]) assert.match(refusalOfBytes(batch(offset, [Buffer.from('order')])), /the records of a topic/);
+  assert.match(refusalOf(directory), /has no snapshot .* specify the whole __cluster_metadata-0/);
+  assert.match(refusalOf(join(directory, 'none')), /none: no such file or directory; give/);
+  assert.match(refusalOfBytes(''), /its 0 bytes do not start with a Kafka record batch/);
+  assert.match(refusalOfBytes('0\n1\norders 0 1234567\n'), /its 21 bytes do not start with a Kafka record batch/);
+  for (const offset of [0, 500]) assert.match(refusalOfBytes(batch(offset, [Buffer.from('order')])), /a topic's records/);
   assert.match(refusalOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(9))])), /the batch at byte \d+ cannot be read/);
-  assert.match(refusalOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(0), 1)])), /has version 1; .* up to version 0/);
+  assert.match(refusalOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(0), 1)])), /has version 1, .* versions up to 0/);
 });
 
 test('a snapshot truncated at any position is rejected, and a corrupt byte never changes the users', (context) => {
@@ -93,7 +93,7 @@ test('a snapshot truncated at any position is rejected, and a corrupt byte never
   const { users } = readKafkaUsers([file]);
   for (let position = 0; position < whole.length; position++) {
     writeFileSync(file, whole.subarray(0, position));
-    assert.match(refusalOf(file), /cut off|do not begin with a batch/, `cut at ${position}`);
+    assert.match(refusalOf(file), /cut off|do not start with a Kafka record batch/, `cut at ${position}`);
     const damaged = Buffer.from(whole);
     damaged.writeUInt8(whole.readUInt8(position) ^ 0x41, position);
     writeFileSync(file, damaged);
@@ -105,5 +105,5 @@ test('a snapshot truncated at any position is rejected, and a corrupt byte never
 test('a segment that ends mid-batch is rejected, because that batch might delete a user', (context) => {
   const file = writeSegment(directoryFor(context), 0, [user('alice', first), removal('alice')]);
   writeFileSync(file, readFileSync(file).subarray(0, -1));
-  assert.match(refusalOf(file), /it is cut off: the \d+ bytes from byte \d+ on are no whole batch; copy the files again/);
+  assert.match(refusalOf(file), /it is truncated: the last \d+ bytes, from byte \d+, are not a complete batch; copy the files again/);
 });

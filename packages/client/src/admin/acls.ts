@@ -103,7 +103,7 @@ export async function deleteAcls(cluster: Cluster, filters: readonly AclFilter[]
 /** Describes an ACL, for example `User:alice may READ topic orders from *`. */
 export function aclText({ principal, permission, operation, resourceType, resourceName, patternType, host }: Acl): string {
   const resource = `${resourceType.toLowerCase().replaceAll('_', ' ')} ${resourceName}${patternType === 'PREFIXED' ? '…' : ''}`;
-  return `${principal} may ${permission === 'DENY' ? 'not ' : ''}${operation} ${resource} from ${host}`;
+  return `${principal} ${permission === 'DENY' ? 'is denied' : 'is allowed'} ${operation} on ${resource} from ${host}`;
 }
 
 function wireFilter(filter: AclFilter) {

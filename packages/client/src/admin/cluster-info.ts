@@ -71,7 +71,7 @@ export async function describeQuorum(cluster: Cluster): Promise<QuorumDescriptio
       const body = await cluster.callAny(apis.describeQuorum, draft);
       expectSuccess(body.errorCode, body.errorMessage);
       const partition = body.topics[0]?.partitions[0];
-      if (partition === undefined) throw new UnsupportedError('DescribeQuorum: the answer has no partition');
+      if (partition === undefined) throw new UnsupportedError('DescribeQuorum: the response has no partition');
       expectSuccess(partition.errorCode, partition.errorMessage);
       const { leaderId, leaderEpoch, highWatermark } = partition;
       const voters = partition.currentVoters.map(toReplica);

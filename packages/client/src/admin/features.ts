@@ -51,7 +51,7 @@ export async function describeFeatures(
   const draft = { clientSoftwareName: 'jackdaw-client', clientSoftwareVersion: '1' };
   const ask = (nodeId: number): Promise<ApiVersionsResponse> => cluster.callNode(nodeId, apis.apiVersions, draft);
   const byBroker = await askBrokers(cluster, live, { ask, what: 'describe the features', onSilent });
-  if (byBroker.size === 0) throw new ConnectionError('every broker', 'no broker has answered what it supports');
+  if (byBroker.size === 0) throw new ConnectionError('every broker', 'no broker reported its supported features');
   const responses = [...byBroker.values()];
   const newest = responses.reduce((a, b) => (b.finalizedFeaturesEpoch > a.finalizedFeaturesEpoch ? b : a));
   const finalized = new Map(newest.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]));

@@ -122,7 +122,7 @@ async function deniedAmong(cluster: Cluster, names: readonly string[]): Promise<
 function expectNoneDenied(names: readonly string[]): void {
   if (names.length === 0) return;
   const shown = names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '');
-  throw new KafkaError(denied, `you need DESCRIBE and DESCRIBE_CONFIGS on every mirrored topic, and lack them on ${shown}`);
+  throw new KafkaError(denied, `DESCRIBE and DESCRIBE_CONFIGS are required on every mirrored topic, but are missing on ${shown}`);
 }
 
 /** Returns the mirror's lag in offsets, or null until it is known for every partition. */

@@ -86,7 +86,7 @@ export async function listReassignments(cluster: Cluster): Promise<OngoingReassi
 export async function readBalancePace(cluster: Cluster): Promise<number | null> {
   const draft = { topics: [], wantsBalancePace: true };
   const { balancePace } = await cluster.retrying(() => cluster.callController(apis.listPartitionReassignments, draft), {
-    what: 'ask for the pace of moves',
+    what: 'get the reassignment rate',
   });
   return balancePace < 0 ? null : balancePace;
 }

@@ -58,7 +58,7 @@ async function listTopic(cluster: Cluster, name: string, limit: number): Promise
           const leader = await cluster.leaderOf(name, partition);
           return list(cluster, leader, { topics: [{ name, partitions: [partition] }], limit });
         },
-        { what: `list the records that wait in ${name}-${partition}` },
+        { what: `list the pending records in ${name}-${partition}` },
       ),
     ),
   );
@@ -123,8 +123,7 @@ async function changePartition(cluster: Cluster, { action, topic, partition, off
     const rejected = new Map(result?.refused.map((one) => [one.offset, one]));
     return offsets.map((offset) => {
       const { errorCode = 0, errorMessage = null } = rejected.get(offset) ?? {};
-      const more =
-        attempts > 1 && errorCode !== 0 ? '. An earlier attempt failed on its way, and may have done it all the same' : '';
+      const more = attempts > 1 && errorCode !== 0 ? '. An earlier attempt failed in transit, and may have succeeded' : '';
       return outcomeOf(nameOf(offset), errorCode, `${errorMessage ?? ''}${more}`);
     });
   };

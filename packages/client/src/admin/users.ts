@@ -76,7 +76,7 @@ export async function setPassword(cluster: Cluster, name: string, given: NewPass
 
 /** Deletes the user's credentials. Connections that are already authenticated stay open. */
 export async function deleteUser(cluster: Cluster, { name, mechanisms: known }: User): Promise<Outcome> {
-  let outcome = outcomeOf(name, ErrorCode.RESOURCE_NOT_FOUND, `there is no user ${name}`);
+  let outcome = outcomeOf(name, ErrorCode.RESOURCE_NOT_FOUND, `user ${name} does not exist`);
   for (const mechanism of Object.keys(known) as ScramMechanismName[]) {
     const deletion = { name, mechanism: mechanisms[mechanism] };
     [outcome = outcome] = await alter(cluster, { deletions: [deletion], upsertions: [] });

@@ -45,5 +45,5 @@ export function quorumRisk(voters: readonly number[], nodeCount: number): string
     voters.length === 1
       ? [`node ${voters[0]} is the only voter`, 'it stops']
       : [`nodes ${voters.join(' and ')} are the only voters`, 'one of them stops'];
-  return `${who}: when ${which}, nothing in the metadata can change until it is back, not even a leader`;
+  return `${who}: if ${which}, metadata changes and leader elections are blocked until it is back`;
 }

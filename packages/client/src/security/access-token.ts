@@ -48,7 +48,7 @@ async function askForToken({ url, clientId, clientSecret, scope, ca }: TokenSour
     ca,
   });
   const token: unknown = typeof answer === 'object' && answer !== null ? Reflect.get(answer, 'access_token') : undefined;
-  if (typeof token !== 'string' || token === '') throw new Error(`${new URL(url).origin} gave no access token`);
+  if (typeof token !== 'string' || token === '') throw new Error(`${new URL(url).origin} returned no access token`);
   const seconds: unknown = Reflect.get(answer as object, 'expires_in');
   return { token, lifetimeMs: typeof seconds === 'number' ? seconds * 1_000 : 0 };
 }

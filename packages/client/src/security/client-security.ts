@@ -79,7 +79,7 @@ function versions(properties: Properties): ConnectionOptions {
   const listed = (key: string): string[] => (properties.get(key) ?? '').split(',').flatMap((item) => item.trim() || []);
   const protocols = listed('ssl.enabled.protocols');
   const range = protocols.length === 0 ? {} : protocolRange(protocols);
-  if (range === null) throw new ClientSecurityError('ssl.enabled.protocols: it must have TLSv1.2 or TLSv1.3');
+  if (range === null) throw new ClientSecurityError('ssl.enabled.protocols must include TLSv1.2 or TLSv1.3');
   const suites = listed('ssl.cipher.suites').flatMap((name) => openSslCipher(name) ?? []);
   return { ...range, ...(suites.length === 0 ? {} : { ciphers: suites.join(':') }) };
 }
@@ -98,7 +98,7 @@ function textIn(properties: Properties, key: string): string | undefined {
 
 function existingFile(properties: Properties, key: string): string | undefined {
   const file = properties.get(key);
-  if (file !== undefined && !existsSync(file)) throw new ClientSecurityError(`${key}: there is no file ${file}`);
+  if (file !== undefined && !existsSync(file)) throw new ClientSecurityError(`${key}: file not found: ${file}`);
   return file;
 }
 
@@ -123,7 +123,7 @@ function saslOptions(properties: Properties, tls: ConnectionOptions | undefined)
   const password = options.get('password') ?? properties.get('sasl.password');
   if (username === undefined || password === undefined) {
     throw new ClientSecurityError(
-      'sasl.jaas.config: username and password are needed',
+      'sasl.jaas.config: username and password are required',
       'for example …LoginModule required username="u" password="p";',
     );
   }
@@ -154,10 +154,10 @@ function tokens(properties: Properties, options: ReadonlyMap<string, string>, tl
   const clientId = properties.get(`${credentials}.client.id`) ?? options.get('clientId');
   const clientSecret = properties.get(`${credentials}.client.secret`) ?? options.get('clientSecret');
   if (url === undefined || !URL.canParse(url)) {
-    throw new ClientSecurityError('sasl.oauthbearer.token.endpoint.url: OAUTHBEARER needs the URL that gives tokens');
+    throw new ClientSecurityError('sasl.oauthbearer.token.endpoint.url is required for OAUTHBEARER');
   }
   if (!url.startsWith('file:') && (clientId === undefined || clientSecret === undefined)) {
-    throw new ClientSecurityError(`${credentials}.client.id and .client.secret: OAUTHBEARER needs both`);
+    throw new ClientSecurityError(`${credentials}.client.id and .client.secret are both required for OAUTHBEARER`);
   }
   const scope = properties.get('sasl.oauthbearer.scope') ?? options.get('scope');
   const ca = Array.isArray(tls?.ca) ? tls.ca.map(String) : undefined;

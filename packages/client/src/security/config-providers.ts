@@ -114,8 +114,8 @@ export class ConfigProviders {
       case defaultClasses.get('directory'):
         return (argument) => fromDirectory(argument, this.#sources, param('allowed.paths'));
       default: {
-        const remedy = 'have the secret written to a file, and take it with FileConfigProvider or DirectoryConfigProvider';
-        return () => failure(`\${${name}:…}: ${classKey}=${className} is Java code, which cannot run here; ${remedy}`);
+        const remedy = 'write the secret to a file, and read it with FileConfigProvider or DirectoryConfigProvider';
+        return () => failure(`\${${name}:…}: ${classKey}=${className} is a Java class, which is not supported; ${remedy}`);
       }
     }
   }
@@ -129,11 +129,11 @@ export class ConfigProviders {
    * reference.
    */
   #whyUnknown(name: string, argument: string, isDeclared: boolean): string {
-    if (isDeclared) return `${providersKey}.${name}.class is not set; ${kafkasPackage}FileConfigProvider is one such class`;
-    if (!this.#hasDefaults) return `${providersKey} of the broker's own configuration names no provider ${name}`;
-    if (/^[-+?=]/.test(argument)) return `no shell reads this; write \${env:${name}}`;
-    const remedy = 'there are ${env:NAME}, ${file:/path:key} and ${directory:/path:file}, and those that config.providers names';
-    return `no provider is called ${name}; ${remedy}`;
+    if (isDeclared) return `${providersKey}.${name}.class is not set; for example, use ${kafkasPackage}FileConfigProvider`;
+    if (!this.#hasDefaults) return `provider ${name} is not listed in ${providersKey} in the broker's static configuration`;
+    if (/^[-+?=]/.test(argument)) return `shell variables are not expanded here; use \${env:${name}}`;
+    const remedy = 'use ${env:NAME}, ${file:/path:key}, ${directory:/path:file}, or a provider listed in config.providers';
+    return `unknown config provider ${name}; ${remedy}`;
   }
 }
 
@@ -151,7 +151,7 @@ function fromEnvironment(argument: string, { env }: ProviderSources, pattern: Pa
   const what = `\${env:${name}}`;
   if (pattern.value !== undefined) {
     const allowed = wholePattern(pattern.value);
-    if (allowed === null) return failure(`${what}: ${pattern.name}=${pattern.value} is an expression that cannot be read here`);
+    if (allowed === null) return failure(`${what}: ${pattern.name}=${pattern.value} is not a supported regular expression`);
     if (!allowed.test(name)) return failure(`${what}: ${pattern.name}=${pattern.value} does not allow it`);
   }
   const value = env[name];
@@ -178,7 +178,7 @@ function fromFile(argument: string, sources: ProviderSources, allowed: Param): F
     const text = secretIn({ what, path }, sources, allowed);
     if (!text.ok) return text;
     const parsed = parsePropertiesFile(text.value);
-    if (!parsed.ok) return failure(`${what}: ${path} is no properties file: ${parsed.error}`);
+    if (!parsed.ok) return failure(`${what}: ${path} is not a valid properties file: ${parsed.error}`);
     const entry = parsed.entries.findLast(({ name }) => name === key);
     return entry === undefined ? failure(`${what}: ${path} has no entry ${key}`) : { ok: true, value: entry.value };
   });
@@ -189,9 +189,10 @@ function fromFile(argument: string, sources: ProviderSources, allowed: Param): F
 function fromDirectory(argument: string, sources: ProviderSources, allowed: Param): Found {
   const what = `\${directory:${argument}}`;
   const places = placesIn(argument);
-  if (places.length === 0) return failure(`${what}: it must be a directory and a file in it, as \${directory:/path:file}`);
+  if (places.length === 0) return failure(`${what}: expected a directory and a file name, as in \${directory:/path:file}`);
   const files = places.map(({ path, key }): Found => {
-    if (key === '' || /[/\\]/.test(key) || key === '..') return failure(`${what}: ${key || 'nothing'} is no name of a file`);
+    if (key === '' || /[/\\]/.test(key) || key === '..')
+      return failure(`${what}: ${key || 'an empty string'} is not a valid file name`);
     return secretIn({ what, path: `${path}/${key}` }, sources, allowed);
   });
   return firstGood(files);
@@ -213,7 +214,7 @@ function placesIn(argument: string): Place[] {
 }
 
 function firstGood(found: readonly Found[]): Found {
-  return found.find(({ ok }) => ok) ?? found[0] ?? failure('there is nothing to look for');
+  return found.find(({ ok }) => ok) ?? found[0] ?? failure('the reference is empty');
 }
 
 /** Reads a secret from a file, dropping the trailing newline. */

@@ -52,19 +52,19 @@ export function readValue(bytes: Buffer): DerValue {
 
 export function expectTag(value: DerValue | undefined, tag: number): DerValue {
   if (value?.tag === tag) return value;
-  throw new DerError(`a value with tag ${tag} is expected, not ${value?.tag ?? 'the end'}`);
+  throw new DerError(`expected a value with tag ${tag}, but found ${value?.tag ?? 'the end'}`);
 }
 
 /** Returns the elements of a sequence, set or other constructed value. */
 export function partsOf(value: DerValue | undefined): DerValue[] {
-  if (value === undefined || (value.tag & constructedBit) === 0) throw new DerError('a value with parts is expected');
+  if (value === undefined || (value.tag & constructedBit) === 0) throw new DerError('expected a constructed value');
   return readValues(value.contents);
 }
 
 /** Reads an INTEGER of up to six bytes, such as an iteration count. */
 export function smallInteger(value: DerValue | undefined): number {
   const { contents } = expectTag(value, tags.integer);
-  if (contents.length === 0 || contents.length > 6) throw new DerError('a small integer is expected');
+  if (contents.length === 0 || contents.length > 6) throw new DerError('expected a small integer');
   return contents.readIntBE(0, contents.length);
 }
 
@@ -92,7 +92,7 @@ export function octets(value: DerValue | undefined): Buffer {
 function valueAt(bytes: Buffer, at: number): DerValue {
   const tag = bytes[at];
   const first = bytes[at + 1];
-  if (tag === undefined || first === undefined || (tag & 0x1f) === 0x1f) throw new DerError('the bytes end within a value');
+  if (tag === undefined || first === undefined || (tag & 0x1f) === 0x1f) throw new DerError('a value is truncated');
   let length = first;
   let start = at + 2;
   if (first >= 0x80) {
@@ -102,7 +102,7 @@ function valueAt(bytes: Buffer, at: number): DerValue {
     start += lengthBytes;
   }
   const end = start + length;
-  if (end > bytes.length) throw new DerError('a value is longer than what is there');
+  if (end > bytes.length) throw new DerError("a value's length exceeds the remaining bytes");
   return { tag, contents: bytes.subarray(start, end), whole: bytes.subarray(at, end) };
 }
 

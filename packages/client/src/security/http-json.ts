@@ -39,7 +39,7 @@ export async function requestJson(request: JsonRequest): Promise<unknown> {
   try {
     return JSON.parse(text);
   } catch {
-    throw new HttpError(`${url.origin}${url.pathname} did not answer with JSON`, 0);
+    throw new HttpError(`${url.origin}${url.pathname} did not respond with JSON`, 0);
   }
 }
 
@@ -73,7 +73,7 @@ async function textOf(response: IncomingMessage): Promise<string> {
     length += chunk.length;
     if (length > maxAnswerBytes) {
       response.destroy();
-      throw new Error(`the answer has more than ${maxAnswerBytes} bytes`);
+      throw new Error(`the response has more than ${maxAnswerBytes} bytes`);
     }
     chunks.push(chunk);
   }

@@ -22,8 +22,8 @@ export function parseJaasLine(text: string): LoginModule {
   const modules: LoginModule[] = [];
   while (!tokens.isAtEnd) modules.push(moduleOf(tokens));
   const [module] = modules;
-  if (module === undefined) throw new JaasError('it names no login module');
-  if (modules.length > 1) throw new JaasError(`it has ${modules.length} login modules, and must have one`);
+  if (module === undefined) throw new JaasError('no login module is specified');
+  if (modules.length > 1) throw new JaasError(`expected one login module, but found ${modules.length}`);
   return module;
 }
 
@@ -113,7 +113,7 @@ function tokensOf(text: string): Token[] {
   const reader = new RegExp(pattern);
   while (reader.lastIndex < text.length) {
     const match = reader.exec(text);
-    if (match === null) throw new JaasError(`line ${line}: a quotation mark or a comment has no end`);
+    if (match === null) throw new JaasError(`line ${line}: unterminated string or comment`);
     const [whole, double, single, word, sign] = match;
     const quoted = double ?? single;
     if (quoted !== undefined) tokens.push({ text: unescaped(quoted), isSign: false, line });

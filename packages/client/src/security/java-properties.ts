@@ -45,7 +45,7 @@ export function expandJavaProperties(text: string, env: Env, resolve: (text: str
     error ??=
       other?.ok === false
         ? other.error
-        : 'it names a Java property that is not set; add -DNAME=… to KAFKA_OPTS, or write ${env:NAME}';
+        : 'it refers to a Java system property that is not set; add -DNAME=… to KAFKA_OPTS, or use ${env:NAME}';
     return '';
   });
   return error === null ? { ok: true, value, isSame: value === text } : { ok: false, error };

@@ -19,7 +19,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword = pa
   const input = new Input(bytes.subarray(0, bytes.length - digestBytes));
   input.number();
   const version = input.number();
-  if (version !== 1 && version !== 2) throw new DerError(`version ${version} of JKS is unknown`);
+  if (version !== 1 && version !== 2) throw new DerError(`unsupported JKS version ${version}`);
   const keys: Buffer[] = [];
   const trusted: Buffer[] = [];
   const others: Buffer[] = [];
@@ -37,14 +37,14 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword = pa
       const encrypted = input.take(input.number());
       for (let chain = input.number(); chain > 0; chain--) others.push(certificate());
       if (keyPassword !== null) keys.push(decryptKey(encrypted, keyPassword));
-    } else throw new DerError(`entries of kind ${tag} are unknown`);
+    } else throw new DerError(`unsupported entry type ${tag}`);
   }
   return { keys, trusted, others };
 }
 
 function checkWhole(bytes: Buffer, password: string): void {
   const end = bytes.length - digestBytes;
-  if (end < 0) throw new DerError('the store is cut off');
+  if (end < 0) throw new DerError('the keystore is truncated');
   const digest = createHash('sha1').update(utf16(password)).update(whitener).update(bytes.subarray(0, end)).digest();
   if (!timingSafeEqual(digest, bytes.subarray(end))) throw new DerError('wrong password');
 }
@@ -65,7 +65,7 @@ function decryptKey(encryptedInfo: Buffer, password: string): Buffer {
   }
   const check = createHash('sha1').update(secret).update(plain).digest();
   const expected = protectedKey.subarray(-digestBytes);
-  if (expected.length !== digestBytes || !timingSafeEqual(check, expected)) throw new DerError('wrong password of the key');
+  if (expected.length !== digestBytes || !timingSafeEqual(check, expected)) throw new DerError('wrong key password');
   return plain;
 }
 
@@ -91,7 +91,7 @@ class Input {
 
   take(length: number): Buffer {
     const end = this.#at + length;
-    if (end > this.#bytes.length) throw new DerError('the store is cut off');
+    if (end > this.#bytes.length) throw new DerError('the keystore is truncated');
     const taken = this.#bytes.subarray(this.#at, end);
     this.#at = end;
     return taken;

@@ -42,7 +42,7 @@ const maxStoreBytes = 16 * 1024 * 1024;
 
 /** Reads a keystore in any supported format. Throws {@link KeyStoreError} if it cannot be used. */
 export function readKeyStore(bytes: Buffer, passwords: StorePasswords): KeyStore {
-  if (bytes.length > maxStoreBytes) throw new KeyStoreError(`it has ${bytes.length} bytes: no key store is that large`);
+  if (bytes.length > maxStoreBytes) throw new KeyStoreError(`it has ${bytes.length} bytes, which is too large for a keystore`);
   try {
     return assembled(storedKeys(bytes, passwords));
   } catch (error) {
@@ -86,10 +86,10 @@ function isEncryptedPem(block: string): boolean {
 function storedKeys(bytes: Buffer, { store, key }: StorePasswords): StoredKeys {
   const magic = bytes.length >= 4 ? bytes.readUInt32BE(0) : 0;
   if (magic === jksMagic) return readJks(bytes, store, key ?? store);
-  if (magic === jceksMagic) throw new KeyStoreError(`JCEKS stores are not read here; convert it: ${conversion}`);
+  if (magic === jceksMagic) throw new KeyStoreError(`JCEKS keystores are not supported; convert it: ${conversion}`);
   if (bytes.includes('-----BEGIN')) return storedPem(bytes.toString('utf8'), key ?? store);
   if (bytes[0] === 0x30) return readWithEither(bytes, store ?? '', key);
-  throw new KeyStoreError(`it is neither PEM nor PKCS#12 nor JKS; convert it: ${conversion}`);
+  throw new KeyStoreError(`it is not in PEM, PKCS#12 or JKS format; convert it: ${conversion}`);
 }
 
 /**
@@ -114,13 +114,13 @@ function storedPem(text: string, password: string | null): StoredKeys {
     if (label.endsWith('PRIVATE KEY')) keys.push(keyInPem(block, password));
     else if (/^(X509 |TRUSTED )?CERTIFICATE$/.test(label)) others.push(Buffer.from(body, 'base64'));
   }
-  if (keys.length + others.length === 0) throw new KeyStoreError('there is no certificate and no key in it');
+  if (keys.length + others.length === 0) throw new KeyStoreError('it contains no certificate and no key');
   return { keys, trusted: [], others };
 }
 
 function keyInPem(block: string, password: string | null): Buffer {
   const isEncrypted = isEncryptedPem(block);
-  if (isEncrypted && password === null) throw new KeyStoreError('its key is encrypted, and no password is given');
+  if (isEncrypted && password === null) throw new KeyStoreError('its key is encrypted, but no password is set');
   if (!isEncrypted || password === null) return createPrivateKey(block).export({ type: 'pkcs8', format: 'der' });
   try {
     return createPrivateKey({ key: block, passphrase: password }).export({ type: 'pkcs8', format: 'der' });
@@ -134,7 +134,7 @@ function keyInPem(block: string, password: string | null): Buffer {
 function oldKeyInPem(block: string, password: string): Buffer {
   const convert = `convert it: ${keyConversion}`;
   const dekInfo = /^DEK-Info: *([\w-]{1,40})/m.exec(block)?.[1];
-  if (dekInfo !== undefined) throw new KeyStoreError(`its key is encrypted with ${dekInfo}, which is not read here; ${convert}`);
+  if (dekInfo !== undefined) throw new KeyStoreError(`its key is encrypted with ${dekInfo}, which is not supported; ${convert}`);
   const [algorithm, encrypted] = partsOf(readValue(Buffer.from(block.replaceAll(/-----[^-]+-----/g, ''), 'base64')));
   try {
     const key = decryptByPassword(algorithm, octets(encrypted), password);
@@ -175,7 +175,7 @@ function assembled({ keys, trusted, others }: StoredKeys): KeyStore {
 
 function chainOf(key: KeyObject, certificates: readonly X509Certificate[]): X509Certificate[] {
   const own = certificates.find((certificate) => certificate.checkPrivateKey(key));
-  if (own === undefined) throw new KeyStoreError('no certificate in it belongs to its key');
+  if (own === undefined) throw new KeyStoreError('none of its certificates matches its key');
   const chain = [own];
   for (let last = own; !last.checkIssued(last);) {
     const issuer = certificates.find((candidate) => !chain.includes(candidate) && last.checkIssued(candidate));

@@ -64,7 +64,7 @@ export function decryptByPassword(algorithm: DerValue | undefined, encrypted: Bu
   const oldest = pbes1.get(id);
   if (oldest !== undefined) return decryptPbes1(partsOf(parameters), encrypted, { ...oldest, password });
   const old = oldSchemes.get(id);
-  if (old === undefined) throw new UnknownSchemeError(`encryption scheme ${id} is unknown`);
+  if (old === undefined) throw new UnknownSchemeError(`unsupported encryption scheme ${id}`);
   const [salt, iterations] = partsOf(parameters);
   const derivation = { password, salt: octets(salt), iterations: countOf(iterations), hash: 'sha1' };
   const key = derivePkcs12({ ...derivation, purpose: purposes.key, bytes: old.keyBytes });
@@ -91,14 +91,14 @@ function decryptPbes1(
 
 function decryptPbes2([derivation, encryption]: readonly DerValue[], encrypted: Buffer, password: string): Buffer {
   const [derivationId, derivationParameters] = partsOf(derivation);
-  if (oidText(derivationId) !== pbkdf2) throw new UnknownSchemeError('only PBKDF2 is known for deriving keys from passwords');
+  if (oidText(derivationId) !== pbkdf2) throw new UnknownSchemeError('only PBKDF2 key derivation is supported');
   const [salt, iterations, ...others] = partsOf(derivationParameters);
   const prf = others.find(({ tag }) => tag === tags.sequence);
   const hash = prf === undefined ? 'sha1' : pseudorandomHashes.get(oidText(partsOf(prf)[0]));
   const [cipherId, iv] = partsOf(encryption);
   const cipher = ciphers.get(oidText(cipherId));
   if (hash === undefined || cipher === undefined)
-    throw new UnknownSchemeError('the hash or the cipher of an encrypted part is unknown');
+    throw new UnknownSchemeError('an encrypted entry uses an unsupported hash or cipher');
   const key = pbkdf2Sync(password, octets(salt), countOf(iterations), cipher.keyBytes, hash);
   return decipher(cipher.name, { key, iv: octets(iv) }, encrypted);
 }
@@ -106,7 +106,7 @@ function decryptPbes2([derivation, encryption]: readonly DerValue[], encrypted: 
 function countOf(iterations: DerValue | undefined): number {
   const count = smallInteger(iterations);
   if (count >= 1 && count <= maxIterations) return count;
-  throw new DerError(`${count} iterations; at most ${maxIterations} are taken`);
+  throw new DerError(`${count} iterations exceed the limit of ${maxIterations}`);
 }
 
 function decipher(name: string, { key, iv }: { key: Buffer; iv: Buffer }, encrypted: Buffer): Buffer {

@@ -32,7 +32,7 @@ const maxDepth = 8;
 export function readPkcs12(bytes: Buffer, password: string, keyPassword = password): StoredKeys {
   const [, authSafe, mac] = partsOf(readValue(bytes));
   const [type, wrapped] = partsOf(authSafe);
-  if (oidText(type) !== contentTypes.data) throw new DerError('a store that is signed with a public key is not known here');
+  if (oidText(type) !== contentTypes.data) throw new DerError('keystores that are signed with a public key are not supported');
   const content = octets(partsOf(wrapped)[0]);
   if (mac !== undefined) checkMac(partsOf(mac), content, password);
   const found: Found = { keys: [], trusted: [], others: [] };
@@ -50,10 +50,10 @@ function safeContents(part: DerValue, password: string): Buffer {
   const [type, wrapped] = partsOf(part);
   const [inner] = partsOf(wrapped);
   if (oidText(type) === contentTypes.data) return octets(inner);
-  if (oidText(type) !== contentTypes.encrypted) throw new DerError('a part of the store is of an unknown kind');
+  if (oidText(type) !== contentTypes.encrypted) throw new DerError('the keystore has an entry of an unsupported type');
   const [, encryptedContent] = partsOf(inner);
   const [, algorithm, encrypted] = partsOf(encryptedContent);
-  if (encrypted === undefined) throw new DerError('an encrypted part of the store is empty');
+  if (encrypted === undefined) throw new DerError('the keystore has an empty encrypted entry');
   // The content is tagged [0] IMPLICIT. Old keystores split it into chunks.
   const isInPieces = encrypted.tag === 0xa0;
   const joined = isInPieces ? Buffer.concat(partsOf(encrypted).map(octets)) : encrypted.contents;
@@ -61,7 +61,7 @@ function safeContents(part: DerValue, password: string): Buffer {
 }
 
 function readBags(contents: Buffer, found: Found, { keyPassword, depth }: { keyPassword: string; depth: number }): void {
-  if (depth > maxDepth) throw new DerError('the parts of the store are nested too deeply');
+  if (depth > maxDepth) throw new DerError("the keystore's entries are nested too deeply");
   for (const bag of partsOf(readValue(contents))) {
     const [type, wrapped, attributes] = partsOf(bag);
     const [value] = partsOf(wrapped);

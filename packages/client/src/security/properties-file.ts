@@ -21,7 +21,7 @@ export function parsePropertiesFile(text: string): ParsedFile {
     const windowsPath = windowsPathIn(value);
     if (windowsPath !== null) {
       const hint = `write ${windowsPath.replaceAll('\\', '/')}`;
-      return { ok: false, error: `line ${line}: a backslash begins an escape here, not a directory; ${hint}` };
+      return { ok: false, error: `line ${line}: a backslash starts an escape sequence, and is not a path separator; ${hint}` };
     }
     const unescapedName = unescape(name);
     const unescapedValue = unescape(value);

@@ -67,10 +67,10 @@ test('config.providers names the providers, and their parameters restrict them',
   assert.match(errorOf('${secrets:/s/admin:x}', named), /secrets\.param\.allowed\.paths=\/p,\/other does not allow \/s\/admin/);
   assert.match(errorOf('${secrets:/p/../s/admin}', named), /does not allow/);
   assert.match(errorOf('${dir:/sibling:admin}', named), /does not allow \/sibling\/admin/);
-  assert.match(errorOf('${dir:/s:../p}', named), /is no name of a file/);
+  assert.match(errorOf('${dir:/s:../p}', named), /is not a valid file name/);
   assert.match(errorOf('${vars:SECRET}', named), /allowlist\.pattern=HO\.\+ does not allow it/);
   const java = { ...named, 'config.providers.vars.param.allowlist.pattern': String.raw`(?i)\Qx\E` };
-  assert.match(errorOf('${vars:HOST}', java), /cannot be read here/);
+  assert.match(errorOf('${vars:HOST}', java), /is not a supported regular expression/);
 });
 
 test('an unresolvable reference causes an error with a remedy that does not leak the password', () => {
@@ -79,11 +79,11 @@ test('an unresolvable reference causes an error with a remedy that does not leak
   assert.match(errorOf('${file:/none:x}'), /cannot read \/none \(ENOENT\)/);
   assert.match(errorOf('${file:/p:none}'), /\/p has no entry none/);
   assert.match(errorOf('${directory:/s}'), /\$\{directory:\/path:file\}/);
-  assert.match(errorOf('${HOST:-localhost}'), /no shell reads this; write \$\{env:HOST\}/);
-  assert.match(errorOf('${vault:x:y}', vault), /com\.example\.VaultConfigProvider is Java code.*FileConfigProvider/);
+  assert.match(errorOf('${HOST:-localhost}'), /shell variables are not expanded here; use \$\{env:HOST\}/);
+  assert.match(errorOf('${vault:x:y}', vault), /com\.example\.VaultConfigProvider is a Java class.*FileConfigProvider/);
   assert.match(errorOf('${new:x:y}', vault), /config\.providers\.new\.class is not set/);
   const unknown = errorOf('abc${d:hunter2}');
-  assert.match(unknown, /no provider is called d; there are \$\{env:NAME\}/);
+  assert.match(unknown, /unknown config provider d; use \$\{env:NAME\}/);
   assert.doesNotMatch(unknown, /hunter2|abc/);
 });
 
@@ -133,6 +133,6 @@ test('JAAS files expand the system properties set in KAFKA_OPTS and similar vari
     return expanded.ok ? expanded.value : expanded.error;
   };
   assert.equal(value('<${admin.password}> ${/} ${{a}} ${env:HOST} ${'), '<right> / ${{a}} b1.example ${');
-  assert.match(value('${none}'), /names a Java property that is not set; add -DNAME=… to KAFKA_OPTS/);
-  assert.match(value('${vault:x}'), /no provider is called vault/);
+  assert.match(value('${none}'), /refers to a Java system property that is not set; add -DNAME=… to KAFKA_OPTS/);
+  assert.match(value('${vault:x}'), /unknown config provider vault/);
 });

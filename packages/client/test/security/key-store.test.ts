@@ -56,7 +56,7 @@ test('keys encrypted by old OpenSSL versions can be read', () => {
 
 test('the error for an unsupported encryption scheme includes the conversion command', () => {
   const open = (bytes: Buffer) => (): unknown => readKeyStore(bytes, { store: 'changeit', key: null });
-  assert.throws(open(bytesOf('unread.pem')), /encrypted with DES-CBC, which is not read here; convert it: openssl pkcs8 -topk8/);
+  assert.throws(open(bytesOf('unread.pem')), /encrypted with DES-CBC, which is not supported; convert it: openssl pkcs8 -topk8/);
   const md5AndDes = Buffer.from('06092a864886f70d010503', 'hex');
   const [store, key] = [
     bytesOf('old-des.p12'),
@@ -75,7 +75,7 @@ test('a JKS trust store opens without its password, as in Java', () => {
 
 test('the error for an unsupported format includes the conversion command', () => {
   const open = (bytes: Buffer) => (): unknown => readKeyStore(bytes, { store: 'x', key: null });
-  assert.throws(open(Buffer.from('hello, world')), /neither PEM nor PKCS#12 nor JKS.*keytool -importkeystore/);
+  assert.throws(open(Buffer.from('hello, world')), /not in PEM, PKCS#12 or JKS format.*keytool -importkeystore/);
   assert.throws(open(Buffer.from('cececece00000002', 'hex')), /JCEKS.*keytool/);
   assert.throws(() => readPem('-----BEGIN NOTHING-----\n-----END NOTHING-----', null), /no certificate and no key/);
 });

@@ -61,10 +61,11 @@ export function checkRecords(records: Uint8Array, header: BatchHeader, rules: Re
     cursor.advance();
     headersCount += cursor.headersCount;
     if (index + headersCount >= maxRecordsAndHeaders) return tooManyRecords();
-    if (cursor.offsetDelta !== index) invalidRecord(`record ${index} of the batch has the offset delta ${cursor.offsetDelta}`);
+    if (cursor.offsetDelta !== index)
+      invalidRecord(`record ${index} of the batch has an invalid offset delta ${cursor.offsetDelta}`);
     const timestamp = batchTimestamp ?? baseTimestamp + cursor.timestampDelta;
     if (rules.isCompacted && cursor.keyLength < 0) {
-      faults.add(ErrorCode.INVALID_RECORD, index, 'a record of a compacted topic needs a key');
+      faults.add(ErrorCode.INVALID_RECORD, index, 'a compacted topic cannot accept a record without a key');
     } else if (!isTimestampAllowed(timestamp, header, rules)) {
       faults.add(ErrorCode.INVALID_TIMESTAMP, index, timestampFault(timestamp, rules));
     }
@@ -73,7 +74,7 @@ export function checkRecords(records: Uint8Array, header: BatchHeader, rules: Re
       offsetOfMaxTimestamp = index;
     }
   }
-  if (!cursor.isAtEnd()) invalidRecord(`the batch has bytes behind its ${recordsCount} records`);
+  if (!cursor.isAtEnd()) invalidRecord(`the batch has trailing bytes after its ${recordsCount} records`);
   return faults.refusal() ?? { maxTimestamp, offsetOfMaxTimestamp };
 }
 

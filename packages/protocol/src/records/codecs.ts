@@ -44,7 +44,7 @@ export class DecompressedTooLargeError extends Error {
   readonly sizeBytes: number;
 
   constructor(codec: CodecId, maxBytes: number, sizeBytes = maxBytes + 1) {
-    super(`${codecNames[codec]} data inflates to more than ${maxBytes} bytes`);
+    super(`${codecNames[codec]} data decompresses to more than ${maxBytes} bytes`);
     this.maxBytes = maxBytes;
     this.sizeBytes = Math.max(sizeBytes, maxBytes + 1);
   }

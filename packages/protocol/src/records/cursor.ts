@@ -45,12 +45,12 @@ export class RecordCursor implements ByteCursor {
     this.recordStart = this.position;
     const length = readVarint(this);
     if (length < 0 || length > dataEnd - this.position) {
-      invalidRecord(`a record claims ${length} bytes where ${dataEnd - this.position} are left`);
+      invalidRecord(`a record declares ${length} bytes, but only ${dataEnd - this.position} remain`);
     }
     this.recordEnd = this.end = this.position + length;
     this.#readBody();
     if (this.position !== this.recordEnd) {
-      invalidRecord(`a record of ${length} bytes has content that ends ${this.recordEnd - this.position} bytes before its end`);
+      invalidRecord(`a record of ${length} bytes has ${this.recordEnd - this.position} trailing bytes`);
     }
     this.end = dataEnd;
   }
@@ -71,7 +71,7 @@ export class RecordCursor implements ByteCursor {
   }
 
   #readBody(): void {
-    if (this.position >= this.recordEnd) invalidRecord('a record without content');
+    if (this.position >= this.recordEnd) invalidRecord('a record is empty');
     this.attributes = this.bytes[this.position++] as number;
     this.timestampDelta = readVarlong(this);
     this.offsetDelta = readVarint(this);
@@ -80,11 +80,11 @@ export class RecordCursor implements ByteCursor {
     this.valueLength = this.#skipNullable('value');
     this.valuePosition = this.position - Math.max(this.valueLength, 0);
     const count = readVarint(this);
-    if (count < 0 || count > this.recordEnd - this.position) invalidRecord(`a record claims ${count} headers`);
+    if (count < 0 || count > this.recordEnd - this.position) invalidRecord(`a record has an invalid header count ${count}`);
     this.headersCount = count;
     this.headersPosition = this.position;
     for (let index = 0; index < count; index++) {
-      if (this.#skipNullable('header key') < 0) invalidRecord('a record header without a key');
+      if (this.#skipNullable('header key') < 0) invalidRecord('a record header has a null key');
       this.#skipNullable('header value');
     }
   }
@@ -92,7 +92,7 @@ export class RecordCursor implements ByteCursor {
   /** Skips a length-prefixed field and returns its length, or -1 for null. */
   #skipNullable(what: string): number {
     const length = readVarint(this);
-    if (length < -1 || length > this.recordEnd - this.position) invalidRecord(`a record ${what} claims ${length} bytes`);
+    if (length < -1 || length > this.recordEnd - this.position) invalidRecord(`a record ${what} has an invalid length ${length}`);
     if (length > 0) this.position += length;
     return length;
   }

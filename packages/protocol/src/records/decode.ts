@@ -46,7 +46,7 @@ export function decodeRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeL
   const bytes = uncompressedRecords(batch, codecs, limits);
   const count = batchRecordsCount(batch, 0);
   // A record takes at least 7 bytes, so reject an impossible count before allocating anything.
-  if (count < 0 || count > bytes.length) invalidRecord(`a batch claims ${count} records in ${bytes.length} bytes`);
+  if (count < 0 || count > bytes.length) invalidRecord(`a batch declares ${count} records, but has only ${bytes.length} bytes`);
   const baseOffset = batchBaseOffset(batch, 0);
   const baseTimestamp = batchBaseTimestamp(batch, 0);
   const appendTime = batchTimestampType(batch, 0) === 'LogAppendTime' ? batchMaxTimestamp(batch, 0) : undefined;
@@ -62,7 +62,7 @@ export function decodeRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeL
       headers: readHeaders(cursor),
     });
   }
-  if (!cursor.isAtEnd()) invalidRecord(`a batch has bytes behind its ${count} records`);
+  if (!cursor.isAtEnd()) invalidRecord(`a batch has trailing bytes after its ${count} records`);
   return records;
 }
 
@@ -93,10 +93,10 @@ export function decodeRecordsAt(
 
 /** Returns the batch's record bytes: a view if they are uncompressed, and a decompressed copy otherwise. */
 export function uncompressedRecords(batch: Uint8Array, codecs: Codecs, limits: DecodeLimits): Uint8Array {
-  if (batch.length < bytesUpToMagic) corruptRecord(`${batch.length} bytes are no batch`);
+  if (batch.length < bytesUpToMagic) corruptRecord(`${batch.length} bytes are too few for a batch`);
   expectCurrentBatch(batch, 0);
   const size = batchSizeInBytes(batch, 0);
-  if (size > batch.length) corruptRecord(`a batch of ${size} bytes is cut off after ${batch.length}`);
+  if (size > batch.length) corruptRecord(`a batch of ${size} bytes is truncated after ${batch.length}`);
   const records = batch.subarray(batchHeaderBytes, size);
   const codec = batchCodec(batch, 0);
   if (codec === codecNone) return records;

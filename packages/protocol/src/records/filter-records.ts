@@ -51,7 +51,7 @@ interface Range {
 export function filterRecords(batch: Uint8Array, filter: RecordFilter): Uint8Array | null {
   const records = uncompressedRecords(batch, filter.codecs, filter.limits);
   const count = batchRecordsCount(batch, 0);
-  if (count < 0) invalidRecord(`a batch claims ${count} records`);
+  if (count < 0) invalidRecord(`a batch has an invalid record count ${count}`);
   const cursor = new RecordCursor(records);
   const retained: Range[] = [];
   let hasTombstone = filter.mayGo === true;

@@ -107,7 +107,7 @@ function expectOneBatch(bytes: Uint8Array, options: ValidateOptions): number | R
     return refuse(ErrorCode.INVALID_RECORD, `message format ${magic} is not accepted, only record batches of magic 2`);
   }
   if (options.requestVersion !== undefined && options.requestVersion < 7 && batchCodec(bytes, 0) === codecZstd) {
-    return refuse(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, 'zstd needs version 7 of the produce request or newer');
+    return refuse(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, 'zstd requires Produce version 7 or later');
   }
   // As in Kafka, an incomplete second batch is dropped, and a complete one is rejected.
   if (endOfBatch(bytes, end) >= 0) {
@@ -168,9 +168,12 @@ function checkHeader(header: BatchHeader, options: ValidateOptions): RefusedBatc
   const { lastOffsetDelta, recordsCount, producerId } = header;
   if (lastOffsetDelta < 0)
     return refuse(ErrorCode.INVALID_RECORD, `the batch has an invalid last offset delta ${lastOffsetDelta}`);
-  if (recordsCount <= 0) return refuse(ErrorCode.INVALID_RECORD, `the batch claims ${recordsCount} records`);
+  if (recordsCount <= 0) return refuse(ErrorCode.INVALID_RECORD, `the batch has an invalid record count ${recordsCount}`);
   if (lastOffsetDelta + 1 !== recordsCount) {
-    return refuse(ErrorCode.INVALID_RECORD, `the batch spans ${lastOffsetDelta + 1} offsets but claims ${recordsCount} records`);
+    return refuse(
+      ErrorCode.INVALID_RECORD,
+      `the batch spans ${lastOffsetDelta + 1} offsets but declares ${recordsCount} records`,
+    );
   }
   if (header.isControl) return refuse(ErrorCode.INVALID_RECORD, 'clients are not allowed to write control records');
   if (!Number.isSafeInteger(producerId)) return refuse(ErrorCode.INVALID_RECORD, `the producer id ${producerId} is out of range`);

@@ -25,7 +25,7 @@ export class Budget {
   /** Enters one recursion level. Each call must be paired with {@link leave}, unless an error is thrown. */
   enter(): void {
     this.spend(1);
-    if (++this.#level > maxLevels) throw new BudgetExceededError(`${this.#work} goes deeper than ${maxLevels} levels`);
+    if (++this.#level > maxLevels) throw new BudgetExceededError(`${this.#work} exceeds ${maxLevels} levels of nesting`);
   }
 
   leave(): void {

@@ -85,7 +85,7 @@ function sentencesOf(verdict: Verdict): string[] {
   const seen = new Set([verdict]);
   for (const { problems, broken } of seen) {
     for (const { place, tell } of problems) {
-      if (sentences.size >= maxProblems) return [...sentences, 'there are more problems'];
+      if (sentences.size >= maxProblems) return [...sentences, 'further incompatibilities are omitted'];
       sentences.add(`${pathOf(place)}: ${tell()}`);
     }
     for (const part of broken) seen.add(part);
@@ -144,7 +144,7 @@ function compare(pair: Pair, verdict: Verdict, comparison: Comparison): void {
     compareSymbols({ reader, writer, place }, verdict, comparison);
   } else if (reader.type === 'fixed' && writer.type === 'fixed') {
     compareNames({ reader, writer, place }, verdict);
-    const tell = () => `${nameOf(reader)} has ${reader.size} bytes, and the writer's ${writer.size}`;
+    const tell = () => `${nameOf(reader)} has ${reader.size} bytes, but the writer's has ${writer.size}`;
     if (reader.size !== writer.size) verdict.problems.push({ place, tell });
   } else if ('element' in reader && 'element' in writer && reader.type === writer.type) {
     const inner = { step: reader.type === 'array' ? 'items' : 'values', outer: place };
@@ -174,12 +174,12 @@ function tryBranches({ reader, writer, place }: Pair, { problems, broken }: Verd
     if (branch.type === writer.type && !('name' in branch && 'name' in writer && !isSameName(branch, writer)))
       meant.push(verdict);
   }
-  problems.push({ place, tell: () => `no type of the union can read ${nameOf(writer)}` });
+  problems.push({ place, tell: () => `no branch of the union can read ${nameOf(writer)}` });
   for (const one of meant) broken.push(one);
 }
 
 function compareNames({ reader, writer, place }: PairOf<NamedType>, { problems }: Verdict): void {
-  const tell = () => `${nameOf(reader)} is neither named nor also known as ${excerpt(writer.name.full)}`;
+  const tell = () => `${nameOf(reader)} has no name or alias that matches ${excerpt(writer.name.full)}`;
   if (!isSameName(reader, writer)) problems.push({ place, tell });
 }
 
@@ -209,7 +209,7 @@ function writtenField({ name, aliases }: Field, { fieldsByName }: RecordType): F
   if (aliases.length === 0) return fieldsByName.get(name);
   const found = [name, ...aliases].flatMap((word) => fieldsByName.get(word) ?? []);
   if (found.length <= 1) return found[0];
-  throw new InvalidSchemaError(`the field ${excerpt(name)} and its aliases fit several fields of the writer`);
+  throw new InvalidSchemaError(`the field ${excerpt(name)} and its aliases match several of the writer's fields`);
 }
 
 function compareSymbols({ reader, writer, place }: PairOf<EnumType>, { problems }: Verdict, { budget }: Comparison): void {
@@ -218,7 +218,7 @@ function compareSymbols({ reader, writer, place }: PairOf<EnumType>, { problems 
   const known = new Set(reader.symbols);
   const missing = writer.symbols.filter((symbol) => !known.has(symbol));
   const named = missing.slice(0, maxSymbolsNamed).map(excerpt).join(', ');
-  const tell = () => `${nameOf(reader)} has no default, and lacks ${missing.length} symbols of the writer: ${named}`;
+  const tell = () => `${nameOf(reader)} has no default, and lacks ${missing.length} of the writer's symbols: ${named}`;
   if (missing.length > 0) problems.push({ place, tell });
 }
 

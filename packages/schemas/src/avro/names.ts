@@ -42,7 +42,9 @@ export function toName(text: string, space: string | null): Name {
 
 export function checkName(text: string, { pattern }: NameRules): string {
   if (!pattern.test(text))
-    throw new InvalidSchemaError(`${excerpt(text)} is no name: letters, digits and _ only, no digit first`);
+    throw new InvalidSchemaError(
+      `${excerpt(text)} is not a valid name: use only letters, digits and _, and do not start with a digit`,
+    );
   return text;
 }
 

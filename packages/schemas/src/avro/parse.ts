@@ -42,9 +42,9 @@ const none: JsonObject = new Map();
 export function parseType(json: Json | undefined, space: string | null, context: ParseContext): AvroSchema {
   if (typeof json === 'string') return find(json, space, context);
   if (isArray(json)) return parseUnion(json, space, context);
-  if (!isObject(json)) throw new InvalidSchemaError('a type is a name, an object or a list');
+  if (!isObject(json)) throw new InvalidSchemaError('a type must be a name, an object or an array');
   const type = textOf(json, 'type');
-  if (type === null) throw new InvalidSchemaError('an object that describes a type has no "type", or one that is no name');
+  if (type === null) throw new InvalidSchemaError('a type object must have a "type" field that is a name');
   if (isPrimitiveName(type)) return { type, properties: propertiesOf(json, reserved.type) };
   if (type === 'array' || type === 'map') return parseCollection(json, { type, space, context });
   if (type !== 'record' && type !== 'error' && type !== 'enum' && type !== 'fixed') return find(type, space, context);
@@ -64,7 +64,7 @@ function define(type: NamedType, { types, budget }: ParseContext): void {
   const known = types.get(type.name.full);
   if (known === undefined) types.set(type.name.full, type);
   else if (!isEqual(known, type, budget)) {
-    throw new InvalidSchemaError(`${excerpt(type.name.full)} is defined twice, and not alike`);
+    throw new InvalidSchemaError(`${excerpt(type.name.full)} has two conflicting definitions`);
   }
 }
 
@@ -73,9 +73,9 @@ function parseUnion(items: readonly Json[], space: string | null, context: Parse
   const names = new Set<string>();
   for (const item of items) {
     const branch = parseType(item, space, context);
-    if (branch.type === 'union') throw new InvalidSchemaError('a union stands directly in another');
+    if (branch.type === 'union') throw new InvalidSchemaError('a union cannot directly contain another union');
     const name = 'name' in branch ? branch.name.full : branch.type === 'reference' ? branch.fullName : branch.type;
-    if (names.has(name)) throw new InvalidSchemaError(`a union has ${excerpt(name)} twice`);
+    if (names.has(name)) throw new InvalidSchemaError(`a union contains ${excerpt(name)} twice`);
     names.add(name);
     const index = branches.push(branch) - 1;
     link(branch, context, (type) => (branches[index] = type));
@@ -101,11 +101,12 @@ function parseCollection(json: JsonObject, { type, space, context }: CollectionP
 function parseNamed(json: JsonObject, outerSpace: string | null, context: ParseContext): NamedType {
   const type = textOf(json, 'type');
   const text = textOf(json, 'name');
-  if (text === null) throw new InvalidSchemaError(`a type of the kind "${type}" has no name`);
+  if (text === null) throw new InvalidSchemaError(`a "${type}" type must have a name`);
   const name = toName(text, textOf(json, 'namespace') ?? outerSpace);
   checkName(name.simple, context.names);
   checkSpace(name, context.names);
-  if (isPrimitiveName(name.full)) throw new InvalidSchemaError(`a type cannot be named "${name.full}", as one of Avro's own`);
+  if (isPrimitiveName(name.full))
+    throw new InvalidSchemaError(`a type cannot be named "${name.full}", which is a built-in Avro type`);
   // Avoid a leading spread in these literals. V8 would give each object its own hidden class, which is slow to create and to
   // access.
   const doc = textOf(json, 'doc');
@@ -138,7 +139,7 @@ function parseSymbols(json: JsonObject, name: Name, { names }: ParseContext): Pi
   }
   const defaultSymbol = textOf(json, 'default');
   if (defaultSymbol !== null && !symbols.has(defaultSymbol)) {
-    throw new InvalidSchemaError(`the default ${excerpt(defaultSymbol)} is no symbol of the enum ${excerpt(name.full)}`);
+    throw new InvalidSchemaError(`the default ${excerpt(defaultSymbol)} is not a symbol of the enum ${excerpt(name.full)}`);
   }
   return { symbols: [...symbols], defaultSymbol };
 }
@@ -186,7 +187,7 @@ function parseField(json: JsonObject, { name, record, context }: FieldPlace): Fi
   if (context.checksDefaults && field.defaultValue !== undefined) {
     // Forward references are not resolved yet, so `resolve` validates the default again.
     const isValid = isValidDefault(schema, field.defaultValue, { budget: context.budget, typeOf: () => null });
-    if (!isValid) throw new InvalidSchemaError(`the default of ${excerpt(`${record.full}.${name}`)} does not fit its type`);
+    if (!isValid) throw new InvalidSchemaError(`the default of ${excerpt(`${record.full}.${name}`)} does not match its type`);
   }
   link(schema, context, (type) => (field.schema = type));
   return field;
@@ -198,7 +199,7 @@ function defaultOf(json: JsonObject, { type }: AvroSchema): Json | undefined {
   if ((type !== 'float' && type !== 'double') || typeof value !== 'string') return value;
   const number = value.trim().replace(/(?<=[\d.])[dDfF]$/, '');
   if (/^[+-]?(NaN|Infinity|(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?)$/.test(number)) return Number(number.replace(/^[+-](?=NaN)/, ''));
-  throw new InvalidSchemaError(`the default ${excerpt(value)} is no number`);
+  throw new InvalidSchemaError(`the default ${excerpt(value)} is not a number`);
 }
 
 function orderOf(json: JsonObject, field: string): Field['order'] {
@@ -222,7 +223,7 @@ function aliasesOf(json: JsonObject): string[] {
   const aliases = json.get('aliases');
   if (aliases === undefined) return [];
   if (isArray(aliases) && aliases.every((alias) => typeof alias === 'string')) return [...new Set(aliases)];
-  throw new InvalidSchemaError('aliases are not a list of names');
+  throw new InvalidSchemaError('aliases must be an array of names');
 }
 
 function propertiesOf(json: JsonObject, without: ReadonlySet<string>): JsonObject {

@@ -23,7 +23,7 @@ export function resolve(root: AvroSchema, context: ParseContext): AvroSchema {
 
 function typeOf({ fullName }: Reference, { types }: ParseContext): NamedType {
   const type = types.get(fullName);
-  if (type === undefined) throw new InvalidSchemaError(`there is no type ${excerpt(fullName)}`);
+  if (type === undefined) throw new InvalidSchemaError(`the type ${excerpt(fullName)} is not defined`);
   return type;
 }
 
@@ -55,13 +55,13 @@ function checkDefaults(record: RecordType, context: ParseContext): void {
   for (const { name, schema, defaultValue } of record.fields) {
     if (defaultValue === undefined) continue;
     const onRecord = (filled: RecordType) => {
-      if (!context.complete.has(filled)) throw new InvalidSchemaError(`the default of ${place(name)} would hold itself`);
+      if (!context.complete.has(filled)) throw new InvalidSchemaError(`the default of ${place(name)} is infinitely recursive`);
     };
     const isValid = isValidDefault(schema, defaultValue, {
       budget: context.budget,
       typeOf: (reference) => typeOf(reference, context),
       onRecord,
     });
-    if (!isValid) throw new InvalidSchemaError(`the default of ${place(name)} does not fit its type`);
+    if (!isValid) throw new InvalidSchemaError(`the default of ${place(name)} does not match its type`);
   }
 }

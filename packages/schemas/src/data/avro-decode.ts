@@ -48,7 +48,7 @@ class Decoder {
   #value(schema: AvroSchema): unknown {
     if (++this.#values > this.#maxValues) {
       if (this.#effort === 'quick') throw new NotQuickError();
-      throw new InvalidDataError(`the data has more values than its size allows, which is ${this.#maxValues}`);
+      throw new InvalidDataError(`the data has more than ${this.#maxValues} values, the limit for its size`);
     }
     switch (schema.type) {
       case 'null':
@@ -132,7 +132,8 @@ class Decoder {
 
 function oneOf<T>(list: readonly T[], index: number): T {
   const item = list[index];
-  if (item === undefined) throw new InvalidDataError(`the data selects choice ${index}, and there are ${list.length} from 0`);
+  if (item === undefined)
+    throw new InvalidDataError(`the union or enum index ${index} is out of range; there are ${list.length} choices`);
   return item;
 }
 

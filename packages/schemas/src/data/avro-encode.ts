@@ -63,7 +63,7 @@ class Encoder {
         break;
       case 'fixed': {
         const bytes = this.latin(value);
-        if (bytes.length !== schema.size) throw this.#wrong(`a text of ${schema.size} characters, one a byte`, value);
+        if (bytes.length !== schema.size) throw this.#wrong(`a string of ${schema.size} characters, one per byte`, value);
         this.out.raw(bytes);
         break;
       }
@@ -98,7 +98,7 @@ class Encoder {
 
   /** Converts an ISO 8859-1 string to bytes, one per character. */
   latin(value: unknown): Uint8Array {
-    const what = 'a text in which each character stands for a byte, none above U+00FF';
+    const what = 'a string with one character per byte, none above U+00FF';
     if (typeof value !== 'string') throw this.#wrong(what, value);
     const bytes = new Uint8Array(value.length);
     for (let at = 0; at < value.length; at++) {
@@ -141,7 +141,7 @@ class Encoder {
     const branch = branches[index];
     if (branch === undefined) {
       const forms = branches.map((one) => (one.type === 'null' ? 'null' : `{"${labelOf(one)}": …}`));
-      throw this.#wrong(`a value with its type: ${listed(forms, ' or ')}`, value);
+      throw this.#wrong(`a union value wrapped in its type: ${listed(forms, ' or ')}`, value);
     }
     this.out.long(index);
     if (value !== null) this.write(branch, (value as Record<string, unknown>)[label ?? '']);
@@ -161,7 +161,7 @@ class Encoder {
   #integer(value: unknown, bits: 32 | 64): number | bigint {
     const isWhole = typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value));
     if (isWhole && BigInt.asIntN(bits, BigInt(value)) === BigInt(value)) return value;
-    throw this.#wrong(`a whole number of ${bits} bits`, value);
+    throw this.#wrong(`a ${bits}-bit integer`, value);
   }
 
   #number(value: unknown): number {

@@ -50,7 +50,7 @@ export class ByteReader {
 
   sized(): Uint8Array {
     const length = this.long();
-    if (length < 0) throw new InvalidDataError(`a length is ${length}`);
+    if (length < 0) throw new InvalidDataError(`invalid length ${length}`);
     return this.raw(Number(length));
   }
 
@@ -64,7 +64,7 @@ export class ByteReader {
 
   #take(length: number): number {
     const start = this.#at;
-    if (length > this.#bytes.length - start) throw new InvalidDataError('the data ends too early');
+    if (length > this.#bytes.length - start) throw new InvalidDataError('the data is truncated');
     this.#at += length;
     return start;
   }

@@ -57,8 +57,8 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
     },
     decode(record) {
       const found = schemaIdOf(record);
-      if (found === null) throw new InvalidDataError('the data has no schema');
-      if (found !== id) throw new InvalidDataError(`the data has the schema ${found}, not ${id}`);
+      if (found === null) throw new InvalidDataError('the data has no schema id');
+      if (found !== id) throw new InvalidDataError(`the data has schema id ${found}, not ${id}`);
       return form.decode(record.subarray(headerSize));
     },
     expectReadable(record) {

@@ -34,7 +34,7 @@ export function checkOf(text: string, imports: Imports, effort: Effort): Check {
   const { nodes, length: codeLength } = codeSizeOf(schema);
   if (effort === 'quick' && (nodes > maxQuickNodes || codeLength > maxQuickCodeLength)) return notQuick;
   if (codeLength > maxCodeLength) {
-    const size = `the paths of its keywords have ${codeLength} characters together, and ${maxCodeLength} are allowed`;
+    const size = `its keyword paths total ${codeLength} characters, and the limit is ${maxCodeLength}`;
     throw new InvalidSchemaError(`the schema cannot be used to validate data: ${size}; use shorter names or less nesting`);
   }
   // Matching takes time proportional to the text times the compiled pattern, and `.{0,999}` compiles to 2,000 instructions.
@@ -47,12 +47,12 @@ export function checkOf(text: string, imports: Imports, effort: Effort): Check {
       if (validate(data)) return;
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      throw new InvalidSchemaError('the schema refers to itself without end');
+      throw new InvalidSchemaError('the schema has an infinite reference cycle');
     }
     const error = validate.errors?.[0];
     // Release the errors, because there can be one per step and the validator is cached.
     validate.errors = null;
-    throw new InvalidDataError(`${placeOf(error?.instancePath ?? '')}: ${error?.message ?? 'does not fit the schema'}`);
+    throw new InvalidDataError(`${placeOf(error?.instancePath ?? '')}: ${error?.message ?? 'does not match the schema'}`);
   };
 }
 

@@ -117,7 +117,7 @@ class Messages {
     }
     const found = this.#root.lookup(name, [protobuf.Type]);
     if (found instanceof protobuf.Type) return found;
-    throw new InvalidDataError(`the record has the type ${name}, which is an entry of a map`);
+    throw new InvalidDataError(`the record's type ${name} is a map entry, not a message`);
   }
 }
 
@@ -143,7 +143,7 @@ function pathBytes(path: readonly number[]): Uint8Array {
 function readPath(reader: ByteReader): readonly number[] {
   const length = reader.long();
   if (length === 0) return [0];
-  if (length < 0 || length > maxNesting) throw new InvalidDataError(`the path to the message has ${length} parts`);
+  if (length < 0 || length > maxNesting) throw new InvalidDataError(`the message index has an invalid length ${length}`);
   return Array.from({ length: Number(length) }, () => Number(reader.long()));
 }
 
@@ -177,7 +177,7 @@ function messageOf(type: protobuf.Type, json: unknown): protobuf.Message<object>
       try {
         protojson.fromJson(type, { [name]: value });
       } catch {
-        throw new InvalidDataError(`${type.fullName}.${name}: its bytes are not in base64`);
+        throw new InvalidDataError(`${type.fullName}.${name}: the value is not valid base64`);
       }
     }
     throw error;

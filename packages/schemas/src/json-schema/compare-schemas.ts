@@ -110,7 +110,7 @@ class Round {
       if (unfit === undefined) this.#assumedToFit.push([original, update]);
       return unfit ?? [];
     }
-    if (this.#depth === maxDepth) throw new TooComplexError(`they are more than ${maxDepth} schemas deep`);
+    if (this.#depth === maxDepth) throw new TooComplexError(`they are nested more than ${maxDepth} levels deep`);
     this.#open.set(original, open.add(update));
     this.#depth += 1;
     const found = mostImportant(this.#throughOneOf(original, update) ?? this.#compareAlike(original, update));

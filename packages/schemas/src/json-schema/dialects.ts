@@ -53,7 +53,7 @@ export function invalidity(document: Json): string | undefined {
   const validate = validatorOf(dialectOf(document));
   if (validate(document)) return undefined;
   const error = validate.errors?.[0];
-  return `#${error?.instancePath ?? ''} ${error?.message ?? 'is no schema'}`;
+  return `#${error?.instancePath ?? ''} ${error?.message ?? 'is not a valid schema'}`;
 }
 
 function validatorOf({ name }: Dialect): ValidateFunction {

@@ -45,7 +45,7 @@ class JsonSchema implements ParsedSchema {
   }
 
   problemsReading(writer: ParsedSchema): readonly string[] {
-    if (!(writer instanceof JsonSchema)) return ['the older schema is no JSON Schema'];
+    if (!(writer instanceof JsonSchema)) return ['the previous schema is not a JSON Schema'];
     try {
       return compareSchemas(writer.#schema, this.#schema)
         .filter((found) => !isAllowed(found))

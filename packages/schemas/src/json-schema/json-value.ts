@@ -20,7 +20,7 @@ export function parseJson(name: string, text: string): Json {
   const value = parsed(name, text);
   let level: readonly Json[] = [value];
   for (let depth = 0; level.length > 0; depth += 1) {
-    if (depth > maxNesting) throw new InvalidSchemaError(`${name} is nested more than ${maxNesting} deep`);
+    if (depth > maxNesting) throw new InvalidSchemaError(`${name} is nested more than ${maxNesting} levels deep`);
     level = level.flatMap((inner) => (typeof inner === 'object' && inner !== null ? Object.values<Json>(inner) : []));
   }
   return value;
@@ -30,7 +30,7 @@ function parsed(name: string, text: string): Json {
   try {
     return JSON.parse(text) as Json;
   } catch (error) {
-    throw new InvalidSchemaError(`${name} is no JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new InvalidSchemaError(`${name} is not valid JSON: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 

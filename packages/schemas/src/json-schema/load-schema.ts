@@ -97,7 +97,7 @@ function bodies(source: Source): readonly Body[] {
 function referenceTo({ loading, json }: Source, reference: string): Body {
   const found = loading.references.find(json, reference) ?? (loading.isStored ? true : undefined);
   if (found === undefined) {
-    throw new InvalidSchemaError(`the schema refers to ${reference}, which is neither in it nor among its references`);
+    throw new InvalidSchemaError(`the schema refers to ${reference}, which is not defined in it or in its references`);
   }
   const target = (): Schema => load(loading, found);
   loading.referredTo.push(target);

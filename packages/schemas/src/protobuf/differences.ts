@@ -6,9 +6,9 @@ import { shortened } from '../shortened.ts';
 
 /** Compatible differences map to `null`. Incompatible ones map to the user-facing message that follows the path. */
 export const differenceKinds = {
-  PACKAGE_CHANGED: 'is in another package',
+  PACKAGE_CHANGED: 'is in a different package',
   MESSAGE_ADDED: null,
-  MESSAGE_REMOVED: 'is a message that is gone',
+  MESSAGE_REMOVED: 'is a message that was removed',
   MESSAGE_MOVED: null,
   ENUM_ADDED: null,
   ENUM_REMOVED: null,
@@ -18,20 +18,20 @@ export const differenceKinds = {
   FIELD_ADDED: null,
   FIELD_REMOVED: null,
   FIELD_NAME_CHANGED: null,
-  FIELD_KIND_CHANGED: 'was a single value, a message or a map, and is another of them',
-  FIELD_SCALAR_KIND_CHANGED: 'has a type that is written in another way',
-  FIELD_NAMED_TYPE_CHANGED: 'has another message as its type',
-  FIELD_NUMERIC_LABEL_CHANGED: 'is a number with another label',
+  FIELD_KIND_CHANGED: 'changed between a scalar, a message and a map',
+  FIELD_SCALAR_KIND_CHANGED: 'has a type with a different wire encoding',
+  FIELD_NAMED_TYPE_CHANGED: 'has a different message type',
+  FIELD_NUMERIC_LABEL_CHANGED: 'is a numeric field whose label changed',
   FIELD_STRING_OR_BYTES_LABEL_CHANGED: null,
-  REQUIRED_FIELD_ADDED: 'is new and required',
-  REQUIRED_FIELD_REMOVED: 'was required and is gone',
+  REQUIRED_FIELD_ADDED: 'was added as a required field',
+  REQUIRED_FIELD_REMOVED: 'was a required field and was removed',
   ONEOF_ADDED: null,
   ONEOF_REMOVED: null,
   ONEOF_FIELD_ADDED: null,
-  ONEOF_FIELD_REMOVED: 'is gone from its oneof',
+  ONEOF_FIELD_REMOVED: 'was removed from its oneof',
   ONEOF_FIELD_MOVED_TO_TOP_LEVEL: null,
-  MULTIPLE_FIELDS_MOVED_TO_ONEOF: 'has several fields that could be there together',
-  FIELD_MOVED_TO_EXISTING_ONEOF: 'has a field that could be there beside the others',
+  MULTIPLE_FIELDS_MOVED_TO_ONEOF: 'now contains several fields that could previously be set together',
+  FIELD_MOVED_TO_EXISTING_ONEOF: 'now contains a field that could previously be set together with its other fields',
 } satisfies Readonly<Record<string, string | null>>;
 
 export type DifferenceKind = keyof typeof differenceKinds;

@@ -70,7 +70,7 @@ class ParsedFile implements ProtobufSchema {
   }
 
   problemsReading(writer: ParsedSchema): readonly string[] {
-    if (!(writer instanceof ParsedFile)) return ['the older schema is no Protobuf'];
+    if (!(writer instanceof ParsedFile)) return ['the previous schema is not a Protobuf schema'];
     return compareFiles(writer.#named, this.#named)
       .filter((found) => !isAllowed(found))
       .slice(0, maxProblems)
@@ -92,7 +92,7 @@ function checkOptions(file: ProtoFile, types: OptionTypes): void {
   try {
     types.encode(file);
   } catch (error) {
-    throw new InvalidSchemaError(`the schema has a wrong option: ${error instanceof Error ? error.message : String(error)}`);
+    throw new InvalidSchemaError(`the schema has an invalid option: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 

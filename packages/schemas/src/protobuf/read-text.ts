@@ -27,7 +27,7 @@ export function readText(text: string): ProtoFile {
     const root = new protobuf.Root();
     const { package: name } = protobuf.parse(text, root, { keepCase: true });
     const space = name === undefined ? root : root.lookup(name);
-    if (!(space instanceof protobuf.Namespace)) throw new InvalidSchemaError(`the schema has no package ${name}`);
+    if (!(space instanceof protobuf.Namespace)) throw new InvalidSchemaError(`the schema has an invalid package name ${name}`);
     return { ...head, package: name, ...declarations(space, { nested, within: '' }), options: optionsOf(space) };
   } catch (error) {
     if (error instanceof InvalidSchemaError) throw error;
@@ -198,7 +198,7 @@ const innerName = /^(?:\w+|\[[\w./]+\])$/;
 /** Validates option names, because protobufjs accepts empty and malformed ones. */
 function wellNamed(options: ReadonlyMap<string, OptionValue>, pattern = optionName): Options {
   for (const [name, value] of options) {
-    if (!pattern.test(name)) throw new InvalidSchemaError(`the schema has an option with the name ${name}`);
+    if (!pattern.test(name)) throw new InvalidSchemaError(`the schema has an option with the unsupported name ${name}`);
     const inner = Array.isArray(value) ? (value as readonly OptionValue[]) : [value];
     for (const one of inner) if (typeof one === 'object') wellNamed(new Map(Object.entries(one)), innerName);
   }

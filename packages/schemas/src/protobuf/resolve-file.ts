@@ -100,7 +100,7 @@ function typeNamed(name: string, user: string, scope: Scope): string {
   if (found !== undefined) return found;
   if (scope.isStored === true) return name.replace(/^\./, '');
   throw new InvalidSchemaError(
-    `${joined(scope.name, user)} has the type ${name}, which is neither in the schema nor among its references`,
+    `${joined(scope.name, user)} has the type ${name}, which is not defined in the schema or in its references`,
   );
 }
 

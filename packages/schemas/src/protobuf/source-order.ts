@@ -81,7 +81,7 @@ function scan(text: string): Scan {
       continue;
     }
     const body = open.at(-1);
-    if (body === undefined) throw new InvalidSchemaError('the schema has a } too much');
+    if (body === undefined) throw new InvalidSchemaError('the schema has an unmatched }');
     const name = nestedName(words);
     if (name !== undefined) nested.push([body.message, name]);
     body.statements += 1;

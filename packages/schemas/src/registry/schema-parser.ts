@@ -116,7 +116,7 @@ export class SchemaParser {
         if (visited.has(reference.name)) continue;
         visited.add(reference.name);
         if (visited.size > maxImports) {
-          throw registryErrors.invalidSchema(`The schema refers to more than ${maxImports} others, directly or by them`);
+          throw registryErrors.invalidSchema(`The schema has more than ${maxImports} direct or indirect references`);
         }
         const referred = this.#referred(referrer, reference, deletion);
         length += referred.content.text.length;

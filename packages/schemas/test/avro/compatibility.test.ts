@@ -38,26 +38,26 @@ describe('Avro compatibility', () => {
     const writer = record('x.Old', { name: 'a', type: 'int' });
     assert.deepEqual(problems({ ...record('New', { name: 'b', type: 'int', aliases: ['a'] }), aliases: ['x.Old'] }, writer), []);
     assert.deepEqual(problems(record('y.Old'), writer), [], 'namespaces do not count');
-    assert.deepEqual(problems(record('New'), writer), ['/: the record "New" is neither named nor also known as "x.Old"']);
+    assert.deepEqual(problems(record('New'), writer), ['/: the record "New" has no name or alias that matches "x.Old"']);
     const both = record('Old', { name: 'a', type: 'int', aliases: ['b'] });
     const twice = record('Old', { name: 'a', type: 'int' }, { name: 'b', type: 'int' });
-    assert.deepEqual(problems(both, twice), ['the field "a" and its aliases fit several fields of the writer']);
+    assert.deepEqual(problems(both, twice), ['the field "a" and its aliases match several of the writer\'s fields']);
   });
 
   it('allows unknown enum symbols only if the reader has a default', () => {
     assert.deepEqual(problems(enumOf(['A'], { default: 'A' }), enumOf(['A', 'B'])), []);
     assert.deepEqual(problems(enumOf(['A']), enumOf(['A', 'B'])), [
-      '/: the enum "E" has no default, and lacks 1 symbols of the writer: "B"',
+      '/: the enum "E" has no default, and lacks 1 of the writer\'s symbols: "B"',
     ]);
   });
 
   it('accepts a union if any branch matches, and otherwise explains the closest branch', () => {
     assert.deepEqual(problems(['null', 'long'], 'int'), []);
-    assert.deepEqual(problems(['null', 'string'], ['null', 'int']), ['/: no type of the union can read int']);
+    assert.deepEqual(problems(['null', 'string'], ['null', 'int']), ['/: no branch of the union can read int']);
     assert.deepEqual(problems('int', ['int', 'null']), ['/: int cannot read null']);
     const reader = ['null', record('R', { name: 'a', type: 'int' }), record('Other')];
     assert.deepEqual(problems(reader, ['null', record('R')]), [
-      '/: no type of the union can read the record "R"',
+      '/: no branch of the union can read the record "R"',
       '/1: the field "a" has no default, and the writer\'s "R" lacks it',
     ]);
   });

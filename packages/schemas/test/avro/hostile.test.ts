@@ -59,7 +59,7 @@ describe('malicious Avro schemas', () => {
   it('hit the comparison depth limit with cycles of different lengths', () => {
     const inRing = (length: number) => avroFormat.parse('"R0"', new Map([['ring', ring(length)]]));
     assert.deepEqual(inRing(2).problemsReading(inRing(3)).length > 0, true, 'names differ');
-    assert.match(inRing(97).problemsReading(inRing(101)).join(), /^the comparison goes deeper than \d+ levels$/);
+    assert.match(inRing(97).problemsReading(inRing(101)).join(), /^the comparison exceeds \d+ levels of nesting$/);
   });
 
   it('hit the comparison step limit with unions of thousands of types', () => {

@@ -52,7 +52,7 @@ describe('Avro schema serialization', () => {
     ]);
     const text = '{"type":"record","name":"Order","namespace":"shop","fields":[{"name":"item","type":"Item"}]}';
     assert.equal(avroFormat.parse(text, imports).text, text);
-    assert.throws(() => avroFormat.parse(text, none), { name: 'InvalidSchemaError', message: 'there is no type "shop.Item"' });
+    assert.throws(() => avroFormat.parse(text, none), { name: 'InvalidSchemaError', message: 'the type "shop.Item" is not defined' });
   });
 
   it('gives the same text when an imported type is inlined', () => {
@@ -62,7 +62,7 @@ describe('Avro schema serialization', () => {
     assert.equal(avroFormat.parse(text.replace('"List"', list), imports).text, text);
     const other = list.replace('"null"', '"int"');
     assert.throws(() => avroFormat.parse(text.replace('"List"', other), imports), {
-      message: '"x.List" is defined twice, and not alike',
+      message: '"x.List" has two conflicting definitions',
     });
   });
 
@@ -110,15 +110,15 @@ describe('Avro schema normalization', () => {
 
 describe('an invalid Avro schema', () => {
   const reasons = {
-    '': 'not JSON: at character 0 the text ends, not a value',
-    '{"type":"record"}': 'a type of the kind "record" has no name',
+    '': 'not JSON: at character 0 found the end of the input, not a value',
+    '{"type":"record"}': 'a "record" type must have a name',
     '{"type":"record","name":"R"}': 'the record "R" has no list of fields',
     '{"type":"enum","name":"E","symbols":["A","A"]}': 'the enum "E" has the symbol "A" twice',
-    '{"type":"fixed","name":"a-b","size":1}': '"a-b" is no name: letters, digits and _ only, no digit first',
-    '["int","int"]': 'a union has "int" twice',
-    '["int",["null"]]': 'a union stands directly in another',
-    [record('{"name":"f","type":"int","default":null}')]: 'the default of "R.f" does not fit its type',
-    [record('{"name":"f","type":"R","default":{"f":{}}}')]: 'the default of "R.f" would hold itself',
+    '{"type":"fixed","name":"a-b","size":1}': '"a-b" is not a valid name: use only letters, digits and _, and do not start with a digit',
+    '["int","int"]': 'a union contains "int" twice',
+    '["int",["null"]]': 'a union cannot directly contain another union',
+    [record('{"name":"f","type":"int","default":null}')]: 'the default of "R.f" does not match its type',
+    [record('{"name":"f","type":"R","default":{"f":{}}}')]: 'the default of "R.f" is infinitely recursive',
   };
   for (const [text, message] of Object.entries(reasons)) {
     it(`is rejected: ${message}`, () =>

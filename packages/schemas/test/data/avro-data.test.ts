@@ -66,9 +66,9 @@ describe('the Avro data codec', () => {
       [{ items: [], kind: 'a', king: 'b' }, 'king: shop.Order has no such field'],
       [
         { items: [{ price: null }, { price: 5 }], kind: 'a' },
-        'items[1].price: expected a value with its type: null or {"int": …}, not 5',
+        'items[1].price: expected a union value wrapped in its type: null or {"int": …}, not 5',
       ],
-      [{ items: [{ price: { int: 2 ** 31 } }], kind: 'a' }, 'items[0].price: expected a whole number of 32 bits, not 2147483648'],
+      [{ items: [{ price: { int: 2 ** 31 } }], kind: 'a' }, 'items[0].price: expected a 32-bit integer, not 2147483648'],
       ['x', 'the value: expected an object, not "x"'],
     ];
     for (const [value, message] of wrong) assert.throws(() => order.encode(value), refused(message));
@@ -77,12 +77,12 @@ describe('the Avro data codec', () => {
   it('reports the location of invalid bytes when decoding', () => {
     const order = codec(record(['a', 'string'], ['b', { type: 'enum', name: 'E', symbols: ['X'] }]));
     const header = [0, 0, 0, 0, 7];
-    assert.throws(() => order.decode(Uint8Array.of(...header, 8, 97)), refused('a: the data ends too early'));
+    assert.throws(() => order.decode(Uint8Array.of(...header, 8, 97)), refused('a: the data is truncated'));
     assert.throws(
       () => order.decode(Uint8Array.of(...header, 2, 97, 2)),
-      refused('b: the data selects choice 1, and there are 1 from 0'),
+      refused('b: the union or enum index 1 is out of range; there are 1 choices'),
     );
-    assert.throws(() => order.decode(Uint8Array.of(0, 0, 0, 0, 8, 0, 0)), refused('the data has the schema 8, not 7'));
+    assert.throws(() => order.decode(Uint8Array.of(0, 0, 0, 0, 8, 0, 0)), refused('the data has schema id 8, not 7'));
     assert.throws(() => order.decode(Uint8Array.of(1, 2)), refused('the data has no schema'));
   });
 

@@ -162,13 +162,13 @@ describe('a .proto file is rejected', () => {
   it('if it is malformed', () => {
     refuses('{"type": "string"}', /not valid/);
     refuses('message A {', /not valid/);
-    refuses('} message A {}', /} too much/);
+    refuses('} message A {}', /unmatched }/);
     refuses('syntax = "proto3"; message A { int32 a = 1; int32 b = 1; }', /duplicate id 1/);
     refuses('c29tZXRoaW5nIGVsc2U=', /neither the text .* nor a FileDescriptorProto/);
   });
 
   it('if it uses an unknown type', () => {
-    refuses('syntax = "proto3"; package a; message B { C c = 1; }', /a\.B\.c has the type C, which is neither/);
+    refuses('syntax = "proto3"; package a; message B { C c = 1; }', /a\.B\.c has the type C, which is not defined/);
     refuses('syntax = "proto3"; import "c.proto"; message B { C c = 1; }', /has the type C/);
     refuses('syntax = "proto3"; import "c.proto";', /the reference c\.proto cannot be used/, { 'c.proto': 'message' });
   });

@@ -29,7 +29,7 @@ export function expectNoStrangerCounted({ cluster, services, label }: LiveNode, 
     const known = committed.get(id);
     if (!isCounted || directoryId === null || known === undefined || known === directoryId) continue;
     if (identitiesOf(services.quorum, commitIndex).get(id) === directoryId) continue;
-    fail('StrangerIsNotCounted', `${label} counts node ${id} with the directory ${directoryId}; ${known} is committed`);
+    fail('StrangerIsNotCounted', `${label} counts node ${id} with directory id ${directoryId}; ${known} is committed`);
   }
 }
 

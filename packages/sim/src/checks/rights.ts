@@ -86,7 +86,7 @@ export class Rights implements Check, Family {
     if (question === undefined || type === 'info') return;
     const told = `${process} was ${type} when it asked node ${nodeId} for ${right}, which its metadata`;
     if (type === 'served' && !question.wasAllowed) fail('ServedByRight', `${told} did not allow at any moment`);
-    if (type === 'refused' && !question.wasForbidden) fail('RefusedByRight', `${told} allowed all the time`);
+    if (type === 'refused' && !question.wasForbidden) fail('RefusedByRight', `${told} allowed continuously`);
   }
 
   #look(question: Question): void {

@@ -168,6 +168,6 @@ export function polledEvents(
 
 /** Parses the partition and offset from the client's out-of-range error message. */
 function positionIn(text: string): { key?: Key; offset?: number } {
-  const match = /^(.+)-(\d+): offset (\d+) is not within the log$/.exec(text);
+  const match = /^(.+)-(\d+): offset (\d+) is out of range$/.exec(text);
   return match === null ? {} : { key: partitionKey(match[1] as string, Number(match[2])), offset: Number(match[3]) };
 }

@@ -8,7 +8,7 @@ import { principalOf, resourcesOf, withResources } from '../../access/acl-words.
 import { defineCommand } from '../../command.ts';
 
 export const command = defineCommand({
-  build: (yargs) => withResources(yargs).positional('user', { type: 'string', describe: 'Only entries that name this user' }),
+  build: (yargs) => withResources(yargs).positional('user', { type: 'string', describe: 'Only ACLs for this principal' }),
   run: async (args, context) => {
     const principal = args.user === undefined ? {} : { principal: principalOf(args.user) };
     // MATCH returns every ACL that applies to the resource, including prefixed and wildcard ACLs.
@@ -25,8 +25,8 @@ export const command = defineCommand({
     const remark = await whereWithoutEffect(cluster);
     const isFiltered = filters.length > 0 || args.user !== undefined || remark !== null;
     const whenEmpty = isFiltered
-      ? 'no such ACLs'
-      : 'no ACLs: only super.users may do anything, unless allow.everyone.if.no.acl.found=true';
+      ? 'no matching ACLs'
+      : 'no ACLs: only super.users have access, unless allow.everyone.if.no.acl.found=true';
     const unique = new Map(lists.flat().map((acl) => [JSON.stringify(acl), acl]));
     await context.out.listing(aclListing([...unique.values()], whenEmpty));
     if (remark !== null) context.out.warn(remark);

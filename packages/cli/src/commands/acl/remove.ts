@@ -13,10 +13,10 @@ import { repeated, text } from '../../input/options.ts';
 export const command = defineCommand({
   build: (yargs) =>
     withResources(yargs)
-      .positional('user', { type: 'string', describe: 'Entries that name this user' })
+      .positional('user', { type: 'string', describe: 'Remove the ACLs of this principal' })
       .positional('operations', { type: 'string', array: true, describe: 'Only these operations' })
-      .option('host', repeated('Only entries for this address or range'))
-      .option('permission', text('permission', 'Only entries that allow, or that deny')),
+      .option('host', repeated('Only ACLs for this IP address or range'))
+      .option('permission', text('permission', 'Only allow ACLs, or only deny ACLs')),
   run: async (args, context) => {
     const permission = args.permission?.toUpperCase();
     if (permission !== undefined && permission !== 'ALLOW' && permission !== 'DENY')
@@ -24,9 +24,9 @@ export const command = defineCommand({
     const resources = resourcesOf(args);
     const words = args.operations ?? [];
     if (args.user === undefined && resources.length === 0)
-      throw new UsageError('which ACLs? name a user or a resource', '`jackdaw acl list` shows what there is');
+      throw new UsageError('no ACLs specified: name a user or a resource', 'see `jackdaw acl list`');
     if (words.length > 0 && resources.length === 0)
-      throw new UsageError('operations need a resource', 'for example --topic NAME');
+      throw new UsageError('operations require a resource', 'for example --topic NAME');
     const base: AclFilter = {
       ...(args.user !== undefined && { principal: principalOf(args.user) }),
       ...(permission !== undefined && { permission }),
@@ -40,10 +40,10 @@ export const command = defineCommand({
     const cluster = await context.connect();
     const found = (await Promise.all(filters.map((filter) => listAcls(cluster, filter, allAcls)))).flat();
     if (found.length > 0) {
-      const warning = `${found.length} ACL(s) at ${placeOf(context, cluster)} will be gone`;
+      const warning = `${found.length} ACL(s) at ${placeOf(context, cluster)} will be deleted`;
       await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
     }
     const gone = found.length === 0 ? [] : await deleteAcls(cluster, filters, allAcls);
-    await context.out.listing(aclListing(gone, 'no such ACLs: nothing was removed'));
+    await context.out.listing(aclListing(gone, 'no matching ACLs; nothing was removed'));
   },
 });

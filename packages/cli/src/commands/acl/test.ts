@@ -32,13 +32,12 @@ interface Verdict {
 export const command = defineCommand({
   build: (yargs) =>
     withResources(yargs)
-      .positional('user', { type: 'string', demandOption: true, describe: 'Name as in alice or User:alice' })
+      .positional('user', { type: 'string', demandOption: true, describe: 'The principal, such as alice or User:alice' })
       .positional('operations', { type: 'string', array: true, describe: 'produce, consume, read, write, …' })
-      .option('host', text('host', 'Address that the user comes from; default 127.0.0.1')),
+      .option('host', text('host', "The client's IP address; default 127.0.0.1")),
   run: async (args, context) => {
     const words = args.operations ?? [];
-    if (words.length === 0)
-      throw new UsageError('which operation? none was given', 'for example produce, consume, read or write');
+    if (words.length === 0) throw new UsageError('no operation specified', 'for example produce, consume, read or write');
     const principal = principalOf(args.user);
     const resources = expectResources(args);
     for (const resource of resources) expectOneName(resource);
@@ -70,7 +69,7 @@ export const command = defineCommand({
       name: ({ allowed }) => (allowed ? 'allowed' : 'refused'),
     });
     const remark = withoutEffect(found);
-    if (remark !== null) context.out.warn(`${remark}. This is what an authorizer would say`);
+    if (remark !== null) context.out.warn(`${remark}. This is what an authorizer would decide`);
     return verdicts.every(({ allowed }) => allowed) ? exitCodes.done : exitCodes.failed;
   },
 });
@@ -80,7 +79,7 @@ const withoutSuperUsers: AuthorizerSettings = { superUsers: new Set(), allowsWit
 
 function expectOneName({ resourceType, resourceName, patternType }: Resource): void {
   if (patternType === 'LITERAL' && resourceName !== '*') return;
-  throw new UsageError(`the question is about one ${wordOf(resourceType)}, not about a pattern`, 'give a whole name');
+  throw new UsageError(`only a specific ${wordOf(resourceType)} can be tested, not a pattern`, 'specify a full name');
 }
 
 function entryOf({ permission, ...acl }: Acl, id: string): AclEntry {
@@ -98,6 +97,6 @@ function reasonOf({ because }: Decision, acl: Acl | null): string {
   if (acl !== null)
     return `${wordOf(acl.permission)} ${wordOf(acl.operation)} ${resourceText(acl)} for ${acl.principal} from ${acl.host}`;
   if (because === 'superUser') return 'in super.users';
-  if (because === 'noAclOfResource') return 'no ACL names the resource (allow.everyone.if.no.acl.found)';
+  if (because === 'noAclOfResource') return 'the resource has no ACLs (allow.everyone.if.no.acl.found)';
   return 'no ACL allows it';
 }

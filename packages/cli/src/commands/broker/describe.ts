@@ -12,8 +12,8 @@ import { renderFacts, renderTable } from '../../output/table.ts';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('id', { type: 'string', demandOption: true, describe: 'node.id of the broker' })
-      .option('all', { ...flag('All configs, defaults too'), alias: 'a' }),
+      .positional('id', { type: 'string', demandOption: true, describe: "The broker's node.id" })
+      .option('all', { ...flag('Show all configs, including defaults'), alias: 'a' }),
   run: async (args, context) => {
     const id = parseInteger(args.id, 'id', { min: 0 });
     const sheet = await readBroker(await context.connect(), id, { allConfigs: args.all });
@@ -30,7 +30,7 @@ export const command = defineCommand({
         ...renderConfigs(entries, paint),
       ],
     });
-    if (data.fenced) context.out.note(`broker ${id} is down, and nobody else knows its disks and configs`);
+    if (data.fenced) context.out.note(`broker ${id} is down, so its disks and configs are unavailable`);
   },
 });
 
@@ -39,7 +39,7 @@ async function readBroker(cluster: Cluster, id: number, options: { allConfigs: b
   const broker = described.brokers.find((candidate) => candidate.nodeId === id);
   if (broker === undefined) {
     const known = described.brokers.map((candidate) => candidate.nodeId).join(', ');
-    throw new CommandError('BROKER_NOT_AVAILABLE', `there is no broker ${id}`, { hint: `the brokers are ${known}` });
+    throw new CommandError('BROKER_NOT_AVAILABLE', `broker ${id} does not exist`, { hint: `the brokers are ${known}` });
   }
   const partitions = (await listTopics(cluster)).flatMap((topic) => topic.partitions);
   // Only the broker itself can report its log directories and configs, so skip them if it is down.

@@ -26,13 +26,13 @@ interface Disk {
 const tones: Readonly<Record<Disk['state'], Tone>> = { online: 'good', cordoned: 'warn', failed: 'bad', unknown: 'bad' };
 
 export const command = defineCommand({
-  build: (yargs) => yargs.positional('id', { type: 'string', describe: 'node.id of the broker; all when it is left out' }),
+  build: (yargs) => yargs.positional('id', { type: 'string', describe: "The broker's node.id; default all brokers" }),
   run: async (args, context) => {
     const cluster = await context.connect();
     const ids = await brokerIds(cluster, args.id === undefined ? null : parseInteger(args.id, 'id', { min: 0 }));
     const silent = new SilentBrokers();
     const told = await storageFanOut(cluster).ask(ids, silent.onSilent);
-    if (told.size === 0) throw new CommandError('BROKER_NOT_AVAILABLE', `${brokersText(ids)}: no answer`);
+    if (told.size === 0) throw new CommandError('BROKER_NOT_AVAILABLE', `${brokersText(ids)}: no response`);
     const disks = [...told].flatMap(([id, { directories }]) => disksOf(id, directories));
     await context.out.listing({
       rows: disks,
@@ -48,7 +48,7 @@ export const command = defineCommand({
       ],
       name: (disk) => `${disk.broker}:${disk.path}`,
     });
-    return silent.tell(context.out, 'what they have');
+    return silent.tell(context.out, 'their log directories');
   },
 });
 
@@ -61,7 +61,9 @@ async function brokerIds(cluster: Cluster, wanted: number | null): Promise<numbe
   const known = brokers.map(({ nodeId }) => nodeId);
   if (wanted === null) return brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
   if (known.includes(wanted)) return [wanted];
-  throw new CommandError('BROKER_NOT_AVAILABLE', `there is no broker ${wanted}`, { hint: `the brokers are ${known.join(', ')}` });
+  throw new CommandError('BROKER_NOT_AVAILABLE', `broker ${wanted} does not exist`, {
+    hint: `the brokers are ${known.join(', ')}`,
+  });
 }
 
 function disksOf(broker: number, directories: readonly LogDirDescription[]): Disk[] {

@@ -18,13 +18,14 @@ const defaultIntervalMs = 1_000;
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('ids', { type: 'string', array: true, demandOption: true, describe: 'node.id of each broker' })
-      .option('dry-run', flag('Only show what would move'))
-      .option('watch', { ...flag('Show the progress until it has nothing left'), alias: 'w' })
-      .option('interval', { ...duration('interval', 'With --watch: how often'), default: '1s' })
-      .option('cancel', flag('Call it off: the broker gets its share again')),
+      .positional('ids', { type: 'string', array: true, demandOption: true, describe: 'The node.id of each broker' })
+      .option('dry-run', flag('Show the plan without running it'))
+      .option('watch', { ...flag('Show progress until the broker is empty'), alias: 'w' })
+      .option('interval', { ...duration('interval', 'Refresh interval for --watch'), default: '1s' })
+      .option('cancel', flag('Cancel the drain and rebalance')),
   run: async (args, context) => {
-    if (args.cancel && (args.watch || args['dry-run'])) throw new UsageError('--cancel goes with neither --watch nor --dry-run');
+    if (args.cancel && (args.watch || args['dry-run']))
+      throw new UsageError('--cancel cannot be combined with --watch or --dry-run');
     const ids = expectNames('broker', args.ids, undefined).map((id) => parseInteger(id, 'id', { min: 0 }));
     const cluster = await context.connect();
     await expectBalancer(cluster);
@@ -35,21 +36,24 @@ export const command = defineCommand({
     await show(context, plan, args['dry-run'] ? 'planned' : 'moving soon');
     if (args['dry-run']) return context.out.note('nothing was changed');
     await beginDrain(cluster, situation, ids);
-    if (situation.isPaused) context.out.warn('balancing is paused, so nothing moves before `jackdaw cluster balance --resume`');
+    if (situation.isPaused)
+      context.out.warn('balancing is paused; nothing will move until you run `jackdaw cluster balance --resume`');
     const named = ids.join(' ');
     if (!args.watch) {
-      const moves = `${brokersText(ids)}: ${plan.moves.length} partition(s) to hand over`;
-      context.out.note(`${moves}; see how far it is with \`jackdaw broker drain ${named} --watch\``);
+      const moves = `${brokersText(ids)}: ${plan.moves.length} partition(s) to reassign`;
+      context.out.note(`${moves}; follow the progress with \`jackdaw broker drain ${named} --watch\``);
     } else if (await followDrain(context, cluster, { ids, intervalMs: Number(args.interval ?? defaultIntervalMs) })) {
-      context.out.note(`${brokersText(ids)}: empty; stop it, then take it out with \`jackdaw broker remove ${ids[0] ?? ''}\``);
-    } else context.out.note(`it goes on without being watched; \`jackdaw broker drain ${named} --cancel\` calls it off`);
+      context.out.note(
+        `${brokersText(ids)}: drained; stop it, then unregister it with \`jackdaw broker remove ${ids[0] ?? ''}\``,
+      );
+    } else context.out.note(`the drain continues in the background; cancel it with \`jackdaw broker drain ${named} --cancel\``);
   },
 });
 
 async function show({ out }: Context, { moves, lostRacks }: DrainPlan, status: string): Promise<void> {
   if (moves.length > 0 || !out.isForPeople) await out.listing(planListing(moves, () => status));
   for (const rack of lostRacks) {
-    out.warn(`rack ${rack} has no other broker that takes replicas: partitions may get two replicas in one rack`);
+    out.warn(`rack ${rack} has no other broker that accepts replicas, so some partitions may get two replicas in one rack`);
   }
 }
 
@@ -68,7 +72,7 @@ async function cancel({ out }: Context, { cluster, situation, ids }: Cancelled):
   const { drain, mode } = situation;
   const wrong = ids.find((id) => !drain.has(id));
   if (wrong !== undefined) {
-    const hint = drain.size === 0 ? 'no broker is' : `those that are: ${[...drain].join(', ')}`;
+    const hint = drain.size === 0 ? 'no broker is being drained' : `brokers being drained: ${[...drain].join(', ')}`;
     throw new CommandError('NOT_DRAINED', `broker ${wrong} is not being drained`, { hint });
   }
   await changeBalance(cluster, [
@@ -80,6 +84,7 @@ async function cancel({ out }: Context, { cluster, situation, ids }: Cancelled):
     cluster,
     leaving.map(({ topic, partition }) => ({ topic, partition, replicas: null })),
   );
-  const share = mode === 'off' ? 'it keeps what it has, because balancing is switched off' : 'it gets its share again';
-  out.note(`${brokersText(ids)}: no longer drained; ${share}`);
+  const share =
+    mode === 'off' ? 'it keeps its current replicas, because balancing is off' : 'partitions will be rebalanced onto it';
+  out.note(`${brokersText(ids)}: drain cancelled; ${share}`);
 }

@@ -19,7 +19,7 @@ import { confirmRemoval, dropVoter } from '../../quorum/change-voters.ts';
 const silentAfterMs = 10_000;
 
 export const command = defineCommand({
-  build: (yargs) => yargs.positional('id', { type: 'string', demandOption: true, describe: 'node.id of the broker' }),
+  build: (yargs) => yargs.positional('id', { type: 'string', demandOption: true, describe: "The broker's node.id" }),
   run: async (args, context) => {
     const id = parseInteger(args.id, 'id', { min: 0 });
     const cluster = await context.connect();
@@ -31,10 +31,10 @@ export const command = defineCommand({
     if (quorum.voters.some(({ replicaId }) => replicaId === id)) {
       await confirmRemoval(context, cluster, id);
       const left = await dropVoter(cluster, id);
-      context.out.note(`node ${id} does not vote any more; the voters are ${left.join(', ')}`);
+      context.out.note(`node ${id} is no longer a voter; the voters are ${left.join(', ')}`);
     }
     await unregisterBroker(cluster, id);
-    context.out.note(`broker ${id} is removed; its data directories can be deleted`);
+    context.out.note(`broker ${id} was removed; its data directories can be deleted`);
   },
 });
 
@@ -42,8 +42,8 @@ async function expectEmpty(cluster: Cluster, id: number): Promise<void> {
   const partitions = (await listTopics(cluster)).flatMap((topic) => topic.partitions);
   const count = partitions.filter(({ replicas }) => replicas.includes(id)).length;
   if (count === 0) return;
-  throw new CommandError('BROKER_NOT_EMPTY', `broker ${id} has ${count} replica(s)`, {
-    hint: `let it hand them over first: \`jackdaw broker drain ${id} --watch\``,
+  throw new CommandError('BROKER_NOT_EMPTY', `broker ${id} still has ${count} replica(s)`, {
+    hint: `drain it first: \`jackdaw broker drain ${id} --watch\``,
   });
 }
 
@@ -52,7 +52,7 @@ async function expectEmpty(cluster: Cluster, id: number): Promise<void> {
  * remove it from the quorum first.
  */
 function running({ voters, leaderId }: QuorumDescription, id: number): CommandError {
-  const message = `broker ${id} is running, and would register again at once`;
+  const message = `broker ${id} is running, and would register again immediately`;
   const isUp = ({ replicaId, lastFetchTimestamp }: QuorumDescription['voters'][number]): boolean =>
     replicaId === leaderId || Date.now() - lastFetchTimestamp < silentAfterMs;
   const others = voters.filter((voter) => voter.replicaId !== id && isUp(voter)).length;
@@ -60,10 +60,10 @@ function running({ voters, leaderId }: QuorumDescription, id: number): CommandEr
   if (!voters.some(({ replicaId }) => replicaId === id) || others >= majority) {
     return new CommandError('BROKER_RUNNING', message, { hint: `stop it, then try again` });
   }
-  const hint = `take it out of the quorum with \`jackdaw quorum remove ${id}\`, then stop it`;
+  const hint = `remove it from the quorum with \`jackdaw quorum remove ${id}\`, then stop it`;
   return new CommandError(
     'BROKER_RUNNING',
-    `${message}; without it ${others} of ${voters.length} voters run, and ${majority} must`,
+    `${message}; without it, ${others} of ${voters.length} voters are running, and ${majority} are required`,
     {
       hint,
     },

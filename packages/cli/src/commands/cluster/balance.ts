@@ -22,16 +22,16 @@ const defaultIntervalMs = 1_000;
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .option('now', flag('Give every broker its share'))
-      .option('dry-run', flag('List the moves that would make it even'))
-      .option('pause', flag('Begin no more moves, until --resume'))
-      .option('resume', flag('Go on after --pause'))
-      .option('watch', { ...flag('Draw it again and again until Ctrl-C'), alias: 'w' })
-      .option('interval', { ...duration('interval', 'With --watch: how often'), default: '1s' }),
+      .option('now', flag('Rebalance the cluster now'))
+      .option('dry-run', flag('List the reassignments that would balance the cluster'))
+      .option('pause', flag('Start no new reassignments until --resume'))
+      .option('resume', flag('Resume balancing after --pause'))
+      .option('watch', { ...flag('Refresh until Ctrl-C'), alias: 'w' })
+      .option('interval', { ...duration('interval', 'Refresh interval for --watch'), default: '1s' }),
   run: async (args, context) => {
-    if (args.pause && args.resume) throw new UsageError('--pause and --resume exclude each other');
+    if (args.pause && args.resume) throw new UsageError('--pause and --resume are mutually exclusive');
     if (args['dry-run'] && (args.pause || args.resume))
-      throw new UsageError('--dry-run changes nothing: leave it out, or the other');
+      throw new UsageError('--dry-run cannot be combined with an option that makes changes');
     const cluster = await context.connect();
     await expectBalancer(cluster);
     if (args.pause || args.resume) await setPaused(context, cluster, args.pause);
@@ -49,20 +49,22 @@ function sheetOf({ out }: Context, situation: BalanceSituation): Sheet {
 
 async function setPaused({ out }: Context, cluster: Cluster, isPaused: boolean): Promise<void> {
   await changeBalance(cluster, [{ key: balanceKeys.paused, operation: 'set', value: String(isPaused) }]);
-  out.note(isPaused ? 'paused: no more moves begin; those that are under way go on' : 'resumed: moves begin again');
+  out.note(
+    isPaused ? 'paused: running reassignments continue, and no new ones will start' : 'resumed: new reassignments can start',
+  );
 }
 
 async function showMoves({ out }: Context, situation: BalanceSituation): Promise<void> {
   const { moves } = overviewOf(situation);
-  await out.listing({ ...planListing(moves, () => 'would move'), whenEmpty: 'nothing would move: the cluster is even' });
-  if (moves.length > 0) out.note('nothing was changed; `jackdaw cluster balance --now` does it');
+  await out.listing({ ...planListing(moves, () => 'would move'), whenEmpty: 'nothing to move: the cluster is balanced' });
+  if (moves.length > 0) out.note('nothing was changed; run `jackdaw cluster balance --now` to apply this plan');
 }
 
 async function fillAll({ out }: Context, cluster: Cluster, { brokers, drain, isPaused }: BalanceSituation): Promise<void> {
   const ids = brokers.filter(({ nodeId, isFenced }) => !isFenced && !drain.has(nodeId)).map(({ nodeId }) => nodeId);
   await changeBalance(cluster, [{ key: balanceKeys.fill, operation: 'append', value: ids.join(',') }]);
-  out.note(`brokers ${ids.join(', ')} get their share; see \`jackdaw cluster balance --watch\``);
-  if (isPaused) out.warn('balancing is paused, so nothing moves before `jackdaw cluster balance --resume`');
+  out.note(`rebalancing brokers ${ids.join(', ')}; see \`jackdaw cluster balance --watch\``);
+  if (isPaused) out.warn('balancing is paused; nothing will move until you run `jackdaw cluster balance --resume`');
 }
 
 async function follow(context: Context, cluster: Cluster, intervalMs: number): Promise<void> {

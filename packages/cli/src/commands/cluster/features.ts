@@ -12,12 +12,12 @@ const ofJackdaw = 'jackdaw.version';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('action', { type: 'string', describe: 'upgrade: raise the levels to what all brokers can run' })
-      .option('feature', repeated('With upgrade: only this one, NAME or NAME=LEVEL'))
-      .option('dry-run', flag('With upgrade: check, but change nothing')),
+      .positional('action', { type: 'string', describe: 'upgrade: raise the levels to the highest that all brokers support' })
+      .option('feature', repeated('With upgrade: only this feature, as NAME or NAME=LEVEL'))
+      .option('dry-run', flag('With upgrade: validate without applying')),
   run: async (args, context) => {
     if (args.action === undefined) return await list(context);
-    if (args.action !== 'upgrade') throw new UsageError(`unknown action "${args.action}"`, 'the only one is upgrade');
+    if (args.action !== 'upgrade') throw new UsageError(`unknown action "${args.action}"`, 'the only action is upgrade');
     await upgrade(context, args.feature ?? [], args['dry-run']);
   },
 });
@@ -35,7 +35,7 @@ async function list(context: Context): Promise<void> {
     name: ({ name }) => name,
     kafka: () => features.map((feature) => kafkaLine(feature, epoch)),
   });
-  if (features.some(isBehind)) context.out.note('all brokers can run higher levels: `jackdaw cluster features upgrade`');
+  if (features.some(isBehind)) context.out.note('all brokers support higher levels: run `jackdaw cluster features upgrade`');
 }
 
 async function upgrade(context: Context, wanted: readonly string[], isDryRun: boolean): Promise<void> {
@@ -45,11 +45,11 @@ async function upgrade(context: Context, wanted: readonly string[], isDryRun: bo
   const old = [...new Set(features.flatMap(({ heldBackBy }) => heldBackBy))];
   if (chosen.length === 0 && old.length > 0) {
     const who = old.length === 1 ? `broker ${old[0]} runs` : `brokers ${old.join(', ')} run`;
-    throw new CommandError('OLD_RELEASE', `${who} an older release: no level can be raised yet`, {
-      hint: 'replace every broker first; `jackdaw broker list` shows them',
+    throw new CommandError('OLD_RELEASE', `${who} an older release, so no feature level can be raised yet`, {
+      hint: 'upgrade every broker first; see `jackdaw broker list`',
     });
   }
-  if (chosen.length === 0) return context.out.note('every feature is at the highest level that all brokers can run');
+  if (chosen.length === 0) return context.out.note('every feature is at the highest level that all brokers support');
   await updateFeatures(cluster, chosen, { validateOnly: isDryRun });
   const levels = chosen.map(({ name, level }) => `${name} ${level}`).join(', ');
   context.out.note(isDryRun ? `can be raised: ${levels}` : `raised: ${levels}`);
@@ -67,17 +67,20 @@ function parseLevel(text: string, features: readonly FeatureDescription[]): { na
   const [name = '', level] = text.split('=');
   const feature = features.find((one) => one.name === name);
   if (feature === undefined) {
-    throw new UsageError(`no feature "${name}"`, `there are ${features.map((one) => one.name).join(', ')}`);
+    throw new UsageError(`unknown feature "${name}"`, `the features are ${features.map((one) => one.name).join(', ')}`);
   }
   if (level === undefined) return atNewest(feature);
   if (!/^\d{1,4}$/.test(level))
-    throw new UsageError(`--feature: "${level}" is no level`, `a number, as in ${name}=${feature.maxSupported}`);
+    throw new UsageError(
+      `--feature: "${level}" is not a valid feature level`,
+      `use a number, such as ${name}=${feature.maxSupported}`,
+    );
   return { name, level: Number(level) };
 }
 
 function meaning({ name, level }: FeatureDescription): string {
   if (name === 'metadata.version') return `Kafka ${metadataVersionName(level)}`;
-  if (name === ofJackdaw && level === 0) return 'brokers of Jackdaw 0.1.0 can join';
+  if (name === ofJackdaw && level === 0) return 'Jackdaw 0.1.0 brokers can join';
   return '';
 }
 

@@ -45,9 +45,9 @@ interface OpenDoor {
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .option('watch', { ...flag('Draw it again and again until Ctrl-C'), alias: 'w' })
-      .option('interval', { ...duration('interval', 'With --watch: how often'), default: '1s' })
-      .option('exit-code', flag('Exit code 1 unless healthy')),
+      .option('watch', { ...flag('Refresh until Ctrl-C'), alias: 'w' })
+      .option('interval', { ...duration('interval', 'Refresh interval for --watch'), default: '1s' })
+      .option('exit-code', flag('Exit with 1 unless the cluster is healthy')),
   run: async (args, context) => {
     if (args.watch) {
       await watch(context, Number(args.interval ?? 1000), async (paint) =>
@@ -109,9 +109,9 @@ async function votersOf(cluster: Cluster): Promise<number[]> {
 
 /** The settings that relax security, each with a description of what it permits. */
 const doors: ReadonlyMap<string, string> = new Map([
-  ['jackdaw.plaintext.brokers.allowed', 'whoever reaches the port between brokers can join without any secret'],
-  ['allow.everyone.if.no.acl.found', 'everybody may use what no ACL names'],
-  ['jackdaw.ignored.guards', 'these guards of the configuration are not obeyed'],
+  ['jackdaw.plaintext.brokers.allowed', 'anyone who can reach the controller port can join as a broker'],
+  ['allow.everyone.if.no.acl.found', 'any user can access resources that have no ACLs'],
+  ['jackdaw.ignored.guards', 'the listed security configs are not enforced'],
 ]);
 
 /** Whether a config value is a true boolean or a non-empty list. */

@@ -51,6 +51,6 @@ export const command = defineCommand({
         ),
       kafka: () => [`Cluster ID: ${data.clusterId}`],
     });
-    silent.tell(context.out, 'the number of their groups');
+    silent.tell(context.out, 'their group counts');
   },
 });

@@ -32,8 +32,11 @@ const pauseMs = 500;
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('id', { type: 'string', describe: 'node.id of the broker; without it, the answer is for any one of them' })
-      .option('wait', { ...duration('wait', 'Wait until it is safe, for at most this time') }),
+      .positional('id', {
+        type: 'string',
+        describe: "The broker's node.id; by default, checks whether any one broker can be stopped",
+      })
+      .option('wait', { ...duration('wait', 'Wait up to this long until it is safe') }),
   run: async (args, context) => {
     const broker = args.id === undefined ? null : parseInteger(args.id, 'id', { min: 0 });
     const cluster = await context.connect();
@@ -55,7 +58,7 @@ export const command = defineCommand({
 async function judge(cluster: Cluster, broker: number | null): Promise<Verdict> {
   const { brokers } = await describeCluster(cluster);
   if (broker !== null && !brokers.some(({ nodeId }) => nodeId === broker)) {
-    throw new UsageError(`there is no broker ${broker}; the cluster has ${brokers.map(({ nodeId }) => nodeId).join(', ')}`);
+    throw new UsageError(`broker ${broker} does not exist; the brokers are ${brokers.map(({ nodeId }) => nodeId).join(', ')}`);
   }
   const found = { spared: [] as string[], atRisk: [] as string[], interrupted: [] as string[] };
   for (const partition of await syncedPartitions(cluster)) {
@@ -107,8 +110,8 @@ function linesOf({ safe, broker, atRisk, interrupted, quorum }: Verdict): string
   const who = broker === null ? 'Any one broker' : `Broker ${broker}`;
   return [
     `${who} ${safe ? 'can' : 'cannot'} be stopped now${safe ? '' : ' without an interruption'}.`,
-    ...(atRisk.length === 0 ? [] : [`Too few replicas in sync without it: ${someNames(atRisk)}`]),
+    ...(atRisk.length === 0 ? [] : [`Would fall below min.insync.replicas: ${someNames(atRisk)}`]),
     ...(quorum === null ? [] : [`The quorum would lose its majority, with ${quorum}`]),
-    ...(interrupted.length === 0 ? [] : [`Interrupted by every restart of their broker: ${someNames(interrupted)}`]),
+    ...(interrupted.length === 0 ? [] : [`Unavailable during any restart of their broker: ${someNames(interrupted)}`]),
   ];
 }

@@ -21,15 +21,15 @@ import { maxBrokers } from './up.ts';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('count', { type: 'string', default: '1', describe: 'How many' })
-      .option('data-dir', text('data-dir', 'The directory given to dev up')),
+      .positional('count', { type: 'string', default: '1', describe: 'The number of brokers to add' })
+      .option('data-dir', text('data-dir', "The cluster's data directory")),
   run: async (args, context) => {
     const count = parseInteger(args.count, 'count', { min: 1, max: maxBrokers });
     const directory = clusterDirectory(args['data-dir'], context);
     const before = expectState(directory);
     if (before.brokers.length + count > maxBrokers) {
       throw new UsageError(
-        `${before.brokers.length} brokers and ${count} more are too many: a cluster has at most ${maxBrokers}`,
+        `cannot add ${count} to ${before.brokers.length} brokers: a development cluster has at most ${maxBrokers}`,
       );
     }
     expectQuorum(before);
@@ -49,7 +49,7 @@ export const command = defineCommand({
       throw error;
     }
     await context.out.sheet(statusSheet(directory, expectState(directory)));
-    context.out.note('new brokers get their share of the partitions; see `jackdaw cluster balance`');
+    context.out.note('partitions are being rebalanced onto the new brokers; see `jackdaw cluster balance`');
   },
 });
 

@@ -18,14 +18,14 @@ import { withProgress } from '../../output/progress.ts';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .option('data-dir', text('data-dir', 'The directory given to dev up'))
-      .option('clean', flag('Remove the data and the logs of the brokers too')),
+      .option('data-dir', text('data-dir', "The cluster's data directory"))
+      .option('clean', flag("Also delete the brokers' data and logs")),
   run: async (args, context) => {
     const found = clusterDirectory(args['data-dir'], context);
     const directory = args.clean ? expectNamed(found, devDirectory(args['data-dir'], context.env)) : found;
     const state = expectState(directory);
     const original = originalOf(directory, state);
-    if (original !== undefined) context.out.note(`this is a copy of ${original}, whose brokers are left alone`);
+    if (original !== undefined) context.out.note(`this is a copy of ${original}, whose brokers are not affected`);
     if (args.clean) await confirmRemoval(context, directory, state);
     const live = state.brokers.filter((broker) => stateOf(broker.process) !== 'stopped');
     await withProgress(context.out, `stopping ${live.length} broker(s)`, async () => {
@@ -42,7 +42,7 @@ export const command = defineCommand({
         insist(() => removeFile(broker.logFile));
       }
       const left = removeSecurity(directory);
-      if (left !== null) context.out.note(`what somebody else has put into ${left} stays`);
+      if (left !== null) context.out.note(`kept unrelated files in ${left}`);
       insist(() => removeFile(join(directory, 'dev.json')));
     }
     context.out.note(`${live.length} broker(s) stopped${args.clean ? ', data removed' : ''}`);
@@ -54,14 +54,14 @@ export const command = defineCommand({
  */
 function expectNamed(found: string, usual: string): string {
   if (found === usual || readState(usual) !== undefined) return usual;
-  const hint = 'if you mean that one: `jackdaw dev down --clean`';
-  throw new CommandError('NO_CLUSTER', `there is no development cluster in ${usual}, but one in ${found}`, { hint });
+  const hint = 'to remove that one, run `jackdaw dev down --clean`';
+  throw new CommandError('NO_CLUSTER', `there is no development cluster in ${usual}, but there is one in ${found}`, { hint });
 }
 
 /** Asks for confirmation only on a terminal, so that existing scripts keep working. */
 async function confirmRemoval(context: Context, directory: string, { brokers }: DevState): Promise<void> {
   const { topics, text } = contentsOf(brokers);
-  const warning = `the data of ${brokers.length} broker(s) in ${directory} will be gone for good: ${text}`;
+  const warning = `the data of ${brokers.length} broker(s) in ${directory} will be permanently deleted: ${text}`;
   if (topics.length === 0) return context.out.note(warning);
   await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
 }

@@ -12,17 +12,17 @@ import { parseInteger } from '../../input/quantities.ts';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('id', { type: 'string', demandOption: true, describe: 'Id of the broker, from 1' })
-      .option('data-dir', text('data-dir', 'The directory given to dev up')),
+      .positional('id', { type: 'string', demandOption: true, describe: 'The broker id, starting at 1' })
+      .option('data-dir', text('data-dir', "The cluster's data directory")),
   run: async (args, context) => {
     expectPauses();
     const directory = clusterDirectory(args['data-dir'], context);
     const broker = expectBroker(expectState(directory), parseInteger(args.id, 'id', { min: 1 }));
     if (!signalProcess(broker.process, 'SIGSTOP')) {
-      throw new CommandError('NOT_RUNNING', `broker ${broker.id} does not run`, {
+      throw new CommandError('NOT_RUNNING', `broker ${broker.id} is not running`, {
         hint: `start it with \`jackdaw dev start ${broker.id}\``,
       });
     }
-    context.out.note(`broker ${broker.id} is paused; it keeps its connections and says nothing`);
+    context.out.note(`broker ${broker.id} is paused; its connections stay open, but it does not respond`);
   },
 });

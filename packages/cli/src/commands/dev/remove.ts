@@ -26,8 +26,8 @@ const toAdd = 'add a broker with `jackdaw dev add`';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('id', { type: 'string', demandOption: true, describe: 'Id of the broker, from 1' })
-      .option('data-dir', text('data-dir', 'The directory given to dev up')),
+      .positional('id', { type: 'string', demandOption: true, describe: 'The broker id, starting at 1' })
+      .option('data-dir', text('data-dir', "The cluster's data directory")),
   run: async (args, context): Promise<ExitCode> => {
     const directory = clusterDirectory(args['data-dir'], context);
     const state = expectState(directory);
@@ -35,7 +35,7 @@ export const command = defineCommand({
     const others = { ...state, brokers: state.brokers.filter((broker) => broker.id !== id) };
     if (others.brokers.length === 0) {
       const hint = 'add another one with `jackdaw dev add`, or remove the cluster with `jackdaw dev down --clean`';
-      throw new CommandError('LAST_BROKER', `broker ${id} is the only one`, { hint });
+      throw new CommandError('LAST_BROKER', `broker ${id} is the only broker`, { hint });
     }
     expectQuorum(state);
     return withCluster(others, context, async (cluster) => {
@@ -46,7 +46,9 @@ export const command = defineCommand({
       const { brokers } = await describeCluster(cluster);
       if (brokers.some(({ nodeId }) => nodeId === id)) await unregisterBroker(cluster, id);
       forgetBroker(directory, id);
-      context.out.note(`broker ${id} is removed, with its data; there are ${others.brokers.map((one) => one.id).join(', ')}`);
+      context.out.note(
+        `removed broker ${id} and its data; the remaining brokers are ${others.brokers.map((one) => one.id).join(', ')}`,
+      );
       return exitCodes.done;
     });
   },
@@ -61,15 +63,16 @@ async function drain(context: Context, cluster: Cluster, id: number): Promise<bo
   const names = situation.topics.map(({ name }) => name);
   const { moves } = planDrain(situation, [id], { minIsr: await minIsrByTopic(cluster, names), toAdd });
   await beginDrain(cluster, situation, [id]);
-  if (situation.isPaused) context.out.warn('balancing is paused, so nothing moves before `jackdaw cluster balance --resume`');
-  const what = `broker ${id} hands over ${moves.length} partition(s)`;
+  if (situation.isPaused)
+    context.out.warn('balancing is paused; nothing will move until you run `jackdaw cluster balance --resume`');
+  const what = `draining ${moves.length} partition(s) from broker ${id}`;
   if (
     await withProgress(context.out, what, () =>
       waitForDrain(cluster, id, { signal: context.signal, tell: (line) => context.out.note(line) }),
     )
   )
     return true;
-  context.out.note(`broker ${id} goes on handing over; \`jackdaw dev remove ${id}\` removes it then`);
+  context.out.note(`broker ${id} is still draining; run \`jackdaw dev remove ${id}\` again to remove it`);
   return false;
 }
 
@@ -96,5 +99,5 @@ async function leaveQuorum(
   }
   const risk = quorumRisk(left, state.brokers.length - 1);
   if (risk !== null) out.warn(`without broker ${id}, ${risk}: ${toAdd}`);
-  out.note(`the voters of the quorum are ${(await dropVoter(cluster, id)).join(', ')} now`);
+  out.note(`the voters are now ${(await dropVoter(cluster, id)).join(', ')}`);
 }

@@ -21,14 +21,14 @@ import { withProgress } from '../../output/progress.ts';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('id', { type: 'string', describe: 'Id of the broker, from 1; all that are stopped when it is left out' })
-      .option('data-dir', text('data-dir', 'The directory given to dev up')),
+      .positional('id', { type: 'string', describe: 'The broker id, starting at 1; default all stopped brokers' })
+      .option('data-dir', text('data-dir', "The cluster's data directory")),
   run: async (args, context) => {
     const directory = clusterDirectory(args['data-dir'], context);
     const before = expectState(directory);
     const chosen = stoppedBrokers(before, args.id);
     await expectNoCopyRunning(directory, before);
-    for (const { port } of chosen) await expectFree(port, 'Kafka', 'stop what uses it');
+    for (const { port } of chosen) await expectFree(port, 'Kafka', 'stop the process that is using it');
     const surroundings = await surroundingsOf(context);
     let state = expectState(directory);
     writeState(directory, state);
@@ -47,12 +47,12 @@ export const command = defineCommand({
 function stoppedBrokers(state: DevState, id: string | undefined): readonly DevBroker[] {
   if (id === undefined) {
     const stopped = state.brokers.filter(({ process }) => stateOf(process) === 'stopped');
-    if (stopped.length === 0) throw new CommandError('ALREADY_RUNNING', 'all brokers run already');
+    if (stopped.length === 0) throw new CommandError('ALREADY_RUNNING', 'all brokers are already running');
     return stopped;
   }
   const broker = expectBroker(state, parseInteger(id, 'id', { min: 1 }));
   if (stateOf(broker.process) === 'stopped') return [broker];
-  throw new CommandError('ALREADY_RUNNING', `broker ${broker.id} runs already (pid ${broker.process?.pid ?? '?'})`);
+  throw new CommandError('ALREADY_RUNNING', `broker ${broker.id} is already running (pid ${broker.process?.pid ?? '?'})`);
 }
 
 /** Waits until the brokers serve clients. If too few voters are running for that, waits only until they listen. */
@@ -65,11 +65,15 @@ async function waitFor({ timeoutMs, signal }: Context, state: DevState, brokers:
     await waitUntilServing(state, { brokers, signal, timeoutMs: mayLackVoters ? Math.min(timeoutMs, quietMs) : timeoutMs });
   } catch (error) {
     if (!mayLackVoters || !(error instanceof CommandError) || error.code !== 'TIMEOUT') throw error;
-    const hint = 'start the others, too: `jackdaw dev start`';
-    throw new CommandError('NO_QUORUM', 'it runs, and the cluster does not serve yet: others are stopped', {
-      hint,
-      cause: error,
-    });
+    const hint = 'start the other brokers with `jackdaw dev start`';
+    throw new CommandError(
+      'NO_QUORUM',
+      'the broker is running, but the cluster is unavailable because other brokers are stopped',
+      {
+        hint,
+        cause: error,
+      },
+    );
   }
 }
 

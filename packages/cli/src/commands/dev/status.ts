@@ -10,7 +10,7 @@ import type { Sheet } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
 
 export const command = defineCommand({
-  build: (yargs) => yargs.option('data-dir', text('data-dir', 'The directory given to dev up')),
+  build: (yargs) => yargs.option('data-dir', text('data-dir', "The cluster's data directory")),
   run: async (args, context) => {
     const directory = clusterDirectory(args['data-dir'], context);
     await context.out.sheet(statusSheet(directory, expectState(directory)));

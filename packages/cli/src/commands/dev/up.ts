@@ -39,8 +39,11 @@ const defaultBrokers = 3;
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .option('brokers', { ...integer('brokers', 'How many brokers; default 3', { min: 1, max: maxBrokers }), alias: 'n' })
-      .option('port', integer('port', 'Kafka port of the first broker; the others follow. Default 9092', { min: 1, max: 65_535 }))
+      .option('brokers', { ...integer('brokers', 'The number of brokers; default 3', { min: 1, max: maxBrokers }), alias: 'n' })
+      .option(
+        'port',
+        integer('port', "The first broker's Kafka port; the others use the next ports. Default 9092", { min: 1, max: 65_535 }),
+      )
       .option(
         'grpc-port',
         integer('grpc-port', 'gRPC port of the first broker; default the Kafka port + 100', { min: 1, max: 65_535 }),
@@ -48,15 +51,15 @@ export const command = defineCommand({
       .option('admin-port', integer('admin-port', 'Admin port of the first broker; default 9644', { min: 1, max: 65_535 }))
       .option(
         'registry-port',
-        integer('registry-port', 'Schema registry port of the first broker; default 8081, or any free one with another --port', {
+        integer('registry-port', "The first broker's schema registry port; default 8081, or any free port if --port is set", {
           min: 1,
           max: 65_535,
         }),
       )
-      .option('data-dir', text('data-dir', 'Where everything is kept'))
-      .option('set', repeated('A config of every broker, key=value; {id} stands for the broker’s id'))
-      .option('secure', flag('Clients log in over TLS; brokers have certificates'))
-      .option('detach', { ...flag('Leave the brokers running and return'), alias: 'd' }),
+      .option('data-dir', text('data-dir', "The directory for the cluster's data and logs"))
+      .option('set', repeated('A config for all brokers, as key=value; {id} is replaced by the broker id'))
+      .option('secure', flag('Enable TLS, SCRAM authentication and ACLs'))
+      .option('detach', { ...flag('Run the brokers in the background'), alias: 'd' }),
   run: async (args, context) => {
     const directory = devDirectory(args['data-dir'], context.env);
     const prepared = await prepare(directory, {
@@ -98,7 +101,7 @@ export const command = defineCommand({
 async function noteOldPassword(context: Context, directory: string, state: DevState): Promise<void> {
   if (state.isSecure !== true || (await isLoginValid(state, directory, context))) return;
   const file = securityFile(directory, 'client.properties');
-  context.out.warn(`the login in ${file} is not valid any more: write the new password there, for the commands that read it`);
+  context.out.warn(`the credentials in ${file} are no longer valid; update the password there`);
 }
 
 /**
@@ -126,14 +129,14 @@ async function prepare(directory: string, wanted: Wanted): Promise<DevState> {
   const existing = readState(directory);
   if (existing === undefined) return createState(directory, { ...wanted, count: wanted.count ?? defaultBrokers });
   if (existing.brokers.some((broker) => stateOf(broker.process) !== 'stopped')) {
-    throw new CommandError('ALREADY_RUNNING', `a cluster runs from ${directory}`, {
+    throw new CommandError('ALREADY_RUNNING', `a cluster is already running from ${directory}`, {
       hint: 'stop it with `jackdaw dev down`, or use another --data-dir',
     });
   }
   if (wanted.count !== undefined && wanted.count !== existing.brokers.length) {
     throw new UsageError(
       `${directory} holds a cluster of ${existing.brokers.length} broker(s), not ${wanted.count}`,
-      'leave out -n to start it as it is, or use another --data-dir; `jackdaw dev down --clean` removes it with its data',
+      'omit -n to start the existing cluster, use another --data-dir, or delete it with `jackdaw dev down --clean`',
     );
   }
   expectOwnData(directory, existing, wanted.sets);
@@ -142,7 +145,8 @@ async function prepare(directory: string, wanted: Wanted): Promise<DevState> {
   const samePorts = [wanted.kafkaPort, grpcPort, adminPort].every((port) => port === undefined);
   const sets = wanted.sets.length > 0 ? wanted.sets : existing.sets;
   if (samePorts) {
-    for (const broker of existing.brokers) await expectFree(broker.port, 'Kafka', 'stop what uses it, or give --port');
+    for (const broker of existing.brokers)
+      await expectFree(broker.port, 'Kafka', 'stop the process that is using it, or set --port');
     // The registry port may have been taken since the last run, and clusters from earlier releases have none.
     const taken = new Set(existing.brokers.flatMap(({ port, grpcPort, adminPort }) => [port, grpcPort, adminPort]));
     return { ...existing, sets, brokers: await withRegistryPorts(existing.brokers, { taken, explicit: registryPort }) };
@@ -158,9 +162,13 @@ function expectOwnData(directory: string, state: DevState, newSets: readonly str
   const original = newSets.length > 0 ? undefined : originalOf(directory, state);
   const foreign = state.sets.find((set) => /^(log\.dirs?|metadata\.log\.dir)=/.test(set));
   if (original === undefined || foreign === undefined) return;
-  throw new CommandError('OTHER_DATA', `${directory} is a copy of ${original}, whose data is elsewhere: --set ${foreign}`, {
-    hint: 'copy that too, and name the copy with --set',
-  });
+  throw new CommandError(
+    'OTHER_DATA',
+    `${directory} is a copy of ${original}, whose data is stored elsewhere: --set ${foreign}`,
+    {
+      hint: 'copy that directory too, and point --set at the copy',
+    },
+  );
 }
 
 async function createState(directory: string, wanted: Wanted & { readonly count: number }): Promise<DevState> {
@@ -188,7 +196,7 @@ function secured(directory: string, state: DevState, isWanted: boolean): DevStat
 
 async function surroundings(context: Context): Promise<Surroundings> {
   const { ofKafka, ...around } = await surroundingsOf(context);
-  if (ofKafka.length > 0) context.out.note(`the brokers take from the environment: ${ofKafka.join(', ')}`);
+  if (ofKafka.length > 0) context.out.note(`using these environment variables: ${ofKafka.join(', ')}`);
   return around;
 }
 
@@ -221,7 +229,7 @@ async function watchUntilStopped(context: Context, directory: string): Promise<v
 async function stopAll(context: Context, directory: string): Promise<void> {
   const state = readState(directory);
   if (state === undefined) return;
-  context.out.note(`stopping ${state.brokers.length} broker(s); Ctrl-C again kills them`);
+  context.out.note(`stopping ${state.brokers.length} broker(s); press Ctrl-C again to kill them`);
   await Promise.all(
     state.brokers.map(async (broker) => {
       if ((await stopBroker(broker)) === 'killed') context.out.warn(`broker ${broker.id} did not stop in time and was killed`);
@@ -242,7 +250,7 @@ function rightsLines(state: DevState, directory: string, { options, command }: H
   if (isClosed(directory, state)) return firstStepsLines(administrator, options, command);
   const closing = closedTo([administrator]).map(([key, value]) => `${key}=${value}`);
   const sets = [...state.sets, ...closing].map((set) => ` --set ${shellWord(set)}`);
-  return [`every user may do everything. To change that, stop the cluster, and: ${command(`dev up${sets.join('')}`)}`];
+  return [`all users have full access. To enable ACLs, stop the cluster and run: ${command(`dev up${sets.join('')}`)}`];
 }
 
 interface Hints {
@@ -264,7 +272,9 @@ function banner({ out, bootstrap: asked }: Context, directory: string, state: De
     '',
     `${state.brokers.length} broker(s) serve on ${bootstrap}`,
     ...(console === null ? [] : [`console: ${console}`]),
-    ...(console === null || state.isSecure !== true ? [] : [`  its login is in ${securityFile(directory, 'client.properties')}`]),
+    ...(console === null || state.isSecure !== true
+      ? []
+      : [`  its credentials are in ${securityFile(directory, 'client.properties')}`]),
     ...(address === null ? [] : [`metrics and health: ${address.admin}`]),
     ...(registry === null ? [] : [`schema registry: ${registry}`]),
     `data and logs: ${directory}`,
@@ -281,6 +291,6 @@ function banner({ out, bootstrap: asked }: Context, directory: string, state: De
       ? ['', ...rightsLines(state, directory, { options: b, command: (words) => out.command(words) })]
       : []),
     '',
-    'Ctrl-C stops the cluster; the data stays.',
+    'Ctrl-C stops the cluster and keeps its data.',
   ];
 }

@@ -11,8 +11,8 @@ export const command = defineCommand({
     yargs
       .positional('action', { type: 'string', demandOption: true, describe: 'get, set or unset' })
       .positional('group', { type: 'string', demandOption: true, describe: 'Group id' })
-      .positional('entries', { type: 'string', array: true, describe: 'Keys, or for set key=value' })
-      .option('all', { ...flag('With get: defaults too'), alias: 'a' }),
+      .positional('entries', { type: 'string', array: true, describe: 'Config keys, or key=value pairs for set' })
+      .option('all', { ...flag('With get: include defaults'), alias: 'a' }),
   run: ({ action, group, entries = [], all }, context) =>
     carryOutConfig(context, { type: 'group', name: group, expect: async () => {} }, { action, entries, withDefaults: all }),
 });

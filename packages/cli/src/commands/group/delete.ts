@@ -11,7 +11,7 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('groups', { type: 'string', array: true, describe: 'Group ids' })
-      .option('group', repeated('A group id, as with kafka-consumer-groups')),
+      .option('group', repeated('Group id, as in kafka-consumer-groups')),
   run: async (args, context) => {
     const names = expectNames('group', args.groups, args.group);
     const cluster = await context.connect();
@@ -37,7 +37,7 @@ export const command = defineCommand({
 async function confirmGroup(context: Context, cluster: Cluster, name: string): Promise<void> {
   const committed = await fetchGroupPositions(cluster, name).catch(() => []);
   if (committed.length === 0) return;
-  const amount = `committed offsets of ${committed.length} partition(s)`;
-  const warning = `group "${name}" at ${placeOf(context, cluster)} has ${amount}, which will be gone for good`;
+  const amount = `committed offsets for ${committed.length} partition(s)`;
+  const warning = `group "${name}" at ${placeOf(context, cluster)} has ${amount}, which will be permanently deleted`;
   await confirm(context, { warning, answer: name, withoutTerminal: 'goOn' });
 }

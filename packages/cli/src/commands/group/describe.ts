@@ -18,10 +18,10 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('groups', { type: 'string', array: true, describe: 'Group ids' })
-      .option('group', repeated('A group id, as with kafka-consumer-groups'))
-      .option('all-groups', flag('Every group there is'))
+      .option('group', repeated('Group id, as in kafka-consumer-groups'))
+      .option('all-groups', flag('Describe all groups'))
       .option('offsets', flag('Offsets and lag by partition (the default)'))
-      .option('members', flag('The members and what they are assigned'))
+      .option('members', flag('Members and their assignments'))
       .option('state', flag('Coordinator, assignor, state, number of members'))
       .option('lag-only', flag('Only partitions with lag')),
   run: async (args, context) => {
@@ -40,10 +40,10 @@ export const command = defineCommand({
       if (view === undefined) failures++;
       else views.push(args['lag-only'] ? { ...view, rows: view.rows.filter((row) => row.lag !== null && row.lag > 0) } : view);
     }
-    const whenEmpty = hadRows ? 'no partition has lag' : 'there are neither committed offsets nor assigned partitions';
+    const whenEmpty = hadRows ? 'no partition has lag' : 'no committed offsets or assigned partitions';
     if (views.length > 0) await printViews(context, views, { aspect, whenEmpty });
     const code = exitCodeOf(failures, names.length);
-    return code === exitCodes.done ? silent.tell(context.out, 'what they coordinate') : code;
+    return code === exitCodes.done ? silent.tell(context.out, 'the groups that they coordinate') : code;
   },
 });
 
@@ -99,7 +99,8 @@ function noteUncommitted({ out }: Context, { group, rows }: GroupView): void {
   const more = names.length > mostNamed ? `, and ${names.length - mostNamed} more` : '';
   const named = `${names.slice(0, mostNamed).join(', ')}${more}`;
   out.note(
-    `${group.groupId} has committed nothing for ${named}: all ${names.length === 1 ? 'its' : 'their'} records count as lag`,
+    `${group.groupId} has no committed offset for ${named}, so all ${names.length === 1 ? 'its' : 'their'} records ` +
+      'count as lag',
   );
 }
 

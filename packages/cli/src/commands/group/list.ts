@@ -32,8 +32,8 @@ export const command = defineCommand({
           ...{ hasTypes: args.type !== undefined, hasStates: args.state !== undefined },
           isOfShares: filter.types.join().toLowerCase() === 'share',
         }),
-      whenEmpty: args.state === undefined && args.type === undefined ? 'no groups' : 'no groups of that state and type',
+      whenEmpty: args.state === undefined && args.type === undefined ? 'no groups' : 'no groups match that state and type',
     });
-    return silent.tell(context.out, 'what they coordinate');
+    return silent.tell(context.out, 'the groups that they coordinate');
   },
 });

@@ -24,19 +24,19 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('group', { type: 'string', describe: 'Group id' })
-      .option('topic', { ...repeated('Topic, or topic:0,1 for some partitions'), alias: 't' })
-      .option('all-topics', flag('Every topic that the group has committed'))
-      .option('to-earliest', flag('To the first record'))
-      .option('to-latest', flag('To the end'))
-      .option('to-current', flag('To where it is: for --export'))
-      .option('to-offset', integer('to-offset', 'To this offset', { min: 0 }))
-      .option('shift-by', integer('shift-by', 'By so many records, back if negative'))
-      .option('to-datetime', text('to-datetime', 'To the first record at or after this time (UTC)'))
-      .option('by-duration', text('by-duration', 'To what was written this long ago: PT1H30M, or 90m'))
+      .option('topic', { ...repeated('A topic, or topic:0,1 for specific partitions'), alias: 't' })
+      .option('all-topics', flag('All topics for which the group has committed offsets'))
+      .option('to-earliest', flag('Reset to the earliest offset'))
+      .option('to-latest', flag('Reset to the latest offset'))
+      .option('to-current', flag('Keep the current offsets; useful with --export'))
+      .option('to-offset', integer('to-offset', 'Reset to this offset', { min: 0 }))
+      .option('shift-by', integer('shift-by', 'Shift by this many records; a negative value moves back'))
+      .option('to-datetime', text('to-datetime', 'Reset to the first record at or after this time (UTC)'))
+      .option('by-duration', text('by-duration', 'Reset to this long ago, such as PT1H30M or 90m'))
       .option('from-file', text('from-file', 'A CSV file of topic,partition,offset'))
-      .option('to-group', text('to-group', 'To where another group is'))
-      .option('execute', flag('Do it'))
-      .option('dry-run', flag('Only show the plan (the default)'))
+      .option('to-group', text('to-group', 'Copy the offsets of another group'))
+      .option('execute', flag('Apply the reset'))
+      .option('dry-run', flag('Show the plan without applying it (the default)'))
       .option('export', flag('Print the plan as CSV of topic,partition,offset')),
   run: async (args, context) => {
     const { group } = args;
@@ -50,7 +50,7 @@ export const command = defineCommand({
         'NON_EMPTY_GROUP',
         `Assignments can only be reset if the group '${group}' is inactive, but the current state is ${state}.`,
         {
-          hint: 'stop the members of the group first',
+          hint: "stop the group's members first",
         },
       );
     }
@@ -73,7 +73,7 @@ export const command = defineCommand({
       });
     }
     if (!args.execute) {
-      if (!args.export) context.out.note('nothing was changed; add --execute to do it');
+      if (!args.export) context.out.note('nothing was changed; add --execute to apply the reset');
       return exitCodes.done;
     }
     const offsets = plan.map(({ topic, partition, newOffset: offset }) => ({ topic, partition, offset }));
@@ -115,7 +115,7 @@ function targetOf(args: TargetArgs): ResetTarget {
   const target = targets[0];
   if (target === undefined || targets.length > 1) {
     throw new UsageError(
-      target === undefined ? 'reset to what?' : 'only one target at a time',
+      target === undefined ? 'no reset target specified' : 'only one reset target can be specified',
       'one of --to-earliest --to-latest --to-current --to-offset --shift-by --to-datetime --by-duration --from-file --to-group',
     );
   }
@@ -139,7 +139,7 @@ async function partitionsOf(
     return (await Promise.all(topics.map((topic) => allPartitions(cluster, topic)))).flat();
   }
   if (args.topic === undefined || args.topic.length === 0)
-    throw new UsageError('which topics?', 'give --topic NAME, --topic NAME:0,1 or --all-topics');
+    throw new UsageError('which topics?', 'specify --topic NAME, --topic NAME:0,1 or --all-topics');
   const found = new Map<string, TopicPartition>();
   for (const given of args.topic) {
     const [name, numbers] = given.split(':') as [string, string | undefined];

@@ -29,14 +29,14 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('files', { type: 'string', array: true, describe: '.log, .index or .timeindex files' })
-      .option('files', repeated('The same, as with kafka-dump-log'))
-      .option('print-data-log', { ...flag('Records with keys and values too'), alias: 'deep-iteration' })
-      .option('verify', flag('Exit code 1 when a checksum or a length is wrong'))
-      .option('max-bytes', integer('max-bytes', 'Read so much of each file at most', { min: 1 })),
+      .option('files', repeated('Files to dump, as in kafka-dump-log'))
+      .option('print-data-log', { ...flag("Also print each record's key and value"), alias: 'deep-iteration' })
+      .option('verify', flag('Exit with 1 if a checksum or a length is invalid'))
+      .option('max-bytes', integer('max-bytes', 'The maximum number of bytes to read from each file', { min: 1 })),
   run: async (args, context) => {
     const files = expectNames('file', undefined, args.files);
     const missing = files.find((file) => !existsSync(file));
-    if (missing !== undefined) throw new UsageError(`there is no file ${missing}`);
+    if (missing !== undefined) throw new UsageError(`file not found: ${missing}`);
     const codecs = args['print-data-log'] ? await loadCodecs() : undefined;
     let problems = 0;
     for (const file of files) {
@@ -59,7 +59,10 @@ interface DumpOptions {
 async function dumpFile(context: Context, file: string, options: DumpOptions): Promise<number> {
   const match = /^(\d+)\.(log|index|timeindex)$/.exec(basename(file));
   if (match === null)
-    throw new UsageError(`${file} is no segment file`, 'its name must be an offset with .log, .index or .timeindex');
+    throw new UsageError(
+      `${file} is not a segment file`,
+      'its name must be a base offset followed by .log, .index or .timeindex',
+    );
   const baseOffset = Number(match[1]);
   if (match[2] === 'log') return dumpLog(context.out, file, { ...options, baseOffset });
   const rows: readonly { readonly offset: number; readonly position?: number; readonly timestamp?: number }[] =

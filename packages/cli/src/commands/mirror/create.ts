@@ -18,24 +18,23 @@ export const command = defineCommand({
       .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
       .option(
         'source',
-        text('source', 'The source: host:port, or a file with client properties (bootstrap.servers and the login)'),
+        text('source', 'The source cluster: host:port, or a client properties file with bootstrap.servers and credentials'),
       )
       .option('topic', repeated('Topics to copy, such as orders*; default: all'))
-      .option('exclude', repeated('Topics not to copy'))
+      .option('exclude', repeated('Topics to exclude'))
       .option('group', repeated('Groups whose offsets are copied, such as billing*; default: all'))
       .option('prefix', text('prefix', 'Prefix for the names of the copied topics'))
-      .option('rate', text('rate', 'Limit for each broker, in bytes a second, such as 50MB'))
-      .option('acls', flag('Also copy access control lists'))
+      .option('rate', text('rate', 'Rate limit per broker, in bytes per second, such as 50MB'))
+      .option('acls', flag('Also copy ACLs'))
       .option('quotas', flag('Also copy quotas'))
-      .option('dry-run', flag('Only show what would be copied, and what would not')),
+      .option('dry-run', flag('Show what would be copied and skipped, without creating the mirror')),
   run: async (args, context) => {
-    if (args.source === undefined)
-      throw new UsageError('which Kafka? --source is missing', 'give host:port, or a file with client properties');
+    if (args.source === undefined) throw new UsageError('--source is required', 'specify host:port or a client properties file');
     const properties = sourceProperties(args.source, context.env);
     const target = await context.connect();
     if ((await listMirrors(target)).includes(args.name)) {
       throw new CommandError('MIRROR_EXISTS', `mirror ${args.name} already exists`, {
-        hint: '`jackdaw mirror status` shows it',
+        hint: 'see `jackdaw mirror status`',
       });
     }
     const topics = { included: orAll(namesFrom([], args.topic)), excluded: namesFrom([], args.exclude) };
@@ -44,13 +43,13 @@ export const command = defineCommand({
     const source = await Cluster.connect({ bootstrapServers, ...securityOptions(properties) });
     try {
       if (source.clusterId === target.clusterId)
-        throw new UsageError(`--source: ${bootstrapServers} is the cluster that would be copied into`);
+        throw new UsageError(`--source: ${bootstrapServers} is the target cluster itself`);
       const found = await preview(source, target, { topics, prefix });
       await context.out.listing(listingOf(found));
     } finally {
       await source.close();
     }
-    context.out.note('not copied: users (`jackdaw user import` takes them over), delegation tokens, transactional ids');
+    context.out.note('not copied: users (use `jackdaw user import`), delegation tokens and transactional ids');
     if (args['dry-run']) return;
     const settings = new Map([
       ...keptProperties(properties),
@@ -65,7 +64,7 @@ export const command = defineCommand({
     const changes = Array.from(settings, ([key, value]): ConfigChange => ({ key, value, operation: 'set' }));
     const { error } = await alterConfigs(target, { type: 'mirror', name: args.name }, changes);
     if (error !== undefined) throw error;
-    context.out.note(`mirror ${args.name} has begun to copy; \`jackdaw mirror status ${args.name} --watch\` shows its progress`);
+    context.out.note(`started mirror ${args.name}; follow its progress with \`jackdaw mirror status ${args.name} --watch\``);
   },
 });
 
@@ -87,6 +86,6 @@ function listingOf(rows: readonly PreviewedTopic[]): Listing<PreviewedTopic> {
       { header: 'NOT COPIED', value: ({ obstacle }) => obstacle, tone: () => 'warn' },
     ],
     name: ({ name }) => name,
-    whenEmpty: 'the source has no topics with these names yet',
+    whenEmpty: 'the source has no matching topics yet',
   };
 }

@@ -14,8 +14,8 @@ export const command = defineCommand({
     if (topics.length > 0) {
       const some = topics.slice(0, 3).map(({ topic }) => topic);
       const names = topics.length > some.length ? `${some.join(', ')} and ${topics.length - some.length} more` : some.join(', ');
-      throw new CommandError('MIRROR_IN_USE', `mirror ${name} still copies ${names}`, {
-        hint: `\`jackdaw mirror promote ${name}\` opens them to clients; or delete them`,
+      throw new CommandError('MIRROR_IN_USE', `mirror ${name} is still copying ${names}`, {
+        hint: `promote them with \`jackdaw mirror promote ${name}\`, or delete them`,
       });
     }
     const [settings] = await describeConfigs(cluster, [{ type: 'mirror', name }]);
@@ -25,6 +25,6 @@ export const command = defineCommand({
       name,
       set.map(({ name: key }) => ({ key, value: null, operation: 'delete' })),
     );
-    context.out.note(`mirror ${name} is deleted; the topics that it has copied stay`);
+    context.out.note(`deleted mirror ${name}; its topics are kept`);
   },
 });

@@ -28,7 +28,7 @@ export const command = defineCommand({
     yargs
       .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
       .positional('topics', { type: 'string', array: true, describe: 'Only these topics, by their names in this cluster' })
-      .option('now', flag('Do not wait for missing records: they are lost')),
+      .option('now', flag('Promote immediately; records that have not been copied are lost')),
   run: async (args, context) => {
     const cluster = await context.connect();
     await expectMirror(cluster, args.name);
@@ -46,8 +46,8 @@ export const command = defineCommand({
 
 function chosen(copied: readonly MirroredTopic[], names: readonly string[], mirror: string): readonly MirroredTopic[] {
   const missing = names.find((name) => !copied.some(({ topic }) => topic === name));
-  if (missing !== undefined) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${mirror} copies no topic ${missing}`);
-  if (copied.length === 0) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${mirror} copies no topics`);
+  if (missing !== undefined) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${mirror} does not copy topic ${missing}`);
+  if (copied.length === 0) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${mirror} has no topics`);
   return names.length === 0 ? copied : copied.filter(({ topic }) => names.includes(topic));
 }
 
@@ -55,20 +55,20 @@ function chosen(copied: readonly MirroredTopic[], names: readonly string[], mirr
 async function expectRunning(cluster: Cluster, mirror: string): Promise<void> {
   const [configs] = await describeConfigs(cluster, [{ type: 'mirror', name: mirror }], { keys: ['mirror.state'] });
   if (configs?.entries[0]?.value !== 'paused') return;
-  throw new CommandError('MIRROR_PAUSED', `mirror ${mirror} is paused, and would never copy the last records`, {
-    hint: `\`jackdaw mirror resume ${mirror}\` goes on; --now does without them`,
+  throw new CommandError('MIRROR_PAUSED', `mirror ${mirror} is paused, so it cannot copy the remaining records`, {
+    hint: `run \`jackdaw mirror resume ${mirror}\`, or pass --now to promote without them`,
   });
 }
 
 async function confirmLoss(context: Context, topics: readonly MirroredTopic[]): Promise<void> {
   const lines = topics.flatMap(({ topic, partitions }) =>
     partitions.flatMap(({ partition, logEndOffset, sourceEndOffset }) => {
-      if (sourceEndOffset < 0) return [`${topic}-${partition}: unknown, because the source does not answer`];
+      if (sourceEndOffset < 0) return [`${topic}-${partition}: unknown, because the source is not responding`];
       return sourceEndOffset > logEndOffset ? [`${topic}-${partition}: ${sourceEndOffset - logEndOffset} record(s)`] : [];
     }),
   );
   if (lines.length === 0) return;
-  const warning = `records that are missing here will be lost:\n${lines.join('\n')}\n`;
+  const warning = `these records have not been copied and will be lost:\n${lines.join('\n')}\n`;
   await confirm(context, { warning, answer: 'yes', withoutTerminal: 'refuse' });
 }
 
@@ -94,7 +94,7 @@ async function whenOpen(
       for (const topic of left) context.out.note(`${topic.topic}: ${problemOf(topic) ?? whatIsMissing(topic)}`);
     }
     await sleep(intervalMs, undefined, { signal: context.signal }).catch(() => {
-      throw new CommandError('CANCELLED', 'the promotion goes on without this command; `jackdaw mirror status` shows it', {
+      throw new CommandError('CANCELLED', 'the promotion continues in the background; see `jackdaw mirror status`', {
         exitCode: exitCodes.interrupted,
       });
     });
@@ -104,6 +104,6 @@ async function whenOpen(
 function whatIsMissing(topic: MirroredTopic): string {
   const records = mirrorLag(topic);
   // If syncing the group offsets takes long, the broker logs give the reason.
-  if (records === 0) return 'all records are there; the last committed offsets of groups follow';
+  if (records === 0) return 'all records are copied; copying the final group offsets';
   return `${records ?? 'unknown'} record(s) missing`;
 }

@@ -8,6 +8,6 @@ export const command = defineCommand({
   build: (yargs) => yargs.positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' }),
   run: async ({ name }, context) => {
     await changeMirror(await context.connect(), name, [{ key: 'mirror.state', value: 'running', operation: 'set' }]);
-    context.out.note(`mirror ${name} copies again`);
+    context.out.note(`resumed mirror ${name}`);
   },
 });

@@ -23,11 +23,11 @@ const lookMs = 1_000;
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('partitions', { type: 'string', array: true, describe: 'Only these: TOPIC, TOPIC:0 or TOPIC:0,2' })
-      .option('watch', { ...flag('Draw it again and again until Ctrl-C'), alias: 'w' })
-      .option('interval', { ...duration('interval', 'With --watch: how often'), default: '1s' })
-      .option('cancel', flag('Call them off: the partitions stay where they were'))
-      .option('throttle', text('throttle', 'Most bytes a second that each broker gives and takes for them, or off')),
+      .positional('partitions', { type: 'string', array: true, describe: 'Only these partitions: TOPIC, TOPIC:0 or TOPIC:0,2' })
+      .option('watch', { ...flag('Refresh until Ctrl-C'), alias: 'w' })
+      .option('interval', { ...duration('interval', 'Refresh interval for --watch'), default: '1s' })
+      .option('cancel', flag('Cancel the reassignments and keep the original replicas'))
+      .option('throttle', text('throttle', 'Reassignment throttle per broker, in bytes per second, or off')),
   run: async (args, context): Promise<ExitCode> => {
     const selections = (args.partitions ?? []).map(parseSelection);
     const cluster = await context.connect();
@@ -70,11 +70,11 @@ async function changeLimit(context: Context, cluster: Cluster, throttle: number 
   if (throttle === undefined) return;
   if (throttle === null) {
     await clearLimits(cluster, await currentLimits(cluster));
-    context.out.note('moves have no limit now');
+    context.out.note('removed the reassignment throttle');
     return;
   }
   await setLimit(cluster, (await listReassignments(cluster)).map(limitedOf), throttle);
-  context.out.note(`each broker gives and takes at most ${formatBytes(throttle)}/s for moves now`);
+  context.out.note(`reassignments are now throttled to ${formatBytes(throttle)}/s per broker`);
 }
 
 /** Reports a replication throttle that is still set, because its configs outlive the reassignments. */
@@ -82,6 +82,6 @@ async function tellLimit(context: Context, cluster: Cluster): Promise<void> {
   const { brokers } = await currentLimits(cluster);
   if (brokers.size === 0) return;
   const rate = formatBytes(Math.min(...brokers.values()));
-  const text = `a limit of ${rate}/s for moves is still set on broker ${[...brokers.keys()].join(', ')}`;
-  context.out.note(`${text}; take it away with \`jackdaw partition list --throttle off\``);
+  const text = `a reassignment throttle of ${rate}/s is still set on broker ${[...brokers.keys()].join(', ')}`;
+  context.out.note(`${text}; remove it with \`jackdaw partition list --throttle off\``);
 }

@@ -20,21 +20,25 @@ export const command = defineCommand({
   build: (yargs) =>
     withMoveOptions(
       yargs
-        .positional('partitions', { type: 'string', array: true, describe: 'TOPIC, TOPIC:0 or TOPIC:0,2; none with --from: all' })
-        .option('to', text('to', 'Broker ids: all replicas of each partition, the preferred leader first'))
-        .option('from', text('from', 'Only the replicas on these brokers move; the others stay')),
+        .positional('partitions', {
+          type: 'string',
+          array: true,
+          describe: 'TOPIC, TOPIC:0 or TOPIC:0,2; with --from, the default is all partitions',
+        })
+        .option('to', text('to', 'The new replica list, as broker ids, with the preferred leader first'))
+        .option('from', text('from', 'Move only the replicas on these brokers')),
     ),
   run: async (args, context): Promise<ExitCode> => {
     const selections = (args.partitions ?? []).map(parseSelection);
     if (args.cancel) return cancel(context, selections);
-    if (args.to === undefined) throw new UsageError('move to which brokers?', 'name them with --to 4,5,6');
+    if (args.to === undefined) throw new UsageError('no target brokers specified', 'for example --to 4,5,6');
     if (selections.length === 0 && args.from === undefined) {
-      throw new UsageError('move which partitions?', 'name a topic, TOPIC:PARTITION, or a broker with --from');
+      throw new UsageError('no partitions specified', 'specify a topic, TOPIC:PARTITION, or a broker with --from');
     }
     const to = parseBrokers(args.to, '--to');
     const from = args.from === undefined ? null : parseBrokers(args.from, '--from');
     const both = to.find((id) => from?.includes(id));
-    if (both !== undefined) throw new UsageError(`broker ${both} is named by --from and by --to`);
+    if (both !== undefined) throw new UsageError(`broker ${both} is in both --from and --to`);
     const situation = await readSituation(await context.connect());
     const chosen = select(selections.length === 0 ? allTopics(situation) : selections, situation);
     return carryOut(context, from === null ? moveTo(chosen, to) : replaceBrokers(chosen, { from, to }), args);
@@ -47,6 +51,9 @@ function allTopics({ topics }: Situation): Selection[] {
 
 async function cancel(context: Context, selections: readonly Selection[]): Promise<ExitCode> {
   if (selections.length === 0)
-    throw new UsageError('call off which moves?', 'name them, or use `jackdaw partition list --cancel`');
+    throw new UsageError(
+      'no reassignments specified to cancel',
+      'specify the partitions, or use `jackdaw partition list --cancel`',
+    );
   return callOff(context, select(selections, await readSituation(await context.connect())));
 }

@@ -17,13 +17,13 @@ export const command = defineCommand({
     withMoveOptions(
       yargs
         .option('file', {
-          ...text('file', 'The plan; - is standard input'),
+          ...text('file', 'The plan file, or - for standard input'),
           alias: ['f', 'reassignment-json-file'],
         })
-        .option('save', text('save', 'Write a plan for the way back to this file first')),
+        .option('save', text('save', 'First save a rollback plan to this file')),
     ),
   run: async (args, context): Promise<ExitCode> => {
-    if (args.file === undefined) throw new UsageError('which plan?', 'name its file with -f plan.json');
+    if (args.file === undefined) throw new UsageError('which plan?', 'specify the plan file with -f plan.json');
     const plan = parsePlan(await readPlan(context, args.file));
     if (args.cancel) return callOff(context, plan);
     const situation = await readSituation(await context.connect());
@@ -32,7 +32,7 @@ export const command = defineCommand({
     );
     if (args.save !== undefined) {
       writeFileSync(args.save, `${planText(moves.map(({ from, ...move }) => ({ ...move, replicas: from })))}\n`);
-      context.out.note(`the way back is in ${args.save}`);
+      context.out.note(`saved the rollback plan to ${args.save}`);
     }
     return carryOut(context, moves, args);
   },

@@ -10,9 +10,9 @@ export const command = defineCommand({
   run: async (args, context) => {
     const nodeId = parseInteger(args.id, 'id', { min: 0 });
     const ids = await makeVoter(await context.connect(), nodeId);
-    context.out.note(`node ${nodeId} votes now; the voters are ${ids.join(', ')}`);
+    context.out.note(`node ${nodeId} is now a voter; the voters are ${ids.join(', ')}`);
     if (ids.length % 2 === 0) {
-      context.out.note(`${ids.length} voters tolerate no more failures than ${ids.length - 1}: add or remove one more`);
+      context.out.note(`${ids.length} voters tolerate no more failures than ${ids.length - 1}; use an odd number of voters`);
     }
   },
 });

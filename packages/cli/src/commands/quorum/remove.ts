@@ -12,6 +12,6 @@ export const command = defineCommand({
     const cluster = await context.connect();
     await confirmRemoval(context, cluster, nodeId);
     const left = await dropVoter(cluster, nodeId);
-    context.out.note(`node ${nodeId} does not vote any more; the voters are ${left.join(', ')}`);
+    context.out.note(`node ${nodeId} is no longer a voter; the voters are ${left.join(', ')}`);
   },
 });

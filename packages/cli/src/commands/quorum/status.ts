@@ -8,7 +8,7 @@ import { formatDuration } from '../../input/quantities.ts';
 import { renderFacts, renderTable } from '../../output/table.ts';
 
 export const command = defineCommand({
-  build: (yargs) => yargs.option('replication', flag('With -o kafka: the table of `describe --replication`')),
+  build: (yargs) => yargs.option('replication', flag('With -o kafka: print the same table as `describe --replication`')),
   run: async (args, context) => {
     const cluster = await context.connect();
     const { clusterId } = await describeCluster(cluster);

@@ -10,6 +10,6 @@ export const command = defineCommand({
   build: (yargs) => withEntity(yargs),
   run: async (args, context) => {
     const quotas = await listQuotas(await context.connect(), entityOf(args));
-    await context.out.listing(quotaListing(quotas, 'no quotas: everybody may take what the brokers can give'));
+    await context.out.listing(quotaListing(quotas, 'no quotas are set'));
   },
 });

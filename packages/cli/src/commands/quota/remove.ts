@@ -21,8 +21,8 @@ export const command = defineCommand({
     const own = quotas.find((one) => Object.keys(one.entity).length === Object.keys(entity).length);
     const keys = Object.keys(own?.values ?? {}).filter((key) => named.length === 0 || named.includes(key));
     if (keys.length === 0)
-      throw new CommandError('RESOURCE_NOT_FOUND', 'there is no such quota', {
-        hint: '`jackdaw quota list` shows what there is',
+      throw new CommandError('RESOURCE_NOT_FOUND', 'no matching quota', {
+        hint: 'see `jackdaw quota list`',
       });
     await changeQuotas(context, entity, Object.fromEntries(keys.map((key) => [key, null])));
   },

@@ -12,11 +12,11 @@ export const command = defineCommand({
     withEntity(yargs).positional('limits', {
       type: 'string',
       array: true,
-      describe: 'produce=10MB, consume=10MB, request=50%, changes=5, connections=20; all but request are for a second',
+      describe: 'produce=10MB, consume=10MB, request=50%, changes=5 or connections=20; all except request are per second',
     }),
   run: async (args, context) => {
     const pairs = parsePairs(args.limits ?? [], 'quota set');
-    if (pairs.size === 0) throw new UsageError('which quota? none was given', 'for example produce=10MB consume=20MB');
+    if (pairs.size === 0) throw new UsageError('no quota specified', 'for example produce=10MB consume=20MB');
     const entity = expectEntity(args);
     const values = Array.from(pairs, ([given, value]) => {
       const { word, key, parse } = quotaWordOf(given);

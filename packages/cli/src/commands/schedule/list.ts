@@ -13,7 +13,7 @@ const maxLimit = 10_000;
 export const command = defineCommand({
   build: (yargs) =>
     yargs.positional('topic', { type: 'string', describe: 'Only in this topic; default all' }).option('limit', {
-      ...integer('limit', `Most records; default ${defaultLimit}`, { min: 1, max: maxLimit }),
+      ...integer('limit', `The maximum number of records; default ${defaultLimit}`, { min: 1, max: maxLimit }),
       alias: 'n',
     }),
   run: async ({ topic, limit = defaultLimit }, context) => {
@@ -34,9 +34,9 @@ export const command = defineCommand({
         { header: 'BYTES', align: 'right', value: (row) => row.sizeInBytes },
       ],
       name: (row) => `${row.partition}:${row.offset}`,
-      whenEmpty: topic === undefined ? 'no record waits' : `no record waits in ${topic}`,
+      whenEmpty: topic === undefined ? 'no pending records' : `no pending records in ${topic}`,
     });
-    if (rows.length === limit) context.out.note(`these are the first ${limit}; --limit shows more`);
-    return silent.tell(context.out, 'what waits in the partitions that they lead');
+    if (rows.length === limit) context.out.note(`showing the first ${limit}; use --limit to see more`);
+    return silent.tell(context.out, 'the pending records of the partitions that they lead');
   },
 });

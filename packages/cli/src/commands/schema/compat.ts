@@ -15,10 +15,10 @@ export const command = defineCommand({
     yargs
       .positional('subject', {
         type: 'string',
-        describe: 'Such as orders-value; default: all subjects without a level of their own',
+        describe: 'The subject, such as orders-value; omit it for the global level',
       })
       .positional('level', { type: 'string', describe: `${levels.join(', ')}; default: show the current one` })
-      .option('unset', flag('Remove the subject’s own level'))
+      .option('unset', flag('Remove the subject’s override'))
       .option('schema-registry', registryOption),
   run: async (args, context) => {
     // A single argument that names a level, as in `schema compat full`, sets the global default.

@@ -11,15 +11,17 @@ import { pathOf } from '../../schema/schema-version.ts';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('subject', { type: 'string', demandOption: true, describe: 'Such as orders-value' })
+      .positional('subject', { type: 'string', demandOption: true, describe: 'The subject, such as orders-value' })
       .positional('version', { type: 'string', describe: 'A number, or latest; default: all' })
-      .option('permanent', flag('Delete for good what was deleted without this option before'))
+      .option('permanent', flag('Permanently delete versions that were already soft-deleted'))
       .option('schema-registry', registryOption),
   run: async ({ subject, version, permanent, 'schema-registry': url }, context) => {
     const registry = await registryOf(context, url);
     if (permanent) {
       const what = version === undefined ? `all versions of ${subject}` : `version ${version} of ${subject}`;
-      const warning = `${what} at ${registry.url} will be gone for good, and nobody can read records with their ids any more`;
+      const warning =
+        `${what} at ${registry.url} will be permanently deleted, and records that use these schema ids can no longer be ` +
+        'decoded';
       await confirm(context, { warning, answer: subject, withoutTerminal: 'refuse' });
     }
     const place = version === undefined ? pathOf(subject) : `${pathOf(subject)}/versions/${encodeURIComponent(version)}`;

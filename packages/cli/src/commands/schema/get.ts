@@ -12,13 +12,13 @@ type FoundSchema = Partial<DescribedSchema> & Pick<DescribedSchema, 'id' | 'sche
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('subject', { type: 'string', describe: 'Such as orders-value' })
+      .positional('subject', { type: 'string', describe: 'The subject, such as orders-value' })
       .positional('version', { type: 'string', describe: 'A number; default: the latest' })
-      .option('id', integer('id', 'The id in a record, instead of a subject', { min: 1 }))
+      .option('id', integer('id', 'Look up by schema id instead of by subject', { min: 1 }))
       .option('schema-registry', registryOption),
   run: async ({ subject, version = 'latest', id, 'schema-registry': url }, context) => {
     if ((subject === undefined) === (id === undefined)) {
-      throw new UsageError('which schema? name a subject or an --id', 'for example `jackdaw schema get orders-value`');
+      throw new UsageError('no schema specified: pass a subject or --id', 'for example `jackdaw schema get orders-value`');
     }
     const registry = await registryOf(context, url);
     const found = id === undefined ? await ofSubject(registry, subject ?? '', version) : await withId(registry, id);

@@ -12,13 +12,13 @@ const pageSize = 1_000;
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('prefix', { type: 'string', describe: 'Only subjects that begin with this' })
-      .option('deleted', flag('Include deleted subjects that can still be read'))
+      .positional('prefix', { type: 'string', describe: 'Only subjects with this prefix' })
+      .option('deleted', flag('Include soft-deleted subjects'))
       .option('schema-registry', registryOption),
   run: async ({ prefix = '', deleted, 'schema-registry': url }, context) => {
     const registry = await registryOf(context, url);
     const schemas = await allOf(registry, `subjectPrefix=${encodeURIComponent(prefix)}&latestOnly=true&deleted=${deleted}`);
-    await context.out.listing(versionListing(schemas, 'no schemas: `jackdaw schema register SUBJECT FILE` adds one'));
+    await context.out.listing(versionListing(schemas, 'no schemas; add one with `jackdaw schema register SUBJECT FILE`'));
   },
 });
 

@@ -9,8 +9,8 @@ import { pathOf, versionListing, type DescribedSchema } from '../../schema/schem
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('subject', { type: 'string', demandOption: true, describe: 'Such as orders-value' })
-      .option('deleted', flag('Include deleted versions that can still be read'))
+      .positional('subject', { type: 'string', demandOption: true, describe: 'The subject, such as orders-value' })
+      .option('deleted', flag('Include soft-deleted versions'))
       .option('schema-registry', registryOption),
   run: async ({ subject, deleted, 'schema-registry': url }, context) => {
     const registry = await registryOf(context, url);

@@ -30,11 +30,11 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .option('host', {
-        ...repeated('Name or address of a broker’s machine, once for each broker; default this machine'),
+        ...repeated('A broker’s host name or IP address; repeat for each broker. Default this machine'),
         alias: 'H',
       })
-      .option('dir', { ...text('dir', 'Where the files go; default ./security'), alias: 'd' })
-      .option('user', text('user', 'Name of the first user; default admin')),
+      .option('dir', { ...text('dir', 'The output directory; default ./security'), alias: 'd' })
+      .option('user', text('user', 'The name of the initial super user; default admin')),
   run: async (args, context) => {
     const hosts = args.host ?? [hostname()];
     expectHosts(hosts);
@@ -49,7 +49,7 @@ export const command = defineCommand({
       ['ca.key', authority.key],
       [
         'client.properties',
-        propertiesText([`Logs in as ${login.username}.`], clientProperties(bootstrap, authority.certificate, login)),
+        propertiesText([`Authenticates as ${login.username}.`], clientProperties(bootstrap, authority.certificate, login)),
       ],
     ]);
     for (const [i, host] of hosts.entries()) {
@@ -81,11 +81,11 @@ function linesFor({ directory, hosts, user, command }: Written): string[] {
     `wrote ${directory}; only you can read it`,
     '',
     ...hosts.map((host, i) => `  on ${host}: ${command(`server start -c ${configOf(i)}`)}`),
-    `  then, anywhere: ${command(`topic list${login}`)}`,
+    `  then, from any machine: ${command(`topic list${login}`)}`,
     '',
     ...firstStepsLines(user, login, command),
     '',
-    'A broker needs its own file only. Keep ca.key elsewhere: it makes further certificates, and so opens the cluster.',
+    'Each broker needs only its own file. Store ca.key elsewhere: it can issue certificates that the cluster trusts.',
   ];
 }
 
@@ -95,17 +95,23 @@ function linesFor({ directory, hosts, user, command }: Written): string[] {
  */
 function expectUserName(name: string): void {
   if (name !== '' && name.trim() === name && !name.includes(';')) return;
-  throw new UsageError(`--user: "${name}" is no name of a user`, 'without semicolons, and without blanks at its ends');
+  throw new UsageError(
+    `--user: "${name}" is not a valid user name`,
+    'it must not contain semicolons, or leading or trailing spaces',
+  );
 }
 
 function expectHosts(hosts: readonly string[]): void {
   const wrong = hosts.find(
     (host) => !/^([A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*)$/.test(host),
   );
-  if (wrong !== undefined) throw new UsageError(`--host: "${wrong}" is no name and no address of a machine`);
+  if (wrong !== undefined) throw new UsageError(`--host: "${wrong}" is not a valid host name or IP address`);
   const repeatedHost = hosts.find((host, i) => hosts.indexOf(host) !== i);
   if (repeatedHost === undefined) return;
-  throw new UsageError(`--host: ${repeatedHost} comes twice`, 'several brokers on one machine: `jackdaw dev up --secure`');
+  throw new UsageError(
+    `--host: ${repeatedHost} is specified twice`,
+    'to run several brokers on one machine, use `jackdaw dev up --secure`',
+  );
 }
 
 function brokerPlace(hosts: readonly string[], index: number, clusterId: string): SecurityEntries {

@@ -14,16 +14,16 @@ import { propertiesText, writeSecretFiles } from '../../security/secret-files.ts
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('name', { type: 'string', demandOption: true, describe: 'What the certificate calls its owner (CN)' })
+      .positional('name', { type: 'string', demandOption: true, describe: "The certificate's common name (CN)" })
       .option('host', {
-        ...repeated('Name or address in the certificate, for a broker; without any it is a client’s'),
+        ...repeated('A host name or IP address, for a broker certificate; omit it for a client certificate'),
         alias: 'H',
       })
-      .option('renew', flag('Replace the certificate of this name; its hosts stay as they are without --host'))
-      .option('dir', { ...text('dir', 'Where ca.pem and ca.key are; default ./security'), alias: 'd' }),
+      .option('renew', flag('Renew the existing certificate, keeping its hosts unless --host is given'))
+      .option('dir', { ...text('dir', 'The directory that contains ca.pem and ca.key; default ./security'), alias: 'd' }),
   run: async (args, context) => {
     const directory = resolve(args.dir ?? 'security');
-    if (!/^[\w. @-]{1,64}$/.test(args.name)) throw new UsageError(`"${args.name}" is no name for a certificate`);
+    if (!/^[\w. @-]{1,64}$/.test(args.name)) throw new UsageError(`"${args.name}" is not a valid certificate name`);
     const authority = { certificate: readAuthority(directory, 'ca.pem'), key: readAuthority(directory, 'ca.key') };
     const stem = args.name.replaceAll(' ', '-');
     const path = join(directory, `${stem}.pem`);
@@ -31,21 +31,22 @@ export const command = defineCommand({
     const hosts = args.host ?? (isRenewed ? hostsOf(path) : []);
     const own = newCertificate(authority, { name: args.name, hosts, nowMs: Date.now() });
     const entries = certificateEntries(own, hosts.length === 0 ? authority.certificate : null);
-    const comment = hosts.length === 0 ? `Shows the certificate of ${args.name}.` : `The certificate of the broker ${args.name}.`;
+    const comment =
+      hosts.length === 0 ? `Authenticates with the certificate of ${args.name}.` : `The certificate of the broker ${args.name}.`;
     const files = new Map([
       [`${stem}.pem`, own.key + own.certificate + authority.certificate],
       [`${stem}.properties`, propertiesText([comment], entries)],
     ]);
-    const inUse = 'it may be in use: --renew puts a new certificate in its place';
+    const inUse = 'it may be in use; pass --renew to replace it';
     writeSecretFiles(directory, files, isRenewed ? { replaces: true } : { hint: inUse });
     await context.out.sheet({
       data: { file: path, properties: join(directory, `${stem}.properties`), name: args.name, hosts },
       name: path,
       lines: () => [
-        `wrote ${path}: key, certificate and authority`,
+        `wrote ${path}: the private key, the certificate and the CA certificate`,
         `  ssl.keystore.type=PEM`,
         `  ssl.keystore.location=${path}`,
-        `and ${join(directory, `${stem}.properties`)}: the same as text, which Java clients from 2.7 on take`,
+        `and ${join(directory, `${stem}.properties`)}: the same as inline properties, for Java clients 2.7 and later`,
       ],
     });
   },
@@ -54,8 +55,8 @@ export const command = defineCommand({
 function readAuthority(directory: string, name: string): string {
   const path = join(directory, name);
   if (existsSync(path)) return readFileSync(path, 'utf8');
-  throw new CommandError('NO_AUTHORITY', `there is no ${path}`, {
-    hint: 'name the directory that `jackdaw security init` wrote with --dir',
+  throw new CommandError('NO_AUTHORITY', `file not found: ${path}`, {
+    hint: 'set --dir to the directory that `jackdaw security init` created',
   });
 }
 
@@ -65,7 +66,7 @@ function readAuthority(directory: string, name: string): string {
  */
 function hostsOf(path: string): string[] {
   if (!existsSync(path)) {
-    throw new CommandError('NOT_FOUND', `there is no ${path} to renew`, { hint: 'without --renew it is made' });
+    throw new CommandError('NOT_FOUND', `cannot renew ${path}: file not found`, { hint: 'omit --renew to create it' });
   }
   const pem = readFileSync(path, 'utf8');
   const names = new X509Certificate(pem.slice(pem.indexOf('-----BEGIN CERTIFICATE'))).subjectAltName ?? '';

@@ -39,9 +39,9 @@ export class CrashLoop {
     if (count < maxFastCrashes) return;
     throw new CommandError(
       'CRASH_LOOP',
-      `the last ${count} starts ended in a crash within a minute, the last with: ${lastError}`,
+      `the broker crashed within a minute of each of its last ${count} starts; the last error was: ${lastError}`,
       {
-        hint: `repair what made it crash, then remove ${this.#path} and start again`,
+        hint: `fix the cause, remove ${this.#path}, and start the broker again`,
       },
     );
   }

@@ -20,25 +20,27 @@ export const command = defineCommand({
   build: (yargs) =>
     serverOptions(yargs)
       .option('cluster-id', {
-        ...text('cluster-id', 'Any printable text; default cluster.id, or what follows from the voters'),
+        ...text('cluster-id', 'Any printable text; the default is cluster.id, or is derived from the voters'),
         alias: 't',
       })
       .option('ignore-formatted', {
-        ...flag('Leave directories alone that are formatted for the same cluster'),
+        ...flag('Skip directories that are already formatted for this cluster'),
         alias: 'g',
       })
       .option('add-scram', {
-        ...repeated('A user of the new cluster: SCRAM-SHA-256=[name=alice,password-file=FILE]; the same on all controllers'),
+        ...repeated(
+          'An initial user, such as SCRAM-SHA-256=[name=alice,password-file=FILE]; must be the same on all controllers',
+        ),
         alias: 'S',
       })
-      .option('standalone', { ...flag('A new cluster of this controller alone; others can join it'), alias: 's' })
+      .option('standalone', { ...flag('Form a new cluster with this controller as its only voter'), alias: 's' })
       .option('initial-controllers', {
-        describe: 'The first voters, id@host:port:directory-id,…; the same on all nodes',
+        describe: 'The initial voters, as id@host:port:directory-id,…; must be the same on all nodes',
         alias: 'I',
         coerce: givenVoters,
       })
       .option('join-later', {
-        ...flag('No first voters: the node finds a cluster by its configuration. Also --no-initial-controllers'),
+        ...flag('Join an existing cluster instead of forming one. Same as --no-initial-controllers'),
         alias: 'N',
       }),
   run: async (args, context) => {
@@ -48,13 +50,13 @@ export const command = defineCommand({
       // Validate the id with the same rules as the `cluster.id` config.
       await loadServerConfig({ ...args, set: [...(args.set ?? []), `cluster.id=${given}`] }, context);
       if (config.clusterId !== null && config.clusterId !== given) {
-        const message = `the configuration says cluster.id=${config.clusterId}, and --cluster-id ${given}`;
-        throw new CommandError('OTHER_CLUSTER', message, { hint: 'a broker starts only where both are the same; leave one out' });
+        const message = `--cluster-id ${given} conflicts with cluster.id=${config.clusterId} in the configuration`;
+        throw new CommandError('OTHER_CLUSTER', message, { hint: 'they must match; remove one of them' });
       }
     }
     const voters = await firstVoters(args, config);
     if (args.standalone && voters === null)
-      context.out.warn('--standalone has no effect: controller.quorum.voters says who votes');
+      context.out.warn('--standalone has no effect, because controller.quorum.voters is set');
     const directories = config.logDirs.map((dir) => ({ dir, existing: readMeta(dir) }));
     const formatted = directories.find(({ existing }) => existing !== undefined)?.existing?.get('cluster.id');
     const clusterId = given ?? config.clusterId ?? formatted ?? (await idOfVoters(config, voters)) ?? randomClusterId();
@@ -67,7 +69,7 @@ export const command = defineCommand({
     for (const { dir, existing } of directories) {
       const directoryId = dir === placeOfVote(config) ? ownDirectoryId(config, voters) : null;
       if (existing === undefined) writeMeta(dir, { clusterId, nodeId: config.nodeId, directoryId });
-      context.out.line(existing === undefined ? `formatted ${dir} for cluster ${clusterId}` : `${dir} is formatted already`);
+      context.out.line(existing === undefined ? `formatted ${dir} for cluster ${clusterId}` : `${dir} is already formatted`);
     }
     if (users !== null) writeUsers(config.metadataLogDir, users);
     const isNew = directories.some(({ existing }) => existing === undefined);
@@ -81,7 +83,7 @@ type Config = Awaited<ReturnType<typeof loadServerConfig>>['config'];
 function givenVoters(value: unknown): string | false | undefined {
   if (value === undefined || value === false) return value;
   if (typeof value === 'string' && value !== '') return value;
-  throw new UsageError('--initial-controllers needs one list of voters', 'write id@host:port:directory-id,…');
+  throw new UsageError('--initial-controllers requires a single list of voters', 'write id@host:port:directory-id,…');
 }
 
 /** Derives the cluster id from the voters, so that all nodes configured with the same voters get the same id. */
@@ -113,13 +115,17 @@ interface FirstUsers {
 async function usersOf(given: readonly string[], config: Config, context: Context): Promise<FirstUsers | null> {
   if (given.length === 0) return null;
   if (existsSync(join(config.metadataLogDir, 'raft')))
-    throw new CommandError('ALREADY_FORMATTED', '--add-scram is for a new cluster, and this node is part of one already', {
-      hint: 'use `jackdaw user create` with the cluster running',
-    });
+    throw new CommandError(
+      'ALREADY_FORMATTED',
+      '--add-scram applies only to a new cluster, and this node already belongs to one',
+      {
+        hint: 'use `jackdaw user create` on the running cluster',
+      },
+    );
   if (!config.roles.controller)
-    context.out.warn('--add-scram has no effect here: the controllers write the first users, so format those with it');
+    context.out.warn('--add-scram has no effect on this node; pass it when you format the controllers');
   if (given.some((text) => /[[,]\s*password=/.test(text)))
-    context.out.warn('a password in --add-scram can be read by everybody on this machine; password-file=FILE cannot');
+    context.out.warn('a password in --add-scram is visible to other users of this machine; use password-file=FILE instead');
   const [encode, fileName] = [await fromBroker('firstUsers'), await fromBroker('firstUsersFile')];
   return { fileName, content: await encode(given) };
 }
@@ -144,8 +150,8 @@ function expectSame(existing: ReadonlyMap<string, string>, { dir, clusterId, nod
   const isSame = existing.get('cluster.id') === clusterId && existing.get('node.id') === String(nodeId);
   if (isSame && mayExist) return;
   if (isSame)
-    throw new CommandError('ALREADY_FORMATTED', `${dir} is formatted already (${was})`, {
-      hint: 'use --ignore-formatted to accept that',
+    throw new CommandError('ALREADY_FORMATTED', `${dir} is already formatted (${was})`, {
+      hint: 'use --ignore-formatted to skip it',
     });
   throw new CommandError('OTHER_CLUSTER', `${dir} belongs to ${was}, not to cluster ${clusterId}, node ${nodeId}`, {
     hint: 'choose another data directory, or remove this one if its data is not needed',

@@ -23,7 +23,7 @@ export const command: Command = defineCommand({
   build: (yargs) =>
     serverOptions(yargs).option(
       'stop-file',
-      text('stop-file', 'Stop in order once this file is there: for Windows, where no signal asks a process for that'),
+      text('stop-file', 'Shut down cleanly when this file appears; for Windows, which has no SIGTERM'),
     ),
   run: async (args, context) => {
     const loaded = await loadServerConfig(args, context);
@@ -46,7 +46,10 @@ export const command: Command = defineCommand({
     });
     if (broker === null) return exitCodes.done;
     void broker.whenReady.then(
-      () => context.out.note(`broker ${broker.nodeId} serves on port ${broker.port}, admin on port ${broker.adminPort}`),
+      () =>
+        context.out.note(
+          `broker ${broker.nodeId} is serving on port ${broker.port}, with the admin server on port ${broker.adminPort}`,
+        ),
       () => undefined,
     );
     const end = AbortSignal.any([context.signal, fatal.signal, signalOfFile(args['stop-file'])]);
@@ -85,7 +88,7 @@ function explainFatal(error: unknown, config: BrokerConfig): unknown {
     return new CommandError(idTaken, error.message, { hint: 'remedy' in error ? String(error.remedy) : '', cause: error });
   }
   if (!(error instanceof Error) || !(error.cause instanceof Error) || error.cause.name !== 'StorageError') return error;
-  const hint = 'the disk must be writable and sound before this broker starts again';
+  const hint = 'make sure that the disk is healthy and writable before you restart the broker';
   return new CommandError('STORAGE', `${error.message}: ${error.cause.message}`, { hint, cause: error });
 }
 
@@ -96,8 +99,8 @@ function explainStart(error: unknown, config: BrokerConfig): unknown {
   if (code === 'EADDRINUSE') {
     const port = 'port' in error ? Number(error.port) : 0;
     const { what, key } = ownerOfPort(config, port);
-    return new CommandError('PORT_IN_USE', `port ${port} (${what}) is taken`, {
-      hint: `stop what uses it, or choose another port with ${key}`,
+    return new CommandError('PORT_IN_USE', `port ${port} (${what}) is already in use`, {
+      hint: `stop the process that is using it, or choose another port with ${key}`,
       cause: error,
     });
   }
@@ -118,7 +121,7 @@ function ownerOfPort({ admin, api, controllerListener, listeners }: BrokerConfig
   if (listener !== undefined) return { what: `listener ${listener.name}`, key: 'listeners' };
   if (controllerListener.port === port) {
     const { name } = controllerListener;
-    return { what: `listener ${name}, for the other brokers`, key: `listeners, as ${name}://host:port` };
+    return { what: `inter-broker listener ${name}`, key: `listeners, as ${name}://host:port` };
   }
   if (api?.port === port) return { what: 'schema registry', key: 'schema.registry.port' };
   return admin?.port === port ? { what: 'metrics and health checks', key: 'admin.port' } : { what: 'unknown', key: '--set' };
@@ -126,24 +129,24 @@ function ownerOfPort({ admin, api, controllerListener, listeners }: BrokerConfig
 
 /** The error code and hint for each kind of StorageError. */
 const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new Map([
-  ['exists', { code: 'DIRECTORY_IN_USE', hint: 'stop the other process, or give this node a directory of its own in log.dirs' }],
+  ['exists', { code: 'DIRECTORY_IN_USE', hint: 'stop the other process, or give this node its own directory in log.dirs' }],
   [
     'corrupt',
-    { code: 'FOREIGN_DIRECTORY', hint: "correct node.id, cluster.id or log.dirs; an empty directory begins a new node's data" },
+    { code: 'FOREIGN_DIRECTORY', hint: 'correct node.id, cluster.id or log.dirs, or use an empty directory for a new node' },
   ],
   ['noSpace', { code: 'NO_SPACE', hint: 'free some space on that disk, or choose another with log.dirs' }],
   [
     'held',
-    { code: 'STORAGE', hint: 'close what has the file open, or let this user write there; log.dirs chooses another place' },
+    { code: 'STORAGE', hint: 'close the program that has the file open, grant this user write access, or change log.dirs' },
   ],
-  ['io', { code: 'STORAGE', hint: 'the disk must be writable and sound; log.dirs chooses another' }],
-  ['notFound', { code: 'STORAGE', hint: 'the disk must be writable and sound; log.dirs chooses another' }],
+  ['io', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
+  ['notFound', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
 ]);
 
 /** The error code and hint for a corrupt `raft` directory, whose contents can be recovered from the other voters. */
 const damagedQuorum = {
   code: 'DAMAGED',
-  hint: 'if a majority of the other voters is sound, remove this directory: the node gets from them what was in it',
+  hint: 'if a majority of the voters is healthy, remove this directory; the node will restore it from them',
 };
 
 function kindOfSystemError(code: string): string {

@@ -12,19 +12,19 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('topics', { type: 'string', array: true, describe: 'Names' })
-      .option('topic', repeated('A name, as with kafka-topics'))
+      .option('topic', repeated('Topic name, as in kafka-topics'))
       .option('partitions', {
-        ...integer('partitions', 'The number of partitions after the change', { min: 1, max: 200_000 }),
+        ...integer('partitions', 'The new total number of partitions', { min: 1, max: 200_000 }),
         alias: 'p',
       })
       .option('config', { ...repeated('Set a config, key=value'), alias: 'c' })
-      .option('delete-config', repeated('Remove a config, so that the default holds again'))
-      .option('validate-only', { ...flag('Check, but do not change'), alias: 'dry-run' }),
+      .option('delete-config', repeated('Remove a config override'))
+      .option('validate-only', { ...flag('Validate without applying'), alias: 'dry-run' }),
   run: async (args, context) => {
     const names = expectNames('topic', args.topics, args.topic);
     const changes = changesOf(args.config ?? [], args['delete-config'] ?? []);
     if (changes.length === 0 && args.partitions === undefined) {
-      throw new UsageError('nothing to alter', 'give --partitions, --config or --delete-config');
+      throw new UsageError('nothing to alter', 'specify --partitions, --config or --delete-config');
     }
     const cluster = await context.connect();
     const validateOnly = args['validate-only'];

@@ -11,8 +11,8 @@ export const command = defineCommand({
     yargs
       .positional('action', { type: 'string', demandOption: true, describe: 'get, set or unset' })
       .positional('topic', { type: 'string', demandOption: true, describe: 'Name' })
-      .positional('entries', { type: 'string', array: true, describe: 'Keys, or for set key=value' })
-      .option('all', { ...flag('With get: defaults too'), alias: 'a' }),
+      .positional('entries', { type: 'string', array: true, describe: 'Config keys, or key=value pairs for set' })
+      .option('all', { ...flag('With get: include defaults'), alias: 'a' }),
   run: ({ action, topic, entries = [], all }, context) =>
     carryOutConfig(
       context,

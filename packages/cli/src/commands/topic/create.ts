@@ -12,24 +12,27 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('topics', { type: 'string', array: true, describe: 'Names' })
-      .option('topic', repeated('A name, as with kafka-topics'))
+      .option('topic', repeated('Topic name, as in kafka-topics'))
       .option('partitions', {
-        ...integer('partitions', 'Partitions; default the broker’s num.partitions', { min: 1, max: 200_000 }),
+        ...integer('partitions', 'The number of partitions; default the broker’s num.partitions', { min: 1, max: 200_000 }),
         alias: 'p',
       })
       .option('replication-factor', {
-        ...integer('replication-factor', 'Replicas; default the broker’s default.replication.factor', { min: 1, max: 32_767 }),
+        ...integer('replication-factor', 'The replication factor; default the broker’s default.replication.factor', {
+          min: 1,
+          max: 32_767,
+        }),
         alias: 'r',
       })
       .option('config', { ...repeated('Topic config, key=value'), alias: 'c' })
-      .option('replica-assignment', text('replica-assignment', 'Brokers by partition: 1:2,2:3,3:1'))
-      .option('if-not-exists', flag('An existing topic is no failure'))
-      .option('validate-only', { ...flag('Check, but do not create'), alias: 'dry-run' }),
+      .option('replica-assignment', text('replica-assignment', "Each partition's replicas, such as 1:2,2:3,3:1"))
+      .option('if-not-exists', flag('Succeed if the topic already exists'))
+      .option('validate-only', { ...flag('Validate without creating'), alias: 'dry-run' }),
   run: async (args, context) => {
     const names = expectNames('topic', args.topics, args.topic);
     const assignments = parseAssignment(args['replica-assignment']);
     if (assignments !== undefined && (args.partitions !== undefined || args['replication-factor'] !== undefined)) {
-      throw new UsageError('--replica-assignment takes the place of --partitions and --replication-factor');
+      throw new UsageError('--replica-assignment cannot be combined with --partitions or --replication-factor');
     }
     const configs = parsePairs(args.config ?? [], '--config');
     const topics: NewTopic[] = names.map((name) => ({
@@ -65,7 +68,8 @@ export function parseAssignment(given: string | undefined): number[][] | undefin
   if (given === undefined) return undefined;
   return given.split(',').map((partition) =>
     partition.split(':').map((id) => {
-      if (!/^\d+$/.test(id)) throw new UsageError(`--replica-assignment: "${given}" is not like 1:2,2:3`);
+      if (!/^\d+$/.test(id))
+        throw new UsageError(`--replica-assignment: "${given}" is invalid; expected a format such as 1:2,2:3`);
       return Number(id);
     }),
   );
@@ -85,6 +89,6 @@ async function warnOfCollisions(
     const collision = others.find((other) => other !== name && other.replaceAll('.', '_') === name.replaceAll('.', '_'));
     if (collision !== undefined)
       warn(`topic "${name}" collides with "${collision}" in metric names, where "." and "_" are the same`);
-    else if (mixes) warn(`topic "${name}": "." and "_" are the same in metric names; it is best to use either, but not both`);
+    else if (mixes) warn(`topic "${name}": "." and "_" collide in metric names, so it is best to use only one of them`);
   }
 }

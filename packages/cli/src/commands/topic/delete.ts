@@ -11,8 +11,8 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('topics', { type: 'string', array: true, describe: 'Names' })
-      .option('topic', repeated('A name, as with kafka-topics'))
-      .option('if-exists', flag('A topic that does not exist is no failure')),
+      .option('topic', repeated('Topic name, as in kafka-topics'))
+      .option('if-exists', flag('Succeed if the topic does not exist')),
   run: async (args, context) => {
     const names = expectNames('topic', args.topics, args.topic);
     const cluster = await context.connect();
@@ -38,9 +38,9 @@ async function confirmTopic(context: Context, cluster: Cluster, described: Descr
   const records = await countRecords(cluster, described);
   const leaderless = described.topic?.partitions.filter((partition) => partition.leaderId < 0).length ?? 0;
   if (records + leaderless === 0) return;
-  const unknown = leaderless === 0 ? '' : ` and ${leaderless} partition(s) that cannot be read now`;
+  const unknown = leaderless === 0 ? '' : ` and ${leaderless} offline partition(s)`;
   const amount = `about ${records} record(s)${unknown}`;
-  const warning = `topic "${described.name}" at ${placeOf(context, cluster)} holds ${amount}, which will be gone for good`;
+  const warning = `topic "${described.name}" at ${placeOf(context, cluster)} holds ${amount}, which will be permanently deleted`;
   await confirm(context, { warning, answer: described.name, withoutTerminal: 'refuse' });
 }
 

@@ -39,18 +39,18 @@ interface DescribedPartition extends PartitionMetadata {
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('topics', { type: 'string', array: true, describe: 'Names; none means all that are not internal' })
-      .option('topic', repeated('A name, as with kafka-topics'))
+      .positional('topics', { type: 'string', array: true, describe: 'Topic names; default all non-internal topics' })
+      .option('topic', repeated('Topic name, as in kafka-topics'))
       .option('configs', { ...flag('Only the configs'), alias: 'c' })
       .option('partitions', { ...flag('Only the partitions'), alias: 'p' })
-      .option('all', { ...flag('All configs, defaults too'), alias: 'a' })
-      .option('under-replicated-partitions', flag('Only partitions with replicas out of sync'))
+      .option('all', { ...flag('Show all configs, including defaults'), alias: 'a' })
+      .option('under-replicated-partitions', flag('Only under-replicated partitions'))
       .option('unavailable-partitions', flag('Only partitions without a leader'))
-      .option('under-min-isr-partitions', flag('Only partitions with fewer replicas in sync than min.insync.replicas'))
-      .option('at-min-isr-partitions', flag('Only partitions with just min.insync.replicas in sync'))
-      .option('topics-with-overrides', flag('Only topics with configs of their own, without partitions'))
-      .option('watch', { ...flag('Draw it again and again until Ctrl-C'), alias: 'w' })
-      .option('interval', { ...duration('interval', 'With --watch: how often'), default: '1s' }),
+      .option('under-min-isr-partitions', flag('Only partitions whose ISR is smaller than min.insync.replicas'))
+      .option('at-min-isr-partitions', flag('Only partitions whose ISR size equals min.insync.replicas'))
+      .option('topics-with-overrides', flag('Only topics with config overrides, without their partitions'))
+      .option('watch', { ...flag('Refresh until Ctrl-C'), alias: 'w' })
+      .option('interval', { ...duration('interval', 'Refresh interval for --watch'), default: '1s' }),
   run: async (args, context) => {
     const cluster = await context.connect();
     const names = namesFrom(args.topics, args.topic);
@@ -78,8 +78,8 @@ export const command = defineCommand({
 });
 
 function whenEmpty({ filters, onlyOverridden }: View): string {
-  if (filters.hasPartitionFilter) return 'no partition is like that';
-  return onlyOverridden ? 'no topic has configs of its own' : noTopics;
+  if (filters.hasPartitionFilter) return 'no matching partitions';
+  return onlyOverridden ? 'no topic has config overrides' : noTopics;
 }
 
 interface Filters {

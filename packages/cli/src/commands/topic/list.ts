@@ -11,13 +11,13 @@ import { readMovingTopics } from '../../moves/moving-topics.ts';
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .option('internal', flag('Internal topics too (Kafka’s own, such as __consumer_offsets)'))
-      .option('exclude-internal', flag('No internal topics; accepted from kafka-topics, and the default here'))
+      .option('internal', flag('Include internal topics, such as __consumer_offsets'))
+      .option('exclude-internal', flag('Exclude internal topics (the default), as in kafka-topics'))
       .option('regex', text('regex', 'Only names that match this regular expression'))
-      .option('topic', text('topic', 'The same, as kafka-topics names it'))
-      .option('under-replicated-partitions', flag('Only topics with replicas out of sync'))
-      .option('unavailable-partitions', flag('Only topics with partitions without a leader'))
-      .option('under-min-isr-partitions', flag('Only topics with fewer replicas in sync than min.insync.replicas')),
+      .option('topic', text('topic', 'Same as --regex, as in kafka-topics'))
+      .option('under-replicated-partitions', flag('Only topics with under-replicated partitions'))
+      .option('unavailable-partitions', flag('Only topics with offline partitions'))
+      .option('under-min-isr-partitions', flag('Only topics with a partition below min.insync.replicas')),
   run: async (args, context) => {
     const pattern = parsePattern(args.regex ?? args.topic ?? '.*', '--regex');
     const cluster = await context.connect();
@@ -57,7 +57,7 @@ export const command = defineCommand({
         leaderless: countLeaderless(topic),
       }),
       kafka: () => topics.map((topic) => topic.name),
-      whenEmpty: searched === 0 ? noTopics : `none of ${searched} topic(s) is like that`,
+      whenEmpty: searched === 0 ? noTopics : `none of ${searched} topic(s) matches`,
     });
   },
 });

@@ -23,15 +23,18 @@ interface Place {
 export const command = defineCommand({
   build: (yargs) =>
     yargs
-      .positional('id', { type: 'string', describe: 'Transactional id, whose producer is fenced' })
-      .option('topic', text('topic', 'Instead of an id: where the transaction hangs'))
-      .option('partition', { ...integer('partition', 'Its partition', { min: 0 }), alias: 'p' })
-      .option('start-offset', integer('start-offset', 'Its first offset, from `find-hanging`', { min: 0 })),
+      .positional('id', { type: 'string', describe: 'The transactional id; its producer will be fenced' })
+      .option('topic', text('topic', 'The topic of a hanging transaction, instead of an id'))
+      .option('partition', { ...integer('partition', 'The partition of the hanging transaction', { min: 0 }), alias: 'p' })
+      .option(
+        'start-offset',
+        integer('start-offset', 'The start offset of the hanging transaction, from `find-hanging`', { min: 0 }),
+      ),
   run: async (args, context) => {
     const { id, topic, partition, 'start-offset': startOffset } = args;
     const parts = [topic, partition, startOffset].filter((part) => part !== undefined);
     if (id === undefined ? parts.length !== 3 : parts.length > 0) {
-      throw new UsageError('which transaction?', 'a transactional id, or --topic, --partition and --start-offset');
+      throw new UsageError('which transaction?', 'specify a transactional id, or --topic, --partition and --start-offset');
     }
     const cluster = await context.connect();
     if (id !== undefined) return await abortOf(context, cluster, id);
@@ -42,7 +45,7 @@ export const command = defineCommand({
 async function abortOf(context: Context, cluster: Cluster, id: string): Promise<void> {
   // Check that the id exists first, because fencing an unknown id would create it.
   const { state, timeoutMs } = await describeTransaction(cluster, id);
-  const warning = `the producer of "${id}" at ${placeOf(context, cluster)} will be fenced, and has to be started again`;
+  const warning = `the producer of "${id}" at ${placeOf(context, cluster)} will be fenced, and must be restarted`;
   await confirm(context, { warning, answer: id, withoutTerminal: 'goOn' });
   await fenceProducer(cluster, id, timeoutMs);
   context.out.note(
@@ -54,8 +57,8 @@ async function abortAt(context: Context, cluster: Cluster, { topic, partition, s
   const hanging = await findHangingTransactions(cluster, { topics: [topic], olderThanMs: 0 });
   const found = hanging.find((one) => one.partition === partition && one.transactionStart === startOffset);
   if (found === undefined) {
-    throw new CommandError('NOT_HANGING', `no transaction hangs at offset ${startOffset} of ${topic}-${partition}`, {
-      hint: 'a coordinator ends the others: see `jackdaw transaction list --state Ongoing`',
+    throw new CommandError('NOT_HANGING', `no hanging transaction starts at offset ${startOffset} of ${topic}-${partition}`, {
+      hint: 'other open transactions are managed by a coordinator: see `jackdaw transaction list --state Ongoing`',
     });
   }
   await abortHangingTransaction(cluster, found);

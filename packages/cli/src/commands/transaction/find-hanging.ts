@@ -13,7 +13,10 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .positional('topics', { type: 'string', array: true, describe: 'Only in these topics; default all' })
-      .option('older-than', duration('older-than', 'Whose last record is older; default 15m, the longest timeout')),
+      .option(
+        'older-than',
+        duration('older-than', 'Only transactions whose last record is older than this; default 15m, the maximum timeout'),
+      ),
   run: async (args, context) => {
     const cluster = await context.connect();
     const named = namesFrom(args.topics, undefined);
@@ -30,11 +33,11 @@ export const command = defineCommand({
         { header: 'LAST RECORD', value: (row) => new Date(row.lastTimestamp).toISOString() },
       ],
       name: (row) => `${row.topic}-${row.partition}`,
-      whenEmpty: 'no transaction hangs',
+      whenEmpty: 'no hanging transactions',
     });
     const [first] = rows;
     if (first === undefined) return;
     const place = `--topic ${first.topic} --partition ${first.partition} --start-offset ${first.transactionStart}`;
-    context.out.note(`to end the first one: \`jackdaw transaction abort ${place}\``);
+    context.out.note(`to abort the first one: \`jackdaw transaction abort ${place}\``);
   },
 });

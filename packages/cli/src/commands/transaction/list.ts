@@ -10,7 +10,7 @@ export const command = defineCommand({
   build: (yargs) =>
     yargs
       .option('state', repeated('Only in this state, such as Ongoing or CompleteCommit'))
-      .option('older-than', duration('older-than', 'Only transactions that have been open for longer, such as 10m')),
+      .option('older-than', duration('older-than', 'Only transactions that have been open for longer than this, such as 10m')),
   run: async (args, context) => {
     const states = (args.state ?? []).flatMap((one) => one.split(','));
     const age = args['older-than'];
@@ -26,8 +26,8 @@ export const command = defineCommand({
         { header: 'COORDINATOR', align: 'right', value: (row) => row.coordinatorId },
       ],
       name: (row) => row.transactionalId,
-      whenEmpty: states.length === 0 && age === undefined ? 'no transactional ids' : 'no such transactional ids',
+      whenEmpty: states.length === 0 && age === undefined ? 'no transactional ids' : 'no matching transactional ids',
     });
-    return silent.tell(context.out, 'what they coordinate');
+    return silent.tell(context.out, 'the transactions that they coordinate');
   },
 });

@@ -14,18 +14,18 @@ export const command = defineCommand({
     withPassword(withMechanisms(yargs)).positional('name', {
       type: 'string',
       demandOption: true,
-      describe: 'Name, without User:',
+      describe: 'The user name, without the User: prefix',
     }),
   run: async (args, context) => {
     const { name } = args;
     if (name === '') throw new UsageError('the name is empty');
     if (name.startsWith('User:'))
-      throw new UsageError(`"${name}" would be User:${name} in ACLs`, `leave User: out: ${name.slice(5)}`);
+      throw new UsageError(`"${name}" would become User:${name} in ACLs`, `omit the User: prefix: ${name.slice(5)}`);
     const mechanisms = mechanismsOf(args.mechanism) ?? scramMechanismNames;
     const cluster = await context.connect();
     if ((await listUsers(cluster, [name])).length > 0) {
-      const hint = '`jackdaw user password` gives another password';
-      throw new CommandError('DUPLICATE_RESOURCE', `there is a user "${name}" already`, { hint });
+      const hint = 'to change the password, use `jackdaw user password`';
+      throw new CommandError('DUPLICATE_RESOURCE', `user "${name}" already exists`, { hint });
     }
     const password = await newPassword(context, args, name);
     await setPassword(cluster, name, { password, mechanisms, iterations: args.iterations ?? defaultIterations });

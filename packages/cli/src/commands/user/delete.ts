@@ -31,5 +31,5 @@ export const command = defineCommand({
 async function noteAcls(context: Context, cluster: Cluster, name: string): Promise<void> {
   const left = await listAcls(cluster, { principal: `User:${name}` }, allAcls).catch(() => []);
   if (left.length > 0)
-    context.out.note(`${left.length} ACL(s) still name User:${name}: \`jackdaw acl remove ${name}\` removes them`);
+    context.out.note(`${left.length} ACL(s) still refer to User:${name}; remove them with \`jackdaw acl remove ${name}\``);
 }

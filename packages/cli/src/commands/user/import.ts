@@ -18,26 +18,26 @@ export const command = defineCommand({
         type: 'string',
         array: true,
         demandOption: true,
-        describe: "Kafka's directory __cluster_metadata-0, or files from it",
+        describe: "Kafka's __cluster_metadata-0 directory, or files from it",
       })
       .option('only', repeated('Users to import, such as app-*; default: all'))
-      .option('exclude', repeated('Users not to import'))
-      .option('replace', flag('Replace the passwords of users that exist here'))
-      .option('dry-run', flag('Only show what would be done')),
+      .option('exclude', repeated('Users to exclude'))
+      .option('replace', flag('Replace the passwords of existing users'))
+      .option('dry-run', flag('Show the changes without applying them')),
   run: async (args, context) => {
     const { users, files, writtenMs } = readKafkaUsers(args.files);
-    const source = `${files.length === 1 ? files[0] : `${files.length} files`}, written until ${new Date(writtenMs).toJSON()}`;
+    const source = `${files.length === 1 ? files[0] : `${files.length} files`}, last written at ${new Date(writtenMs).toJSON()}`;
     if (users.length === 0) {
       throw new CommandError('RESOURCE_NOT_FOUND', `there are no SCRAM users in ${source}`, {
-        hint: 'users that are younger than a snapshot are in the log: give the whole directory __cluster_metadata-0',
+        hint: 'users created after a snapshot are in the log segments; specify the whole __cluster_metadata-0 directory',
       });
     }
     const only = namesFrom([], args.only);
     const selection = { included: only.length === 0 ? ['*'] : only, excluded: namesFrom([], args.exclude) };
     const chosen = users.filter(({ name }) => isSelected(name, selection));
     if (chosen.length === 0) {
-      throw new CommandError('RESOURCE_NOT_FOUND', `--only and --exclude leave none of the ${users.length} user(s)`, {
-        hint: 'without them, --dry-run lists all',
+      throw new CommandError('RESOURCE_NOT_FOUND', `--only and --exclude match none of the ${users.length} user(s)`, {
+        hint: 'run with --dry-run and no filters to list all users',
       });
     }
     const isDryRun = args['dry-run'];
@@ -45,7 +45,7 @@ export const command = defineCommand({
     await printDone(context.out, results, listingOf(results, isDryRun));
     context.out.note(`read ${source}`);
     const kept = results.filter(({ outcome }) => outcome === 'kept').length;
-    if (kept > 0) context.out.note(`${kept} user(s) keep the password that they have here; --replace gives them Kafka's`);
+    if (kept > 0) context.out.note(`${kept} existing user(s) kept their passwords; use --replace to overwrite them with Kafka's`);
     return sumUp(results);
   },
 });

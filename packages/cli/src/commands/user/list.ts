@@ -21,7 +21,7 @@ export const command = defineCommand({
           const texts = Object.entries(mechanisms).map(([mechanism, iterations]) => `${mechanism}=iterations=${iterations}`);
           return `SCRAM credential configs for user-principal '${name}' are ${texts.join(', ')}`;
         }),
-      whenEmpty: 'no users: `jackdaw user create NAME` makes one',
+      whenEmpty: 'no users; create one with `jackdaw user create NAME`',
     });
   },
 });

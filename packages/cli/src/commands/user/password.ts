@@ -20,7 +20,7 @@ export const command = defineCommand({
     const iterations = args.iterations ?? Math.max(defaultIterations, ...Object.values(user.mechanisms));
     await setPassword(cluster, user.name, { password, mechanisms: given ?? known, iterations });
     const left = known.filter((mechanism) => given?.includes(mechanism) === false);
-    if (left.length > 0) context.out.warn(`the old password still counts for ${left.join(', ')}`);
+    if (left.length > 0) context.out.warn(`the old password is still valid for ${left.join(', ')}`);
     return printOutcomes(context.out, [{ name: user.name, error: undefined }], {
       done: 'changed',
       kafkaDone: () => `Completed updating config for user ${user.name}.`,
