@@ -109,7 +109,10 @@ test('an expired client certificate is rejected with a TLS alert', async (contex
   const { username = '', password = '' } = at.login ?? {};
   const expired = issueCertificate({ commonName: 'billing', usage: 'client', ...dates(-8, -2) }, authority);
   await assert.rejects(write(context, { at, username, password, certificate: expired }), /alert/);
-  await expectLine(at, /authentication failed for CN=billing from 127\.0\.0\.1: the client's certificate was rejected: it or a CA in its chain has expired/);
+  await expectLine(
+    at,
+    /authentication failed for CN=billing from 127\.0\.0\.1: the client's certificate was rejected: it or a CA in its chain has expired/,
+  );
 });
 
 test('an expired broker certificate is rejected by the client and logged by the broker', async (context) => {

@@ -56,7 +56,7 @@ test('a topic without an id that was recreated during a pause is detected as dif
   for (const value of ['new one', 'new two', 'new three']) await source.produce('orders', [value]);
   await set('running');
   const problem = async (): Promise<string> => (await mirroredPartitions(to))[0]?.problem ?? '';
-  await until('the reason', async () => /another batch at offset 1/.test(await problem()));
+  await until('the reason', async () => /batch at offset 1 differs/.test(await problem()));
   assert.equal(await endOf(to, 'orders'), 2);
   assert.deepEqual(await recordsOf(to, 'orders'), before);
 });

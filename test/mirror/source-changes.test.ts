@@ -43,7 +43,7 @@ test('a topic recreated at the source is not mixed with the mirror of the old on
   await deleteTopics(from, ['orders']);
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await source.produce('orders', ['new one', 'new two', 'new three']);
-  await until('the reason', async () => /created another one with this name|no longer exists/.test(await problemOf(to)));
+  await until('the reason', async () => /deleted and recreated|no longer exists/.test(await problemOf(to)));
   assert.deepEqual(await recordsOf(to, 'orders'), before);
   // As documented, deleting the target topic makes the mirror copy it again.
   await deleteTopics(to, ['orders']);
@@ -107,7 +107,7 @@ test('a mirror with topics cannot be removed, and a topic cannot name an unknown
   const keys = ['bootstrap.servers', 'refresh.interval.ms', 'topics'];
   const changes = keys.map((key) => ({ key, value: null, operation: 'delete' as const }));
   const refused = await alterConfigs(to, { type: 'mirror', name: 'old' }, changes);
-  assert.match(refused.error?.message ?? '', /still copies topic orders/);
+  assert.match(refused.error?.message ?? '', /still copying topic orders/);
   const [created] = await createTopics(to, [{ name: 'other', partitions: 1, configs: { 'mirror.name': 'none' } }]);
   assert.match(created?.error?.message ?? '', /no mirror none/);
 });

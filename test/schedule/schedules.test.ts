@@ -64,8 +64,8 @@ test('a record with missing or invalid delivery headers is rejected with a helpf
   await jackdaw.createTopic('orders');
   await jackdaw.createTopic('later', isScheduled);
   const produce = (values: Record<string, string>) => jackdaw.produce('later', [{ value: 'v', headers: headers(values) }]);
-  await assert.rejects(produce({}), /neither the header deliver-at nor deliver-after/);
-  await assert.rejects(produce({ 'deliver-after': '10s' }), /no header deliver-to/);
+  await assert.rejects(produce({}), /neither a deliver-at nor a deliver-after header/);
+  await assert.rejects(produce({ 'deliver-after': '10s' }), /no deliver-to header/);
   await assert.rejects(produce({ 'deliver-after': '10 parsecs', 'deliver-to': 'orders' }), /not a duration like 500, 30s/);
   await assert.rejects(produce({ 'deliver-at': '1893456000', 'deliver-to': 'orders' }), /milliseconds since 1970, not seconds/);
   await assert.rejects(
@@ -101,7 +101,7 @@ test('a record is retried after each delay, and then dead-lettered', async (cont
   assert.equal(text(letter?.value), 'payment');
   assert.equal(why['__dlq.errors.topic'], 'orders.retry');
   assert.equal(why['__dlq.errors.delivery.count'], '3');
-  assert.match(why['__dlq.errors.message'] ?? '', /retried as often as jackdaw.retry.delays says/);
+  assert.match(why['__dlq.errors.message'] ?? '', /exhausted the retries in jackdaw.retry.delays/);
 });
 
 test('no record is lost, early or duplicated when the delivering brokers are killed in turn', async (context) => {

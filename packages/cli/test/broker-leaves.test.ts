@@ -60,7 +60,10 @@ test('draining and removing a broker under load causes no errors, losses or dupl
   await cluster.createTopic('late', { partitions: 4, replicationFactor: 2 });
   assert.equal(await replicasOn(3), 0, 'new topics pass it by');
 
-  await expectRefusal('broker remove 3', /BROKER_RUNNING: broker 3 is running, and would register again immediately\nhint: stop it/);
+  await expectRefusal(
+    'broker remove 3',
+    /BROKER_RUNNING: broker 3 is running, and would register again immediately\nhint: stop it/,
+  );
   await cluster.broker(3).stop();
   const removed = await run('broker remove 3');
   assert.equal(removed.code, 0, removed.stderr);

@@ -31,7 +31,10 @@ function crashAfter(directory: string, livedMs: number): void {
 test('B18: after ten consecutive fast crashes, startup fails and reports the last error', () => {
   const directory = newDirectory();
   for (let i = 0; i < maxFastCrashes; i++) crashAfter(directory, 100);
-  assert.throws(() => crashAfter(directory, 100), /crashed within a minute of each of its last 10 starts.*log directory failed: EIO: i\/o error/);
+  assert.throws(
+    () => crashAfter(directory, 100),
+    /crashed within a minute of each of its last 10 starts.*log directory failed: EIO: i\/o error/,
+  );
   rmSync(join(directory, 'crashes.json'));
   crashAfter(directory, 100);
 });

@@ -129,7 +129,11 @@ test('conflicting or malformed voter options are rejected and nothing is formatt
     [node, ['-s', '--no-initial-controllers'], /--standalone and --no-initial-controllers are mutually exclusive/],
     [node, ['-I', '1@h:9'], /"1@h:9" does not end with a directory id\nhint: .*random-uuid/],
     [node, ['-I', `1@h:0:${id}`], /USAGE: --initial-controllers: "1@h:0"/],
-    [node, ['-I', `1@h:9:${id}`, '--set', 'controller.quorum.voters=1@h:9'], /cannot be combined with controller\.quorum\.voters/],
+    [
+      node,
+      ['-I', `1@h:9:${id}`, '--set', 'controller.quorum.voters=1@h:9'],
+      /cannot be combined with controller\.quorum\.voters/,
+    ],
     [broker, ['-s'], /--standalone requires the controller role\nhint: add controller to process\.roles/],
   ] as const) {
     const { code, stderr, stdout } = await format(at, ...words);

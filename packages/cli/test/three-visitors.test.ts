@@ -28,7 +28,10 @@ async function startCluster(context: TestContext): Promise<Place> {
   const [clients = 0, brokers = 0, admin = 0] = await freePorts(3);
   const written = await jackdaw(['security', 'init', '--host', 'localhost', '--dir', join(directory, 'security')]);
   assert.equal(written.code, 0, written.stderr);
-  assert.match(written.stdout, /admin is a super user\. Other users have no permissions until you create ACLs:\n.* user create alice /);
+  assert.match(
+    written.stdout,
+    /admin is a super user\. Other users have no permissions until you create ACLs:\n.* user create alice /,
+  );
   const ports = {
     listeners: `SASL_SSL://localhost:${clients},CONTROLLER://localhost:${brokers}`,
     'advertised.listeners': `SASL_SSL://localhost:${clients}`,

@@ -163,9 +163,10 @@ export function onGroupsLoaded(state: ShardState): void {
 function onClassicGroupLoaded(state: ShardState, group: ClassicGroup): void {
   const limit = Math.min(state.config.maxSize, maxMembersPerGroup);
   for (const member of group.members.values()) restartSession(member);
-  if (group.owesRebalance) prepareRebalance(state, group, 'the coordinator before has not come to it');
+  if (group.owesRebalance) prepareRebalance(state, group, 'the previous coordinator did not complete the rebalance');
   // The size limit was lowered, so rebalance to remove the excess members.
-  else if (group.members.size > limit) prepareRebalance(state, group, `${group.members.size} members are more than ${limit}`);
+  else if (group.members.size > limit)
+    prepareRebalance(state, group, `the group has ${group.members.size} members, which exceeds the limit of ${limit}`);
 }
 
 /**

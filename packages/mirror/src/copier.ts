@@ -121,7 +121,7 @@ export class Copier {
         else waitMs = await this.#fetchFromAll(await this.#connected());
       } catch (error) {
         if (this.#isClosed) break;
-        this.#say(`the source cannot be read: ${messageOf(error)}`);
+        this.#say(`cannot fetch from the source cluster: ${messageOf(error)}`);
         await this.#pause(retryMs);
       }
       if (!this.#isWoken) await this.#whenDue(waitMs);
@@ -236,7 +236,7 @@ export class Copier {
     if (copy.progress.problem !== null) return null;
     const topicId = cluster.cachedTopic(sourceTopic)?.topicId ?? zeroUuid;
     if (topicId !== zeroUuid && sourceTopicId !== '' && topicId !== sourceTopicId) {
-      this.#stop(copy, 'the source has deleted the topic and created another one with this name');
+      this.#stop(copy, 'the topic was deleted and recreated in the source cluster');
       return null;
     }
     const leader = cluster.cachedLeaderOf(sourceTopic, partition) ?? -1;
@@ -278,7 +278,7 @@ export class Copier {
       if (hasNothing && this.#nowMs() - askedMs < waitMs / 2) await this.#pause(errorPauseMs);
     } catch (error) {
       if (!this.#isClosed) {
-        this.#say(`broker ${leader} of the source cannot be read: ${messageOf(error)}`);
+        this.#say(`cannot fetch from source broker ${leader}: ${messageOf(error)}`);
         for (const copy of copies) {
           copy.doubt();
           cluster.forgetTopic(copy.partition.sourceTopic);
@@ -357,7 +357,7 @@ export class Copier {
       copy.doubt();
       cluster.forgetTopic(topic);
       const isPassing = isRetriable(new KafkaError(code)) || code === ErrorCode.FENCED_LEADER_EPOCH;
-      if (!isPassing) this.#stop(copy, `the source answers ${errorName(code)}`);
+      if (!isPassing) this.#stop(copy, `the source cluster returned ${errorName(code)}`);
       return;
     }
     try {
@@ -415,14 +415,14 @@ export class Copier {
     else if (error instanceof CorruptRecordError) {
       // The batch may have been corrupted in transit, so fetch it again.
       copy.pausedUntilMs = this.#nowMs() + retryMs;
-      if (copy.onDamaged()) this.#stop(copy, `the source sends damaged records: ${error.message}`);
+      if (copy.onDamaged()) this.#stop(copy, `the source cluster returned corrupt records: ${error.message}`);
       else this.#say(`${nameOf(copy)}: ${error.message}`);
-    } else this.#stop(copy, `the records cannot be appended: ${messageOf(error)}`);
+    } else this.#stop(copy, `failed to append the records: ${messageOf(error)}`);
   }
 
   #stop(copy: PartitionCopy, problem: string): void {
     copy.fail(problem);
-    this.#say(`${nameOf(copy)} is not copied: ${problem}`);
+    this.#say(`mirroring of ${nameOf(copy)} has stopped: ${problem}`);
     this.#recheck ??= this.#options.host.platform.scheduler.setTimer(recheckMs, () => {
       this.#recheck = null;
       for (const one of this.#copies.values()) if (one.progress.problem !== null) one.retry();
@@ -490,9 +490,11 @@ function obstacleOf({ errorCode }: TopicMetadata): string | null {
     case ErrorCode.UNKNOWN_TOPIC_ID:
       return 'the topic no longer exists at the source';
     case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
-      return 'the source does not allow this mirror to see the topic';
+      return 'the mirror is not authorized to describe the source topic';
     default:
-      return errorCode === 0 || isRetriable(new KafkaError(errorCode)) ? null : `the source answers ${errorName(errorCode)}`;
+      return errorCode === 0 || isRetriable(new KafkaError(errorCode))
+        ? null
+        : `the source cluster returned ${errorName(errorCode)}`;
   }
 }
 

@@ -49,17 +49,19 @@ export function fitBatches(fetched: Uint8Array, { endOffset, leaderEpoch }: LogE
     const magic = batchMagic(fetched, position);
     if (magic !== currentMagic) {
       throw new UnfitBatchError(
-        `records of format ${magic}, which Kafka 4 cannot read either; write them again with a newer client first`,
+        `the records use message format ${magic}, which Kafka 4 does not support either; rewrite them with a newer ` +
+          'client first',
       );
     }
     expectCurrentBatch(fetched, position);
-    if (!isValidCrc(fetched, position)) throw new CorruptRecordError('corrupt', 'a batch of the source has a wrong checksum');
+    if (!isValidCrc(fetched, position))
+      throw new CorruptRecordError('corrupt', 'a batch from the source has an invalid checksum');
     const baseOffset = batchBaseOffset(fetched, position);
     const lastOffset = batchLastOffset(fetched, position);
     if (lastOffset >= expected) {
       if (baseOffset < expected)
         throw new UnfitBatchError(
-          `a batch from offset ${baseOffset} to ${lastOffset} begins before ${expected}, where this log ends`,
+          `the batch with offsets ${baseOffset} to ${lastOffset} overlaps the local log, which ends at ${expected}`,
         );
       if (baseOffset > expected) {
         flush();
@@ -78,7 +80,7 @@ export function fitBatches(fetched: Uint8Array, { endOffset, leaderEpoch }: LogE
 /** Creates empty batches that fill the log up to `until`. Throws UnfitBatchError if the gap is implausibly large. */
 export function emptyBatches({ endOffset, leaderEpoch }: LogEnd, until: number): Uint8Array[] {
   if (!(until - endOffset <= maxGapOffsets))
-    throw new UnfitBatchError(`the source goes on at offset ${until} after ${endOffset - 1}`);
+    throw new UnfitBatchError(`the source skips from offset ${endOffset - 1} to ${until}`);
   const batches: Uint8Array[] = [];
   for (let baseOffset = endOffset; baseOffset < until;) {
     const lastOffset = Math.min(until, baseOffset + maxOffsetsInBatch) - 1;

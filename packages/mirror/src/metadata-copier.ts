@@ -147,7 +147,8 @@ export class MetadataCopier {
   #reportUnknown(topics: readonly TopicMetadata[], described: readonly DescribedConfigs[]): void {
     for (const [i, { name }] of topics.entries()) {
       const problem = described[i]?.error?.message;
-      if (problem !== undefined) this.#say(`topic ${name} is not copied, for the source does not tell its settings: ${problem}`);
+      if (problem !== undefined)
+        this.#say(`topic ${name} is not mirrored, because its configs cannot be described in the source cluster: ${problem}`);
     }
   }
 
@@ -196,7 +197,7 @@ export class MetadataCopier {
     if (topics.length === 0 || this.#isClosed) return;
     const sources = topics.map((name) => target.topic(name)?.settings.get('mirror.source.topic') ?? name);
     if (!(await target.exclude(mirror, sources))) {
-      this.#say(`topics.exclude is full: ${sources.join(', ')} would be copied again if deleted here`);
+      this.#say(`topics.exclude is full: ${sources.join(', ')} would be mirrored again if deleted from this cluster`);
     }
     for (const name of topics) {
       await this.#trying(() => target.changeTopic(name, new Map(ofMirror.map((key) => [key, null]))));

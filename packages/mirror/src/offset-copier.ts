@@ -61,7 +61,7 @@ export class OffsetCopier {
     // A partial list of groups is acceptable, except in the final round.
     const groups = await listGroups(
       cluster,
-      isLast ? {} : { onSilent: (id) => say(`broker ${id} of the source does not name its groups`) },
+      isLast ? {} : { onSilent: (id) => say(`source broker ${id} did not respond to ListGroups`) },
     );
     const selected = groups.filter(({ groupId, protocolType, type }) => {
       const hasOffsets = type !== 'share' && ['', 'consumer'].includes(protocolType);
@@ -75,7 +75,7 @@ export class OffsetCopier {
       } catch (error) {
         const mayPass = isRetriable(error) || error instanceof TimeoutError;
         if (mayPass && (isLast || ++failures === maxFailures)) throw error;
-        say(`offsets of group ${groupId} are not copied: ${error instanceof Error ? error.message : String(error)}`);
+        say(`failed to copy the offsets of group ${groupId}: ${error instanceof Error ? error.message : String(error)}`);
       }
     }
     const known = new Set(selected.map(({ groupId }) => groupId));

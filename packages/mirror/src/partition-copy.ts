@@ -153,12 +153,12 @@ export class PartitionCopy {
       case ErrorCode.NONE:
         return { bytes: this.#takeRecords(part) };
       case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
-        this.#problem = `the source does not allow this mirror to read topic ${this.partition.sourceTopic}`;
+        this.#problem = `the mirror is not authorized to read the source topic ${this.partition.sourceTopic}`;
         return { bytes: 0 };
       case ErrorCode.CLUSTER_AUTHORIZATION_FAILED:
         this.#problem =
-          `topic ${this.partition.sourceTopic} has jackdaw.delivery.delay.ms at the source: ` +
-          'to copy the records that wait, this mirror needs CLUSTER_ACTION on the cluster there';
+          `the source topic ${this.partition.sourceTopic} has jackdaw.delivery.delay.ms: to copy its delayed records, ` +
+          'the mirror needs CLUSTER_ACTION on the source cluster';
         return { bytes: 0 };
       default:
         return { retry: part.errorCode };
@@ -265,7 +265,7 @@ export class PartitionCopy {
       ? mayBeCompacted(bytes.subarray(position), own)
       : batchCrc(bytes, position) === batchCrc(own, 0);
     if (isSame) this.#toCompare = null;
-    else this.#problem = `the source has another batch at offset ${lastOffset} than the one that was copied`;
+    else this.#problem = `the source's batch at offset ${lastOffset} differs from the one that was copied`;
     return isSame;
   }
 

@@ -66,11 +66,11 @@ test('faulty source responses cause a backoff and a descriptive error', async (c
     { answer: () => ({ highWatermark: 1, records: damaged }), most: 2, problem: null },
     { answer: () => ({ highWatermark: 1 }), most: 6, problem: null },
     { answer: () => ({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }), most: 6, problem: null },
-    { answer: () => ({ highWatermark: 2 ** 50, records: batchOf(2 ** 50) }), most: 1, problem: /goes on at offset/ },
+    { answer: () => ({ highWatermark: 2 ** 50, records: batchOf(2 ** 50) }), most: 1, problem: /skips from offset/ },
     {
       answer: () => ({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }),
       most: 1,
-      problem: /does not allow this mirror to read/,
+      problem: /is not authorized to read/,
     },
   ];
   await Promise.all(
@@ -141,7 +141,7 @@ test('an unauthorized source topic is reported', async (context) => {
   const partition = new FakePartition();
   const source = { answer: () => ({}), topicError: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
   const { copier } = copyFrom(context, { source, partitions: [partition] });
-  await until('the problem', () => /does not allow this mirror to see/.test(copier.progressOf(partition)?.problem ?? ''));
+  await until('the problem', () => /is not authorized to describe/.test(copier.progressOf(partition)?.problem ?? ''));
 });
 
 test('a higher throttle rate applies immediately, including to bytes already read', () => {

@@ -90,14 +90,14 @@ test("mirroring stops if the source's log becomes shorter", async (context) => {
 test('mirroring stops if the source has overwritten records, even if it does not compare epochs', async (context) => {
   const other = { text: 'y', leaderEpoch: 8 };
   const after = [written(0), written(2, other), written(4, other), written(6, other)];
-  assert.match(await problemAfter(context, { after }), /another batch at offset 5/);
+  assert.match(await problemAfter(context, { after }), /batch at offset 5 differs/);
   assert.match(await problemAfter(context, { after, comparesEpochs: true }), /has lost records from offset 2 on/);
 });
 
 test('in a compacted topic, overwritten records are distinguished from compacted ones', async (context) => {
   const other = { text: 'y', leaderEpoch: 8, producerId: 4 };
   const after = [written(0), written(2, other), written(4, other), written(6, other)];
-  assert.match(await problemAfter(context, { after, isCompacted: true }), /another batch at offset 5/);
+  assert.match(await problemAfter(context, { after, isCompacted: true }), /batch at offset 5 differs/);
 
   const source = sourceOf(before);
   const partition = new FakePartition();

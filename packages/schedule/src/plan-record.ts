@@ -51,18 +51,18 @@ export function attemptOf(headers: readonly RecordHeader[]): number {
 function planDelivery({ value, headers }: GivenRecord, nowMs: number): SchedulePlan {
   for (const name of scheduleHeaders) {
     const length = headers.findLast(({ key }) => key === name)?.value?.length ?? 0;
-    if (length > maxScheduleHeaderBytes) return `${name} has ${length} bytes, and can have at most ${maxScheduleHeaderBytes}`;
+    if (length > maxScheduleHeaderBytes) return `${name} has ${length} bytes, but the limit is ${maxScheduleHeaderBytes}`;
   }
   const id = textOf(headers, 'deliver-id');
   if (id !== null && (id === '' || id.length > maxIdLength))
-    return `deliver-id has 1 to ${maxIdLength} characters, not ${id.length}`;
+    return `deliver-id must have 1 to ${maxIdLength} characters, not ${id.length}`;
   const at = textOf(headers, 'deliver-at');
   const after = textOf(headers, 'deliver-after');
   if (id !== null && (value === null || value.length === 0)) return { dueMs: -1, target: '', id };
-  if (at === null && after === null) return 'the record has neither the header deliver-at nor deliver-after';
-  if (at !== null && after !== null) return 'the record has both headers, deliver-at and deliver-after: one says when it is due';
+  if (at === null && after === null) return 'the record has neither a deliver-at nor a deliver-after header';
+  if (at !== null && after !== null) return 'the record has both headers, deliver-at and deliver-after; set only one';
   const target = textOf(headers, 'deliver-to') ?? '';
-  if (target === '') return 'the record has no header deliver-to with the topic to which it goes';
+  if (target === '') return 'the record has no deliver-to header with its target topic';
   const dueMs = at === null ? dueAfter(after ?? '', nowMs) : dueAt(at);
   if (typeof dueMs === 'string') return dueMs;
   if (dueMs > nowMs + maxAheadMs) return `the record is due in more than ${maxAheadMs / 86_400_000} days`;
@@ -77,11 +77,14 @@ function dueAfter(text: string, nowMs: number): number | string {
 function dueAt(text: string): number | string {
   if (/^\d{1,16}$/.test(text)) {
     if (Number(text) >= minMillis) return Number(text);
-    return `deliver-at is ${text}, which is before 1974: it takes milliseconds since 1970, not seconds`;
+    return `deliver-at is ${text}, which is before 1974: use milliseconds since 1970, not seconds`;
   }
   const dueMs = parseTimestamp(text);
   if (dueMs !== null) return dueMs;
-  return `deliver-at is '${shown(text)}', not milliseconds since 1970 or a time with its zone like 2030-01-31T08:00:00Z`;
+  return (
+    `deliver-at is '${shown(text)}'; use milliseconds since 1970, or a timestamp with a time zone such as ` +
+    '2030-01-31T08:00:00Z'
+  );
 }
 
 function shown(text: string): string {

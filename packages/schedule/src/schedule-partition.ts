@@ -80,7 +80,7 @@ interface Entry {
 
 /** The longest backoff for a route. One that appears longer must have started before the clock was set back (B19). */
 const longestPauseMs = 5_000;
-const retriedOut = 'The record was retried as often as jackdaw.retry.delays says.';
+const retriedOut = 'The record has exhausted the retries in jackdaw.retry.delays.';
 /** The backoff before a rejected dead letter is retried. */
 const letterPauseMs = 60_000;
 /** A sweep runs each time that this many records have been replaced or cancelled. */

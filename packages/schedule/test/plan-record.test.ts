@@ -36,15 +36,15 @@ test('common timestamp and duration formats are accepted', () => {
 test('ambiguous or invalid headers are rejected', () => {
   const refused: [Record<string, string>, RegExp][] = [
     [{ 'deliver-at': '1900000000' }, /not seconds/],
-    [{ 'deliver-at': '2030-01-31T08:00:00' }, /with its zone/],
-    [{ 'deliver-at': '2030-02-31T08:00:00+99:00' }, /with its zone/],
+    [{ 'deliver-at': '2030-01-31T08:00:00' }, /with a time zone/],
+    [{ 'deliver-at': '2030-02-31T08:00:00+99:00' }, /with a time zone/],
     [{ 'deliver-at': 'tomorrow' }, /'tomorrow'/],
     [{ 'deliver-at': '1900000000000000' }, /more than 3660 days/],
     [{ 'deliver-after': '-5s' }, /not a duration/],
     [{ 'deliver-after': '1e3' }, /not a duration/],
     [{ 'deliver-after': '9999999999999d' }, /not a duration/],
     [{ 'deliver-after': '5s', 'deliver-at': '1900000000000' }, /both headers/],
-    [{ 'deliver-after': '5s', 'deliver-to': '' }, /no header deliver-to/],
+    [{ 'deliver-after': '5s', 'deliver-to': '' }, /no deliver-to header/],
     [{ 'deliver-after': '5s', 'deliver-id': 'x'.repeat(201) }, /1 to 200 characters, not 201/],
     [{}, /neither/],
   ];

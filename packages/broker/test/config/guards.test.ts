@@ -43,16 +43,15 @@ test('a guard that cannot be obeyed stops the start; the message says what to do
   for (const name of [...guardKeys.keys()].filter((key) => !warningOnly.includes(key))) {
     const refused = load({ [name]: guardingValue(name) });
     assert.ok(!refused.ok, `${name} was taken`);
-    assert.match(
-      refused.errors[0] ?? '',
-      /cannot run this Java plug-in, and without it .+; .+\. To start anyway, set /,
-      name,
-    );
+    assert.match(refused.errors[0] ?? '', /cannot run this Java plug-in, and without it .+; .+\. To start anyway, set /, name);
     const [, setting = ''] = / set (jackdaw\.ignored\.guards=\S+)$/.exec(refused.errors[0] ?? '') ?? [];
     const [key = '', value = ''] = setting.split('=');
     const started = load({ [name]: guardingValue(name), [key]: value });
     assert.ok(started.ok, started.ok ? '' : started.errors.join('\n'));
-    assert.match(started.warnings.join('\n'), new RegExp(`^${name} is ignored because it is listed in jackdaw\\.ignored\\.guards: `, 'm'));
+    assert.match(
+      started.warnings.join('\n'),
+      new RegExp(`^${name} is ignored because it is listed in jackdaw\\.ignored\\.guards: `, 'm'),
+    );
     assert.equal(lastingWarnings(started.config).length, 1);
   }
 });

@@ -45,7 +45,10 @@ test('what goes to the terminal is one line each, without control characters and
   assert.ok(second.length < 1_000, `${second.length} characters`);
   const loaded = loadConfig({ file: 'c.properties', env: {}, readFile: () => `a\\nb\\u001b[2J=1\n${'k'.repeat(100_000)}=1\n` });
   assert.ok(loaded.ok);
-  assert.match(loaded.warnings.join('\n'), /^ignoring unknown settings: a\\u000ab\\u001b\[2J \(from c\.properties line 1\), k{100}… \(/);
+  assert.match(
+    loaded.warnings.join('\n'),
+    /^ignoring unknown settings: a\\u000ab\\u001b\[2J \(from c\.properties line 1\), k{100}… \(/,
+  );
   assert.ok(loaded.warnings.join('').length < 1_000);
 });
 

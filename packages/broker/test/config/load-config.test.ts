@@ -163,7 +163,10 @@ test('a key in other letters is taken for the one in small letters', () => {
 
 test('any other name is passed over with a hint where one can be given', () => {
   const text = warningsOf({ 'foo.bar': '1', 'retention.ms': '5' });
-  assert.match(text, /ignoring unknown settings: foo\.bar \(from --set foo\.bar\), retention\.ms \(.*the broker config is log\.retention\.ms\)/);
+  assert.match(
+    text,
+    /ignoring unknown settings: foo\.bar \(from --set foo\.bar\), retention\.ms \(.*the broker config is log\.retention\.ms\)/,
+  );
 });
 
 test('quotes around a value go, a comment behind it is an error, and YAML has its own rules for both', () => {
@@ -176,7 +179,10 @@ test('quotes around a value go, a comment behind it is an error, and YAML has it
   assert.equal(quoted.config.view.number('num.partitions'), 3);
   assert.equal(quoted.config.rack, 'r 1');
   assert.equal(quoted.config.view.text('ssl.keystore.password'), '"x"');
-  assert.match(quoted.warnings.join('\n'), /broker\.rack='r 1' \(from \/c\.properties line 2\): the quotes are not needed and were removed/);
+  assert.match(
+    quoted.warnings.join('\n'),
+    /broker\.rack='r 1' \(from \/c\.properties line 2\): the quotes are not needed and were removed/,
+  );
   const directories = read('log.dirs="/a","/b"');
   assert.ok(!directories.ok, 'a broker that opens other directories than before seems to have lost its data');
   assert.match(directories.errors[0] ?? '', /the quotes would be part of the directory name; write log\.dirs=\/a,\/b$/);

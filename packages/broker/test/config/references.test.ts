@@ -97,7 +97,10 @@ test('a secret that comes from a file of its own is taken as it is', () => {
 test('a placeholder of a shell is told from a reference', () => {
   const loaded = load([`${jaasKey}=${module} user_admin="\${ADMIN_PASSWORD}";`]);
   assert.ok(loaded.ok);
-  assert.match(loaded.warnings.join('\n'), /contains \$\{…\} without a config provider, so it is used literally; use \$\{env:NAME\}/);
+  assert.match(
+    loaded.warnings.join('\n'),
+    /contains \$\{…\} without a config provider, so it is used literally; use \$\{env:NAME\}/,
+  );
   assert.doesNotMatch(JSON.stringify(effectiveSettings(loaded.config.view, loaded.sources)), /ADMIN_PASSWORD/);
 });
 

@@ -57,7 +57,10 @@ test('keys of one listener and mechanism go before common ones, also as variable
   const [mechanism] = saslSettings(new ListenerSettings(loaded.config.view, 'INSIDE'));
   assert.ok(mechanism?.name === 'PLAIN');
   assert.deepEqual([...mechanism.passwords.keys(), mechanism.maxReauthMs], ['x', 7]);
-  assert.match(loaded.warnings.join('\n'), /SASL_PLAINTEXT with PLAIN: anyone who can intercept network traffic can read passwords/);
+  assert.match(
+    loaded.warnings.join('\n'),
+    /SASL_PLAINTEXT with PLAIN: anyone who can intercept network traffic can read passwords/,
+  );
   const shown = JSON.stringify(effectiveSettings(loaded.config.view, loaded.sources));
   assert.ok(!shown.includes('user_x') && !shown.includes('user_y'), 'secrets are hidden');
 });
@@ -113,9 +116,7 @@ test('a console that sends passwords in the clear to other machines is told befo
   const warnsWith = (settings: Record<string, string>): boolean => {
     const loaded = load(settings);
     assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join());
-    return loaded.warnings.some((warning) =>
-      /^admin\.host=.* can read its users' passwords; set admin\.security/.test(warning),
-    );
+    return loaded.warnings.some((warning) => /^admin\.host=.* can read its users' passwords; set admin\.security/.test(warning));
   };
   assert.equal(warnsWith(open), true);
   assert.equal(warnsWith({ ...open, 'admin.host': '' }), true);

@@ -126,7 +126,7 @@ test('a listener may have a number of its own, which closes no other one', async
   connect('10.0.0.2', 2);
   assert.ok(connect('10.0.0.3', 2).isDestroyed);
   assert.equal(connect('10.0.0.3', 0).isDestroyed, false);
-  assert.deepEqual(refusals, ['10.0.0.3: the listener\'s max.connections=2 reached']);
+  assert.deepEqual(refusals, ["10.0.0.3: the listener's max.connections=2 reached"]);
   first.destroy();
   assert.equal(connect('10.0.0.3', 2).isDestroyed, false);
 });

@@ -22,7 +22,7 @@ test('listener.name.<listener>.max.connections counts for that listener alone', 
   await connected(context, outside);
   const third = await connected(context, outside);
   await once(third.resume(), 'close');
-  assert.equal(lines('the listener\'s max.connections=2 reached').length, 1);
+  assert.equal(lines("the listener's max.connections=2 reached").length, 1);
   const others = await Promise.all([1, 2, 3].map(() => connected(context, inside)));
   assert.ok([first, ...others].every((socket) => !socket.destroyed));
 });

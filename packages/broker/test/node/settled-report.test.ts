@@ -33,6 +33,8 @@ test('replicas that a move is bringing are not waited for, and single replicas o
 });
 
 test('a voter that is not reached takes the one that could be spared', () => {
-  assert.deepEqual(report([], { unreached: [3] }).reasons, ['the quorum cannot lose another voter while 1 of 3 voters is down: 3']);
+  assert.deepEqual(report([], { unreached: [3] }).reasons, [
+    'the quorum cannot lose another voter while 1 of 3 voters is down: 3',
+  ]);
   assert.equal(report([], { voterIds: [1] }).isOk, true, 'a single voter is never spared, and not waited for');
 });

@@ -26,7 +26,9 @@ async function outcomeOf(maxDescriptors: number): Promise<string[]> {
 }
 
 test('F11: connections that would take the last file descriptors are turned away, and it is said why', async () => {
-  assert.deepEqual(await outcomeOf(10), ['more than 8 files and sockets are open, and the remaining descriptors are reserved for files (ulimit -n)']);
+  assert.deepEqual(await outcomeOf(10), [
+    'more than 8 files and sockets are open, and the remaining descriptors are reserved for files (ulimit -n)',
+  ]);
   assert.deepEqual(await outcomeOf(100_000), ['accepted']);
   assert.deepEqual(await outcomeOf(Number.POSITIVE_INFINITY), ['accepted']);
 });

@@ -89,10 +89,7 @@ test(
     const copy = await start(context, 2, { directory: join(root, 'second'), port: second, settings });
     const registered = (): string | undefined => controller.services.image().brokers.get(2)?.incarnationId;
     await until(async () => (await copy.reasons()).some((reason) => reason.startsWith('node.id=2 is already in use')));
-    assert.match(
-      (await copy.reasons()).join(),
-      new RegExp(`in use by another process in this cluster, at 127.0.0.1:${first}:`),
-    );
+    assert.match((await copy.reasons()).join(), new RegExp(`in use by another process in this cluster, at 127.0.0.1:${first}:`));
     assert.equal(registered(), original.services.incarnationId);
     assert.deepEqual(await original.reasons(), []);
     await original.broker.kill();

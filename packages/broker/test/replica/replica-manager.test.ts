@@ -239,7 +239,11 @@ test('B3: where nobody else can lead, records with a rotten epoch are led with i
   // The controller has refused to let another replica lead, because the one that could is away.
   replicas.onLastCopy(hosted, true);
   replicas.onLastCopy(hosted, false);
-  assert.deepEqual([hosted.role.kind, mended, unmended], ['none', [], [2]], 'the partition is waiting for another replica that was in sync');
+  assert.deepEqual(
+    [hosted.role.kind, mended, unmended],
+    ['none', [], [2]],
+    'the partition is waiting for another replica that was in sync',
+  );
   replicas.update(keyOf(laterId), leading(3));
   replicas.onLastCopy(hosted, false);
   assert.deepEqual([hosted.role.kind, mended, hosted.damagedFrom, failures], ['leader', [2], null, []]);

@@ -205,13 +205,18 @@ test('keys that the provider changes count from the first token on, and those it
   assert.equal(told.asked, 1);
 
   // Whoever makes up names of keys costs the provider one question in ten seconds.
-  for (let i = 0; i < 20; i++) assert.match(await check(tokenOf(good, { ...stranger, kid: `k${i}` })), /does not match any of the provider's keys/);
+  for (let i = 0; i < 20; i++)
+    assert.match(await check(tokenOf(good, { ...stranger, kid: `k${i}` })), /does not match any of the provider's keys/);
   assert.equal(told.asked, 1);
   clock.nowMs += 10_000;
   told.keys = [published(next), published(signers.rsa, { use: 'enc' })];
   assert.match(await check(tokenOf(good, next)), /^alice/);
   assert.equal(told.asked, 2);
-  assert.match(await check(old), /does not match any of the provider's keys/, 'a key that is taken back, or is for something else');
+  assert.match(
+    await check(old),
+    /does not match any of the provider's keys/,
+    'a key that is taken back, or is for something else',
+  );
 
   told.server.close();
   told.server.closeAllConnections();

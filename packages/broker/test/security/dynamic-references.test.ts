@@ -35,7 +35,8 @@ test('a certificate is set by reference, where the broker declares the provider,
   };
 
   const undeclared = ['${env:HOME}', '${file:/etc/hostname}', `\${directory:${place}:other}`, '${mounted:/etc:hostname}'];
-  for (const value of undeclared) assert.match(await set({ 'key.password': value }), /cannot resolve a config provider reference/, value);
+  for (const value of undeclared)
+    assert.match(await set({ 'key.password': value }), /cannot resolve a config provider reference/, value);
   const wrong = await set({ 'keystore.key': `\${mounted:${place}:other}` });
   assert.notEqual(wrong, 'undefined');
   assert.doesNotMatch(wrong, /hunter2/);

@@ -63,7 +63,10 @@ test('a drain that could not finish is rejected with the partition, the constrai
       'start broker 4 again, or add a broker with `jackdaw server start --join HOST:PORT`, or ' +
       'lower its replication factor with `jackdaw partition move orders --to 1,2`',
   );
-  assert.match(refusal(cluster, [2, 3], 2), /only 1 other broker\(s\) accept replicas: 1; .*--to 1`, after lowering min\.insync\.replicas, which is 2$/);
+  assert.match(
+    refusal(cluster, [2, 3], 2),
+    /only 1 other broker\(s\) accept replicas: 1; .*--to 1`, after lowering min\.insync\.replicas, which is 2$/,
+  );
   assert.match(
     refusal(cluster, [1, 2, 3]),
     /and no other broker accepts replicas; start broker 4 again, or add a broker with `jackdaw server start/,

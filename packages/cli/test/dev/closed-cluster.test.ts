@@ -58,7 +58,10 @@ test('after the admin password changes, dev up, add and remove work and the stal
   const { directory, clients, run } = await start(context);
   assert.match(await run('user password admin --password-file -', 'another'), /^0 /);
   assert.match(await run('dev down'), /^0 /);
-  assert.match(await run('dev up -d --timeout 60s'), /^0 .*warning: the credentials in .*client\.properties are no longer valid/s);
+  assert.match(
+    await run('dev up -d --timeout 60s'),
+    /^0 .*warning: the credentials in .*client\.properties are no longer valid/s,
+  );
   assert.match(await run('dev add'), /^0 /);
   assert.match(await run('dev remove 2'), /^0 /);
   assert.match(await run('user list'), /^1 error: SASL_AUTHENTICATION_FAILED/);

@@ -39,7 +39,10 @@ test('imported users authenticate with their passwords, and overwrite existing u
 
   assert.match(await run('--dry-run'), /alice +SCRAM-SHA-512 +would be created\nbob .* not replaced\n.*weak: .*1 iterations/s);
   assert.deepEqual(await listUsers(admin, ['alice']), []);
-  assert.match(await run('--exclude', 'weak'), /alice +SCRAM-SHA-512 +created\n.*use --replace to overwrite them with Kafka's\nexit 0/s);
+  assert.match(
+    await run('--exclude', 'weak'),
+    /alice +SCRAM-SHA-512 +created\n.*use --replace to overwrite them with Kafka's\nexit 0/s,
+  );
   const alice = await logIn('alice', 'hers');
   await logIn('bob', 'of here');
   await assert.rejects(logIn('bob', 'his'), /Authentication failed/);

@@ -105,5 +105,8 @@ test('a snapshot truncated at any position is rejected, and a corrupt byte never
 test('a segment that ends mid-batch is rejected, because that batch might delete a user', (context) => {
   const file = writeSegment(directoryFor(context), 0, [user('alice', first), removal('alice')]);
   writeFileSync(file, readFileSync(file).subarray(0, -1));
-  assert.match(refusalOf(file), /it is truncated: the last \d+ bytes, from byte \d+, are not a complete batch; copy the files again/);
+  assert.match(
+    refusalOf(file),
+    /it is truncated: the last \d+ bytes, from byte \d+, are not a complete batch; copy the files again/,
+  );
 });

@@ -206,7 +206,7 @@ function addMember(state: ShardState, group: ClassicGroup, { call, memberId }: N
   group.parkJoin(member, call.reply);
   // The member cannot heartbeat while its first JoinGroup is parked. This timeout removes it if its client has died.
   restartSession(member, newMemberJoinTimeoutMs);
-  rebalanceOrCompleteJoin(state, group, reasonOf(request, `member ${memberId} joins`));
+  rebalanceOrCompleteJoin(state, group, reasonOf(request, `member ${memberId} joined`));
 }
 
 function joinAsKnownMember(state: ShardState, group: ClassicGroup, call: JoinCall): void {
@@ -234,7 +234,7 @@ function joinAsKnownMember(state: ShardState, group: ClassicGroup, call: JoinCal
     // A leader that rejoins a stable group triggers a rebalance, for example because its topics have changed.
     group.updateMember(member, call.request);
     group.parkJoin(member, call.reply);
-    rebalanceOrCompleteJoin(state, group, reasonOf(call.request, `member ${memberId} joins again`));
+    rebalanceOrCompleteJoin(state, group, reasonOf(call.request, `member ${memberId} rejoined`));
   }
 }
 

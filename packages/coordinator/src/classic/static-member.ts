@@ -36,7 +36,7 @@ export function replaceStaticMember(state: ShardState, group: ClassicGroup, repl
   group.parkJoin(member, call.reply);
   if (group.state === 'CompletingRebalance') sometimes('groups: static member replaced while an assignment is awaited');
   else sometimes('groups: static member replaced');
-  const reason = reasonOf(call.request, `static member ${groupInstanceId} came back as ${newMemberId}`);
+  const reason = reasonOf(call.request, `static member ${groupInstanceId} rejoined as ${newMemberId}`);
   if (group.state === 'CompletingRebalance') {
     // The leader may be computing an assignment for the old member id, which would leave the new one with nothing.
     prepareRebalance(state, group, reason);

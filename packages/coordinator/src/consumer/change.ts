@@ -128,7 +128,7 @@ export function submitChange<F extends Stated>(
 function tell<F extends Stated>(state: ShardState, { group, undo }: GroupChange<F, unknown>): void {
   const { groupId, members } = group;
   if (undo.some(({ kind }) => kind === 'group')) {
-    const reason = 'its members, their subscriptions or their topics have changed';
+    const reason = "the group's members, subscriptions or topics changed";
     state.onEvent({ kind: 'rebalance-started', groupId, generationId: group.epoch, reason });
     if (members.size === 0) state.onEvent({ kind: 'group-empty', groupId, generationId: group.epoch });
   }

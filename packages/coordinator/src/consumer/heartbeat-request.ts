@@ -44,7 +44,7 @@ export function refusalOfRequest(
   const { serverAssignor } = request;
   if (serverAssignor === null || options.assignors.includes(serverAssignor)) return null;
   const known = options.assignors.join(', ');
-  return refusal(ErrorCode.UNSUPPORTED_ASSIGNOR, `Assignor ${serverAssignor} is not known here. Choose one of ${known}.`);
+  return refusal(ErrorCode.UNSUPPORTED_ASSIGNOR, `Assignor ${serverAssignor} is not supported. Supported assignors: ${known}.`);
 }
 
 function whatIsWrong(request: ConsumerGroupHeartbeatRequest, apiVersion: number): string | null {
@@ -52,8 +52,8 @@ function whatIsWrong(request: ConsumerGroupHeartbeatRequest, apiVersion: number)
   const needsMemberId = apiVersion >= ownMemberIdVersion || memberEpoch > 0 || memberEpoch === leaveEpoch;
   if (needsMemberId && memberId === '') return 'The member id is empty.';
   if (groupId === '') return 'The group id is empty.';
-  if (instanceId === '') return 'The instance id is empty. A dynamic member has none.';
-  if (rackId === '') return 'The rack id is empty. A member without a rack has none.';
+  if (instanceId === '') return 'The instance id must not be empty. A dynamic member must send null.';
+  if (rackId === '') return 'The rack id must not be empty. A member without a rack must send null.';
   for (const [name, id] of [
     ['member', memberId],
     ['group', groupId],
@@ -61,18 +61,19 @@ function whatIsWrong(request: ConsumerGroupHeartbeatRequest, apiVersion: number)
     if (id.length > maxMemberIdLength) return `The ${name} id has ${id.length} characters; the limit is ${maxMemberIdLength}.`;
   }
   if (memberEpoch === joinEpoch) return whatIsMissing(request);
-  if (memberEpoch === awayEpoch && instanceId === null) return 'Only a member with an instance id can leave for a while.';
-  if (memberEpoch < awayEpoch) return `The member epoch ${memberEpoch} means nothing; the least is ${awayEpoch}.`;
+  if (memberEpoch === awayEpoch && instanceId === null) return 'A temporary leave requires an instance id.';
+  if (memberEpoch < awayEpoch) return `Invalid member epoch ${memberEpoch}; the minimum is ${awayEpoch}.`;
   return null;
 }
 
 /** Checks that a joining member has set all required fields. */
 function whatIsMissing(request: ConsumerGroupHeartbeatRequest): string | null {
   const { rebalanceTimeoutMs, topicPartitions, subscribedTopicNames, subscribedTopicRegex } = request;
-  if (rebalanceTimeoutMs === -1) return 'A member that joins must give its rebalance timeout.';
-  if (topicPartitions === null || topicPartitions.length > 0) return 'A member that joins must say that it owns no partitions.';
+  if (rebalanceTimeoutMs === -1) return 'A joining member must provide a rebalance timeout.';
+  if (topicPartitions === null || topicPartitions.length > 0)
+    return 'A joining member must send an empty list of owned partitions.';
   if (subscribedTopicNames === null && subscribedTopicRegex === null) {
-    return 'A member that joins must give topic names or a regular expression; either may be empty.';
+    return 'A joining member must provide topic names or a regular expression; either may be empty.';
   }
   return null;
 }

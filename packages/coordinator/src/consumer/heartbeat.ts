@@ -62,7 +62,7 @@ function openGroup(state: ShardState, { groupId, memberEpoch }: ConsumerGroupHea
   if (group === undefined) {
     if (memberEpoch !== joinEpoch) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
     if (hasRoomForGroup(state, groupId)) return new GroupChange(new ConsumerGroup(groupId));
-    return refusal(ErrorCode.POLICY_VIOLATION, 'This coordinator has no room for another group.');
+    return refusal(ErrorCode.POLICY_VIOLATION, 'This coordinator has reached its limit on the number of groups.');
   }
   if (group.state === 'Dead') return refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE, '');
   if (group instanceof ConsumerGroup) return new GroupChange(group);
@@ -156,7 +156,7 @@ function leave(state: ShardState, group: ConsumerGroup, { request, reply }: Hear
   const { memberId, memberEpoch } = request;
   const member = group.members.get(memberId) as ConsumerMember;
   const onDone = (errorCode: number): void => {
-    const reason = memberEpoch === leaveEpoch ? 'left' : 'left for a while';
+    const reason = memberEpoch === leaveEpoch ? 'left' : 'left temporarily';
     if (errorCode === ErrorCode.NONE) state.onEvent({ kind: 'member-left', groupId: group.groupId, memberId, reason });
     const answer = { ...heartbeatError(refusal(errorCode, '')), memberId, memberEpoch };
     reply(errorCode === ErrorCode.NONE ? answer : heartbeatError(refusal(errorCode, '')));

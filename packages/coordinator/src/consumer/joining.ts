@@ -23,7 +23,8 @@ export function refusalOfMember(group: ConsumerGroup, request: ConsumerGroupHear
     const error = refusalOfHolder(holder, request);
     if (error !== null) return error;
   }
-  if (member === undefined) return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `${memberId} is no member of group ${group.groupId}.`);
+  if (member === undefined)
+    return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
   return memberEpoch < joinEpoch ? null : refusalOfEpoch(member, request);
 }
 
@@ -60,7 +61,9 @@ function refusalOfEpoch({ progress }: ConsumerMember, request: ConsumerGroupHear
   if (memberEpoch === progress.memberEpoch && !isUnclear) return null;
   const isBehind = memberEpoch < progress.memberEpoch && memberEpoch === progress.previousMemberEpoch;
   if (isBehind && !isUnclear && isPartOf(topicPartitions, progress.assigned)) return null;
-  const message = `The member epoch is ${progress.memberEpoch}, not ${memberEpoch}. Give up all partitions and join again.`;
+  const message =
+    `Expected member epoch ${progress.memberEpoch}, but got ${memberEpoch}. The member must abandon its partitions and ` +
+    'rejoin.';
   return refusal(ErrorCode.FENCED_MEMBER_EPOCH, message);
 }
 

@@ -23,7 +23,7 @@ export function refusalOfPattern(group: ConsumerGroup, pattern: string | null): 
   if (pattern === null || pattern === '' || group.patternCount(pattern) > 0) return null;
   const compiled = compilePattern(pattern);
   if (!('error' in compiled)) return null;
-  return refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, `${pattern} is no regular expression of RE2: ${compiled.error}`);
+  return refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, `${pattern} is not a valid RE2 regular expression: ${compiled.error}`);
 }
 
 /** Updates the topics matched by the group's patterns. Returns whether they changed. */

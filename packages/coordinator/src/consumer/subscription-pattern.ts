@@ -17,10 +17,10 @@ export interface SubscriptionPattern {
 
 /** Compiles a pattern. An error is a sentence fragment with no final period. */
 export function compilePattern(text: string): SubscriptionPattern | { readonly error: string } {
-  if (text.length > maxPatternSize) return { error: `it has ${text.length} characters, and ${maxPatternSize} are allowed` };
+  if (text.length > maxPatternSize) return { error: `it has ${text.length} characters, but the limit is ${maxPatternSize}` };
   const size = expandedSize(text);
   if (size > maxPatternSize) {
-    return { error: `with its repetitions written out it has more than ${maxPatternSize} steps: repeat less, or use * and +` };
+    return { error: `it expands to more than ${maxPatternSize} steps; use smaller repetition counts, or * and +` };
   }
   try {
     const pattern = RE2JS.compile(text);

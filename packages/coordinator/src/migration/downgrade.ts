@@ -66,7 +66,7 @@ export function downgrade(state: ShardState, group: ConsumerGroup, { members: le
     isTaken = true;
     group.close();
     for (const member of classic.members.values()) restartSession(member);
-    prepareRebalance(state, classic, 'the last member of the new protocol is gone');
+    prepareRebalance(state, classic, 'the last member using the consumer protocol left');
   }
   gate.open();
 }

@@ -73,9 +73,9 @@ function upgradeMember(topics: TopicResolver, group: ClassicGroup, member: Class
   const metadata = group.protocolName === null ? null : metadataFor(member, group.protocolName);
   const versioned = subscriptionOf(metadata ?? member.protocols[0]?.metadata ?? new Uint8Array(0));
   const assignment = assignmentOf(member.assignment);
-  if (versioned === null || assignment === null) return 'speaks no known form of the consumer protocol';
+  if (versioned === null || assignment === null) return 'uses an unrecognized consumer protocol format';
   // A custom assignor's user data would be lost in the upgrade.
-  if ((assignment.userData?.length ?? 0) > 0) return 'uses an assignor of its own';
+  if ((assignment.userData?.length ?? 0) > 0) return 'uses a custom assignor';
   return {
     memberId: member.memberId,
     profile: profileOf(member, versioned),

@@ -42,7 +42,7 @@ export function replaceSegments(log: SwappedLog, old: readonly Segment[], file: 
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     // The swap may be partly done, so the files no longer match the in-memory state.
-    throw new StorageError('io', directory.path, 'compacted segments could not take the place of the old ones', error);
+    throw new StorageError('io', directory.path, 'failed to replace the old segments with the compacted one', error);
   }
   const { sizeBytes, baseOffset } = file;
   const segment = new Segment(segments.context, baseOffset, { sizeBytes, createdMs: first.createdMs });

@@ -68,10 +68,11 @@ export interface LogDirectoryOptions {
 const withoutCheckpoint = {
   [recoveryPointFile]: 'it is ignored, and every log is recovered from its first segment',
   [logStartOffsetFile]:
-    'it is ignored; the leaders supply the log start offsets, and in an only copy deleted records may reappear',
+    'it is ignored; the leaders supply the log start offsets, but deleted records may reappear in unreplicated ' + 'partitions',
   [highWatermarkFile]: 'it is ignored, and replication establishes the high watermarks again',
   [compactedOffsetFile]: 'it is ignored, and compaction starts from the first segment',
-  [dueOffsetFile]: 'it is ignored; the leaders supply the due offsets, and an only copy computes them from the current delay',
+  [dueOffsetFile]:
+    'it is ignored; the leaders supply the due offsets, and unreplicated partitions compute them from the current delay',
 } as const;
 
 /** A checkpoint with at least this many entries is serialized in a separate event-loop turn. */

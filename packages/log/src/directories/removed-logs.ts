@@ -83,7 +83,7 @@ export class RemovedLogs {
 
   #newName(log: PartitionLog, kind: 'deleted' | 'stray'): string {
     const parsed = parsePartitionDirectory(log.name);
-    if (parsed === null) throw new StorageError('corrupt', log.directory, `${log.name} is no name of a partition`);
+    if (parsed === null) throw new StorageError('corrupt', log.directory, `${log.name} is not a valid partition directory name`);
     const nameOf = kind === 'deleted' ? deletedDirectoryName : strayDirectoryName;
     return nameOf(parsed.topicName, parsed.partition, uniqueSuffix(this.#options.newUuid));
   }

@@ -39,7 +39,7 @@ export class SpaceGuard {
     const floorBytes = floorOf(space, minFreeBytes) * (isInternal ? 0.5 : 1);
     const roomBytes = space.freeBytes - floorBytes - bytes;
     if (roomBytes < 0) {
-      const message = `${this.#path} has ${space.freeBytes} bytes left, of which ${Math.ceil(floorBytes)} are kept free`;
+      const message = `${this.#path} has only ${space.freeBytes} bytes free, and ${Math.ceil(floorBytes)} bytes are reserved`;
       throw new StorageError('noSpace', this.#path, message);
     }
     if (!isInternal) this.#creditBytes = Math.min(maxCreditBytes, roomBytes / 4);

@@ -18,7 +18,7 @@ export class MemoryMount implements Fs {
 
   get #fs(): Fs {
     if (this.#isCurrent()) return this.#disk;
-    throw new StorageError('io', '', 'EIO: the disk crashed, and this process with it');
+    throw new StorageError('io', '', 'EIO: simulated disk used by a process that has crashed');
   }
 
   open(path: string, mode: OpenMode): FileHandle {

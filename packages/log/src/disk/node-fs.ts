@@ -185,7 +185,7 @@ function heldOr(path: string, error: unknown): StorageError {
   // On Windows, a deleted file stays in its directory until it is closed.
   const isHeld = isRefusal(error) || codeOf(error) === 'ENOTEMPTY';
   if (!isHeld) return toStorageError(path, error);
-  return new StorageError('held', path, `${messageOf(error)}: another program has it open, or it may not be written`, error);
+  return new StorageError('held', path, `${messageOf(error)}: the file is in use by another program or is not writable`, error);
 }
 
 /**

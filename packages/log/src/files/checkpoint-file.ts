@@ -87,7 +87,7 @@ export function readOffsetCheckpoint(fs: Fs, path: string, onDamage?: (problem: 
   const entries = readCheckpoint(fs, path, 3);
   if (entries === null && fs.stat(path) !== null) onDamage?.('it cannot be parsed');
   if (entries !== null && !hasValidChecksum(entries)) {
-    onDamage?.('its checksum is wrong');
+    onDamage?.('its checksum does not match');
     return offsets;
   }
   for (const [topicName, partition, offset] of entries ?? []) {

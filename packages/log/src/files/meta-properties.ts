@@ -28,7 +28,7 @@ export function readMetaProperties(fs: Fs, directory: string): MetaProperties | 
   const directoryId = values.get('directory.id');
   const isWhole = values.get('version') === '1' && Number.isInteger(nodeId);
   if (!isWhole || clusterId === undefined || !isPlainText(clusterId) || directoryId === undefined || !isUuid(directoryId)) {
-    const message = `${path} is not a meta.properties of version 1 with cluster.id, node.id and directory.id`;
+    const message = `${path} is invalid: expected version 1 with cluster.id, node.id and directory.id`;
     throw new StorageError('corrupt', path, message);
   }
   return { clusterId, nodeId, directoryId };

@@ -41,11 +41,15 @@ export function loadTopicId(fs: Fs, directory: string, onDamagedFile?: DamageLis
   const stored = bytes === null ? null : (/^version: 0\r?\ntopic_id: ([\w-]{22})\s*$/.exec(utf8Decode(bytes))?.[1] ?? null);
   const copy = readCopy(fs, directory);
   if (copy === null && bytes !== null && stored === null)
-    throw new StorageError('corrupt', path, `not a partition metadata file of version 0: ${path}`);
+    throw new StorageError('corrupt', path, `${path} is not a valid version 0 partition metadata file`);
   try {
     if (copy === null && stored !== null) createCopy(fs, directory, stored);
     if (copy !== null && copy !== stored) {
-      onDamagedFile?.({ path, problem: `it does not name topic id ${copy}`, consequence: 'it is restored from its copy' });
+      onDamagedFile?.({
+        path,
+        problem: `it does not contain the expected topic id ${copy}`,
+        consequence: 'it is restored from its copy',
+      });
       replaceFileNow(fs, path, encodePartitionMetadata(copy));
     }
   } catch (error) {

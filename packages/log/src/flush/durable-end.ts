@@ -139,7 +139,7 @@ function readNow(segment: Segment, target: Uint8Array, start: BytePosition): voi
   const file = segment.file();
   for (let at = 0; at < target.length;) {
     const count = segment.context.fs.readSmall(file, target.subarray(at), start + at);
-    if (count === 0) throw new StorageError('io', segment.path(logSuffix), 'what was appended cannot be read');
+    if (count === 0) throw new StorageError('io', segment.path(logSuffix), 'failed to read back appended data');
     at += count;
   }
 }

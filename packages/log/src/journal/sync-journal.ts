@@ -195,7 +195,7 @@ export class SyncJournal<Log extends Journaled> {
       const written = this.writeNotes();
       if (written !== null) await written;
       else if (this.#isBusy) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
-      else throw new StorageError('noSpace', this.#options.directory, 'the sync journal has no room');
+      else throw new StorageError('noSpace', this.#options.directory, 'the sync journal is out of space');
     }
   }
 

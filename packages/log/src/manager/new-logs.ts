@@ -144,7 +144,7 @@ export class NewLogs {
     await this.#parts.removed.whenGone(name);
     const namesake = [...directory.logs.keys()].find((other) => other.toLowerCase() === name.toLowerCase());
     if (namesake === undefined) return;
-    const message = `${name} would be in the directory of ${namesake}, for the file system of ${directory.path} ignores case`;
+    const message = `${name} collides with ${namesake} because the file system of ${directory.path} is case-insensitive`;
     throw new StorageError('exists', join(directory.path, name), message);
   }
 

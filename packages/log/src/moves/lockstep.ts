@@ -118,7 +118,9 @@ export class Lockstep implements LockstepCopy {
       change();
       const { endOffset } = this.#source.segments;
       if (this.#copy.logEndOffset === endOffset || this.#waiting !== null) return;
-      this.#failure = new Error(`the copy ends at ${this.#copy.logEndOffset}, the log at ${endOffset}`);
+      this.#failure = new Error(
+        `the copy ends at offset ${this.#copy.logEndOffset}, but the source log ends at offset ${endOffset}`,
+      );
     } catch (error) {
       // Do not rethrow: the operation succeeded on the source log.
       this.#failure = error instanceof Error ? error : new Error(String(error));

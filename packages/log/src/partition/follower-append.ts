@@ -51,13 +51,13 @@ export function appendFollower(log: GrowingLog, received: Uint8Array, options: F
   const batches = batchBaseOffset(received, 0) < expectedOffset ? fromInsideHole(received, expectedOffset) : received;
   for (let position = 0; position < batches.length;) {
     const end = expectWholeBatch(batches, position);
-    if (!isValidCrc(batches, position)) throw new CorruptRecordError('corrupt', 'a replicated batch has a wrong CRC');
+    if (!isValidCrc(batches, position)) throw new CorruptRecordError('corrupt', 'a replicated batch fails its CRC check');
     const baseOffset = batchBaseOffset(batches, position);
     if (baseOffset < expectedOffset) throw new UnexpectedOffsetError(expectedOffset, baseOffset);
     const lastOffset = batchLastOffset(batches, position);
     // A faulty leader must not move the log end backward, or beyond the range of safe integers.
     if (lastOffset < baseOffset || lastOffset >= maxSafeOffset) {
-      throw new CorruptRecordError('corrupt', `a replicated batch claims the offsets ${baseOffset} to ${lastOffset}`);
+      throw new CorruptRecordError('corrupt', `a replicated batch has an invalid offset range: ${baseOffset} to ${lastOffset}`);
     }
     expectedOffset = lastOffset + 1;
     position = end;

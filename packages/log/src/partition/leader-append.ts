@@ -46,7 +46,10 @@ export type AppendResult =
 export function appendLeader(log: GrowingLog, batches: Uint8Array, options: LeaderAppendOptions): AppendResult {
   const { config, segments } = log;
   if (batches.length > config.segmentBytes) {
-    return refuse(ErrorCode.RECORD_LIST_TOO_LARGE, `${batches.length} bytes do not fit a segment of ${config.segmentBytes}`);
+    return refuse(
+      ErrorCode.RECORD_LIST_TOO_LARGE,
+      `the batch size of ${batches.length} bytes exceeds the segment size of ${config.segmentBytes} bytes`,
+    );
   }
   const duplicate = findDuplicate(log, batches, options);
   if (duplicate !== null) return duplicate;

@@ -42,7 +42,7 @@ export function writeGroup(log: GrowingLog, bytes: Uint8Array, note: GroupNote):
   const { lastOffset } = note.group;
   const { segments, producers, config } = log;
   const { active } = segments;
-  if (lastOffset >= maxSafeOffset) throw new RangeError(`offset ${lastOffset} is beyond what can be stored`);
+  if (lastOffset >= maxSafeOffset) throw new RangeError(`offset ${lastOffset} exceeds the maximum supported offset`);
   const filePosition = active.append(bytes, note.nowMs);
   if (config.flushMode === 'durable') log.durable.onAppended(bytes, filePosition);
   const { indexes } = active;
@@ -70,7 +70,7 @@ function abortedOf(completed: { producerId: number; firstOffset: Offset; lastOff
 /** Returns the end of the batch at `position`. Throws CorruptRecordError if it is truncated or uses an old message format. */
 export function expectWholeBatch(bytes: Uint8Array, position: number): number {
   const end = endOfBatch(bytes, position);
-  if (end < 0) throw new CorruptRecordError('corrupt', 'a batch is cut off');
+  if (end < 0) throw new CorruptRecordError('corrupt', 'a batch is truncated');
   expectCurrentBatch(bytes, position);
   return end;
 }

@@ -140,7 +140,7 @@ function checkData(
   addProducerBatch(after, producerEpoch, { lastSequence, lastOffset: baseOffset + offsetDelta, offsetDelta, timestamp });
   const isTransactional = isTransactionalBatch(bytes, position);
   if (after.currentTxnFirstOffset >= 0 && !isTransactional) {
-    return refuse(ErrorCode.INVALID_TXN_STATE, after, 'a write outside the transaction that is open');
+    return refuse(ErrorCode.INVALID_TXN_STATE, after, 'non-transactional write during an open transaction');
   }
   if (after.currentTxnFirstOffset < 0 && isTransactional) {
     after.currentTxnFirstOffset = baseOffset;
@@ -163,7 +163,9 @@ function checkMarker(
   const refusal = checkEpoch(update, marker.producerEpoch, context);
   if (refusal !== null) return refusal;
   if (after.coordinatorEpoch > marker.coordinatorEpoch && context.origin !== 'replication') {
-    const detail = `a marker of coordinator epoch ${marker.coordinatorEpoch} after one of ${after.coordinatorEpoch}`;
+    const detail =
+      `the marker's coordinator epoch ${marker.coordinatorEpoch} is older than the current coordinator epoch ` +
+      `${after.coordinatorEpoch}`;
     return refuse(ErrorCode.TRANSACTION_COORDINATOR_FENCED, after, detail);
   }
   if (after.currentTxnFirstOffset >= 0) {
@@ -192,7 +194,11 @@ function checkEpoch(update: ProducerUpdate, producerEpoch: number, context: Prod
   if (isValid || context.origin === 'replication') return null;
   const isRepeat = after.currentTxnFirstOffset < 0 || producerEpoch === maxProducerEpoch;
   if (isStrict && producerEpoch === after.producerEpoch && isRepeat) return null;
-  return refuse(ErrorCode.INVALID_PRODUCER_EPOCH, after, `epoch ${producerEpoch} after ${after.producerEpoch}`);
+  return refuse(
+    ErrorCode.INVALID_PRODUCER_EPOCH,
+    after,
+    `epoch ${producerEpoch} is stale; the current epoch is ${after.producerEpoch}`,
+  );
 }
 
 interface SequenceRange {
@@ -206,22 +212,22 @@ function checkSequence(update: ProducerUpdate, range: SequenceRange, context: Pr
   const { firstSequence } = range;
   const { verification } = context;
   if (verification?.isOver === true) {
-    return refuse(ErrorCode.INVALID_TXN_STATE, after, 'the transaction that the batch was verified for is over');
+    return refuse(ErrorCode.INVALID_TXN_STATE, after, 'the transaction ended after this batch was verified');
   }
   if (verification?.supportsEpochBump === true && firstSequence !== 0 && before.batches.length === 0) {
     return refuse(
       ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       after,
-      `sequence ${firstSequence} where 0 is expected of an unknown producer`,
+      `expected sequence 0 from an unknown producer, but got ${firstSequence}`,
     );
   }
   if (verification !== undefined && firstSequence > verification.lowestSequence) {
-    const detail = `sequence ${firstSequence} where ${verification.lowestSequence} has been announced`;
+    const detail = `sequence ${firstSequence} is out of order; sequence ${verification.lowestSequence} is pending verification`;
     return refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, after, detail);
   }
   if (range.producerEpoch !== after.producerEpoch) {
     if (firstSequence === 0 || after.producerEpoch < 0) return null;
-    const detail = `sequence ${firstSequence} at the start of epoch ${range.producerEpoch}`;
+    const detail = `expected sequence 0 for new epoch ${range.producerEpoch}, but got ${firstSequence}`;
     return refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, after, detail);
   }
   const lastSequence = lastSequenceOf(after);
@@ -231,11 +237,15 @@ function checkSequence(update: ProducerUpdate, range: SequenceRange, context: Pr
     return refuse(
       ErrorCode.DUPLICATE_SEQUENCE_NUMBER,
       after,
-      `sequences ${firstSequence} to ${range.lastSequence} are long appended`,
+      `sequences ${firstSequence} to ${range.lastSequence} have already been appended`,
     );
   }
   sometimes('log: sequence out of order refused');
-  return refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, after, `sequence ${firstSequence} after ${lastSequence}`);
+  return refuse(
+    ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+    after,
+    `sequence ${firstSequence} is out of order; the last sequence was ${lastSequence}`,
+  );
 }
 
 function isOlderThanRemembered(entry: ProducerEntry, range: SequenceRange): boolean {

@@ -150,6 +150,6 @@ function recordIn(
 const noCodecs: Codecs = {
   compress: () => new Uint8Array(0),
   decompress(codec) {
-    throw new CorruptCompressedError(codec, 'no codecs were given to this log');
+    throw new CorruptCompressedError(codec, 'no compression codecs are configured for this log');
   },
 };

@@ -48,7 +48,11 @@ export class AbortedTransactionLoader {
     for (const [segment, checksum] of this.#mismatches) {
       if (!matches(encodeTransactionIndex(segment.aborted), checksum)) continue;
       const path = segment.path(transactionIndexSuffix);
-      segment.context.onDamagedFile?.({ path, problem: 'its checksum is wrong', consequence: 'it is rebuilt from the batches' });
+      segment.context.onDamagedFile?.({
+        path,
+        problem: 'its checksum does not match',
+        consequence: 'it is rebuilt from the batches',
+      });
     }
   }
 }

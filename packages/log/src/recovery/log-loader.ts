@@ -128,7 +128,7 @@ class Loader {
       // After a crash the file may simply be older than a truncation.
       const isDamaged = epochsInFile === null ? fs.stat(path) !== null : !isEpochFileSound || (hasEpochs && hadCleanShutdown);
       const consequence = 'the leader epochs are read from the batches';
-      if (isDamaged) context.onDamagedFile?.({ path, problem: 'it does not describe the log', consequence });
+      if (isDamaged) context.onDamagedFile?.({ path, problem: "it does not match the log's batches", consequence });
       await rebuildEpochs(this.#epochs, this.#segments.all.slice(0, firstWalked));
     }
     if (this.#segments.count > 0) {
@@ -196,7 +196,7 @@ class Loader {
       context.onDamagedFile?.({
         path: segment.path(logSuffix),
         problem: 'it is missing or empty, but it had records',
-        consequence: 'the log is fetched again from there on; an only copy keeps its other segments',
+        consequence: 'the log is fetched again from that offset; if there is no other replica, the remaining segments are kept',
       });
     }
   }

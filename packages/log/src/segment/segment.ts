@@ -179,7 +179,7 @@ export class Segment {
       this.#mayGrowBack = true;
       this.context.fs.truncate(file, sizeBytes);
     } catch (error) {
-      throw new StorageError('io', this.path(logSuffix), 'a failed append could not be undone', error);
+      throw new StorageError('io', this.path(logSuffix), 'failed to roll back a failed append', error);
     }
   }
 

@@ -530,7 +530,7 @@ test('B10: below the free space reserve appends are rejected, but deletion and i
   assert.equal(refused.kind === 'error' && refused.error, ErrorCode.KAFKA_STORAGE_ERROR);
   const next = batchOfSize(500);
   patchBaseOffset(next, 0, logEndOffset);
-  assert.throws(() => log.appendAsFollower(next), isStorageError(/kept free/));
+  assert.throws(() => log.appendAsFollower(next), isStorageError(/bytes are reserved/));
   assert.equal(appendOne(offsets).kind, 'appended');
   assert.equal(log.isOffline, false);
   await manager.checkpointRecoveryPoints();

@@ -47,7 +47,7 @@ export function invalidHostPattern(pattern: string): string | null {
   if (slash < 0) return null;
   const wrong = (reason: string): string => `Invalid CIDR notation '${pattern}': ${reason}`;
   const bytes = parseAddress(pattern.slice(0, slash));
-  if (bytes === null) return wrong(`${pattern.slice(0, slash)} is no IP address`);
+  if (bytes === null) return wrong(`${pattern.slice(0, slash)} is not a valid IP address`);
   const bits = prefixLength(pattern.slice(slash + 1));
   const most = 8 * bytes.length;
   return bits === null || bits > most ? wrong(`the prefix length must be a number from 0 to ${most}`) : null;

@@ -27,7 +27,10 @@ jackdaw.balance.paused boolean false - cluster medium
 `;
 
 const rules: ReadonlyMap<string, CustomRule> = new Map([
-  ['ids', { text: 'be ids of brokers', check: (value: ConfigValue) => (areIds(value) ? null : 'must be ids of brokers') }],
+  [
+    'ids',
+    { text: 'be a list of broker IDs', check: (value: ConfigValue) => (areIds(value) ? null : 'must be a list of broker IDs') },
+  ],
 ]);
 
 export const balanceBrokerKeys: readonly ConfigKey[] = readKeyTable(table, { status: 'honoured', rules });

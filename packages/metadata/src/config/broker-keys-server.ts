@@ -267,7 +267,7 @@ const url: CustomRule = {
   check: (value) =>
     value === null || /^https?:\/\/[^\s/?#]+(\/[^\s?#]*)?$/.test(String(value))
       ? null
-      : 'it must be like https://ops.example.com/jackdaw/',
+      : 'must be a URL such as https://ops.example.com/jackdaw/',
 };
 const rules: ReadonlyMap<string, CustomRule> = new Map([['url', url]]);
 

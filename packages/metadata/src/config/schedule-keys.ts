@@ -69,14 +69,14 @@ export function scheduleProblem(overrides: ReadonlyMap<string, string | null>): 
   const topic = scheduledTopicOf(overrides);
   const hasDelays = (overrides.get('jackdaw.retry.delays') ?? '').trim() !== '';
   if (topic?.kind !== 'retry' && hasDelays)
-    return 'jackdaw.retry.delays needs jackdaw.retry.to: the topic to which records go back';
+    return 'jackdaw.retry.delays requires jackdaw.retry.to, the topic to which records are redelivered';
   if (topic === null) return null;
   if (topic.kind === 'retry' && !hasDelays) return 'jackdaw.retry.to needs jackdaw.retry.delays, such as 10s,1m,10m';
   if (topic.kind === 'retry' && overrides.get('jackdaw.schedule.enable')?.trim().toLowerCase() === 'true') {
-    return 'a topic has schedules (jackdaw.schedule.enable) or retries (jackdaw.retry.to), not both';
+    return 'jackdaw.schedule.enable and jackdaw.retry.to cannot both be set on a topic';
   }
   if ((overrides.get('cleanup.policy') ?? '').includes('compact')) {
-    return 'cleanup.policy must be delete where records wait until they are due: compaction would take them away';
+    return 'cleanup.policy must be delete for schedule and retry topics, because compaction could remove pending records';
   }
   return null;
 }
@@ -84,6 +84,7 @@ export function scheduleProblem(overrides: ReadonlyMap<string, string | null>): 
 function delaysProblem(value: ConfigValue): string | null {
   const texts: readonly string[] = Array.isArray(value) ? value : [];
   const wrong = texts.find((text) => text !== '' && !((durationMs(text) ?? Infinity) <= maxDelayMs));
-  if (wrong !== undefined) return `'${wrong.slice(0, 50)}' is not a duration like 500, 30s, 10m, 2h or 7d, of up to 366d`;
-  return texts.length > maxDelays ? `${texts.length} delays are more than ${maxDelays}` : null;
+  if (wrong !== undefined)
+    return `'${wrong.slice(0, 50)}' is not a valid duration (for example 500, 30s, 10m, 2h or 7d; at most 366d)`;
+  return texts.length > maxDelays ? `too many delays: ${texts.length} (the maximum is ${maxDelays})` : null;
 }

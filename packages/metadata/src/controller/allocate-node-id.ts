@@ -25,12 +25,12 @@ export function allocateNodeId(
 ): OperationResult<Response> {
   const decision = new Decision(image, context);
   if (jackdawLevel(image) === jackdawLevels.none) {
-    const message = `Ids are given out from ${jackdawVersionFeature} 1 on; the cluster is at 0. Set node.id.`;
+    const message = `Automatic node IDs require ${jackdawVersionFeature} 1, but the cluster is at level 0. Set node.id.`;
     return decision.result(failedAllocateNodeId(apiError('UNSUPPORTED_VERSION', message)));
   }
   const nodeId = Math.max(image.nextNodeId, 1 + highestId(image, request.takenIds));
   if (nodeId > maxNodeId) {
-    const message = `No id is left above ${nodeId - 1}, the highest one. Set node.id.`;
+    const message = `No node ID is available above the highest one in use, ${nodeId - 1}. Set node.id.`;
     return decision.result(failedAllocateNodeId(apiError('INVALID_REQUEST', message)));
   }
   const resource = { resourceType: configResourceTypes.broker, resourceName: '' };

@@ -158,11 +158,11 @@ function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | 
   const { resourceName, overrides } = change;
   if (jackdawLevel(image) < jackdawLevels.guarded) return needsGuarded('A mirror');
   if (!/^[A-Za-z0-9][\w.-]{0,99}$/.test(resourceName)) {
-    return apiError('INVALID_REQUEST', `A mirror's name is up to 100 letters, digits, '.', '_' and '-', not '${resourceName}'.`);
+    return apiError('INVALID_REQUEST', `Invalid mirror name '${resourceName}': use up to 100 letters, digits, '.', '_' and '-'.`);
   }
   if (overrides.size === 0) return checkUnused(image, resourceName);
   if ((overrides.get('bootstrap.servers') ?? '') === '') {
-    return apiError('INVALID_CONFIG', `Mirror ${resourceName} needs bootstrap.servers: where its source is.`);
+    return apiError('INVALID_CONFIG', `Mirror ${resourceName} requires bootstrap.servers, the address of the source cluster.`);
   }
   return checkEach(overrides, validateMirrorConfig) ?? checkStoredSecrets(image, change);
 }
@@ -193,13 +193,16 @@ function checkLimits(image: MetadataImage, change: ConfigChangeSet, context: Con
 function checkOwnMirror(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
   const mirror = overrides.get('mirror.name') ?? '';
   if (mirror === '' || image.overridesOf(configResourceTypes.mirror, mirror).size > 0) return null;
-  return apiError('INVALID_CONFIG', `There is no mirror ${mirror} that could copy the topic.`);
+  return apiError('INVALID_CONFIG', `Mirror ${mirror} does not exist.`);
 }
 
 function checkUnused(image: MetadataImage, mirror: string): ApiError | null {
   for (const { resourceType, resourceName, overrides } of image.configs.values()) {
     if (resourceType !== configResourceTypes.topic || overrides.get('mirror.name') !== mirror) continue;
-    return apiError('INVALID_REQUEST', `Mirror ${mirror} still copies topic ${resourceName}: promote it, or delete it, first.`);
+    return apiError(
+      'INVALID_REQUEST',
+      `Mirror ${mirror} is still copying topic ${resourceName}. Promote or delete the topic first.`,
+    );
   }
   return null;
 }

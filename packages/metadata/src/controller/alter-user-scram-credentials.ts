@@ -72,7 +72,8 @@ function upsertionOf(upsertion: Request['upsertions'][number], { settings }: Con
   if (error !== null) return error;
   if (iterations < scramIterations.min) return apiError('UNACCEPTABLE_CREDENTIAL', 'Too few iterations');
   if (iterations > scramIterations.max) return apiError('UNACCEPTABLE_CREDENTIAL', 'Too many iterations');
-  if (settings.credentials === undefined) return apiError('UNSUPPORTED_SASL_MECHANISM', 'This controller has no SCRAM');
+  if (settings.credentials === undefined)
+    return apiError('UNSUPPORTED_SASL_MECHANISM', 'SCRAM is not available on this controller');
   const keys = settings.credentials.scramKeys(mechanism, saltedPassword);
   return { type: 'userScramCredential', name, mechanism, salt, iterations, ...keys };
 }

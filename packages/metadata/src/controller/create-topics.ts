@@ -127,7 +127,7 @@ function checkName({ image, context, newNames, created }: Creation, name: string
   }
   const namesake = context.settings.ignoresCase === true ? namesakeOf(name, [...image.topicIdsByName.keys(), ...created]) : null;
   if (namesake === null) return null;
-  const message = `Topic '${name}' collides with existing topic: ${namesake}, for the brokers' file system ignores case`;
+  const message = `Topic '${name}' collides with existing topic: ${namesake}, because the file system is case-insensitive`;
   return apiError('INVALID_TOPIC_EXCEPTION', message);
 }
 

@@ -129,7 +129,7 @@ function atomic<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Oper
 /** Wraps an operation that writes newer record types, rejecting it until the cluster's feature level allows them. */
 function leveled<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Operation {
   const operation = atomic(decide, refuse);
-  const text = `This needs the feature level ${jackdawVersionFeature} ${jackdawLevels.elasticAndSecure}.`;
+  const text = `This operation requires feature level ${jackdawVersionFeature} ${jackdawLevels.elasticAndSecure}.`;
   return {
     ...operation,
     decide: (image, body, context) => {

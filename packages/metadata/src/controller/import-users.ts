@@ -70,7 +70,10 @@ function outcomeOf(image: MetadataImage, user: User, replaces: boolean): keyof t
 
 function refusalOf(image: MetadataImage, { users }: ImportUsersRequest): ApiError | null {
   if (jackdawLevel(image) < jackdawLevels.guarded) {
-    return apiError('UNSUPPORTED_VERSION', `This needs the feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`);
+    return apiError(
+      'UNSUPPORTED_VERSION',
+      `This operation requires feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`,
+    );
   }
   if (users.length > maxUsers) {
     return apiError('INVALID_REQUEST', `The request has ${users.length} users; the limit is ${maxUsers}. Send them in parts.`);
@@ -94,12 +97,13 @@ function problemOfCredential({ mechanism, salt, storedKey, serverKey, iterations
     return apiError('UNSUPPORTED_SASL_MECHANISM', `mechanism ${mechanism} is neither 1 (SCRAM-SHA-256) nor 2 (SCRAM-SHA-512)`);
   }
   const { min, max } = scramIterations;
-  if (iterations < min || iterations > max) return unacceptable(`${iterations} iterations, and ${min} to ${max} are allowed`);
+  if (iterations < min || iterations > max)
+    return unacceptable(`the iteration count is ${iterations}, but must be between ${min} and ${max}`);
   if (salt.length === 0 || salt.length > maxSaltBytes) {
-    return unacceptable(`a salt of ${salt.length} bytes, and 1 to ${maxSaltBytes} are allowed`);
+    return unacceptable(`the salt is ${salt.length} bytes long, but must be between 1 and ${maxSaltBytes}`);
   }
   const wrong = [storedKey, serverKey].find(({ length }) => length !== wanted);
-  return wrong === undefined ? null : unacceptable(`a key of ${wrong.length} bytes, and its mechanism has keys of ${wanted}`);
+  return wrong === undefined ? null : unacceptable(`a key is ${wrong.length} bytes long, but its mechanism requires ${wanted}`);
 }
 
 function unacceptable(text: string): ApiError {

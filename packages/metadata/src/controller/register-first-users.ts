@@ -20,7 +20,7 @@ export function registerFirstUsers(
   { nextIndex }: ControllerContext,
 ): Result {
   if (jackdawLevel(image) < jackdawLevels.guarded) {
-    const text = `This needs the feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`;
+    const text = `This operation requires feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`;
     return refused(apiError('UNSUPPORTED_VERSION', text));
   }
   if (image.brokers.get(brokerId)?.brokerEpoch !== brokerEpoch) return refused(apiError('STALE_BROKER_EPOCH'));

@@ -52,7 +52,10 @@ describe('Avro schema serialization', () => {
     ]);
     const text = '{"type":"record","name":"Order","namespace":"shop","fields":[{"name":"item","type":"Item"}]}';
     assert.equal(avroFormat.parse(text, imports).text, text);
-    assert.throws(() => avroFormat.parse(text, none), { name: 'InvalidSchemaError', message: 'the type "shop.Item" is not defined' });
+    assert.throws(() => avroFormat.parse(text, none), {
+      name: 'InvalidSchemaError',
+      message: 'the type "shop.Item" is not defined',
+    });
   });
 
   it('gives the same text when an imported type is inlined', () => {
@@ -114,7 +117,8 @@ describe('an invalid Avro schema', () => {
     '{"type":"record"}': 'a "record" type must have a name',
     '{"type":"record","name":"R"}': 'the record "R" has no list of fields',
     '{"type":"enum","name":"E","symbols":["A","A"]}': 'the enum "E" has the symbol "A" twice',
-    '{"type":"fixed","name":"a-b","size":1}': '"a-b" is not a valid name: use only letters, digits and _, and do not start with a digit',
+    '{"type":"fixed","name":"a-b","size":1}':
+      '"a-b" is not a valid name: use only letters, digits and _, and do not start with a digit',
     '["int","int"]': 'a union contains "int" twice',
     '["int",["null"]]': 'a union cannot directly contain another union',
     [record('{"name":"f","type":"int","default":null}')]: 'the default of "R.f" does not match its type',
