@@ -38,7 +38,7 @@ async function runBroker(main, directory) {
   const say = process.stderr.write.bind(process.stderr);
   process.stderr.write = (text) => {
     // `server start` prints this message once it is serving.
-    if (!String(text).includes('serves on port')) return say(text);
+    if (!String(text).includes('is serving on port')) return say(text);
     setImmediate(() => process.emit('SIGTERM'));
     return true;
   };

@@ -45,7 +45,7 @@ test('draining and removing a broker under load causes no errors, losses or dupl
 
   await expectRefusal(
     'broker remove 3',
-    /^error: BROKER_NOT_EMPTY: broker 3 has \d+ replica\(s\)\nhint: .* broker drain 3 --watch/,
+    /^error: BROKER_NOT_EMPTY: broker 3 still has \d+ replica\(s\)\nhint: .* broker drain 3 --watch/,
   );
   const before = await replicasOn(3);
   const planned = await run('broker drain 3 --dry-run');
@@ -68,9 +68,9 @@ test('draining and removing a broker under load causes no errors, losses or dupl
   const removed = await run('broker remove 3');
   assert.equal(removed.code, 0, removed.stderr);
   assert.match(removed.stderr, /^without node 3, nodes 1 and 2 are the only voters: .*add another voter with .* quorum add ID/);
-  assert.match(removed.stderr, /node 3 is no longer a voter; the voters are 1, 2\nbroker 3 is removed/);
+  assert.match(removed.stderr, /node 3 is no longer a voter; the voters are 1, 2\nbroker 3 was removed/);
   const health = await run('cluster health --exit-code');
-  assert.match(health.stdout, /At risk: +nodes 1 and 2 are the only voters: when one of them stops/);
+  assert.match(health.stdout, /At risk: +nodes 1 and 2 are the only voters: if one of them stops/);
   assert.equal(health.code, 0, 'all that there is works');
   assert.deepEqual(
     (await describeCluster(client)).brokers.map(({ nodeId }) => nodeId),
@@ -90,14 +90,17 @@ test('draining and removing a broker under load causes no errors, losses or dupl
 });
 
 test('unsafe or invalid drain and remove commands are rejected', async () => {
-  await expectRefusal('broker drain 9', /BROKER_ID_NOT_REGISTERED: broker 9 is not registered; the brokers are 1, 2/);
-  await expectRefusal('broker remove 9', /BROKER_ID_NOT_REGISTERED: broker 9 is not registered; the brokers are 1, 2/);
-  await expectRefusal('broker drain 2', /NOT_ENOUGH_BROKERS: \S+ has 2 replica\(s\), one on broker 2, and only 1 other\(s\)/);
+  await expectRefusal('broker drain 9', /BROKER_ID_NOT_REGISTERED: broker 9 does not exist; the brokers are 1, 2/);
+  await expectRefusal('broker remove 9', /BROKER_ID_NOT_REGISTERED: broker 9 does not exist; the brokers are 1, 2/);
+  await expectRefusal(
+    'broker drain 2',
+    /NOT_ENOUGH_BROKERS: \S+ has 2 replica\(s\), one on broker 2, and only 1 other broker\(s\)/,
+  );
   await expectRefusal('broker drain 2 --cancel', /NOT_DRAINED: broker 2 is not being drained/);
   for (const topic of ['orders', 'late']) assert.equal((await run(`topic delete ${topic} --yes`)).code, 0);
   await expectRefusal(
     'broker remove 2',
-    /without it 1 of 2 voters run, and 2 must\nhint: remove it from the quorum with `.* quorum remove 2 /,
+    /1 of 2 voters are running, and 2 are required\nhint: remove it from the quorum with `.* quorum remove 2 /,
   );
 });
 

@@ -30,7 +30,7 @@ interface Call {
 /** Returns the program name from the hint at the end of the help text, after checking that a shell can run it. */
 function nameIn({ program: [file, ...args], cwd, env: more }: Call): string {
   const { stdout } = spawnSync(file, [...args, '--help'], { cwd, encoding: 'utf8', env: { ...env, ...more } });
-  const [, name = ''] = /Begin with: (.+) dev up/.exec(stdout) ?? [];
+  const [, name = ''] = /Get started: (.+) dev up/.exec(stdout) ?? [];
   if (name !== 'npx jackdaw')
     assert.match(execFileSync('sh', ['-c', `${name} version`], { cwd, encoding: 'utf8', env }), /^jackdaw /);
   return name;

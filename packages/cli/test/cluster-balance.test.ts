@@ -27,7 +27,7 @@ test('--now balances the cluster, and a pause survives controller failover', asy
   assert.match((await run('cluster balance')).stdout, /Even: +no: 4 partition\(s\) would move, 0 B to copy/);
   assert.match((await run('cluster balance --dry-run')).stdout, /^orders-\d +1 +[23] +would move$/m);
   assert.match((await run('cluster balance --pause')).stderr, /^paused: running reassignments continue/);
-  assert.match((await run('cluster balance --now')).stderr, /get their share; .*\nwarning: balancing is paused/);
+  assert.match((await run('cluster balance --now')).stderr, /rebalancing brokers 1, 2, 3; .*\nwarning: balancing is paused/);
 
   const controller = await cluster.controller();
   await cluster.broker(controller).stop();

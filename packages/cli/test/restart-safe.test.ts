@@ -68,7 +68,7 @@ test('partitions that any restart interrupts are listed but do not fail the chec
 test('an unknown broker id is an error that lists the known brokers', async () => {
   const { code, stderr } = await run('cluster restart-safe 9');
   assert.notEqual(code, 0);
-  assert.match(stderr, /there is no broker 9; the cluster has 1, 2, 3/);
+  assert.match(stderr, /broker 9 does not exist; the brokers are 1, 2, 3/);
 });
 
 test('a voter that has not fetched for several seconds counts as down', () => {

@@ -61,7 +61,7 @@ async function expectOutputs(steps: readonly (readonly [words: string, code: num
 
 test('schemas can be registered, listed, checked and deleted', async () => {
   await expectOutputs([
-    ['schema list', 0, /^no schemas: .*schema register SUBJECT FILE/],
+    ['schema list', 0, /^no schemas; .*schema register SUBJECT FILE/],
     ['schema register orders-value DIR/order.avsc', 0, /^SUBJECT +VERSION +ID +TYPE\norders-value +1 +1 +avro\n/],
     ['schema register orders-value DIR/order.avsc', 0, /\norders-value +1 +1 +avro\n/],
     ['schema check orders-value DIR/broken.avsc', 1, /^not compatible\n(.*\n)*.*must/],
@@ -81,7 +81,7 @@ test('schemas can be registered, listed, checked and deleted', async () => {
     ['schema compat orders-value --unset', 0, /backward/],
     ['schema compat full-transitive', 0, /^all subjects: +full_transitive\n$/],
     ['schema delete orders-value 1', 0, /\norders-value +1 +deleted\n/],
-    ['schema delete orders-value --permanent', 2, /gone for good.*\nhint: add --yes/],
+    ['schema delete orders-value --permanent', 2, /permanently deleted.*\nhint: add --yes/],
     ['schema delete orders-value', 0, /\norders-value +2 +deleted\n/],
     ['schema delete orders-value --permanent --yes', 0, /\norders-value +1 +gone\norders-value +2 +gone\n/],
     ['schema get orders-value', 1, /^error: SUBJECT_NOT_FOUND: .*\nhint: see `.*schema list/],

@@ -29,7 +29,7 @@ test('a certificate is issued as PEM and properties files, and renewed in place 
   const first = certificateOf('kafka1.pem');
   const again = await issue('kafka1');
   assert.notEqual(again.code, 0);
-  assert.match(again.stderr, /kafka1\.pem exists already[\s\S]*--renew/);
+  assert.match(again.stderr, /kafka1\.pem already exists[\s\S]*--renew/);
   assert.equal((await issue('kafka1', '--renew')).code, 0);
   const renewed = certificateOf('kafka1.pem');
   assert.notEqual(renewed.serialNumber, first.serialNumber);
@@ -39,5 +39,5 @@ test('a certificate is issued as PEM and properties files, and renewed in place 
     readdirSync(directory).filter((name) => name.endsWith('.new')),
     [],
   );
-  assert.match((await issue('bob', '--renew')).stderr, /no .*bob\.pem to renew/);
+  assert.match((await issue('bob', '--renew')).stderr, /cannot renew .*bob\.pem: file not found/);
 });

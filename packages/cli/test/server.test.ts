@@ -94,11 +94,14 @@ test('a port in use is reported with the config key that sets it', async (contex
   const port = await takenPort(context);
   const directory = temporaryDirectory(context);
   const cases: [settings: string[], expected: RegExp][] = [
-    [[`admin.port=${port}`, 'listeners=A://127.0.0.1:0'], /metrics and health checks\) is taken\nhint: .* with admin\.port/],
-    [['admin.port=-1', `listeners=A://127.0.0.1:${port}`], /listener A\) is taken\nhint: .* with listeners/],
+    [
+      [`admin.port=${port}`, 'listeners=A://127.0.0.1:0'],
+      /metrics and health checks\) is already in use\nhint: .* with admin\.port/,
+    ],
+    [['admin.port=-1', `listeners=A://127.0.0.1:${port}`], /listener A\) is already in use\nhint: .* with listeners/],
     [
       ['admin.port=-1', `listeners=A://127.0.0.1:${port - 100}`],
-      /inter-broker listener CONTROLLER\) is taken\nhint: .* with listeners, as CONTROLLER:\/\/host:port/,
+      /inter-broker listener CONTROLLER\) is already in use\nhint: .* with listeners, as CONTROLLER:\/\/host:port/,
     ],
   ];
   for (const [settings, expected] of cases) {

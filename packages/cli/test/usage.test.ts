@@ -56,7 +56,7 @@ test('usage errors exit with code 2 and suggest a correction', async () => {
     [['topc', 'list'], /unknown command "topc"\nhint: did you mean `.* topic list`\?/],
     [['topic', 'crate'], /unknown command "crate"\nhint: did you mean `.* topic create`\?/],
     [['topic', 'create', 'x', '-p', 'many'], /--partitions: "many" is not a whole number/],
-    [['topic', 'list', '-o', 'jsn'], /"jsn" is unknown\nhint: did you mean json\?/],
+    [['topic', 'list', '-o', 'jsn'], /unknown format "jsn"\nhint: did you mean json\?/],
     [['topic', 'create', 'x', '-p', '1', '-p', '2'], /--partitions was given 2 times/],
     [['topic', 'create'], /no topic specified\nhint: for example `.* topic create orders -p 6 -r 3`/],
     [['broker', 'drain'], /no broker specified\nhint: for example `.* broker drain 3 --watch`/],

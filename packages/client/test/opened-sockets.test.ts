@@ -18,7 +18,7 @@ test('the abort listener is removed after connecting succeeds or fails, and abor
   const late = new AbortController();
   const opening = openSocket({ host: '127.0.0.1', port }, options, late.signal);
   late.abort();
-  await assert.rejects(opening, /given up/);
+  await assert.rejects(opening, /cancelled/);
   await new Promise((resolve) => server.close(resolve));
   await assert.rejects(openSocket({ host: '127.0.0.1', port }, options, signal), /refused/);
   assert.equal(getEventListeners(signal, 'abort').length, 0);

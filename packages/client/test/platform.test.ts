@@ -76,7 +76,7 @@ test('the system platform cancels a connection attempt when the signal aborts', 
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const to = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
   const signal = AbortSignal.timeout(1);
-  await assert.rejects(systemClientPlatform.connect(to, { tls: {}, signal }), /given up/);
+  await assert.rejects(systemClientPlatform.connect(to, { tls: {}, signal }), /cancelled/);
   await new Promise((resolve) => server.close(resolve));
 });
 

@@ -54,7 +54,10 @@ export async function createAgain(stage: Stage, topic: string): Promise<void> {
   await createAtSource(stage, { name: topic, partitions: 1 });
   from.forgetTopic(topic);
   await write(from, topic, { value: 'of the second topic', count: 25 });
-  await expectStopAndCopyAgain(stage, topic, { problem: /deleted and recreated|differs from the one that was copied/, copied: 10 });
+  await expectStopAndCopyAgain(stage, topic, {
+    problem: /deleted and recreated|differs from the one that was copied/,
+    copied: 10,
+  });
 }
 
 /** Kills the only in-sync replica, so that a replica without the mirrored records becomes leader and writes different ones. */

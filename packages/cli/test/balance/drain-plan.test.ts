@@ -55,12 +55,12 @@ test('a drain that could not finish is rejected with the partition, the constrai
   const cluster = situationWith({ brokers, topics });
   assert.equal(
     refusal(cluster, [7]),
-    'BROKER_ID_NOT_REGISTERED: broker 7 is not registered; the brokers are 1, 2, 3, 4, 5; see `jackdaw broker list`',
+    'BROKER_ID_NOT_REGISTERED: broker 7 does not exist; the brokers are 1, 2, 3, 4, 5; see `jackdaw broker list`',
   );
   assert.equal(
     refusal(cluster, [3]),
     'NOT_ENOUGH_BROKERS: orders-0 has 3 replica(s), one on broker 3, and only 2 other broker(s) accept replicas: 1, 2; ' +
-      'start broker 4 again, or add a broker with `jackdaw server start --join HOST:PORT`, or ' +
+      'restart broker 4, or add a broker with `jackdaw server start --join HOST:PORT`, or ' +
       'lower its replication factor with `jackdaw partition move orders --to 1,2`',
   );
   assert.match(
@@ -69,7 +69,7 @@ test('a drain that could not finish is rejected with the partition, the constrai
   );
   assert.match(
     refusal(cluster, [1, 2, 3]),
-    /and no other broker accepts replicas; start broker 4 again, or add a broker with `jackdaw server start/,
+    /and no other broker accepts replicas; restart broker 4, or add a broker with `jackdaw server start/,
   );
   assert.match(refusal({ ...cluster, drain: new Set([1]) }, [2]), /only 1 other broker\(s\) accept replicas: 3/);
 });

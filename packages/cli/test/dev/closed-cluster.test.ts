@@ -77,7 +77,8 @@ test('dev down --clean removes keys and passwords, and reports files that it did
   writeFileSync(own, 'mine');
   assert.match(await run('dev down --clean'), /kept unrelated files in .*security/);
   assert.deepEqual(readdirSync(join(directory, 'security')), ['own.txt']);
-  assert.match(await run('dev up --secure -d -n 1'), /^0 /);
+  const [port, grpcPort, adminPort] = await freePorts(3);
+  assert.match(await run(`dev up --secure -d -n 1 --port ${port} --grpc-port ${grpcPort} --admin-port ${adminPort}`), /^0 /);
   rmSync(own);
   assert.match(await run('dev down --clean'), /data removed/);
   assert.equal(existsSync(join(directory, 'security')), false);

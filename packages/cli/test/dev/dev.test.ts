@@ -37,7 +37,7 @@ test('the state survives writing and reading, and updating one broker leaves the
     state.brokers.map((broker) => broker.process?.pid),
     [undefined, 5],
   );
-  assert.throws(() => expectBroker(state, 3), /there is no broker 3/);
+  assert.throws(() => expectBroker(state, 3), /broker 3 does not exist/);
   rmSync(directory, { recursive: true });
 });
 
@@ -69,12 +69,12 @@ test('a Kafka port in use is an error; a gRPC port in use is replaced unless it 
   const address = server.address();
   const taken = typeof address === 'object' && address !== null ? address.port : 0;
   const plan = { count: 1, grpcPort: undefined, adminPort: undefined };
-  await assert.rejects(choosePorts({ ...plan, kafkaPort: taken }), new RegExp(`port ${taken} \\(Kafka\\) is taken`));
+  await assert.rejects(choosePorts({ ...plan, kafkaPort: taken }), new RegExp(`port ${taken} \\(Kafka\\) is already in use`));
   const [ports] = await choosePorts({ ...plan, kafkaPort: taken - 100 });
   assert.notEqual(ports?.grpcPort, taken);
   await assert.rejects(
     choosePorts({ ...plan, kafkaPort: taken - 100, grpcPort: taken }),
-    new RegExp(`port ${taken} \\(gRPC\\) is taken`),
+    new RegExp(`port ${taken} \\(gRPC\\) is already in use`),
   );
   await new Promise((resolve) => server.close(resolve));
 });
@@ -89,7 +89,7 @@ test('a port in use only on ::1 is not considered free', async (context) => {
   const address = server.address();
   const taken = typeof address === 'object' && address !== null ? address.port : 0;
   const plan = { count: 1, kafkaPort: taken, grpcPort: undefined, adminPort: undefined };
-  await assert.rejects(choosePorts(plan), new RegExp(`port ${taken} \\(Kafka\\) is taken`));
+  await assert.rejects(choosePorts(plan), new RegExp(`port ${taken} \\(Kafka\\) is already in use`));
   await once(server.close(), 'close');
 });
 

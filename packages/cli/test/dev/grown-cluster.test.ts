@@ -32,7 +32,7 @@ test('the cluster restarts after a broker is added and the original one is remov
   for (const [words, expected] of [
     ['dev add 0', /USAGE: count: 0 is outside 1\.\.50/],
     ['dev add 50', /USAGE: cannot add 50 to 1 brokers: a development cluster has at most 50/],
-    ['dev remove 7', /NO_BROKER: there is no broker 7\nhint: the brokers are 1/],
+    ['dev remove 7', /NO_BROKER: broker 7 does not exist\nhint: the brokers are 1/],
     ['dev remove 1', /LAST_BROKER: broker 1 is the only broker\nhint: add another one with `.* dev add/],
   ] as const) {
     const { code, stderr } = await run(words);

@@ -13,5 +13,5 @@ test('if the first registry port is in use, the next free ones are chosen unless
   const chosen = await withRegistryPorts([{}, {}], { taken: new Set(), first: port });
   const [first = 0, second = 0] = chosen.map(({ registryPort }) => registryPort);
   assert.ok(port < first && first < second && second <= port + 100, `${first} and ${second} after ${port}`);
-  await assert.rejects(withRegistryPorts([{}], { taken: new Set(), explicit: port }), /\(schema registry\) is taken/);
+  await assert.rejects(withRegistryPorts([{}], { taken: new Set(), explicit: port }), /\(schema registry\) is already in use/);
 });

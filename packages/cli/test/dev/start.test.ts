@@ -29,10 +29,7 @@ test(
     const first = await run('dev start 1');
     assert.equal(first.code, 0, first.stderr);
     assert.match(first.stderr, /broker 1 waits for one more voter: `.* dev start 2`\n$/);
-    assert.match(
-      (await run('dev add')).stderr,
-      /NO_QUORUM: .* waits for 1 more voter\(s\)\nhint: start them with `.* dev start 2`/,
-    );
+    assert.match((await run('dev add')).stderr, /NO_QUORUM: .* needs 1 more voter\(s\)\nhint: start them with `.* dev start 2`/);
     const others = await run('dev start');
     assert.equal(others.code, 0, others.stderr);
     assert.match(others.stderr, /brokers 2, 3 serve on port \d+, \d+\n$/);

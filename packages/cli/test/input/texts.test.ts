@@ -84,7 +84,7 @@ const recordJson = { ...record, key: 'k', headers: [{ key: 'h', value: 'x' }] };
 test('records are formatted with a template, as JSON, and like the console consumer', () => {
   const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
   assert.equal(textOf(formatWriter('%t[%p]@%o %k=%v %h %%')(record)), 't[1]@42 k={"n":5} h=x %\n');
-  assert.throws(() => formatWriter('%q'), /%q is unknown/);
+  assert.throws(() => formatWriter('%q'), /unknown placeholder %q/);
   assert.deepEqual(JSON.parse(textOf(jsonWriter()({ ...record, value: Buffer.from([0xff]) }))), {
     ...recordJson,
     value: { base64: '/w==' },

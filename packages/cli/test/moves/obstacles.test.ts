@@ -71,11 +71,11 @@ test('a drain blocked by a broker that is down names it, and the cluster is repo
   assert.match(text, /^Even: +no: broker 4 still has 28 replica\(s\)$/m);
   assert.match(
     text,
-    /^waiting: orders-0 has 3 replica\(s\), one on broker 4, and only 2 .*, and 27 more with the same problem; start broker 3 again, or /m,
+    /^waiting: orders-0 has 3 replica\(s\), one on broker 4, and only 2 .*, and 27 more with the same problem; restart broker 3, or /m,
   );
   assert.match(
     linesOf({ ...stuck, brokers: live, isPaused: true }).join(),
-    /because balancing is paused; `jackdaw cluster balance --resume`/,
+    /because balancing is paused; resume with `jackdaw cluster balance --resume`/,
   );
 });
 

@@ -83,7 +83,7 @@ test('invalid reassignments are rejected with the value, the limit and a remedy'
   assert.equal(check('orders', [4, 5]), 'nothing is refused');
   assert.equal(
     check('orders:0', [9]),
-    'BROKER_ID_NOT_REGISTERED: broker 9 is not registered; the brokers are 1, 2, 3, 4, 5, 6; see `jackdaw broker list`',
+    'BROKER_ID_NOT_REGISTERED: broker 9 does not exist; the brokers are 1, 2, 3, 4, 5, 6; see `jackdaw broker list`',
   );
   assert.equal(
     check('orders:0', [5, 6]),
@@ -97,8 +97,11 @@ test('invalid reassignments are rejected with the value, the limit and a remedy'
     check('payments', [5, 2]),
     /^REASSIGNMENT_IN_PROGRESS: payments-0 is already being reassigned to 4,2; .*--replace.*--cancel/,
   );
-  assert.match(check('nothing', [4]), /^UNKNOWN_TOPIC_OR_PARTITION: there is no topic nothing/);
-  assert.match(check('orders:7', [4]), /^UNKNOWN_TOPIC_OR_PARTITION: orders has no partition 7: it has 3, from 0/);
+  assert.match(check('nothing', [4]), /^UNKNOWN_TOPIC_OR_PARTITION: topic nothing does not exist/);
+  assert.match(
+    check('orders:7', [4]),
+    /^UNKNOWN_TOPIC_OR_PARTITION: orders has no partition 7: it has 3 partition\(s\), numbered from 0/,
+  );
   assert.match(
     refusal(() => parseSelection('orders:one')),
     /^USAGE: "orders:one" is not a valid topic or partition/,
@@ -125,7 +128,7 @@ test('kafka-reassign-partitions plans are parsed, and errors identify the invali
     ['{"partitions":[]}', /no partitions/],
     [
       '{"partitions":[{"topic":"a","partition":0,"replicas":[1]},{"topic":"a","partition":"1"}]}',
-      /partitions\[1\] .* not a number/,
+      /partitions\[1\] .* must be a non-negative integer/,
     ],
     ['{"partitions":[{"topic":"a","partition":0,"replicas":[1,1]}]}', /contains a duplicate broker id/],
     ['{"partitions":[{"topic":"a","partition":0,"replicas":[1],"log_dirs":["/data"]}]}', /log_dirs/],

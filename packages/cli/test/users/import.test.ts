@@ -37,7 +37,10 @@ test('imported users authenticate with their passwords, and overwrite existing u
     return `${stdout}${stderr}exit ${code}`;
   };
 
-  assert.match(await run('--dry-run'), /alice +SCRAM-SHA-512 +would be created\nbob .* not replaced\n.*weak: .*1 iterations/s);
+  assert.match(
+    await run('--dry-run'),
+    /alice +SCRAM-SHA-512 +would be created\nbob .* not replaced\n.*weak: the iteration count is 1,/s,
+  );
   assert.deepEqual(await listUsers(admin, ['alice']), []);
   assert.match(
     await run('--exclude', 'weak'),

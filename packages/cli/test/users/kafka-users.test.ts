@@ -78,8 +78,8 @@ test('a file that is not Kafka metadata is rejected with a hint', (context) => {
     writeFileSync(join(directory, 'file'), bytes);
     return refusalOf(join(directory, 'file'));
   };
-  assert.match(refusalOf(directory), /has no snapshot .* specify the whole __cluster_metadata-0/);
-  assert.match(refusalOf(join(directory, 'none')), /none: no such file or directory; give/);
+  assert.match(refusalOf(directory), /contains no snapshot .* specify .* __cluster_metadata-0/);
+  assert.match(refusalOf(join(directory, 'none')), /none: no such file or directory; specify/);
   assert.match(refusalOfBytes(''), /its 0 bytes do not start with a Kafka record batch/);
   assert.match(refusalOfBytes('0\n1\norders 0 1234567\n'), /its 21 bytes do not start with a Kafka record batch/);
   for (const offset of [0, 500]) assert.match(refusalOfBytes(batch(offset, [Buffer.from('order')])), /a topic's records/);
@@ -93,7 +93,7 @@ test('a snapshot truncated at any position is rejected, and a corrupt byte never
   const { users } = readKafkaUsers([file]);
   for (let position = 0; position < whole.length; position++) {
     writeFileSync(file, whole.subarray(0, position));
-    assert.match(refusalOf(file), /cut off|do not start with a Kafka record batch/, `cut at ${position}`);
+    assert.match(refusalOf(file), /truncated|do not start with a Kafka record batch/, `cut at ${position}`);
     const damaged = Buffer.from(whole);
     damaged.writeUInt8(whole.readUInt8(position) ^ 0x41, position);
     writeFileSync(file, damaged);

@@ -65,7 +65,10 @@ test('the error for an unsupported encryption scheme includes the conversion com
   assert.equal(key.indexOf(md5AndDes) > 0, true);
   key[key.indexOf(md5AndDes) + md5AndDes.length - 1] = 1;
   const pem = `-----BEGIN ENCRYPTED PRIVATE KEY-----\n${key.toString('base64')}\n-----END ENCRYPTED PRIVATE KEY-----`;
-  assert.throws(open(Buffer.from(pem)), /scheme 1\.2\.840\.113549\.1\.5\.1 is unknown; convert it: openssl pkcs8 -topk8/);
+  assert.throws(
+    open(Buffer.from(pem)),
+    /unsupported encryption scheme 1\.2\.840\.113549\.1\.5\.1; convert it: openssl pkcs8 -topk8/,
+  );
   assert.equal(readKeyStore(store, { store: 'changeit', key: null }).entries.length, 1);
 });
 

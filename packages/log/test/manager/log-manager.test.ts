@@ -512,7 +512,7 @@ test('a meta.properties with a flipped bit is rejected with its path, or still h
       assert.match(found.clusterId, /^[\x20-\x7e]+$/);
       assert.ok(isUuid(found.directoryId));
     } catch (error) {
-      assert.ok(isStorageError(/^\/data\/meta\.properties is not/)(error), String(error));
+      assert.ok(isStorageError(/^\/data\/meta\.properties is invalid/)(error), String(error));
     }
   }
 });
