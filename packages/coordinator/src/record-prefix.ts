@@ -15,7 +15,7 @@ export function withPrefix(prefix: number, body: Uint8Array): Uint8Array {
 }
 
 export function prefixOf(bytes: Uint8Array): number {
-  if (bytes.length < prefixBytes) throw new ProtocolError('a coordinator record without its int16 prefix');
+  if (bytes.length < prefixBytes) throw new ProtocolError('a coordinator record is missing its int16 prefix');
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getInt16(0);
 }
 

@@ -165,7 +165,7 @@ function groupOf(bytes: Uint8Array): GroupMetadataValue {
   const memberIds = value.members.map(({ memberId }) => memberId);
   const instanceIds = value.members.map(({ groupInstanceId }) => groupInstanceId).filter((id) => id !== null);
   for (const ids of [memberIds, instanceIds]) {
-    if (new Set(ids).size !== ids.length) throw new ProtocolError('a group record names a member twice');
+    if (new Set(ids).size !== ids.length) throw new ProtocolError('a group record contains a duplicate member');
   }
   return value;
 }

@@ -241,7 +241,10 @@ export class ShareStateShard {
     const { config, onEvent } = this.#options;
     if (this.#entries.size < (config.maxStates ?? maxShareStates)) return null;
     onEvent({ kind: 'share-limit-reached', limit: 'maxShareStates', groupId });
-    return shareStateFailure(ErrorCode.POLICY_VIOLATION, 'This share coordinator has no room for another state.');
+    return shareStateFailure(
+      ErrorCode.POLICY_VIOLATION,
+      'This share coordinator has reached its limit on the number of share partitions.',
+    );
   }
 
   /** Limits state growth. Leaders apply their own limits, so this catches direct writes and state accumulated across restarts. */

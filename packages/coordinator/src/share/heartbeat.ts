@@ -60,10 +60,10 @@ function whatIsWrong({ groupId, memberId, memberEpoch, rackId, ...rest }: ShareG
   if (memberId === '') return 'The member id is empty.';
   if (memberId.length > maxShareMemberIdLength) return `The member id has more than ${maxShareMemberIdLength} characters.`;
   if (groupId === '') return 'The group id is empty.';
-  if (rackId === '') return 'The rack id is empty. A member without a rack has none.';
-  if (memberEpoch < leaveEpoch) return `The member epoch ${memberEpoch} means nothing; the least is ${leaveEpoch}.`;
+  if (rackId === '') return 'The rack id must not be empty. A member without a rack must send null.';
+  if (memberEpoch < leaveEpoch) return `Invalid member epoch ${memberEpoch}; the minimum is ${leaveEpoch}.`;
   if (memberEpoch !== joinEpoch || (rest.subscribedTopicNames ?? []).length > 0) return null;
-  return 'A member that joins must name its topics.';
+  return 'A joining member must provide its subscribed topics.';
 }
 
 /** Returns the share group, creating it for a joining member. A group of another type is never replaced. */
@@ -72,7 +72,7 @@ function openGroup(state: ShardState, { groupId, memberEpoch }: ShareGroupHeartb
   if (group === undefined) {
     if (memberEpoch !== joinEpoch) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
     if (hasRoomForGroup(state, groupId)) return new ShareGroup(groupId);
-    return refusal(ErrorCode.POLICY_VIOLATION, 'This coordinator has no room for another group.');
+    return refusal(ErrorCode.POLICY_VIOLATION, 'This coordinator has reached its limit on the number of groups.');
   }
   if (!(group instanceof ShareGroup)) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
   return group.isDead ? refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE, '') : group;
@@ -89,11 +89,15 @@ function refusalOfMember(
     return refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, `The group has ${group.members.size} members; the limit is ${limit}.`);
   }
   if (memberEpoch === joinEpoch) return null;
-  if (member === undefined) return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `${memberId} is no member of group ${group.groupId}.`);
+  if (member === undefined)
+    return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
   const { memberEpoch: known, previousMemberEpoch } = member.progress;
   const isBehind = memberEpoch < known && memberEpoch === previousMemberEpoch;
   if (memberEpoch === leaveEpoch || memberEpoch === known || isBehind) return null;
-  return refusal(ErrorCode.FENCED_MEMBER_EPOCH, `The member epoch is ${known}, not ${memberEpoch}. Join again.`);
+  return refusal(
+    ErrorCode.FENCED_MEMBER_EPOCH,
+    `Expected member epoch ${known}, but got ${memberEpoch}. The member must rejoin.`,
+  );
 }
 
 function stay(state: ShardState, group: ShareGroup, { request, context, reply }: ShareHeartbeatCall): void {

@@ -92,7 +92,7 @@ function emptyGroup(state: ShardState, groupId: string): ShareGroup | Refusal {
   if (group === undefined) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
   if (!(group instanceof ShareGroup)) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
   if (group.isDead) return refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE, '');
-  return group.isEmpty() ? group : refusal(ErrorCode.NON_EMPTY_GROUP, 'The group has members.');
+  return group.isEmpty() ? group : refusal(ErrorCode.NON_EMPTY_GROUP, 'The group is not empty.');
 }
 
 export function deleteShareGroupOffsets(state: ShardState, { request, reply }: DeleteShareOffsetsCall): void {

@@ -70,7 +70,7 @@ export function decodeTransaction(key: Uint8Array, value: Uint8Array | null): De
 function valueOf(bytes: Uint8Array): TransactionValue {
   const body: TransactionLogValue = decodeBody(transactionLogValue, prefixOf(bytes), bytes.subarray(prefixBytes));
   const status = transactionStatuses[body.transactionStatus];
-  if (status === undefined) throw new ProtocolError(`a transaction record has the status ${body.transactionStatus}`);
+  if (status === undefined) throw new ProtocolError(`a transaction record has the unknown status ${body.transactionStatus}`);
   const topics = body.transactionPartitions ?? [];
   return {
     producerId: body.producerId,
