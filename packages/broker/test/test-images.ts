@@ -1,11 +1,11 @@
-/** Metadata with topics in it, for tests that need no cluster. */
+/** Builds metadata images with topics, for tests that need no cluster. */
 import { MetadataImage } from '@jackdaw/metadata';
 
 export interface TestTopic {
   readonly name: string;
   readonly topicId: string;
   readonly partitions: number;
-  /** All of them in sync; the first one leads. */
+  /** All replicas are in sync, and the first is the leader. */
   readonly replicas: readonly [number, ...number[]];
 }
 

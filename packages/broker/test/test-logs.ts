@@ -1,4 +1,4 @@
-/** The logs of a broker that starts on a disk, with the locks of those before it broken. */
+/** Opens a broker's logs on an in-memory disk, ignoring the locks of previous runs. */
 import { Prng, type Clock } from '@jackdaw/base';
 import { defaultLogConfig, LogManager, type LogManagerOptions, type MemoryFs } from '@jackdaw/log';
 import { uuidOf } from '@jackdaw/protocol';
@@ -8,7 +8,7 @@ export interface TestDisk {
   readonly clock: Clock;
 }
 
-/** Opens everything in /data. */
+/** Opens all logs in /data. */
 export function openTestLogs({ fs, clock }: TestDisk, change: Partial<LogManagerOptions> = {}): Promise<LogManager> {
   const prng = new Prng(5);
   return LogManager.open({

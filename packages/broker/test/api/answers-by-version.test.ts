@@ -1,4 +1,4 @@
-/** Answers that clients of older versions would not understand, and what they get instead, as in Kafka. */
+/** Tests that older API versions get the same fallback responses as in Kafka. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
@@ -11,7 +11,7 @@ import { contextOf } from './test-context.ts';
 
 const topicId = 'AAAAAAAAAAAAAAAAAAAABA';
 
-/** Topic `t` with replicas on brokers 1 and 2, of which the second is not registered. */
+/** Requests metadata for topic `t`, whose replicas are on broker 1 and the unregistered broker 2. */
 async function partitionFor(version: number) {
   const image = imageOfTopics([{ name: 't', topicId, partitions: 1, replicas: [1, 2] }]);
   image.replay({

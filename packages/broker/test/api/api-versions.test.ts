@@ -1,4 +1,4 @@
-/** ApiVersions: the features that each version of the request can be told of. */
+/** Tests which features each version of ApiVersions reports. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { supportedFeatures } from '@jackdaw/metadata';

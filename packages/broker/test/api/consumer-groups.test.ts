@@ -1,4 +1,4 @@
-/** What clients may learn of consumer groups of KIP-848, and of the topics that these read. */
+/** Tests authorization for KIP-848 consumer groups and their topics. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigView, groupVersionFeature } from '@jackdaw/metadata';
@@ -15,7 +15,7 @@ import { knownAssignors, unknownAssignors } from '../../src/config/assignor-name
 import { openGuard, type AccessGuard } from '../../src/security/access-guard.ts';
 import { contextOf } from './test-context.ts';
 
-/** A coordinator that accepts everything, and tells which of two topics it was shown. */
+/** Creates a broker whose coordinator accepts every request and echoes the readable topics as the member id. */
 function brokerWith(settings: ReadonlyMap<string, string> = new Map(), level = 1): BrokerServices {
   const assignment = { topicPartitions: [{ topicId: 'id', topicName: 'salaries', partitions: [0] }] };
   const shard = {

@@ -1,4 +1,4 @@
-/** DescribeConfigs of what nobody has configured: an answer stays in proportion to what is there, whatever is asked for. */
+/** Tests that DescribeConfigs responses stay bounded for resources that have no configuration. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

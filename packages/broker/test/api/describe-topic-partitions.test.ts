@@ -1,4 +1,4 @@
-/** DescribeTopicPartitions page by page, over an image of the metadata and without a cluster. */
+/** Tests DescribeTopicPartitions pagination against a metadata image, without a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
@@ -87,7 +87,7 @@ test('a page of many topics is described some of them at a time', async () => {
         setImmediate(callback);
       },
     },
-    // Each look at the metadata stands for a millisecond of work.
+    // Each metadata access simulates one millisecond of work.
     image: () => {
       clock.advance(1);
       perTurn.push((perTurn.pop() ?? 0) + 1);

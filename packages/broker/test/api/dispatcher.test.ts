@@ -1,4 +1,4 @@
-/** The dispatcher when an answer cannot be encoded: what the client gets, and what is counted. */
+/** Tests how the dispatcher handles large responses, encoding failures and throttling. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -27,7 +27,7 @@ type Answer = FindCoordinatorResponseDraft;
 const unencodable = { errorCode: 0, host: null } as unknown as Answer;
 const refused: Answer = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null, nodeId: -1, host: '', port: -1 };
 
-/** What became of one request when its handler gives these answers. */
+/** Dispatches one request to the given handler functions and returns the observed outcome. */
 async function dispatch(options: { handle: () => Answer | Promise<Answer>; refuse: () => Answer }) {
   const seen = { sent: 0, aborted: 0, errors: 0, responses: [] as number[] };
   const handler = defineHandler({
@@ -152,7 +152,7 @@ test('a producer above its quota is paused before it is answered: what it has se
   const handler = defineHandler({
     api: apis.produce,
     access: ({ everybody }) => everybody('a test'),
-    // Its replicas do not answer.
+    // Never completes, as if the replicas did not respond.
     handle: () => new Promise(() => told.push('handled')),
     refuse: () => ({ responses: [] }),
   });

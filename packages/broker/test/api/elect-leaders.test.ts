@@ -1,4 +1,4 @@
-/** ElectLeaders for thousands of partitions, without a cluster. */
+/** Tests ElectLeaders with thousands of partitions, without a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

@@ -1,4 +1,4 @@
-/** The list of all handlers: complete, in order, and each able to refuse every version of its API. */
+/** Tests that the handler list is complete and ordered, and that each handler can build an error response for every version. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiDefinitions, apis, ApiKey, decodeWhole, encodeBody, ErrorCode } from '@jackdaw/protocol';
@@ -29,7 +29,7 @@ test('F9: every handler can refuse every version of its API with an answer that 
   for (const handler of handlers) {
     const definition = apiDefinitions.get(handler.apiKey);
     assert.ok(definition !== undefined);
-    // An old DescribeLogDirs has no place for an error: clients take "no directories" for one.
+    // DescribeLogDirs below v3 has no error code. Clients treat an empty directory list as an error.
     const firstVersion = definition.name === 'DescribeLogDirs' ? 3 : definition.minVersion;
     for (let version = firstVersion; version <= definition.maxVersion; version++) {
       const context = contextOf(version);
@@ -46,7 +46,7 @@ test('a Produce that expects no answer and fails loses its connection, as in Kaf
   assert.equal(produce?.refuse(body, refusal, contextOf(9)), closeConnection);
 });
 
-/** Whether the number stands anywhere in the answer. */
+/** Whether the number appears anywhere in the response. */
 function holds(value: unknown, wanted: number): boolean {
   if (value === wanted) return true;
   return typeof value === 'object' && value !== null && Object.values(value).some((one) => holds(one, wanted));

@@ -1,6 +1,6 @@
 /**
- * APIs of features that this cluster does not use: their answers are those of an Apache Kafka 4.4.0 that does not use them
- * either, and what would need the feature is refused with a text.
+ * Tests the APIs of features that are not enabled. Responses match those of Apache Kafka 4.4.0 with the same features off, and
+ * requests that need a feature are rejected with an explanation.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -34,7 +34,9 @@ const broker = {
   clock: { monotonicMs: () => 0 },
 } as unknown as BrokerServices;
 
-/** The decoded answer to a request, by default of the newest version, whose other fields have their defaults. */
+/**
+ * Sends a request and returns the decoded response. The version defaults to the newest, and omitted fields get their defaults.
+ */
 async function ask<R>(apiKey: ApiKey, draft: unknown, version = apiDefinitions.get(apiKey)?.maxVersion ?? 0): Promise<R> {
   const handler = handlers.find((one) => one.apiKey === apiKey);
   assert.ok(handler !== undefined);
@@ -125,7 +127,7 @@ test('a transactional producer tries again until the feature level is raised, an
   const remedy = /requires feature level jackdaw.version 1; the cluster is at 0\..* jackdaw cluster features upgrade/;
   const transaction = { keyType: 1, key: 'id', coordinatorKeys: ['id'] };
   const { coordinators } = await ask<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction);
-  // librdkafka asks so.
+  // librdkafka uses this version.
   const old = await ask<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction, 2);
   for (const { errorCode, errorMessage } of [...coordinators, old]) {
     assert.equal(errorName(errorCode), 'COORDINATOR_NOT_AVAILABLE');

@@ -1,11 +1,11 @@
-/** Who waits until the metadata shows a change: in vain where another client has undone it at once. */
+/** Tests waiting for a metadata change that never becomes visible, for example because another client reverted it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
 import { whenClientFinds, type ImageWatcher } from '../../src/api/image-waits.ts';
 import { imageOfTopics } from '../test-images.ts';
 
-/** A broker whose metadata stays as it is, and a client that waits for a topic there. */
+/** Starts a client's wait for a topic on a broker whose metadata never changes. */
 function waitingClient(): { waiting: Promise<boolean>; leave: () => void; pass: () => void; listeners: Set<() => void> } {
   const timers = new Set<() => void>();
   const listeners = new Set<() => void>();

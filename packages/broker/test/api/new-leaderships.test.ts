@@ -1,11 +1,11 @@
-/** Records for partitions that a broker is about to lead: they wait, keep their order, and are not held up for nothing. */
+/** Tests Produce requests for partitions that the broker is about to lead. They wait only if necessary, and keep their order. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { whenLed } from '../../src/api/new-leaderships.ts';
 
 const topicId = 'aaaaaaaaaaaaaaaaaaaaaa';
 
-/** A broker whose clock and timers the test plays; it leads what `logs` has. */
+/** Creates a broker with a manual clock and timers. It leads the partitions listed in `logs`. */
 function brokerThatLeads(partitions: number) {
   const world = { nowMs: 0, timers: [] as (() => void)[], logs: new Set<number>(), isKnown: true, leader: 1 };
   const topic = {

@@ -1,4 +1,4 @@
-/** Producer ids come from blocks of the controller; what keeps it from giving one is a reason to try again. */
+/** Tests allocating producer ids from the controller's blocks. Allocation failures are retriable. */
 import { ErrorCode } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

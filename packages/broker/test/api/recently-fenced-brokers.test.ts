@@ -1,4 +1,4 @@
-/** Which fenced brokers Metadata still lists, to which clients, and for how long. */
+/** Tests which fenced brokers Metadata still lists, for which clients and for how long. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MetadataDelta } from '@jackdaw/metadata';

@@ -1,6 +1,6 @@
 /**
- * A request body with something in every field that its version has, made from the message's table: enough for a handler
- * to build its answer from, whatever it looks at.
+ * Generates a request body from a message schema, with a value in every field of the given version, so that any handler can
+ * build a response from it.
  */
 import { zeroUuid, type MessageSchema } from '@jackdaw/protocol';
 

@@ -1,6 +1,6 @@
 /**
- * ListOffsets v0. The expected lists are those that Apache Kafka 3.9 gives for such a log: segments from 0, 10 and 20, changed at
- * 1000, 2000 and 3000 ms, records up to 25.
+ * Tests ListOffsets v0 against the results of Apache Kafka 3.9. The log has segments at offsets 0, 10 and 20, last modified at
+ * 1000, 2000 and 3000 ms, and ends at offset 25.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -17,7 +17,7 @@ function ask(
   partition: { log?: Partial<typeof log>; leader?: Partial<typeof leader> } = {},
 ): number[] | null {
   const led = { log: { ...log, ...partition.log }, leader: { ...leader, ...partition.leader } };
-  // Without a delay, consumers may read up to the high watermark.
+  // Without a delivery delay, consumers may read up to the high watermark.
   const hosted = { readableEnd: led.leader.highWatermark };
   return segmentOffsets({ ...led, hosted } as unknown as LedPartition, { timestamp, maxNumOffsets }, 9_000);
 }

@@ -1,4 +1,4 @@
-/** The surroundings of one request, for tests that call a handler by itself: nobody has logged in, and everything is allowed. */
+/** Builds a request context for calling a handler directly. The client is anonymous and fully authorized. */
 import type { RequestContext } from '../../src/api/handler.ts';
 import { openGuard } from '../../src/security/access-guard.ts';
 import { anonymous } from '../../src/security/principal.ts';

@@ -1,4 +1,4 @@
-/** Topics that are created because somebody asks for them: what the client is told meanwhile, and how they are made. */
+/** Tests automatic topic creation: the settings used, and the errors that clients see in the meantime. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MetadataImage } from '@jackdaw/metadata';
@@ -9,7 +9,7 @@ import type { BrokerServices } from '../../src/api/broker-services.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 
-/** A broker whose controller never answers, or answers with this code. */
+/** Creates a broker whose controller returns the given error code, or never responds if it is null. */
 function brokerWith(settings: Record<string, number | boolean>, code: number | null = null) {
   const asked: unknown[] = [];
   const world = { image: new MetadataImage(), asked };

@@ -1,5 +1,5 @@
 /**
- * UnregisterController: Jackdaw keeps no registrations of controllers, so the answer follows from who votes.
+ * Tests UnregisterController. Jackdaw stores no controller registrations, so the response depends on the voter set.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -10,7 +10,7 @@ import type { RequestContext } from '../../src/api/request-context.ts';
 
 const replicas = (...ids: number[]) => ids.map((replicaId) => ({ replicaId }));
 
-/** Nodes 1 to 3 vote and 2 leads them; 4 follows the metadata, and 5 is a broker that is down. */
+/** Sends the request to a cluster with voters 1 to 3, leader 2, observer 4 and offline broker 5. */
 async function unregister(controllerId: number, quorum: object = {}): Promise<UnregisterControllerResponseDraft> {
   const partition = { leaderId: 2, currentVoters: replicas(1, 2, 3), observers: replicas(4) };
   const answer = { errorCode: 0, topics: [{ partitions: [partition] }], ...quorum };

@@ -1,4 +1,4 @@
-/** A change of voters whose first answer was lost with its leader. */
+/** Tests retried voter changes whose first response was lost in a leader change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -10,7 +10,7 @@ const timers = { setTimer: (_ms: number, call: () => void) => (setImmediate(call
 const answerOf = (errorCode: number) => ({ errorCode, errorMessage: 'as the leader says it', throttleTimeMs: 0 });
 const votersOf = (...ids: number[]): Voters => new Map(ids.map((id) => [id, voter]));
 
-/** Asks while the voters are `before`; by the answer they are `after`. */
+/** Requests a change while the voters are `before`. When the response arrives, they are `after`. */
 function ask({ before, after, votes, errorCode }: { before: Voters; after: Voters; votes: boolean; errorCode: number }) {
   const quorum = { voters: before };
   const answer = async () => {
@@ -37,7 +37,7 @@ test('a voter that votes by the time of the answer has been added', async () => 
 test('who was none before, or still is one, is no such case', async () => {
   const unknown = { before: votersOf(2, 3), after: votersOf(2, 3), votes: false, errorCode: ErrorCode.VOTER_NOT_FOUND };
   assert.equal((await ask(unknown)).errorCode, ErrorCode.VOTER_NOT_FOUND);
-  // Another directory was named than the one that it has.
+  // The request named a different directory than the voter has.
   const all = votersOf(1, 2, 3);
   const elsewhere = { before: all, after: all, votes: false, errorCode: ErrorCode.VOTER_NOT_FOUND };
   assert.equal((await ask(elsewhere)).errorMessage, 'as the leader says it');

@@ -1,10 +1,10 @@
-/** The wait for acks=all: its ends are replication, the timeout and the client's leaving, and none leaves anything behind. */
+/** Tests that an acks=all wait ends on replication, timeout or disconnect, and leaks no timers or listeners. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
 import { whenAllReplicated, type ReplicationWait } from '../../src/api/when-replicated.ts';
 
-/** Partitions, a timer and a connection that the test plays. */
+/** Starts a wait with fake partitions, timers and connection. */
 function waitFor(partitions: number, options: { isReplicated?: boolean } = {}) {
   const world = {
     timers: new Set<() => void>(),

@@ -1,6 +1,6 @@
 /**
- * The codecs: what others write is read, what is written others read (its shape is checked here, the round trip by
- * property), bombs stop at the limit, and nothing but the two documented errors comes out of damaged input.
+ * Tests the compression codecs: decoding other implementations' output, framing, round trips and decompression bombs. Corrupt
+ * input must throw only the two documented errors.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -121,12 +121,12 @@ test('a zstd frame that declares more than the limit is refused by its header', 
   assert.throws(() => inflate('zstd', frame, megabyte), DecompressedTooLargeError);
 });
 
-/** Small inputs that inflate to far more than a megabyte: as far above 1000:1 as each format can go. */
+/** Small inputs that expand to far more than a megabyte, at the highest ratio that each format allows. */
 const bombs: Record<Packing, () => Buffer> = {
   gzip: () => gzipSync(Buffer.alloc(64 * megabyte), { level: 9 }),
-  // Snappy cannot exceed 22:1 in truth; the bomb is its claim, here 500,000:1.
+  // Snappy cannot really exceed 22:1, so this bomb only declares a ratio of 500,000:1.
   snappy: () => Buffer.concat([Buffer.from('8080808004', 'hex'), Buffer.alloc(2_000)]),
-  // LZ4 reaches 255:1 at most: one literal, and a match whose length goes on for 60,000 bytes in each block of 4 MiB.
+  // LZ4 reaches at most 255:1, using one literal and one very long match in each 4 MiB block.
   lz4: () => lz4Bomb(),
   // A run-length block takes 4 bytes and yields 128 KiB: 32,768:1.
   zstd: () =>

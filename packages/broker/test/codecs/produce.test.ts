@@ -1,5 +1,5 @@
 /**
- * Produced batches with the codecs that a broker has: all four are checked, compressed anew, bounded, and survive damage.
+ * Tests produced batches with all four codecs: validation, recompression, size limits and corruption.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -72,7 +72,7 @@ test('batches of the Java client pass and decode', () => {
 
 test('an lz4 frame whose blocks may depend on each other, which Java clients refuse, is stored as one that they read', () => {
   const sent = batchOf(3);
-  // The flags of the frame, and the checksum that covers them.
+  // Patch the frame's flags and the checksum that covers them.
   const frame = sent.subarray(61);
   frame[4] = 0x40;
   frame[6] = (xxHash32(frame, 4, 6) >>> 8) & 0xff;

@@ -1,6 +1,6 @@
 /**
- * What other implementations write, as hex: Python's gzip, Google's snappy by cramjam 2.14 and python-snappy 0.7,
- * liblz4 by lz4 4.4, libzstd by zstandard 0.25. `content` names one of the two texts below.
+ * Compressed test vectors in hex, from Python's gzip, Google's snappy (cramjam 2.14 and python-snappy 0.7), liblz4 (lz4 4.4)
+ * and libzstd (zstandard 0.25). `content` names one of the two texts below.
  */
 import type { CodecName } from '@jackdaw/protocol';
 
@@ -17,7 +17,7 @@ export const small = Buffer.concat([
   Buffer.from(' jackdaw'),
 ]);
 
-/** More than one LZ4 block of 64 KiB. */
+/** Larger than one 64 KiB LZ4 block. */
 export const large = Buffer.from(
   Array.from({ length: 3000 }, (_, index) => `record ${(index * 7) % 50}: the quick jackdaw\n`).join(''),
 );
@@ -186,7 +186,7 @@ export const vectors: readonly Vector[] = [
   },
 ];
 
-/** Batches of 60 records by Kafka 4.3.1's Java MemoryRecords, by codec id; record i has key `key ${i % 7}`. */
+/** Batches of 60 records built by Kafka 4.3.1's MemoryRecords, in codec id order. Record i has the key `key ${i % 7}`. */
 export const javaBatches: readonly string[] = [
   '00000000000000000000020a0000000102f5eff72000010000003b0000018bcfe568000000018bcfe5683b00000000000000' +
     '4d0002000000050000003c1f8b08000000000000ff7593e187c2701c877f26494e922449324992acb576bb4992244992cc4f' +

@@ -1,4 +1,4 @@
-/** Where the container's health check asks, by what the broker was started with. */
+/** Tests how the container's health check derives the admin address from the broker's arguments. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { adminAddress, type AdminAddress } from '../../src/config/admin-address.ts';

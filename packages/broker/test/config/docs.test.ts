@@ -1,4 +1,4 @@
-/** The generated documents are those of the tables. */
+/** Tests that the generated configuration docs match the key tables. */
 
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { brokerConfigKeys, topicConfigKeys } from '@jackdaw/metadata';
 import { configurationJsonSchema, configurationMarkdown } from '../../src/config/docs.ts';
 
-/** From packages/broker/dist/test/config up to the repository's root. */
+/** Relative to packages/broker/dist/test/config. */
 const docs = new URL('../../../../../docs/', import.meta.url);
 
 test('docs/configuration.md and its schema are what the tables say (node packages/broker/dist/src/config/docs-main.js)', () => {

@@ -1,4 +1,4 @@
-/** The readers of properties files, YAML files, environment variables and endpoints. */
+/** Tests the parsers for properties files, YAML files, environment variables and endpoints. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,7 @@
-/** Keys with which operators guard their clusters by Java code: nobody starts a broker without them by accident. */
+/**
+ * Tests config keys that enable Java security plug-ins, which Jackdaw cannot run. A broker must not silently start without that
+ * protection.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { brokerConfigKeys, guardKeys, validateBrokerConfigChange } from '@jackdaw/metadata';
@@ -9,7 +12,7 @@ function load(keys: Record<string, string>, env: Record<string, string> = {}): L
   return loadConfig({ env, sets: Object.entries(keys).map(([key, value]) => `${key}=${value}`), hostname: 'machine' });
 }
 
-/** A value of the key's type that Kafka would take for a guard. */
+/** Returns a value that would enable the key's protection in Kafka. */
 function guardingValue(name: string): string {
   if (name === 'enable.fips') return 'true';
   return name.startsWith('quota.') ? '1048576' : 'com.example.OurRules';

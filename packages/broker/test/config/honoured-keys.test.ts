@@ -1,6 +1,6 @@
 /**
- * Nothing is advertised that does not work: every key that counts as honoured is read somewhere, and every key that counts
- * as ignored is read nowhere. Goes through the sources as text, without comments; the tables of keys do not count.
+ * Tests that every key marked as honoured is read somewhere, and that no key marked as ignored is. It searches the source text,
+ * excluding comments and the key tables.
  */
 
 import assert from 'node:assert/strict';
@@ -8,10 +8,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { brokerConfigKeys, topicConfigKeys, type ConfigKey } from '@jackdaw/metadata';
 
-/** From packages/broker/dist/test/config up to packages/. */
+/** Relative to packages/broker/dist/test/config. */
 const packages = new URL('../../../../', import.meta.url);
 
-/** Tables of keys, and what only compares or documents values: a key that stands nowhere else has no effect. */
+/** Key tables and files that only validate or document values. A key that appears only in these has no effect. */
 const notReaders = [
   /^metadata\/src\/config\/(broker-keys|topic-keys|group-keys|mirror-keys|key-table|describe-configs|validate|guard-keys)/,
   /^broker\/src\/config\/(cross-checks|docs|environment)/,
@@ -26,7 +26,7 @@ const sources = new Map(
   ),
 );
 
-/** Refused at start where ignoring them would open what the file closes; nothing else reads them. */
+/** Keys that are only validated at startup, because silently ignoring them would be a security risk. */
 const refusedAtStart = new Set(['authorizer.class.name']);
 
 function withoutComments(text: string): string {
@@ -37,12 +37,12 @@ function readersOf(name: string): string[] {
   return [...sources].filter(([, text]) => text.includes(`'${name}'`)).map(([path]) => path);
 }
 
-/** The topic configurations of which a broker key is the default. */
+/** Returns the topic configs whose default comes from the given broker key. */
 function topicKeysBehind(name: string): ConfigKey[] {
   return [...topicConfigKeys.values()].filter(({ synonyms }) => synonyms.some((synonym) => synonym.name === name));
 }
 
-/** `group.consumer.session.timeout.ms` and its limits count where a group's own `consumer.session.timeout.ms` is read. */
+/** A key such as `group.consumer.session.timeout.ms`, or its min or max, counts as read if the corresponding group config is. */
 function isReadForGroups(name: string): boolean {
   const [, kind, setting] = /^group\.(consumer|share|streams)\.(?:min\.|max\.)?(.+)$/.exec(name) ?? [];
   return kind !== undefined && readersOf(`${kind}.${setting}`).length > 0;
@@ -53,7 +53,7 @@ function isRead(key: ConfigKey): boolean {
   return readersOf(key.name).length > 0 || topicKeysBehind(key.name).some((topicKey) => topicKey.status === 'honoured');
 }
 
-/** Fields of TopicConfig by the configuration that they hold. */
+/** Maps each topic config to the TopicConfig fields that hold it. */
 function fieldsOfTopicConfig(): Map<string, string[]> {
   const text = sources.get('metadata/src/config/topic-config.ts') ?? '';
   const fields = new Map<string, string[]>();

@@ -1,10 +1,10 @@
-/** Files that are no configuration, or were made to hurt: a few short sentences, and the process lives. Found by the fuzzer. */
+/** Tests that malformed or malicious config files cause short errors and no crash. The fuzzer found these cases. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loadConfig } from '../../src/load-config.ts';
 
-/** What is wrong with a file of this content. */
+/** Loads a file with the given content and returns its errors. */
 function errorsOf(file: 'c.yaml' | 'c.properties', text: string): readonly string[] {
   const loaded = loadConfig({ file, env: {}, readFile: () => text, hostname: 'machine' });
   assert.ok(!loaded.ok, 'the configuration is taken');

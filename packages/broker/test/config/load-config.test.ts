@@ -1,11 +1,11 @@
-/** The loader: precedence, unknown keys, listeners, voters, cross checks, warnings. */
+/** Tests the config loader: precedence, unknown keys, listeners, voters, cross-checks and warnings. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BrokerConfig } from '../../src/config/broker-config.ts';
 import { effectiveSettings, loadConfig, type LoadedConfig, type LoadOptions } from '../../src/load-config.ts';
 
-/** Loads with nothing of this machine: no environment, a fixed host name, files from `files`. */
+/** Loads a config in isolation: no environment, a fixed host name, and files from `files`. */
 function load(options: Partial<LoadOptions> & { files?: Record<string, string>; keys?: Record<string, string> }): LoadedConfig {
   const { files = {}, keys = {}, ...rest } = options;
   const readFile = (path: string): string => {

@@ -1,4 +1,4 @@
-/** A door that was opened for the time of a change is named at each start, and every day while it stays open. */
+/** Tests that insecure settings meant for migrations cause a warning at every startup and once a day. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lastingWarnings } from '../../src/config/lasting-warnings.ts';
@@ -8,7 +8,7 @@ import { tlsSettings } from '../security/secured-brokers.ts';
 const secured = { listeners: 'SSL://127.0.0.1:9092', 'security.inter.broker.protocol': 'SSL', ...tlsSettings() };
 const authorizer = { 'authorizer.class.name': 'StandardAuthorizer', 'super.users': 'User:admin' };
 
-/** What a node with these settings says every day; each sentence is one of its start, too. */
+/** Returns the daily warnings for these settings, after checking that each is also a startup warning. */
 function toldBy(settings: Readonly<Record<string, string>>): string {
   const sets = Object.entries({ ...secured, ...settings }).map(([key, value]) => `${key}=${value}`);
   const loaded = loadConfig({ env: {}, sets });

@@ -1,4 +1,4 @@
-/** References to secrets, wherever a broker's configuration has values: the file, variables, flags, login files. */
+/** Tests config provider references in config files, environment variables, flags and JAAS files. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** TLS and SASL in configurations: Kafka's own keys, lines and variables, and what stops the start with which words. */
+/** Tests TLS and SASL configuration: Kafka's keys, JAAS lines and variables, and the startup errors. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

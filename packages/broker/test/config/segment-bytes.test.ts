@@ -1,4 +1,4 @@
-/** The segment size keys of the coordinators' topics. */
+/** Tests the segment size configs of the coordinators' internal topics. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loadConfig } from '../../src/load-config.ts';

@@ -1,5 +1,5 @@
 /**
- * The thread in which the console looks through records: it answers in order, and one that hangs or fails is replaced.
+ * Tests the console's scan thread: concurrent searches, errors, timeouts and shutdown.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -62,7 +62,7 @@ test('what takes too long is ended, and the next search has a new thread', async
   const due: (() => void)[] = [];
   const timers: Timers = {
     setTimer: (delayMs, callback) => {
-      // The first limit passes at once; pauses are as long as they are.
+      // Capture the first timeout so that the test can fire it. Other timers run in real time.
       if (delayMs !== 10_000 || due.length > 0) return systemPlatform.scheduler.setTimer(delayMs, callback);
       due.push(callback);
       return { cancel: () => undefined };
@@ -78,7 +78,7 @@ test('what takes too long is ended, and the next search has a new thread', async
 
 test('a light user does not wait for the rest that a heavy user has caused', async (context) => {
   let nowMs = 0;
-  // No timer fires, so a task that waits for the end of a rest never runs.
+  // No timer fires, so a throttled task never runs.
   const timers: Timers = { setTimer: () => ({ cancel: () => undefined }) };
   const thread = new ScanThread({ clock: { monotonicMs: () => nowMs, wallMs: () => 0 }, timers });
   const keepAlive = setInterval(() => undefined, 1_000);

@@ -1,4 +1,4 @@
-/** Stats of ten thousand topics on their way to another broker's console. */
+/** Tests sending statistics for thousands of topics to another broker's console. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BrokerStats } from '@jackdaw/console';

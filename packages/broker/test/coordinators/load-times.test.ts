@@ -1,4 +1,4 @@
-/** The load times of coordinators: those of the last minute, and no older ones. */
+/** Tests that coordinator load time statistics cover only the last minute. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LoadTimes } from '../../src/coordinators/load-times.ts';

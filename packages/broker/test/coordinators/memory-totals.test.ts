@@ -1,4 +1,4 @@
-/** The default totals of a broker, and how the totals for coordinators and schedules treat state that is loaded from disk. */
+/** Tests a broker's default memory budgets, and how the coordinator and schedule budgets count state loaded from disk. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

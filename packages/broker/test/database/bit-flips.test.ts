@@ -1,4 +1,4 @@
-/** The bit-flip sweep for the quorum's database, which the simulator replaces: every file of a real LevelDB is damaged. */
+/** Corrupts every file of a real LevelDB quorum database. The simulator cannot cover this, because it replaces the database. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -26,7 +26,10 @@ function temporaryDirectory(context: TestContext): string {
   return directory;
 }
 
-/** Half of the keys are in a table, and half in the write-ahead log. LevelDB leaves the same files after a stop and a crash. */
+/**
+ * Writes half of the keys to a table and half to the write-ahead log. LevelDB leaves the same files after a shutdown as after a
+ * crash.
+ */
 async function writtenFiles(directory: string, syncedKeys = 0): Promise<Files> {
   for (const half of [keys.slice(0, 10), keys.slice(10)]) {
     const db = sealedDatabase(await openLevelDatabase(directory));
@@ -75,7 +78,7 @@ test('E2: a flipped bit in the database is corrected or stops the node, and neve
   for (const [name, { length }] of files) {
     assert.ok(correctedFiles.test(name) || checkedFiles.test(name) || name === markFile, `${name} is a new kind of file`);
     for (let i = 0; i < flipsPerFile; i++) {
-      // The first record's checksum and length are always among them.
+      // Always include the first record's checksum and length.
       const position = i < 2 ? 1 + 4 * i : prng.below(length);
       const result = await openWith(directory, changed(files, name, xor(position, 1 << prng.below(8))));
       if (correctedFiles.test(name)) assert.deepEqual(result, { found: keys, reports: 1 }, `${name} at ${position}`);
@@ -118,7 +121,7 @@ test('a zeroed sector, a truncation or a missing file stops the node if it affec
     assert.equal(await openWith(directory, zeroed), 'refused', `zeros at ${at}`);
     assert.deepEqual(readFileSync(join(directory, name)), zeroed.get(name), 'the log is left as it was found');
   }
-  // Half of the length is a record boundary.
+  // The midpoint of the file is a record boundary.
   for (const end of [0, 3, length / 2, length - 1]) {
     const cut = changed(files, name, (bytes) => bytes.subarray(0, end));
     assert.equal(await openWith(directory, cut), 'refused', `cut at ${end}`);
@@ -137,7 +140,7 @@ test('a crash may tear the writes after the last sync, and the sync mark itself'
     changed(files, name, (bytes) => bytes.subarray(0, synced)),
     changed(files, name, (bytes) => bytes.subarray(0, synced + 100)),
     changed(files, name, (bytes) => bytes.fill(0, synced)),
-    // Later sectors reached the disk, and this one did not.
+    // Later sectors reached the disk, but this one did not.
     changed(files, name, (bytes) => bytes.fill(0, synced, synced + 512 - (synced % 512))),
   ];
   for (const crashed of crashes) assert.deepEqual(await openWith(directory, crashed), { found: keys.slice(0, 15), reports: 0 });
@@ -182,7 +185,7 @@ test('a damaged table is found before LevelDB can compact it, and only live tabl
     );
     await db.close();
   };
-  // Each start turns the log into a table, and the fourth table starts a compaction.
+  // Each open converts the log to a table, and the fourth table triggers a compaction.
   for (let i = 0; i < 4; i++) await writeAll();
   const tables = namesOf('.ldb');
   assert.deepEqual(

@@ -1,4 +1,4 @@
-/** The quorum's database on a disk that is full to the last byte. */
+/** Tests the quorum's database on a completely full disk and with corrupt files. */
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -39,7 +39,7 @@ function smallDisk(context: TestContext): string | undefined {
   return path;
 }
 
-/** Leaves nothing; `spareBytes` can be had back with `free`. */
+/** Fills the file system completely. `free` releases the space again. */
 function fill(path: string): { free: () => void } {
   const ballast = join(path, 'ballast');
   for (const size of [1 << 20, 4_096]) {
@@ -62,7 +62,7 @@ test('B10: the quorum writes on when the disk is full to the last byte, and keep
   for (let i = 0; i < 20; i++) await put(`before-${i}`);
   const ballast = fill(disk);
   assert.equal(statfsSync(disk).bavail, 0);
-  // Together, as a snapshot and an entry may come.
+  // Write concurrently, as a snapshot and an entry might.
   await Promise.all([put('full-a'), put('full-b')]);
   for (let i = 0; i < 100; i++) await put(`full-${i}`);
   await db.close();
@@ -123,7 +123,7 @@ test('B16: a database in which a file is damaged or missing is refused with its 
     error instanceof StorageError && error.kind === 'corrupt' && error.message.includes(directory);
   const whole = readFileSync(join(directory, manifest));
   const flipped = Buffer.from(whole);
-  // One flipped bit would be corrected.
+  // Flip two bits, because a single flipped bit would be corrected.
   flipped[12] = (flipped[12] ?? 0) ^ 3;
   writeFileSync(join(directory, manifest), flipped);
   await assert.rejects(openLevelDatabase(directory), isDamage);
@@ -137,7 +137,7 @@ test('B16: a database in which a file is damaged or missing is refused with its 
 test('a table that cannot be read is a failing disk, with its file', (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-level-'));
   context.after(() => rmSync(directory, { recursive: true }));
-  // What cannot be read as a file, whoever asks.
+  // A directory cannot be read as a file, even by root.
   mkdirSync(join(directory, '000005.ldb'));
   assert.throws(
     () => expectSoundTables(directory, new Map([[5, 100]])),

@@ -1,4 +1,4 @@
-/** Fetch sessions: what they remember is bounded, and whoever is refused goes without. */
+/** Tests that fetch session state is bounded, and that clients beyond the limit fetch without a session. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, Prng } from '@jackdaw/base';
@@ -13,7 +13,7 @@ function newSessions(maxSessions = 10): { sessions: FetchSessions; clock: Manual
 interface Ask {
   readonly sessionId?: number;
   readonly sessionEpoch?: number;
-  /** Number of partitions, from `from` on. */
+  /** The number of partitions, starting at `from`. */
   readonly count?: number;
   readonly from?: number;
   readonly forget?: readonly number[];

@@ -1,4 +1,4 @@
-/** Reading ahead gives a consumer nothing that a read of its own would not have given it. */
+/** Tests that read-ahead returns only what a direct read would have returned. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReadBuffers, type ReadOptions, type ReadResult } from '@jackdaw/log';
@@ -7,7 +7,7 @@ import { ReadAhead } from '../../src/fetch/read-ahead.ts';
 const mib = 1 << 20;
 const options = { fetchOffset: 0, maxOffset: 100, maxBytes: mib, minOneBatch: true };
 
-/** A log with a record of 100 KiB at each offset, whose reads finish in the next turn. */
+/** A fake log with a 100 KiB record at each offset, whose reads complete asynchronously. */
 function fileLog({ recordBytes = 100 << 10 } = {}) {
   const log = {
     truncations: 0,
@@ -25,7 +25,7 @@ function fileLog({ recordBytes = 100 << 10 } = {}) {
   return log;
 }
 
-/** Timers whose time has come when the test says so. */
+/** Timers that fire when the test calls `expire`. */
 function handTimers() {
   const due = new Set<() => void>();
   const setTimer = (_: number, callback: () => void) => {

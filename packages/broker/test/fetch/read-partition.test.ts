@@ -1,4 +1,4 @@
-/** A read for a consumer that takes its time: what may be answered when the role has ended meanwhile. */
+/** Tests consumer reads, including those during which the replica's role changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
@@ -20,7 +20,7 @@ const wanted = {
 
 const budget = { maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false };
 
-/** A broker that leads one partition, whose log is read when the test says so. */
+/** Creates a broker that leads one partition, whose log reads complete when the test calls `finish`. */
 function slowBroker() {
   let finish: (read: object) => void = () => undefined;
   const leader = { highWatermark: 10, checkEpoch: () => ErrorCode.NONE, replicas: [1, 2, 3] };

@@ -1,4 +1,4 @@
-/** Groups over a real log and a real leader of `__consumer_offsets`: what the log says later is what the shard said before. */
+/** Tests groups on a real `__consumer_offsets` log and leader. Reloading the log must reproduce the shard's state. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, Prng } from '@jackdaw/base';
@@ -26,7 +26,7 @@ interface Settings {
   readonly offsetsRetentionMs?: number;
 }
 
-/** The leader of the only partition, whose followers have what the test says. */
+/** The leader of the only offsets partition. The test controls the followers' progress. */
 class World {
   readonly clock = new ManualClock(0, 1_760_000_000_000);
   readonly hosted: Partition;
@@ -35,7 +35,7 @@ class World {
   readonly service: GroupService;
   readonly failures: number[] = [];
   readonly timers = new Set<() => void>();
-  /** Added to the wall clock that commits are dated by. */
+  /** An offset added to the wall clock that timestamps commits. */
   wallJumpMs = 0;
   #state: PartitionState = { leader: 1, leaderEpoch: -1, partitionEpoch: 0, replicas, isr: replicas };
 
@@ -97,7 +97,7 @@ class World {
     return typeof shard === 'number' ? assert.fail(`no shard: ${shard}`) : shard;
   }
 
-  /** A new epoch of leadership, loaded. */
+  /** Starts a new leader epoch and waits until the groups are loaded. */
   async lead(): Promise<void> {
     const { leaderEpoch, partitionEpoch } = this.#state;
     this.#state = { ...this.#state, leaderEpoch: leaderEpoch + 1, partitionEpoch: partitionEpoch + 1 };
@@ -129,7 +129,7 @@ class World {
     this.leader.onMetadata(this.#state, 0);
   }
 
-  /** The followers have everything. */
+  /** Advances both followers to the log end. */
   follow(): void {
     const { logEndOffset } = this.log;
     const position = { brokerEpoch: 1, fetchOffset: logEndOffset, durableOffset: logEndOffset, logStartOffset: 0 };
@@ -142,7 +142,7 @@ class World {
     await settle();
   }
 
-  /** Time goes on, with the ticks of the service. */
+  /** Advances the clock and fires the service's timers. */
   advance(deltaMs: number): void {
     for (let leftMs = deltaMs; leftMs > 0; leftMs -= 500) {
       this.clock.advance(Math.min(500, leftMs));
@@ -172,7 +172,7 @@ class World {
     return answer;
   }
 
-  /** What OffsetFetch may return, by group. */
+  /** Returns the offsets that OffsetFetch would see, by group. */
   committed(): Record<string, number> {
     return Object.fromEntries(Array.from(this.shard.committedOffsets(), ({ groupId: id, offset }) => [id, offset]));
   }
@@ -203,7 +203,7 @@ test('D2: a deletion of a group that an ISR too small has left open says the sam
 
 test('groups that could not be loaded are loaded again while the broker still leads', async () => {
   const world = await World.open();
-  // No record of ours: its value has a version that does not exist.
+  // An unparsable record: its value has an unknown version.
   const broken = { key: Buffer.from([0, 1, 0, 1, 103, 0, 1, 111, 0, 0, 0, 0]), value: Buffer.from([0, 99]), timestamp: 1 };
   world.log.appendAsFollower(encodeBatch({ records: [broken], leaderEpoch: 0, baseOffset: 0 }));
   await world.lead();

@@ -1,4 +1,4 @@
-/** What makes consumer groups look at their topics again. */
+/** Tests which metadata changes make consumer groups refresh their topics. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MetadataDelta, partitionChange, type MetadataRecord } from '@jackdaw/metadata';

@@ -1,5 +1,5 @@
 /**
- * Thousands of lines of one kind become a few and a count.
+ * Tests that a burst of similar log lines is reduced to a few lines and a count.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** The log: JSON lines, readable lines, and nothing that a client could smuggle into either. */
+/** Tests the JSON and pretty log formats, including protection against log injection. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

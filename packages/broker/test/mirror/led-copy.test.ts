@@ -1,4 +1,4 @@
-/** How a copy ends when its leader dies in the middle of that, and how such an end looks to whoever copies the topic in turn. */
+/** Tests finishing a mirrored partition across a leader change, and mirroring a topic that was itself a mirror. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, readEndTxnMarker } from '@jackdaw/protocol';
@@ -10,7 +10,7 @@ const old = 'fxxOoHJ9TPeLxI0z2A5YyQ';
 const other = 'QkFzZTY0VVJMaXNIZXJlIQ';
 const everyone = Number.MAX_SAFE_INTEGER;
 
-/** A copy whose log holds `batches`, led by a broker that knows nothing else. */
+/** Creates a mirrored partition whose log holds `batches`, on a leader with no other state. */
 function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finishing' } = {}) {
   const log = {
     logStartOffset: 0,

@@ -1,4 +1,4 @@
-/** Who waits for shared memory, who gets it next, and whose connection is closed for it. */
+/** Tests how the shared memory pool queues connections, grants memory fairly and closes connections to reclaim it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

@@ -1,5 +1,5 @@
 /**
- * A connection over a real socket, with a handler that the test plays: what is started when, and what is counted.
+ * Tests request ordering and memory accounting of a connection, using a real socket and a fake handler.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ const write = 0;
 const large = 1;
 const other = 2;
 
-/** A connection whose requests are answered by the test; the key of a frame says of which kind it is. */
+/** Opens a connection whose requests the test completes. A frame's API key selects its kind. */
 async function connected(context: TestContext, limits: { maxOpenRequests?: number; maxQueuedResponseBytes?: number } = {}) {
   const memory = new ResponseMemory(systemPlatform, 64 * 1024 * 1024);
   const slots: ResponseSlot[] = [];
@@ -54,7 +54,7 @@ async function connected(context: TestContext, limits: { maxOpenRequests?: numbe
   return { connection, client, slots, keys, memory };
 }
 
-/** Frames with these API keys. */
+/** Builds one request frame for each API key. */
 function frames(...keys: number[]): Buffer {
   const all = Buffer.alloc(12 * keys.length);
   for (const [i, key] of keys.entries()) {
@@ -135,7 +135,7 @@ test('what was read from disk may be overwritten once the socket has taken it, a
   client.write(frames(0));
   await until(() => slots.length === 1);
   const bytes = memory.buffers.take(1 << 20);
-  // The system takes some MB before it has to wait for the reader.
+  // The kernel buffers a few MB before the write blocks.
   slots[0]?.send([Buffer.alloc(30_000_000), bytes]);
   await new Promise((resolve) => setTimeout(resolve, 50));
   assert.notEqual(memory.buffers.take(1 << 20).buffer, bytes.buffer);

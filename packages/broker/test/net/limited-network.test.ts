@@ -1,4 +1,4 @@
-/** How many connections there may be, from one address and in a second, over a network and a clock that the test plays. */
+/** Tests connection count and rate limits, using a fake network and clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
@@ -26,7 +26,7 @@ class PlayedSocket {
   }
 }
 
-/** Doors 0 and 1 have no limits of their own, door 2 has. */
+/** Creates three listeners. Only listener 2 has its own limits. */
 async function networkWith(
   changes: Partial<ConnectionQuotas>,
   own: ListenerQuotas = { most: () => 1_000, perSecond: () => 1_000 },

@@ -1,4 +1,4 @@
-/** Limits on connections that the configuration gives to a single listener. */
+/** Tests per-listener connection limits from the configuration. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';

@@ -1,5 +1,5 @@
 /**
- * A listener over TCP, and over a network and timers that the test plays.
+ * Tests a listener over TCP, and with a fake network and timers.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -46,7 +46,7 @@ function listenerWith(changes: Partial<ListenerOptions> = {}): { listener: Liste
   return { listener, refusals, closed };
 }
 
-/** A client whose connection the listener has seen, one way or the other. */
+/** Connects a client, which the listener may accept or reject. */
 async function connectTo(listener: Listener): Promise<Socket> {
   const socket = connect(listener.port, '127.0.0.1');
   socket.on('error', () => undefined);

@@ -1,4 +1,4 @@
-/** Requests of many connections that come at once: in which turn of the event loop each begins. */
+/** Tests how simultaneous requests from many connections are spread over event-loop turns. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

@@ -1,4 +1,4 @@
-/** How long a broker that has started is kept from being called ready. */
+/** Tests how long a newly started broker delays reporting that it is ready. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FirstSettling } from '../../src/node/first-settling.ts';

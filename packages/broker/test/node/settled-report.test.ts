@@ -1,4 +1,4 @@
-/** What /health/settled answers of a cluster with many partitions: counts, a few names, and what no restart can spare. */
+/** Tests the /health/settled report for a cluster with many partitions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MetadataImage } from '@jackdaw/metadata';
@@ -6,7 +6,7 @@ import { settledReport } from '../../src/node/settled-report.ts';
 
 const ready = { isOk: true, reasons: [] };
 
-/** Of the topic `t`, with three replicas each but for what is said. */
+/** Builds the report for topic `t`. Partitions have three replicas unless specified. */
 function report(partitions: { isr: number[]; replicas?: number[]; addingReplicas?: number[] }[], more = {}) {
   const of = partitions.map((one, id) => [id, { replicas: [1, 2, 3], addingReplicas: [], ...one }] as const);
   const brokers = new Map([1, 2, 3].map((id) => [id, { fenced: false }]));

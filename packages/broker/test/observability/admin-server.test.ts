@@ -1,4 +1,4 @@
-/** The admin server: what it answers, what it refuses, and that it frees its port. */
+/** Tests the admin server's responses, errors and port handling. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -104,7 +104,7 @@ test('anything else is refused in JSON', async (context) => {
   assert.equal(withBody.status, 413);
 });
 
-/** Answers everything with one text. */
+/** Creates an application that responds to every request with the same text. */
 function applicationWith(text: string, options: { prefix?: string; maxConnections?: number } = {}): HttpApplication {
   return {
     name: `the application of ${text}`,
@@ -185,7 +185,7 @@ test('a long page is made no faster than it is read, and one reader does not wai
   slow.write('GET /metrics HTTP/1.1\r\nhost: broker\r\n\r\n');
   const quick = await ask(server, '/health/live');
   assert.equal(quick.status, 200);
-  // Whatever fits between the two processes of a connection is far less than the page.
+  // The socket buffers hold far less than the whole page.
   assert.ok(written < partCount, 'the whole page was made for somebody who reads nothing');
   const whole = await ask(server, '/metrics');
   assert.equal(whole.body.length, partCount * 64 * 1024);

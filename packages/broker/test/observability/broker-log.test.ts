@@ -1,4 +1,4 @@
-/** What the log says of clients whose requests are refused: who it was, and for the oldest of them what to use instead. */
+/** Tests the broker's log lines for rejected requests, event-loop stalls and risky configs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

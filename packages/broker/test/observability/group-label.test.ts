@@ -1,4 +1,4 @@
-/** Group ids as metric labels: bounded in length, and distinct. */
+/** Tests that group ids become distinct metric labels of bounded length. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { groupLabel } from '../../src/observability/group-label.ts';

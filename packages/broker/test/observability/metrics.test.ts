@@ -1,4 +1,4 @@
-/** The metrics page: names that dashboards know, one number under both names of a meter, histograms that add up. */
+/** Tests the metrics page: dashboard-compatible names, meters, histograms and caching. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -33,7 +33,7 @@ function partitionStats(partition: number, isLeader: boolean): PartitionStats {
   };
 }
 
-/** With a pause in its middle. */
+/** Wraps statistics in a generator that yields once before returning them. */
 function* counted<Stats>(stats: Stats): Counting<Stats> {
   yield;
   return stats;
@@ -303,7 +303,7 @@ test('quantiles of requests are those of the last minutes: a broker that is slow
   manual.advance(10 * 60_000);
   answer(100, 500);
   assert.ok(medianMs() > 450, `${medianMs()} ms`);
-  // The weights begin anew each hour, and nothing changes by that.
+  // The weights are rescaled every hour, which must not affect the result.
   manual.advance(3_600_000);
   answer(1, 1);
   assert.ok(medianMs() < 1.1);
@@ -338,7 +338,7 @@ test('the page names who has held up the event loop, also while the last page wa
 test('a page with ten thousand topics leaves the event loop to others, all the time', async () => {
   const [counts] = [...sources.topics()];
   const many = Array.from({ length: 10_000 }, (_none, i) => ({ ...(counts as TopicCounters), topic: `topic-${i}` }));
-  // A machine on which each look at the clock takes a tenth of a millisecond.
+  // Each clock read advances the time by 0.1 ms.
   let nowMs = 0;
   const slow = { ...platform, clock: { monotonicMs: () => (nowMs += 0.1), wallMs: () => 0 } };
   let longestMs = 0;

@@ -1,4 +1,4 @@
-/** The watch of the real event loop: it rests beside an idle one, and misses no stall for that. */
+/** Tests that the event-loop monitor sleeps while the real loop is idle, without missing a stall. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,9 +1,9 @@
-/** Long turns of the event loop: none is missed, each has the name of what ran, and its time is told apart. */
+/** Tests that long event-loop turns are detected, attributed to the work that ran, and broken down by cause. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StallDetector, unnamedWork, type Stall } from '../../src/platform/stall-detector.ts';
 
-/** An event loop whose clocks are moved by hand, with a look every 20 ms or as soon as it can. */
+/** A fake event loop with manual clocks. The detector samples it every 20 ms, or as soon as possible after that. */
 class FakeLoop {
   nowMs = 1_000;
   idleMs = 0;
@@ -18,13 +18,13 @@ class FakeLoop {
     this.cpuMs += ms;
   }
 
-  /** In the kernel, waiting for events. */
+  /** Simulates waiting for events in the kernel. */
   idle(ms: number): void {
     this.nowMs += ms;
     this.idleMs += ms;
   }
 
-  /** Able to run, while others have the CPU. */
+  /** Simulates being runnable while other processes have the CPU. */
   queue(ms: number): void {
     this.nowMs += ms;
     this.queuedMs += ms;
@@ -48,7 +48,7 @@ class FakeLoop {
     if (stall !== null) this.stalls.push(stall);
   }
 
-  /** The next look, at which the last one's stall is told. */
+  /** Takes another sample, which reports the previous sample's stall, and returns all stalls. */
   settled(): Stall[] {
     this.idle(20);
     this.look();
@@ -136,7 +136,7 @@ test('garbage collection, slow disks and waiting for a CPU are told apart from c
   loop.queue(60);
   loop.detector.end(outer);
   loop.look();
-  // It is told a moment later, and was interrupted as often as the rest.
+  // The GC event arrives late, and its duration includes a proportional share of the waiting.
   loop.detector.onGarbageCollection(collectedMs, 30);
   const expected = { work: 'CreateTopics', heldMs: 200, computingMs: 85, garbageMs: 15, diskMs: 40, waitingMs: 60 };
   assert.deepEqual(loop.settled(), [expected]);

@@ -1,4 +1,4 @@
-/** A worker that makes V8 abort ends only its own process. */
+/** Tests that a worker that makes V8 abort kills only its own process. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

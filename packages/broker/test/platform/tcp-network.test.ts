@@ -1,4 +1,4 @@
-/** The thin layer on node:net: what it lets through, and what it keeps for files. */
+/** Tests the wrapper around node:net, including the file descriptors that it reserves for files. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -43,7 +43,7 @@ test('F11: sealed segments that stay open leave room for those that are written 
   assert.equal(idleSegmentLimit(Number.POSITIVE_INFINITY), 512);
 });
 
-/** Addresses of `localhost` here: one or two, as the hosts file has it. */
+/** Returns the one or two addresses that `localhost` resolves to. */
 async function addressesOfLocalhost(): Promise<string[]> {
   return [...new Set((await lookup('localhost', { all: true })).map(({ address }) => address))];
 }

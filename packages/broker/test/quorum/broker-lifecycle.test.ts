@@ -1,4 +1,4 @@
-/** A broker's life in the cluster: its end when nobody can relieve it, and what it does while another process has its place. */
+/** Tests the broker lifecycle: shutdown without a controller, duplicate node ids and process pauses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, type Timer } from '@jackdaw/base';
@@ -54,12 +54,12 @@ test('F12: a stop that no controller can answer ends at once, and what it had as
   assert.deepEqual(failures, []);
 });
 
-/** A broker whose controller answers as told; time passes when told to. */
+/** A broker lifecycle with scripted controller responses and a manual clock. */
 class Life {
   readonly clock = new ManualClock();
   readonly events: string[] = [];
   registration: { errorCode: number; brokerEpoch: number } = { errorCode: ErrorCode.NONE, brokerEpoch: 3 };
-  /** Null: no controller answers. */
+  /** The heartbeat response, or null if no controller responds. */
   heartbeat: { errorCode: number; isFenced: boolean } | null = { errorCode: ErrorCode.NONE, isFenced: false };
   #timers: { dueMs: number; callback: () => void }[] = [];
   readonly lifecycle = new BrokerLifecycle({
@@ -110,7 +110,7 @@ class Life {
     }
   }
 
-  /** What is due happens, however late it is. */
+  /** Fires all timers that are due, however late. */
   async turn(): Promise<void> {
     for (const timer of this.#timers.filter(({ dueMs }) => dueMs <= this.clock.monotonicMs())) {
       this.#timers = this.#timers.filter((one) => one !== timer);

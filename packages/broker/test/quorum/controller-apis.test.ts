@@ -1,12 +1,12 @@
 /**
- * The versions in which brokers speak to the controller. Brokers of 0.1.0 know these and none higher: a newer version of a
- * message is for clients until brokers can tell whom they speak to.
+ * Pins the API versions that brokers use to call the controller. Brokers of 0.1.0 support no higher ones, so newer versions are
+ * only for clients until brokers can negotiate them.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { controllerApis } from '../../src/quorum/controller-apis.ts';
 
-/** Calls that are made only once `jackdaw.version` says that all brokers know them. */
+/** Calls that are made only once `jackdaw.version` shows that all brokers support them. */
 const sinceLaterLevels = new Set([
   'updateFeatures',
   'alterPartitionReassignments',

@@ -1,4 +1,4 @@
-/** How a broker asks the active controller when that is on its own node. */
+/** Tests calling the active controller when it runs on the same node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, type Timer } from '@jackdaw/base';
@@ -9,7 +9,7 @@ import { ControllerError } from '../../src/quorum/controller-driver.ts';
 
 const api = controllerApis.unregisterBroker;
 
-/** A client on the node of the controller, which answers with `local`; and the time, which passes when told to. */
+/** Creates a client whose local controller responds through `local`, and a function that advances time. */
 function clientWith(local: () => Promise<Uint8Array>): { client: ControllerClient; pass: (ms: number) => Promise<void> } {
   const clock = new ManualClock();
   const timers = new Map<Timer, { dueMs: number; callback: () => void }>();
@@ -58,7 +58,7 @@ test('B19: a heartbeat to the controller of its own node, which waits for the di
   assert.ok(error instanceof ControllerError);
   assert.equal(error.errorCode, ErrorCode.REQUEST_TIMED_OUT);
   assert.match(error.message, /did not respond within 300 ms: the request to controller 1 timed out/);
-  // What comes afterwards concerns nobody.
+  // A late failure must be ignored.
   for (const fail of late) fail();
   await pass(1);
   assert.equal(late.length, 1);

@@ -1,6 +1,6 @@
 /**
- * The active controller beside a Raft node that loses its lead: the node steps down at once, its soft state says so when
- * the step-down is on disk (simulator seeds 10383 and 11641). The node is a stand-in, because that moment is short.
+ * Tests the active controller while its Raft node loses leadership. The node steps down immediately, but its soft state changes
+ * only once that is on disk (simulator seeds 10383 and 11641). A fake node is used because this window is short.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import { MetadataState } from '../../src/quorum/metadata-state.ts';
 import type { QuorumDriver } from '../../src/quorum/quorum-driver.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 
-/** ALLOCATE_PRODUCER_IDS, the shortest request that changes anything. */
+/** The API key of ALLOCATE_PRODUCER_IDS, the simplest request that changes state. */
 const allocateProducerIds = 67;
 const notController = 41;
 const staleBrokerEpoch = 77;
@@ -28,12 +28,12 @@ function startController(): { driver: ControllerDriver; quorum: Quorum; metadata
   const quorum: Quorum = { role: 'leader', term: 1, lastIndex: 1, transferringTo: null, proposed: [] };
   const metadata = new MetadataState();
   const clock = new ManualClock();
-  /** Commits at once what it takes, and takes it while it leads. */
+  /** A fake Raft node that commits proposals immediately while it is the leader. */
   const node = {
     get status() {
       return { ...quorum };
     },
-    /** What was told last; the test of a step-down never gets so far. */
+    /** The last published soft state, which the step-down test never updates. */
     softState: { role: 'leader', term: 1, leaderId: 1 },
     propose(data: Uint8Array) {
       const refusal = quorum.role !== 'leader' ? 'notLeader' : quorum.transferringTo === null ? null : 'busy';
@@ -70,7 +70,7 @@ test("E11: from its Raft node's step-down on a controller decides nothing, thoug
   const { driver, quorum } = startController();
   assert.ok(driver.isActive);
   assert.ok(quorum.proposed.length > 0, 'the first records of the cluster');
-  // Another leader has cut what was not committed: the next index is one that this controller has given away already.
+  // A new leader has truncated the uncommitted entries, so the next index is one that this controller has already used.
   quorum.role = 'follower';
   quorum.term = 2;
   quorum.lastIndex = 1;

@@ -1,6 +1,5 @@
 /**
- * When the controller takes a broker for dead: a new controller and the brokers that have no stream to it, and a process that
- * wants the place of another one.
+ * Tests when the controller considers a broker dead: after an election, and when another process registers with the same id.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -15,7 +14,7 @@ type Answer = 'refused' | 'failed' | { clusterId: string; nodeId: number; incarn
 const [ownDisk, otherDisk] = ['AAAAAAAAAAAAAAAAAAAAZQ', 'AAAAAAAAAAAAAAAAAAAAZg'];
 const there: Answer = { clusterId: 'c', nodeId: 2, incarnationId: 'two' };
 
-/** A controller with broker 2 alive in the metadata, which it asks; the answers are those given, the last one for ever. */
+/** Creates a controller with broker 2 registered. Its pings get the given responses in order, and the last one repeats. */
 function serviceWith(answers: readonly Answer[], options: { isActive?: () => boolean } = {}) {
   const broken: { brokerId: number; isGone: boolean }[] = [];
   const counts = { asked: 0, pauses: 0 };
@@ -62,7 +61,7 @@ async function lookFor(answers: readonly Answer[], options: { isActive?: () => b
   return { broken, ...counts };
 }
 
-/** Another process registers as broker 2; with `stream`, that of the broker is open. */
+/** Registers another process as broker 2. With `hasStream`, the original process still has an open stream. */
 async function register(answer: Answer, { logDir, hasStream = false }: { logDir: string; hasStream?: boolean }) {
   const { service, broken } = serviceWith([answer]);
   if (hasStream) openStream(service, 7);
@@ -73,7 +72,7 @@ async function register(answer: Answer, { logDir, hasStream = false }: { logDir:
   return broken.length > 0 ? 'let in' : 'waits';
 }
 
-/** A process speaks for broker 2 under a broker epoch; what is returned ends its stream. */
+/** Opens a stream as broker 2 with the given broker epoch. Returns a function that closes it. */
 function openStream(service: ControllerService, brokerEpoch: number): () => void {
   const events = service.handleLink({ queuedMessages: 0, write: () => true, end: () => undefined, cancel: () => undefined });
   const { apiKey, apiVersion, request } = controllerApis.unregisterBroker;

@@ -1,4 +1,4 @@
-/** Two processes on one data directory: which of them is the node. */
+/** Tests which of two processes with copies of one data directory is accepted as the node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judge, type Presence } from '../../src/quorum/copied-directory.ts';
@@ -14,7 +14,7 @@ function process(incarnationId: string, of = { nodeId, directoryId: 'disk' }): P
   return { ...of, incarnationId };
 }
 
-/** Addresses of the streams that are refused, and of the process that is the node. */
+/** Returns the rejected streams and the address of the accepted process. */
 async function verdict(
   claim: { newcomer: NodeStream; older?: readonly NodeStream[]; expectedAt?: string | null },
   answers: Readonly<Record<string, Presence>>,

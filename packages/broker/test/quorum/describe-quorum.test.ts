@@ -1,4 +1,4 @@
-/** DescribeQuorum as the leader answers it, from given facts about the quorum. */
+/** Tests how the leader builds a DescribeQuorum response from the Raft status. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';

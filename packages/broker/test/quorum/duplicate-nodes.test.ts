@@ -1,6 +1,6 @@
 /**
- * Real nodes whose configuration or data was copied, or that have moved: who is let in, what the other one says, and that nodes
- * find each other by their configuration when the quorum's log knows nobody's address any more.
+ * Tests real nodes whose configuration or data was copied, or that have moved. It covers which one is admitted, what the other
+ * reports, and discovery through the configuration when all addresses in the quorum's log are stale.
  */
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
@@ -16,15 +16,15 @@ import { freePorts } from '../security/secured-brokers.ts';
 interface Started {
   readonly broker: Broker;
   readonly services: BrokerServices;
-  /** What /health/ready answers with. */
+  /** Fetches the reasons from /health/ready. */
   readonly reasons: () => Promise<readonly string[]>;
-  /** Why it ended by itself. */
+  /** Resolves with the error that stopped the node. */
   readonly fatal: Promise<Error>;
 }
 
 interface Place {
   readonly directory: string;
-  /** Of the listener between nodes. */
+  /** The controller listener's port. */
   readonly port: number;
   readonly settings: Readonly<Record<string, string>>;
 }
@@ -123,7 +123,7 @@ test(
     const root = directoryFor(context);
     const ids = [1, 2, 3];
     const ports = await freePorts(4);
-    // Where one voter was, another one is: only the last port is new.
+    // Each voter moves to a port that another voter had before. Only the last port is new.
     for (const places of [ports.slice(0, 3), ports.slice(1), [...ports.slice(2), ports[0] ?? 0]]) {
       const settings = votersAt(places);
       const nodes = await Promise.all(

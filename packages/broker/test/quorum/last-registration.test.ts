@@ -1,4 +1,6 @@
-/** What a broker may name as its last epoch after a start that found damage, and after one more (A18, B3). */
+/**
+ * Tests which previous registrations a broker may claim after a startup that found corruption, and after later ones (A18, B3).
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
@@ -10,7 +12,7 @@ import { openTestLogs } from '../test-logs.ts';
 const directory = '/data';
 const logFile = `${directory}/orders-0/00000000000000000000.log`;
 
-/** A start of a broker on this disk, with the lock of the one before broken. `onDamage`: before a damaged log is cut. */
+/** Starts a broker's logs on this disk, ignoring the previous lock. `onDamage` is called before a corrupt log is truncated. */
 async function start(fs: MemoryFs, onDamage = (): void => forgetLastRegistration(fs, [directory])): Promise<LogManager> {
   return openTestLogs({ fs, clock: new ManualClock(0, 1_700_000_000_000) }, { onDamage });
 }
@@ -26,7 +28,7 @@ async function write(manager: LogManager, batches: number): Promise<PartitionLog
   return log;
 }
 
-/** Flips a bit of the record in the middle of three. */
+/** Flips a bit in the second of three records. */
 function rot(fs: MemoryFs): void {
   const file = fs.open(logFile, 'write');
   const byte = new Uint8Array(1);
@@ -37,7 +39,7 @@ function rot(fs: MemoryFs): void {
   fs.close(file);
 }
 
-/** The incarnations that a start may name; it notes itself after them. */
+/** Returns the previous incarnations that this startup may claim, and records the new incarnation. */
 function named(fs: MemoryFs, manager: LogManager, incarnation: number): readonly string[] {
   const { incarnationIds } = formerRun(fs, manager);
   saveLastRegistration(fs, [directory], { incarnationIds: [...incarnationIds, id(incarnation)], durability: 'fsync' });
@@ -58,7 +60,7 @@ test('B3, A18: damage that one start has cut away keeps the next from naming a f
   const third = await start(fs);
   assert.equal(third.damagedLogs, 1);
   assert.deepEqual(named(fs, third, 3), []);
-  // It is killed before it has registered.
+  // The third run is killed before it registers.
   const fourth = await start(fs);
   assert.equal(fourth.damagedLogs, 0, 'nothing is left of the damage');
   assert.deepEqual(named(fs, fourth, 4), [id(3)], 'the controller has not heard of that one');
@@ -99,7 +101,7 @@ test('B3: who must know of damage is told before the log is cut', async () => {
 
 const two = ['/data', '/more'];
 
-/** One more start with these directories: the incarnations that it may name. It notes itself in all of them. */
+/** Restarts with these directories and records the incarnation in each. Returns the incarnations that it may claim. */
 async function restart(fs: MemoryFs, incarnation: number, directories: readonly string[] = two): Promise<readonly string[]> {
   const manager = await openTestLogs({ fs, clock: new ManualClock(0, 1_700_000_000_000) }, { directories });
   const { incarnationIds } = formerRun(fs, manager);

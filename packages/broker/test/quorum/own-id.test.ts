@@ -1,4 +1,4 @@
-/** Whether another process has a node's id: who is asked, what is told, and when a start is given up. */
+/** Tests how a node detects that another process has its id, and when it gives up starting. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, type Timer } from '@jackdaw/base';
@@ -10,7 +10,7 @@ class World {
   readonly clock = new ManualClock();
   readonly told: string[] = [];
   readonly asked: string[] = [];
-  /** Who answers where. */
+  /** The ping responses by address. */
   readonly processes = new Map<string, Pick<PingResponseMessage, 'nodeId' | 'incarnationId' | 'clusterId'>>();
   addresses: readonly string[] = [];
   isSettled = false;

@@ -1,4 +1,4 @@
-/** The driver of the quorum on one node: its first election, when it takes snapshots, and what it tells of its own proposals. */
+/** Tests the quorum driver on one node: its first election, its snapshots and its commit latency metric. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { QuorumDriver, type QuorumOptions } from '../../src/quorum/quorum-driver
 import { RaftStore } from '../../src/quorum/raft-store.ts';
 import type { RaftTransport } from '../../src/quorum/raft-transport.ts';
 
-/** The driver has no peers to speak to here. */
+/** These tests have no peers. */
 const noTransport = { send: () => undefined } as unknown as RaftTransport;
 
 interface TestQuorum {
@@ -78,7 +78,7 @@ async function openQuorum(context: TestContext, settings: Settings): Promise<Tes
   return quorum;
 }
 
-/** One of three voters that starts with nothing; `sent` is what it says, as `kind to node`. */
+/** Starts one of three voters with an empty log. `sent` records its messages as `kind to node`. */
 async function oneOfThree(context: TestContext, nodeId: number): Promise<{ driver: QuorumDriver; sent: string[] }> {
   const { driver } = await openQuorum(context, { nodeId, voters: [1, 2, 3], snapshotBytes: 1_000_000, snapshotIntervalMs: 0 });
   const sent: string[] = [];
@@ -114,7 +114,7 @@ test('what is new gets a snapshot after metadata.log.max.snapshot.interval.ms, a
   const quorum = await startQuorum(context, { snapshotBytes: 1_000_000, snapshotIntervalMs: 60_000 });
   quorum.clock.advance(200_000);
   await quorum.driver.propose(new Uint8Array(10)).committed;
-  // The interval has passed since the start, so the first entry is due at once.
+  // The interval has already elapsed, so the first entry triggers a snapshot.
   await quorum.nextSnapshot;
   await quorum.driver.propose(new Uint8Array(10)).committed;
   quorum.clock.advance(59_000);

@@ -1,4 +1,4 @@
-/** A Raft node that sleeps through ticks acts when it would have acted, and an idle one is seldom woken. */
+/** Tests that a Raft node that sleeps through idle ticks still acts on time and is rarely woken. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
@@ -9,7 +9,7 @@ import { ManualTimers } from '../time/manual-timers.ts';
 const tickMs = 50;
 const limits = { maxMessageBytes: 1e4, maxInflightMessages: 8, maxUncommittedBytes: 1e5, maxEntryBytes: 1e4 };
 
-/** Three voters whose messages take a millisecond. */
+/** Starts three voters with a message latency of one millisecond. */
 function startQuorum(seed: number) {
   const timers = new ManualTimers();
   const cutOff = new Set<number>();

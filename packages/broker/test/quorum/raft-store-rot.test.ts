@@ -1,4 +1,4 @@
-/** Bits that rot in a table of the quorum's database: LevelDB reads past them, the store does not. */
+/** Tests that the Raft store detects bit flips in table files, which LevelDB itself ignores. */
 import { Prng } from '@jackdaw/base';
 import { StorageError } from '@jackdaw/log';
 import type { Entry, Ready } from '@jackdaw/raft';
@@ -33,7 +33,7 @@ function readyOf(entries: Entry[]): Ready {
   };
 }
 
-/** All that a start reads, or undefined where it refuses to. */
+/** Returns everything that a startup reads, or undefined if it detects corruption. */
 async function contentOf(directory: string): Promise<object | undefined> {
   const db = await openLevelDatabase(directory);
   try {
@@ -65,7 +65,7 @@ test('E2, B3: a bit that flips in a table of the quorum’s database is refused,
   const whole = join(base, 'whole');
   mkdirSync(whole);
   await writeSome(whole);
-  // LevelDB makes a table of its log when it is opened again.
+  // Reopening makes LevelDB convert its log to a table.
   const sound = await contentOf(whole);
   const table = readdirSync(whole).find((name) => name.endsWith('.ldb')) ?? assert.fail('LevelDB has made a table');
   const bytes = readFileSync(join(whole, table));
@@ -78,7 +78,7 @@ test('E2, B3: a bit that flips in a table of the quorum’s database is refused,
     const at = prng.below(bytes.length);
     damaged[at] = (bytes[at] ?? 0) ^ (1 << prng.below(8));
     writeFileSync(join(directory, table), damaged);
-    // LevelDB itself refuses to open some.
+    // For some flips, LevelDB itself fails to open.
     const found = await contentOf(directory).catch((error: unknown) => {
       assert.ok(error instanceof StorageError && error.kind === 'corrupt', String(error));
       return undefined;
@@ -87,6 +87,6 @@ test('E2, B3: a bit that flips in a table of the quorum’s database is refused,
     else assert.deepEqual(found, sound, `byte ${at} of ${bytes.length}`);
     rmSync(directory, { recursive: true });
   }
-  // The footer has some padding.
+  // Flips in the footer's padding are harmless.
   assert.ok(refused > flips * 0.9, `${refused} of ${flips} refused`);
 });

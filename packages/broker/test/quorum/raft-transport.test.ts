@@ -1,10 +1,10 @@
-/** What becomes of the streams of two processes that say to be one voter. */
+/** Tests the streams of two processes that claim to be the same voter. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RaftTransport } from '../../src/quorum/raft-transport.ts';
 import type { RpcNetwork } from '../../src/rpc/rpc-network.ts';
 
-/** A transport of node 1, and processes of node 2 that connect to it, all from one directory. */
+/** Creates node 1's transport, and a function that connects processes of node 2 with the same directory id. */
 function transportWith(answering: ReadonlyMap<string, string>) {
   const events: string[] = [];
   const answer = { clusterId: 'c', nodeId: 2, directoryId: 'd' };

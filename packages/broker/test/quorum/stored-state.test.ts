@@ -1,4 +1,4 @@
-/** The quorum's database, damaged in every way that passes LevelDB's own checksums: the node says so and does not begin. */
+/** Tests that a node fails to start if its quorum database has corruption that passes LevelDB's checksums. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';

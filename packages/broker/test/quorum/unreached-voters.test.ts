@@ -1,4 +1,4 @@
-/** A voter that is not reached is named, with its address, and not again and again. */
+/** Tests the rate-limited reporting of unreachable voters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnreachedVoters } from '../../src/quorum/unreached-voters.ts';

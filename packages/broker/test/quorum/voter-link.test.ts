@@ -1,11 +1,11 @@
-/** The way to a voter that may be at one of several addresses. */
+/** Tests connecting to a voter that may be at one of several addresses. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import type { RpcNetwork, RpcStreamEvents } from '../../src/rpc/rpc-network.ts';
 import type { RaftFrame } from '../../src/rpc/raft-codec.ts';
 import { VoterLink } from '../../src/quorum/voter-link.ts';
 
-/** Nodes by the address at which they listen; a stream to any of them opens, and stays until it is ended. */
+/** Creates a link over a fake network. `nodes` maps addresses to node ids, and streams stay open until they are ended. */
 function linkWith(context: TestContext, nodes: Map<string, number>, addresses: readonly string[]) {
   const events: string[] = [];
   const open = new Map<string, RpcStreamEvents<RaftFrame>>();
@@ -47,7 +47,7 @@ function linkWith(context: TestContext, nodes: Map<string, number>, addresses: r
     onUnreachable: () => events.push('gone'),
   });
   context.after(() => link.close());
-  /** Lets all that is due happen, round by round. */
+  /** Fires all pending timers, for the given number of rounds. */
   const pass = async (rounds: number): Promise<void> => {
     for (let round = 0; round < rounds; round++) {
       for (const callback of timers.splice(0)) callback();

@@ -1,4 +1,4 @@
-/** The schema registry of a broker beside brokers of an earlier release: it reads, and says what registering needs. */
+/** Tests the schema registry in a cluster with older brokers, where it serves reads but cannot register schemas. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
@@ -14,7 +14,7 @@ const record = {
   headers: [],
 };
 
-/** Broker 1, whose topic `_schemas` broker 2 leads. What it asks of others is noted. */
+/** Creates broker 1's registry, with broker 2 leading `_schemas`. Calls to other brokers are recorded. */
 function registryAt(level: number, { hasBacklog = false } = {}) {
   const asked: string[] = [];
   const offsets: number[] = [];

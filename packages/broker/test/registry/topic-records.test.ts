@@ -1,4 +1,4 @@
-/** Batches of `_schemas` as the registry reads them. */
+/** Tests how the registry decodes the batches of `_schemas`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeBatch } from '@jackdaw/protocol';

@@ -1,4 +1,4 @@
-/** Of many replicas that move to a broker a few begin at once, and each gets its turn, whatever becomes of the others. */
+/** Tests that only a few reassigned replicas start copying at once, and that none is starved. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

@@ -1,4 +1,4 @@
-/** A leader that is cut off (A26): whom it sends away, whom it serves, and that a missing controller alone changes nothing. */
+/** Tests which clients an isolated leader rejects (A26), and that losing only the controller has no effect. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';

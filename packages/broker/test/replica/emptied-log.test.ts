@@ -1,5 +1,5 @@
 /**
- * Two replicas of a partition that lost all its records to retention or DeleteRecords, and change places as leader.
+ * Tests leader changes between two replicas whose records were all removed by retention or DeleteRecords.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,7 +14,7 @@ const replicas = [1, 2];
 
 interface Disk {
   readonly fs: MemoryFs;
-  /** Directory syncs for which the event loop stood still. */
+  /** Returns the number of directory syncs that blocked the event loop. */
   readonly blockingSyncs: () => number;
 }
 
@@ -29,7 +29,7 @@ function countingDisk(): Disk {
   return { fs, blockingSyncs: () => count };
 }
 
-/** One record of an idempotent producer, always the same one. */
+/** Builds the same single-record batch of an idempotent producer each time. */
 function batchOf(leaderEpoch: number): Uint8Array {
   const records = [{ key: null, value: Buffer.from('once'), timestamp: startMs }];
   return encodeBatch({ records, leaderEpoch, producerId: 7, producerEpoch: 0, baseSequence: 0 });
@@ -45,7 +45,7 @@ function stateOf(leader: number, leaderEpoch: number): PartitionState {
   return { leader, leaderEpoch, partitionEpoch: leaderEpoch, replicas, isr: replicas };
 }
 
-/** Lets one replica lead in a new epoch, and the other follow until its log has been accepted. */
+/** Makes one replica the leader of a new epoch, and truncates the other until its fetch is accepted. */
 function changeLeader(from: PartitionLog, to: PartitionLog, state: PartitionState): void {
   const leader = new PartitionLeader({
     nodeId: state.leader,
@@ -92,7 +92,7 @@ for (const { name, empty } of waysToEmpty) {
       assert.deepEqual([log.logStartOffset, log.logEndOffset], [1, 1]);
     }
     const before = disks.map(({ blockingSyncs }) => blockingSyncs());
-    // Each becomes leader without an append, twice, and the epochs of the other mean nothing to it.
+    // Each replica becomes leader twice without appending, so neither knows the other's epochs.
     for (const leaderEpoch of [2, 3, 4, 5]) {
       const [leader, from, to] = leaderEpoch % 2 === 0 ? ([2, a, b] as const) : ([1, b, a] as const);
       to.assignEpochStartOffset(leaderEpoch, to.logEndOffset);

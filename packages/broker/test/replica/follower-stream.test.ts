@@ -1,4 +1,4 @@
-/** Who comes first on a replication stream, and who waits: partitions in sync, and partitions that catch up. */
+/** Tests how a replication stream prioritizes in-sync partitions over those that are catching up. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, type Scheduler } from '@jackdaw/base';
@@ -9,10 +9,10 @@ import type { Partition, PartitionListener } from '../../src/replica/partition.t
 const recordBytes = 1_000;
 const readBytes = 100_000;
 
-/** A partition with a large log, of which the follower has nothing yet. */
+/** A partition with a large log that the follower has not started to replicate. */
 class FakePartition {
   readonly partition: number;
-  /** Whether a producer may wait for this follower. */
+  /** Whether a producer may be waiting for this follower. */
   isAwaited = false;
   readonly highWatermark = 0;
   readonly leader = {
@@ -51,7 +51,7 @@ class FakePartition {
   }
 }
 
-/** Turns of the event loop, and timers that are over, when the test says so. */
+/** A scheduler whose deferred callbacks and timers the test runs manually. */
 function manualScheduler(): Scheduler & { readonly turn: () => void; readonly fire: () => void } {
   const deferred: (() => void)[] = [];
   const timers = new Set<() => void>();
@@ -76,14 +76,14 @@ function manualScheduler(): Scheduler & { readonly turn: () => void; readonly fi
   };
 }
 
-/** The stream of a leader with some partitions, whose follower acknowledges what the test says. */
+/** Creates a leader's stream with the given number of partitions. The test sends the follower's acknowledgements. */
 function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPerOpen = 0 } = {}) {
   const scheduler = manualScheduler();
-  /** Bytes sent of each partition. */
+  /** The bytes sent for each partition. */
   const sent = new Map<number, number>();
   const throttle = { left: limit, recorded: 0 };
   const clock = new ManualClock(0, 0);
-  /** Fetches that were looked at in each turn. */
+  /** The number of fetches opened in each turn. */
   const opened = [0];
   const hosted = Array.from({ length: partitions }, (_, partition) => new FakePartition(partition));
   const stream = new FollowerStream({
@@ -174,7 +174,7 @@ test('a limit holds back who catches up, until there is some of it left, and nob
   throttle.left = 20_000;
   fire();
   assert.equal(sent.get(0), 70_000);
-  // A producer waits for it now: it may join the ISR any moment.
+  // Producers now wait for this follower, because it may join the ISR at any moment.
   behind.isAwaited = true;
   behind.append(1);
   turn();
@@ -187,7 +187,7 @@ test('a follower that asks for many partitions at once is answered some at a tim
   while (opened.reduce((sum, count) => sum + count, 0) < 50) {
     opened.push(0);
     turn();
-    // What waits for a slice goes on now.
+    // Let the next time slice run.
     await new Promise((resolve) => setImmediate(resolve));
   }
   assert.ok(sent.size > 0);

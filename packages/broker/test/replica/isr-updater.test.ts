@@ -1,4 +1,4 @@
-/** Which led partitions the clock looks at for changes of their ISR: those where time alone can change something. */
+/** Tests that the periodic ISR check visits only partitions whose ISR can change through time alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

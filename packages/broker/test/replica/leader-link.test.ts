@@ -1,4 +1,4 @@
-/** When a follower tells its leader how far it is: at once, unless so much waits for the disk that more is about to be told. */
+/** Tests when a follower reports its position: immediately, or in a batch if many syncs are pending. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionFollower } from '@jackdaw/replication';
@@ -53,7 +53,7 @@ function newLink(partitions: number) {
   return { link, hosted, state, written, timers, turn, fire };
 }
 
-/** Handles whose positions each message has told. */
+/** Returns the handles whose positions each message reported. */
 function told(written: readonly FollowerMessage[]): number[][] {
   return written.map(({ positions }) => (positions ?? []).map(({ handle }) => handle));
 }

@@ -1,4 +1,4 @@
-/** Moving replicas wait while producers would notice them; all others get what the operator allows. */
+/** Tests that reassignments slow down when they hurt produce latency, while other replicas get the configured limit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PacedThrottle } from '../../src/replica/paced-throttle.ts';
@@ -20,7 +20,7 @@ function throttleWith(options: { readonly limitBytes?: number } = {}) {
   return { at, throttle: new PacedThrottle({ clock, limit, produceP99: () => exactly(at.p99Ms) }) };
 }
 
-/** Takes all it may for so many seconds; bytes in the last one. */
+/** Copies at the maximum allowed rate for the given time. Returns the bytes copied in the last second. */
 function copyFor(seconds: number, { at, throttle }: ReturnType<typeof throttleWith>): number {
   const moving = partitionWith([4]);
   let lastSecond = 0;

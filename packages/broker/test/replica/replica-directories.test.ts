@@ -1,5 +1,5 @@
 /**
- * The controller is told where a replica is, once it is known and when the controller believes something else.
+ * Tests that a broker reports a replica's directory to the controller whenever the metadata disagrees.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -22,7 +22,7 @@ interface Fixture {
   readonly directories: ReplicaDirectories;
   readonly told: AssignReplicasToDirsRequest[];
   broker: { epoch: number };
-  /** Runs the timer that is set, and what follows from it. */
+  /** Fires the pending timer and waits for its effects. */
   turn: () => Promise<void>;
 }
 

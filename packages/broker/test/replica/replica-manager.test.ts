@@ -1,5 +1,5 @@
 /**
- * What a broker does with directories that do not fit the metadata that it has, and with a disk that has no room for a log.
+ * Tests how a broker handles log directories that do not match its metadata, corrupt epochs and a full disk.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -31,15 +31,15 @@ interface Broker {
   readonly replicas: ReplicaManager;
   readonly quarantined: string[];
   readonly failures: unknown[];
-  /** Offsets from which on a log was found damaged. */
+  /** The offsets at which logs were found to be corrupt. */
   readonly damage: number[];
-  /** Offsets from which on batches have been given their leader's epoch. */
+  /** The offsets from which batch epochs were rewritten to the leader's epoch. */
   readonly mended: number[];
-  /** Damage for which there is no other replica. */
+  /** The corrupt offsets of logs that have no other replica. */
   readonly unmended: (number | null)[];
 }
 
-/** A broker that starts on the disk, with the locks of those before it broken. */
+/** Starts a broker on the disk, ignoring the locks of previous runs. */
 async function start({ fs, clock }: Disk, isServedElsewhere = false): Promise<Broker> {
   const logs = await openTestLogs({ fs, clock });
   const quarantined: string[] = [];
@@ -94,12 +94,12 @@ function leading(leaderEpoch: number): DesiredPartition {
   return { state, isRecovering: false, isLost: false, isOnlyCandidate: true, directoryId: null };
 }
 
-/** Waits until what was begun has come to its end; nothing here takes longer than some turns of the event loop. */
+/** Waits for pending work, which takes only a few event-loop turns in these tests. */
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** The disk of a broker that had records of the later topic when it was killed. */
+/** Creates the disk of a broker that was killed while holding records of the recreated topic. */
 async function diskOfLaterTopic(): Promise<Disk> {
   const disk = newDisk();
   const { logs } = await start(disk);
@@ -115,7 +115,7 @@ test('A25: metadata older than the disk does not cost the records of a topic tha
   replicas.update(keyOf(formerId), leading(3));
   await settle();
   assert.deepEqual(quarantined, []);
-  // The controller tells what happened since.
+  // The metadata catches up.
   replicas.remove(formerId, 0, 'deleted');
   replicas.update(keyOf(laterId), leading(1));
   await settle();
@@ -181,7 +181,7 @@ test('B10: a partition that a full disk had no room for is opened when there is 
   );
 });
 
-/** A disk with batches of one record each, of such epochs, on which a broker was killed; and the log as it was. */
+/** Creates the disk of a killed broker, with one single-record batch for each epoch. Also returns the original log. */
 async function diskWithEpochs(epochs: readonly number[]): Promise<Disk & { readonly log: PartitionLog }> {
   const disk = newDisk();
   const { logs } = await start(disk);
@@ -236,7 +236,7 @@ test('B3: where nobody else can lead, records with a rotten epoch are led with i
   assert.ok(hosted && log);
   assert.deepEqual([hosted.role.kind, damage], ['none', [2]]);
   failures.length = 0;
-  // The controller has refused to let another replica lead, because the one that could is away.
+  // The controller cannot elect another replica, because the only candidate is offline.
   replicas.onLastCopy(hosted, true);
   replicas.onLastCopy(hosted, false);
   assert.deepEqual(
@@ -279,7 +279,7 @@ test('A4, B14: a log that begins anew in the middle of a batch takes the whole b
   await settle();
   const hosted = replicas.getById(laterId, 0);
   assert.ok(hosted !== undefined && hosted.log !== null);
-  // The leader has deleted the first of three records, which are one batch.
+  // The leader has deleted the first record of a three-record batch.
   hosted.log.truncateFullyAndStartAt(1);
   const records = ['a', 'b', 'c'].map((value) => ({ key: null, value: Buffer.from(value) }));
   replicas.appendAsFollower(hosted, encodeBatch({ records, leaderEpoch: 4 }));

@@ -1,4 +1,4 @@
-/** How a link to another broker comes to be: in time, never through a proxy, and who is taken for gone. */
+/** Tests connecting to another broker: timeouts, proxy settings, and when a peer is considered down. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
@@ -12,7 +12,7 @@ import { rpcMethods } from '../../src/rpc/services.ts';
 const network = createGrpcNetwork();
 const question = { clusterId: '' };
 
-/** A server that accepts and says nothing, and how often it was connected to. */
+/** Starts a server that accepts and records connections but never responds. */
 async function silentServer(context: TestContext): Promise<{ port: number; connections: Socket[]; server: Server }> {
   const connections: Socket[] = [];
   const server = createServer((socket) => void connections.push(socket.on('error', () => undefined).resume()));
@@ -70,7 +70,7 @@ test('only a refused connection says that a process is gone, not an unknown name
   gone.server.close();
   await once(gone.server, 'close');
   assert.equal(await ask(`127.0.0.1:${gone.port}`), 'refused');
-  // A label has 63 characters at most, so that no resolver is asked.
+  // DNS labels have at most 63 characters, so this name fails without a query.
   assert.equal(await ask(`${'x'.repeat(64)}:${gone.port}`), 'failed');
   const breaking = createServer((socket) => void socket.destroy()).listen(0, '127.0.0.1');
   await once(breaking, 'listening');

@@ -1,4 +1,4 @@
-/** What every network between brokers promises, held against the real one on loopback. */
+/** Tests the RpcNetwork contract against the real gRPC implementation on loopback. */
 import assert from 'node:assert/strict';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
@@ -26,7 +26,7 @@ const handlers: RpcHandlers = {
   controllerPing: ({ clusterId }) => ({ clusterId, nodeId: 7, incarnationId: 'incarnation' }),
 };
 
-/** Waits for each event of a stream in turn, and remembers all of them. */
+/** Records a stream's events and lets the test wait for them. */
 class Events implements RpcStreamEvents<RaftFrame> {
   readonly all: string[] = [];
   end: RpcEnd | null = null;
@@ -49,7 +49,7 @@ class Events implements RpcStreamEvents<RaftFrame> {
     while (!this.all.includes(event)) await new Promise<void>((resolve) => (this.#onEvent = resolve));
   }
 
-  /** All that was told by the time that a stream which was opened later is over. */
+  /** Returns all events received by the time that a later stream has ended. */
   async settled(channel: RpcChannel): Promise<readonly string[]> {
     const later = new Events();
     channel.open(rpcMethods.raftLink, {}, later).end();
@@ -77,7 +77,7 @@ async function withServer(
   }
 }
 
-/** A port where nobody listens any more. */
+/** Returns a port that nothing listens on. */
 async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -199,7 +199,7 @@ test('a call is answered, fails when the peer does, and fails when no answer com
   await withServer({ controllerPing: failing }, async (channel) => {
     assert.equal(await channel.call(rpcMethods.controllerPing, { clusterId: 'c' }, 5_000), 'failed');
   });
-  // Takes connections and says nothing, as a frozen process does.
+  // This server accepts connections but never responds, like a frozen process.
   const sockets: Socket[] = [];
   const silent = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1');
   await once(silent, 'listening');

@@ -1,5 +1,5 @@
 /**
- * A peer that is gone without a word: the connection stays, nothing comes any more.
+ * Tests half-open connections, where the peer disappears without closing the socket.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -11,7 +11,7 @@ import { noStreamEvents, type RpcEnd, type RpcStream } from '../../src/rpc/rpc-n
 import { rpcMethods } from '../../src/rpc/services.ts';
 import type { RaftFrame } from '../../src/rpc/raft-codec.ts';
 
-/** Forwards to a port until it is frozen: then it takes bytes and passes none on, as a dead host does. */
+/** A TCP proxy that, once frozen, discards all data, like a dead host. */
 class Freezer {
   readonly #server: Server;
   readonly #sockets: Socket[] = [];

@@ -1,4 +1,4 @@
-/** What one peer may ask of the gRPC port: streams, headers, messages. A client of HTTP/2 alone asks for more. */
+/** Tests the gRPC port's per-peer limits on streams, headers and messages, using a raw HTTP/2 client. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
@@ -18,7 +18,7 @@ const handlers: RpcHandlers = {
 
 interface Served {
   readonly session: ClientHttp2Session;
-  /** Whether another peer gets its answer. */
+  /** Checks that another peer is still served. */
   readonly answersOthers: () => Promise<boolean>;
 }
 
@@ -50,13 +50,13 @@ function ask(session: ClientHttp2Session, more: Record<string, string> = {}): Cl
   return stream;
 }
 
-/** How a stream ends: its status of gRPC, or the code with which it was reset. */
+/** Waits for a stream to end and returns its gRPC status or reset code. */
 async function endOf(stream: ClientHttp2Stream): Promise<string> {
   let status: string | undefined;
   for (const event of ['response', 'trailers'] as const)
     stream.on(event, (headers: Record<string, string | undefined>) => (status ??= headers['grpc-status']));
   const isOver = new Promise<void>((resolve) => {
-    // The server may have said all, and wait for the client's end.
+    // The server may have finished and be waiting for the client to close its side.
     for (const event of ['end', 'close'] as const) stream.once(event, () => setImmediate(resolve));
   });
   stream.resume();
@@ -73,7 +73,7 @@ test('a peer has at most 1,000 streams at a time', patience, async (context) => 
 
 test('a peer whose headers go on and on loses its connection, and others are served', patience, async (context) => {
   const { session, answersOthers } = await serve(context);
-  // Nine frames of continuation: HTTP/2 has no limit of its own (CVE-2024-27983).
+  // This takes nine CONTINUATION frames, which HTTP/2 itself does not limit (CVE-2024-27983).
   const long = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`x-${i}`, 'y'.repeat(10_000)]));
   const closed = new Promise<void>((resolve) => void session.once('close', () => resolve()));
   assert.match(await endOf(ask(session, long)), /^reset/);
@@ -95,7 +95,7 @@ test('a peer that opens streams only to drop them loses its connection, and othe
   const { session, answersOthers } = await serve(context);
   const closed = new Promise<void>((resolve) => void session.once('close', () => resolve()));
   let opened = 0;
-  // HTTP/2 has a burst of 1,000 and 33 a second afterwards (CVE-2023-44487).
+  // The HTTP/2 library allows a burst of 1,000 resets, then 33 per second (CVE-2023-44487).
   for (; opened < 5_000 && !session.closed && !session.destroyed; opened++) {
     ask(session).close(constants.NGHTTP2_CANCEL);
     if (opened % 50 === 0) await new Promise((resolve) => setImmediate(resolve));

@@ -1,4 +1,4 @@
-/** A link between brokers that breaks at the worst moment costs a connection, and no broker. */
+/** Tests that an inter-broker link that fails at a bad moment does not crash the broker. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type AddressInfo, type Socket } from 'node:net';

@@ -1,4 +1,4 @@
-/** Calls that share a stream: whose answer is whose, what is late, and when it is tried again. */
+/** Tests calls that share a stream: correlation, timeouts and retries. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { answeredWithin, callUntil, PendingCalls } from '../../src/rpc/pending-calls.ts';

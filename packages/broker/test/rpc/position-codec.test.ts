@@ -1,4 +1,4 @@
-/** The hand-written codec of positions, held against the .proto definition; everything else is left to the library. */
+/** Tests the hand-written position codec against the .proto definition. The protobuf library handles all other messages. */
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { test } from 'node:test';

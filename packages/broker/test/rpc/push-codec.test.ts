@@ -1,4 +1,4 @@
-/** The hand-written codec of replication pushes, held against its .proto definition and against damaged bytes. */
+/** Tests the hand-written codec for replication pushes against its .proto definition and corrupt input. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { test } from 'node:test';
@@ -9,7 +9,7 @@ import { decodePush, encodePush, PushDecodeError, type PartitionPush } from '../
 
 const protos = fileURLToPath(new URL('../../../../../protos/', import.meta.url));
 
-/** The same message by the library, which writes zeros that we leave out: both are the one proto3 message. */
+/** The library's codec. It writes zero values that ours omits, but both encodings are the same proto3 message. */
 interface Codec {
   responseSerialize(value: object): Buffer;
   responseDeserialize(bytes: Buffer): object;

@@ -1,4 +1,4 @@
-/** Access tokens of an identity provider: which let somebody in, and what happens when its keys change or it is away. */
+/** Tests OAuth access token validation, including key rotation and identity provider outages. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { constants, createHmac, generateKeyPairSync, sign, type KeyObject } from 'node:crypto';
@@ -86,7 +86,7 @@ async function provider(context: TestContext, keys: readonly object[]): Promise<
 interface Checker {
   readonly clock: { nowMs: number };
   readonly failures: unknown[];
-  /** Whom the token lets in, or why it does not. */
+  /** Returns the authenticated principal, or the reason for the rejection. */
   readonly check: (token: string, changed?: Partial<TokenRules>) => Promise<string>;
 }
 
@@ -119,7 +119,7 @@ test('a token lets in whom it is about, for this audience, from this issuer and 
   const { check } = checker(url);
   const cases: readonly (readonly [object, RegExp])[] = [
     [{}, /^alice until 1800000600000$/],
-    // RFC 7519, 4.1.3: one audience as a text, several as a list; each counts as a whole.
+    // RFC 7519 §4.1.3: the audience is a string or a list of strings, and each must match exactly.
     [{ aud: ['other', 'kafka'] }, /^alice/],
     [{ aud: 'other kafka' }, /(no|unexpected) audience/],
     [{ aud: ['other kafka'] }, /(no|unexpected) audience/],
@@ -146,7 +146,7 @@ test('a token lets in whom it is about, for this audience, from this issuer and 
   }
   const odd = { ...good, aud: 'x', iss: 'y', login: 'bob' };
   assert.match(await check(tokenOf(odd, signers.rsa), { audiences: [], issuer: null, subjectClaim: 'login' }), /^bob/);
-  // What every object has is no claim.
+  // Properties inherited from Object.prototype are not claims.
   assert.match(await check(tokenOf(good, signers.rsa), { subjectClaim: 'constructor' }), /no subject claim/);
 });
 
@@ -204,7 +204,7 @@ test('keys that the provider changes count from the first token on, and those it
   assert.match(await check(old), /^alice/);
   assert.equal(told.asked, 1);
 
-  // Whoever makes up names of keys costs the provider one question in ten seconds.
+  // Made-up key ids cause at most one request to the provider every ten seconds.
   for (let i = 0; i < 20; i++)
     assert.match(await check(tokenOf(good, { ...stranger, kid: `k${i}` })), /does not match any of the provider's keys/);
   assert.equal(told.asked, 1);

@@ -1,4 +1,4 @@
-/** Logins at the API port of a real broker under TLS: by password, by the console's cookie, and by client certificate. */
+/** Tests authentication on a real broker's API port over TLS, by password, console cookie and client certificate. */
 import assert from 'node:assert/strict';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { request } from 'node:https';
@@ -31,7 +31,7 @@ async function ask(
   return answer;
 }
 
-/** Of the registry, and of the gateway. */
+/** Returns the response statuses of the registry and the gateway. */
 async function statuses(port: number, question: Question = {}): Promise<(number | undefined)[]> {
   return [(await ask(port, '/subjects', question)).statusCode, (await ask(port, '/topics', question)).statusCode];
 }

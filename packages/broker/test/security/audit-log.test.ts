@@ -1,4 +1,4 @@
-/** The audit log: who was refused what, in few lines, however often and under however many names somebody asks. */
+/** Tests that the audit log records denials, and stays short under repeated or varied requests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';

@@ -1,4 +1,4 @@
-/** Brokers that prove themselves to each other, and everybody else who tries the port between them. */
+/** Tests mutual authentication between brokers, and that other clients cannot use the inter-broker port. */
 import assert from 'node:assert/strict';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { test, type TestContext } from 'node:test';
@@ -65,7 +65,7 @@ test('with certificates three brokers form a cluster, and nobody else gets in', 
   const [port = 0] = started.controllerPorts;
   const refusals = (text: string): number => started.nodes.flatMap(({ lines }) => lines(text)).length;
 
-  // Without a certificate, and with one that is expired or of another authority, there is no gRPC at all.
+  // A missing, expired or untrusted certificate is rejected before gRPC starts.
   const stranger = issueCertificate({ commonName: 'authority', usage: 'authority', ...days(0, 10) });
   const expired = issueCertificate({ commonName: 'b', hosts: loopback, usage: 'both', ...days(-9, -2) }, authority);
   const old: ConnectionOptions = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT:@SECLEVEL=0' };
@@ -73,9 +73,9 @@ test('with certificates three brokers form a cluster, and nobody else gets in', 
   for (const options of bad) assert.equal(await staysOpen(port, options), false, JSON.stringify(Object.keys(options)));
   assert.ok(refusals('has expired') > 0);
 
-  // The same authority signs for clients, too: their certificates are made for no broker's address.
+  // The same CA also signs client certificates, but those do not match any broker's address.
   for (const own of [certificateOf('alice'), certificateOf('elsewhere', ['elsewhere.example'])]) {
-    // A console's connections speak for any user: only brokers may open those, too.
+    // Console connections can act as any user, so they too are restricted to brokers.
     const { raftLink, peerLink, peerClient, peerStats } = rpcMethods;
     const opened = [
       linkOf(port, { certificate: own, method: raftLink }),
@@ -123,7 +123,7 @@ function shown({ key, certificate }: IssuedCertificate): ConnectionOptions {
   return { key, cert: certificate };
 }
 
-/** Whether the port goes on after a TLS handshake. */
+/** Whether the connection stays open after the TLS handshake. */
 async function staysOpen(port: number, options: ConnectionOptions): Promise<boolean> {
   const socket = connectTls({ host: '127.0.0.1', port, ca: authority.certificate, ALPNProtocols: ['h2'], ...options });
   socket.on('error', () => undefined);
@@ -140,7 +140,7 @@ interface Dial<In extends object, Out extends object> {
   readonly clusterId?: string;
 }
 
-/** How a link of somebody ends who calls himself broker 2. */
+/** Opens a link that claims to be from broker 2, and returns the reason why it ended. */
 function linkOf<In extends object, Out extends object>(
   port: number,
   { certificate: own, method, clusterId = 'secured' }: Dial<In, Out>,

@@ -1,4 +1,4 @@
-/** Certificates that are replaced while clients work, by file and by configuration. */
+/** Tests replacing certificates under load, through files and dynamic configs. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { alterConfigs, Cluster, createTopics, Producer } from '@jackdaw/client';
 import { issueCertificate } from '@jackdaw/client/security';
 import { authority, certificateOf, days, loopback, startSecured } from './secured-brokers.ts';
 
-/** The serial number of the certificate that the listener shows, to a client that asks for a name. */
+/** Returns the serial number of the certificate that the listener presents for an SNI name. */
 async function serialOf(port: number, servername = 'localhost'): Promise<string> {
   const socket = connect({ port, host: '127.0.0.1', servername, ca: authority.certificate });
   await once(socket, 'secureConnect');
@@ -33,7 +33,7 @@ test('a certificate is replaced under load, by file and by configuration, and a 
   const file = join(directory, 'broker.pem');
   const install = (name: string, hosts: readonly string[]): void => {
     const { key, certificate } = certificateOf(name, hosts);
-    // As a whole: a half-written file would be a wrong one for a moment.
+    // Replace the file atomically, because a partially written one would be invalid.
     writeFileSync(`${file}.new`, key + certificate);
     renameSync(`${file}.new`, file);
   };

@@ -1,4 +1,4 @@
-/** How quotas slow a client down: what counts, and the pauses that Kafka 4.4 tells for the same. */
+/** Tests client quotas: what is measured, and that throttle times match Kafka 4.4's. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
@@ -9,7 +9,7 @@ import { contextOf } from '../api/test-context.ts';
 
 const windows = { count: 11, lengthMs: 1_000 };
 
-/** With one quota, at the beginning of a window. */
+/** Creates a quota manager with a single quota, at the start of a window. */
 function budgetWith(key: string, value: number): { budget: ClientBudget; budgets: ClientBudgets; clock: ManualClock } {
   const image = new MetadataImage();
   image.replay({ type: 'clientQuota', entity: [{ entityType: 'user', entityName: 'alice' }], key, value, remove: false });
@@ -22,7 +22,7 @@ function budgetWith(key: string, value: number): { budget: ClientBudget; budgets
 
 test('a percentage of requests is one of a thread`s time, and no pause is longer than a window', () => {
   const { budget, budgets, clock } = budgetWith('request_percentage', 10);
-  // 10 % of ten windows are 1,000 ms.
+  // 10% of ten windows is 1,000 ms.
   assert.equal(budget.worked(1_000), 0);
   assert.equal(budget.worked(50), 500);
   assert.equal(budget.worked(1_000), 1_000);
@@ -62,14 +62,14 @@ test('a change that overspends goes through without a pause, and the next is ref
     const { refused, pauseMs } = withinBudget(context, { changes: sizes, partitionsOf: (size) => size, strictSince: 6 });
     return { refused, pauseMs };
   };
-  // 22 partitions at once, and 8 more than that.
+  // The burst allowance is 22 partitions, and this request exceeds it by 8.
   const first = create(6, 30);
   assert.deepEqual([first.refused, first.pauseMs()], [[], 0]);
   const second = create(6, 1, 0);
   assert.deepEqual([second.refused, second.pauseMs()], [[1], 4_000]);
   clock.advance(1_500);
   assert.equal(second.pauseMs(), 2_500);
-  // Clients that do not know the error get what they want, and pause.
+  // Older clients do not know the error, so they succeed and are throttled instead.
   const old = create(5, 1);
   assert.deepEqual([old.refused, old.pauseMs()], [[], 3_000]);
   clock.advance(3_000);

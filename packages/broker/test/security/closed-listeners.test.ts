@@ -1,4 +1,4 @@
-/** What ports answer to those for whom they are closed: nothing, but for the alert that ends a TLS handshake. */
+/** Tests that secured ports send nothing to unauthenticated clients, except for a TLS alert. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
@@ -9,7 +9,7 @@ import { isLoopbackHost } from '../../src/config/endpoints.ts';
 import { RawClient } from './raw-client.ts';
 import { authority, freePorts, startSecured, tlsSettings } from './secured-brokers.ts';
 
-/** ApiVersions v0, the one request that strangers may ask on an open port. */
+/** ApiVersions v0, which unauthenticated clients may send. */
 const apiVersions = Buffer.from('0000000a00120000000000080000', 'hex');
 const metadata = Buffer.from('0000000e0003000100000008000000000000', 'hex');
 const hellos: ReadonlyMap<string, Buffer> = new Map([
@@ -19,7 +19,7 @@ const hellos: ReadonlyMap<string, Buffer> = new Map([
   ['a broken TLS handshake', Buffer.from('160301000401020304', 'hex')],
 ]);
 
-/** An alert of TLS has 7 bytes: it says that this was no TLS, and nothing else. */
+/** Whether the response is just a 7-byte TLS alert. */
 function isAlert(answer: Buffer): boolean {
   return answer.length === 7 && answer[0] === 0x15;
 }
@@ -45,7 +45,7 @@ test('a listener with TLS says nothing to whoever comes without, and neither doe
   }
   assert.ok(lines('authentication failed for').length > 0);
 
-  // Behind TLS the port is still closed: only a login opens it.
+  // After the TLS handshake, the client must still authenticate.
   const client = await RawClient.open(kafka, { ca: authority.certificate });
   client.sendBytes(metadata);
   assert.equal((await client.rest()).length, 0);

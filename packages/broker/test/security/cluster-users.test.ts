@@ -1,4 +1,4 @@
-/** Users and delegation tokens that are made while the cluster runs can log in, and those that are removed cannot. */
+/** Tests that users and delegation tokens created at runtime can authenticate, and that deleted users cannot. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * Users of the JAAS line are users of the cluster from the first start on. Whoever tries an old password after that fails,
- * whatever still stands in a file, and whichever broker is asked.
+ * Tests that users in the JAAS config become cluster users at the first startup. After that, an old password fails on every
+ * broker, even if it is still in a config file.
  */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -18,7 +18,7 @@ const mechanism = 'SCRAM-SHA-256';
 const clusterId = 'first-users';
 const ids = [1, 2, 3] as const;
 
-/** Three brokers on data that stays; each has its own users in its JAAS line. */
+/** Three brokers with persistent data, each with its own users in its JAAS config. */
 class Trio {
   readonly running = new Map<number, Secured>();
   readonly #context: TestContext;
@@ -66,7 +66,7 @@ class Trio {
     return Cluster.connect({ bootstrapServers, sasl: { mechanism, username, password }, deadlineMs: 10_000 });
   }
 
-  /** Of the brokers that run, those that let the user in: at the port for clients, and at the console. */
+  /** Lists the client ports and consoles of running brokers that accept the credentials. */
   async letInBy(username: string, password: string): Promise<string[]> {
     const doors = await Promise.all(
       Array.from(this.running, async ([id, { broker }]) => {
@@ -84,7 +84,7 @@ class Trio {
     return doors.flat().toSorted();
   }
 
-  /** As release 0.2.0 leaves it behind: every node has the first entry of the quorum's log. */
+  /** Writes the first entry of the quorum's log to every node, as release 0.2.0 would have. */
   async writeOldMetadata(): Promise<void> {
     const levels = supportedFeatures
       .filter(({ maxSupportedVersion }) => maxSupportedVersion > 0)

@@ -1,4 +1,4 @@
-/** Logins at the console of a broker: the users of its SASL listener, and client certificates on the admin port. */
+/** Tests console logins with SASL listener users and with client certificates on the admin port. */
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';

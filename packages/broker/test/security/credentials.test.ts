@@ -1,4 +1,4 @@
-/** Several stores of credentials as one. */
+/** Tests layering several credential stores. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { layeredCredentials, type CredentialStore, type ScramCredential } from '../../src/security/credentials.ts';

@@ -1,4 +1,4 @@
-/** Secrets that a client sets while the broker runs may refer to the providers that the broker's own configuration declares. */
+/** Tests that dynamic secret configs may reference only the providers that the broker's static config declares. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** Files and addresses that a client names in a configuration: the broker opens none of them. */
+/** Tests that the broker never opens a file or URL that a client names in a config. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
@@ -47,7 +47,7 @@ test('no configuration that a client sends has the broker open a file or an addr
     assert.ok((await alterConfigs(cluster, mirror, settings)).error !== undefined, `${key} of a mirror was taken`);
   }
 
-  // What Kafka's config providers would replace stays text.
+  // Config provider references in topic configs must not be resolved.
   await createTopics(cluster, [{ name: 'orders', partitions: 1, replicationFactor: 1 }]);
   const topic = { type: 'topic', name: 'orders' } as const;
   const text = `\${env:HOME}:0,\${file:/etc/hostname:x}:0`;

@@ -1,5 +1,5 @@
 /**
- * Text that clients choose, in every place where a log line may show it: no line is forged, no terminal driven, no line long.
+ * Tests that client-supplied text cannot forge log lines, inject terminal escapes or make a line overly long.
  */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -26,7 +26,7 @@ import { maxLoggedLength } from '../../src/logging/logger.ts';
 import { RawClient } from './raw-client.ts';
 import { authority, certificateOf, startSecured, tlsSettings, type Secured } from './secured-brokers.ts';
 
-/** A line that looks like another one, a cleared screen, the end of a line in Unicode, and length. */
+/** Contains a forged log line, terminal escapes, a Unicode line separator and a long tail. */
 const foreign = `\n{"level":"fatal","msg":"forged"}\r\u001b[2J\u0007\u009b\u2028${'x'.repeat(3_000)}`;
 const plain = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="wonder";';
 
@@ -43,7 +43,7 @@ function expectClean({ lines }: Secured): void {
   );
 }
 
-/** Every text of it; stacks are our own, and a message names a client and its reason. */
+/** Checks every string in a log record. Stack traces are exempt, and a message may contain two client-supplied strings. */
 function expectShort(value: unknown, line: string, name = ''): void {
   if (typeof value === 'string') {
     assert.ok(name === 'stack' || value.length <= 2 * maxLoggedLength + 200, `${name} has ${value.length} characters`);
@@ -147,7 +147,7 @@ test('the subject of a certificate cannot forge a line of the log', async (conte
   expectClean(secured);
 });
 
-/** While the coordinator's topic comes to be, clients are told to try again. */
+/** Retries while the coordinator's topic is being created. */
 async function untilAnswered(ask: () => Promise<number>): Promise<void> {
   const retriable = [14, 15, 16, 51];
   for (const endMs = performance.now() + 20_000; performance.now() < endMs;) {

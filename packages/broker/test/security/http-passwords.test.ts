@@ -1,4 +1,4 @@
-/** Which passwords the console and the API port accept, for each arrangement of listeners. */
+/** Tests which passwords the console and the API port accept for each listener setup. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, setPassword } from '@jackdaw/client';

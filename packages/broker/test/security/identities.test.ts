@@ -1,6 +1,5 @@
 /**
- * Every port of a broker, every way to show who one is or not to, and every kind of connection: the first one, one that resumes
- * the session of the one before, and one after the authority was withdrawn.
+ * Tests every broker port with every kind of client certificate, on new and resumed TLS sessions and after a CA is removed.
  */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -31,16 +30,16 @@ const good = ['a client', 'a broker'];
 interface Port {
   readonly hello: Buffer;
   readonly alpn?: string;
-  /** Who gets an answer. */
+  /** The identities that get a response. */
   readonly answers: readonly string[];
 }
 
 const ports: ReadonlyMap<string, Port> = new Map([
   ['clients, certificate required', { hello: apiVersions, answers: good }],
   ['clients, certificate requested', { hello: apiVersions, answers: ['nothing', ...good] }],
-  // Certificates are not asked for, and open nothing: only the login does.
+  // This listener ignores certificates and requires SASL.
   ['clients with a login', { hello: metadata, answers: [] }],
-  // What a client's certificate opens there is nothing but HTTP/2: test/security/broker-links.test.ts.
+  // A client certificate gets no further than HTTP/2 here. See test/security/broker-links.test.ts.
   ['brokers', { hello: http2, alpn: 'h2', answers: good }],
   ['admin', { hello: scrape, answers: good }],
 ]);
@@ -99,7 +98,7 @@ test('a port answers only to whom it should, at the first connection and at ever
           session = outcome.session;
           const isRight = outcome.answer > 0 === port.answers.includes(identity);
           if (!isRight) wrong.push(`${name}, ${identity}, ${maxVersion}, ${connection}: ${outcome.answer} bytes`);
-          // A client that hears of no failure tries until its time is up.
+          // Without a TLS alert, a client would keep retrying until its timeout.
           const isTold = outcome.error.includes('ALERT') || outcome.answer > 0 || i === 2 || i === 4;
           if (!isTold) wrong.push(`${name}, ${identity}, ${maxVersion}, ${connection}: not told why (${outcome.error})`);
         }

@@ -1,4 +1,4 @@
-/** What the metadata log knows of users and delegation tokens, as a login asks for it. */
+/** Tests looking up SCRAM users and delegation tokens in the metadata image. */
 import assert from 'node:assert/strict';
 import { pbkdf2Sync } from 'node:crypto';
 import { test } from 'node:test';

@@ -1,7 +1,7 @@
 /**
- * The order of a login: whatever a client sends first, second and third, nothing is served before the login has succeeded.
+ * Tests that nothing is served before authentication succeeds, in whatever order a client sends requests.
  *
- * Sequences come from seeds; a model of five lines says what each step must bring. Half of them are sent in one go.
+ * Request sequences are generated from seeds and checked against a small model. Half of them are pipelined.
  */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -45,7 +45,7 @@ const steps = [
 type Step = (typeof steps)[number];
 type State = 'new' | 'begun' | 'in' | 'over';
 
-/** What the step is answered with, an error code or null for an end without a word, and where it leads. */
+/** Returns the step's expected error code, or null if the connection closes without a response, and the next state. */
 function expected(state: State, step: Step): readonly [code: number | null, next: State] {
   if (step === 'versions') return [ErrorCode.NONE, state];
   if (step === 'create' || step === 'another API' || step === 'no request') return [null, 'over'];
@@ -78,7 +78,7 @@ function otherApi(random: Prng): number {
   return others[random.below(others.length)] ?? ApiKey.Metadata;
 }
 
-/** A request of that API, in its newest version, with a body of zeros. */
+/** Builds a request for the newest version of the API, with an all-zero body. */
 function headerOf(apiKey: number): Buffer {
   const frame = Buffer.alloc(4 + 8 + 40);
   frame.writeInt32BE(frame.length - 4, 0);
@@ -87,7 +87,7 @@ function headerOf(apiKey: number): Buffer {
   return frame;
 }
 
-/** As far as the login: what follows it is served. */
+/** Truncates the steps after the first successful authentication. */
 function beforeLoginOf(planned: readonly Step[]): readonly Step[] {
   let state: State = 'new';
   const last = planned.findIndex((step) => {

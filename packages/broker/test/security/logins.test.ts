@@ -1,4 +1,4 @@
-/** Clients that log in to a real broker, and those that fail: what they are told, and what the log says. */
+/** Tests successful and failed authentication against a real broker, including client errors and log lines. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
@@ -109,7 +109,8 @@ test('clients of Kafka 0.10 send their tokens without headers', async (context) 
     socket.write(frame(Buffer.from(token)));
     // ApiVersions v0.
     socket.write(frame(Buffer.from('00120000000000080000', 'hex')));
-    // A refusal ends the connection; otherwise the answer to ApiVersions comes, which is longer than the others together.
+    // A failure closes the connection. On success, the ApiVersions response follows, which is longer than all the others
+    // together.
     let isOver = false;
     socket.once('close', () => (isOver = true));
     while (!isOver && Buffer.concat(answers).length < 200) await Promise.race([once(socket, 'data'), once(socket, 'close')]);

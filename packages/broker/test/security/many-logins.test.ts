@@ -1,4 +1,4 @@
-/** Many logins one after the other, good and bad: those who are in go on as before, and the log stays short. */
+/** Tests that many valid and invalid logins neither stall authenticated clients nor flood the log. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { test } from 'node:test';
@@ -23,7 +23,7 @@ const settings = {
   'connection.failed.authentication.delay.ms': '10',
 };
 
-/** The outcome's error code. */
+/** Authenticates with PLAIN and returns the error code. */
 async function logIn(port: number, user: string, password: string): Promise<number | undefined> {
   const client = await RawClient.open(port);
   try {
@@ -66,10 +66,10 @@ test('hundreds of logins, most of them with wrong names, hold up nobody who is i
   await load;
 
   assert.deepEqual([outcomes.get(0), outcomes.get(58), outcomes.size], [40, 360, 2]);
-  // Half of the shortest session that a group may have.
+  // The limit is half of the minimum group session timeout.
   const longestMs = Math.max(...waits);
   assert.ok(waits.length > 20 && longestMs < 3_000, `${waits.length} records, the slowest after ${Math.round(longestMs)} ms`);
-  // All may have come within a second; the first line of the next one says how many were left out.
+  // All logins may have happened within one second. The count of omitted lines appears in the next second's first line.
   await new Promise((resolve) => setTimeout(resolve, 1_000));
   await logIn(broker.port, 'the-last-guess', 'wonder');
   const refusals = lines('"msg":"authentication failed for').filter((line) => !line.includes('"level":"debug"'));

@@ -1,4 +1,4 @@
-/** A TLS secret as Kubernetes mounts it: a directory of links, which turn to new files when the secret changes. */
+/** Tests a TLS secret mounted as in Kubernetes: a directory of symlinks that switch to new files on renewal. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * A cluster gets an authorizer while somebody writes to it: entries are made before there is one, brokers restart one after the
- * other, and the producer notices nothing. Kafka's clients hear SECURITY_DISABLED until then, as from Kafka.
+ * Tests enabling an authorizer under load. ACLs are created first, the brokers are restarted one by one, and the producer sees
+ * no errors. Until then, Kafka clients get SECURITY_DISABLED, as they would from Kafka.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -69,7 +69,7 @@ test('rights are made before there is an authorizer, and a producer goes on whil
     await running.get(id)?.broker.close();
     await start(id, { 'authorizer.class.name': 'StandardAuthorizer', 'super.users': 'User:admin' });
     await writing.until(before + 20);
-    // Whichever broker is asked, with an authorizer or without.
+    // Every broker lists the ACLs, whether or not it has an authorizer yet.
     for (const server of bootstrapServers) {
       const one = await connect(loginOf('admin', [server]));
       assert.deepEqual(await listAcls(one, {}, prepared), [allow('WRITE')]);
@@ -80,7 +80,7 @@ test('rights are made before there is an authorizer, and a producer goes on whil
   await assert.rejects(bob.send({ topic: 'orders', value: Buffer.from('x') }), /not authorized to access this topic/);
 });
 
-/** Writes one record after the other; whatever fails once rejects `until` and `stop`. */
+/** Produces records continuously. Any failure rejects `until` and `stop`. */
 function write(cluster: Cluster): { written(): number; until(count: number): Promise<void>; stop(): Promise<void> } {
   let written = 0;
   let isOver = false;

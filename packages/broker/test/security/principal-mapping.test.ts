@@ -1,4 +1,4 @@
-/** Names of clients with certificates, by the examples of KIP-371 and Kafka's documentation. */
+/** Tests mapping certificate subjects to principals, with the examples from KIP-371 and Kafka's documentation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { principalMapping } from '../../src/security/principal-mapping.ts';

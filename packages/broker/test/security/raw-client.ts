@@ -1,4 +1,4 @@
-/** A client without manners, for tests of what stands before a login: it sends any request at any time and shows what returns. */
+/** A low-level client for authentication tests. It can send any request at any time and exposes the raw responses. */
 import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -25,7 +25,7 @@ export class RawClient {
       this.#received = Buffer.concat([this.#received, chunk]);
       this.#wake();
     });
-    // Being cut off is an outcome here; 'close' follows.
+    // A disconnect is an expected outcome here, and 'close' follows.
     socket.on('error', () => undefined);
     socket.on('close', () => {
       this.#isClosed = true;
@@ -52,7 +52,7 @@ export class RawClient {
     for (const chunk of encodeRequestFrame({ schema, header, body })) this.#socket.write(chunk);
   }
 
-  /** The next answer, whole and without its length; null when the connection has ended. */
+  /** Returns the next response frame without its length prefix, or null if the connection has closed. */
   async nextFrame(): Promise<Buffer | null> {
     for (;;) {
       const end = this.#received.length < 4 ? Number.POSITIVE_INFINITY : 4 + this.#received.readInt32BE(0);
@@ -74,7 +74,7 @@ export class RawClient {
     return decodeBody(schema, version, reader);
   }
 
-  /** Everything that comes before the connection ends. */
+  /** Returns all remaining bytes once the connection closes. */
   async rest(): Promise<Buffer> {
     while (!this.#isClosed) await new Promise<void>((resolve) => (this.#wake = resolve));
     return this.#received;

@@ -1,4 +1,4 @@
-/** Logins that are renewed on a connection which goes on: when, by whom and how that is allowed. */
+/** Tests SASL re-authentication on an open connection. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { test, type TestContext } from 'node:test';
@@ -22,7 +22,7 @@ const passwords = new Map([
 ]);
 const tokenOf = (user: string): Buffer => Buffer.from(`\0${user}\0${passwords.get(user) ?? 'guess'}`);
 
-/** The logins of one connection, by a clock that the test moves. */
+/** Creates one connection's SASL state, with a manual clock. */
 function loginAt(clock: { nowMs: number }, maxReauthMs: number): SaslLogin {
   const offered: SaslMechanism = { maxReauthMs, begin: () => plainExchange(passwords) };
   return new SaslLogin({
@@ -39,7 +39,7 @@ function loginAt(clock: { nowMs: number }, maxReauthMs: number): SaslLogin {
   });
 }
 
-/** The code of the handshake, or if that goes well, of the login. */
+/** Returns the handshake's error code or, if it succeeds, that of the authentication. */
 async function logIn(login: SaslLogin, user = 'alice', mechanism = 'PLAIN'): Promise<number> {
   const { errorCode } = await login.onHandshake(mechanism, 1);
   return errorCode === ErrorCode.NONE ? (await login.onAuthenticate(tokenOf(user))).errorCode : errorCode;

@@ -1,4 +1,4 @@
-/** Certificates that take the place of others while a broker runs: good ones stay until there are others that are as good. */
+/** Tests certificate reloading: a valid certificate stays in use until an equally valid one replaces it. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -26,11 +26,11 @@ const textOf = ({ key, certificate }: IssuedCertificate, ...issuers: readonly Is
 interface Replaced {
   readonly contexts: TlsContexts;
   readonly install: (text: string, trusted?: string) => void;
-  /** Of the certificate that clients see. */
+  /** Returns the serial number of the certificate that clients see. */
   readonly shown: () => string;
 }
 
-/** Certificates of a listener in a file, or those of the port between brokers. */
+/** Installs a certificate file for a client listener or, with `isForLinks`, for the inter-broker port. */
 function installed(context: TestContext, text: string, { isForLinks = false } = {}): Replaced {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-replaced-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));

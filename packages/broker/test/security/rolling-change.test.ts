@@ -1,4 +1,4 @@
-/** A running cluster goes from open to closed by two rounds of restarts (docs/security.md), and a producer loses nothing. */
+/** Tests securing a running cluster with two rolling restarts (docs/security.md), without losing records. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -72,7 +72,7 @@ test('PLAINTEXT to SASL_SSL, brokers and clients, one restart at a time, without
   assert.ok([...acknowledged].some((value) => value.startsWith('closed')) && acknowledged.size > 20, String(acknowledged.size));
 });
 
-/** Writes one record after the other until the returned function is called, which closes the client. */
+/** Produces records continuously. Returns a function that stops producing and closes the client. */
 function produceUntil(
   cluster: Cluster,
   { name, acknowledged }: { name: string; acknowledged: Set<string> },
@@ -92,7 +92,7 @@ function produceUntil(
   };
 }
 
-/** What was acknowledged and cannot be read. */
+/** Returns the acknowledged values that cannot be consumed. */
 async function lostOf(cluster: Cluster, acknowledged: ReadonlySet<string>): Promise<string[]> {
   const consumer = new Consumer(cluster);
   consumer.assign([0, 1, 2].map((partition) => ({ topic: 'orders', partition, start: 'earliest' as const })));

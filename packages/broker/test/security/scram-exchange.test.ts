@@ -1,4 +1,4 @@
-/** SCRAM as the server sees it: the conversation of RFC 7677, and everything that a client may get wrong. */
+/** Tests the server side of SCRAM with the example from RFC 7677 and with invalid client messages. */
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { test } from 'node:test';

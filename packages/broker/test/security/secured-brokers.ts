@@ -1,4 +1,4 @@
-/** Brokers with TLS and SASL for tests: certificates made on the spot, ports that are free, lines of the log kept. */
+/** Test helpers that start brokers with TLS and SASL, using generated certificates, free ports and a captured log. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -34,11 +34,11 @@ export function tlsSettings(own = certificateOf('broker', loopback)): Record<str
 export interface Secured {
   readonly broker: Broker;
   readonly bootstrapServers: string;
-  /** Lines of its log that have the text. */
+  /** Returns the log lines that contain the text. */
   readonly lines: (text: string) => string[];
 }
 
-/** Starts one broker, which ends with the test. Rejects with the complaints about its configuration. */
+/** Starts a broker that stops when the test ends. Rejects with the validation errors if its config is invalid. */
 export async function startSecured(context: TestContext, settings: Readonly<Record<string, string>>): Promise<Secured> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-secured-'));
   const sets = { 'admin.port': '-1', 'log.dirs': directory, 'offsets.topic.num.partitions': '1', ...settings };

@@ -1,6 +1,6 @@
 /**
- * Whom a trust store lets in: as in Java, each certificate in it is an anchor, whoever signed it. What Java's PKIX refuses is
- * refused here as well (compared with JDK 17), and a certificate that has expired counts for nothing, where Java takes it.
+ * Tests which certificates a trust store accepts. As in Java, every certificate in it is a trust anchor, whoever signed it.
+ * Everything that JDK 17's PKIX rejects is rejected here too. Unlike in Java, expired anchors are also rejected.
  */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
@@ -16,7 +16,7 @@ import { TlsAcceptor } from '../../src/security/tls-acceptor.ts';
 import { TlsContexts } from '../../src/security/tls-contexts.ts';
 import { authority as root, certificateOf, days, loopback } from './secured-brokers.ts';
 
-/** Certificates, the own one first, and its key. */
+/** A certificate chain, leaf first, and the leaf's key. */
 interface Shown {
   readonly key: string;
   readonly chain: readonly string[];
@@ -85,7 +85,7 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** What a listener says to the client; empty when it is let in. */
+/** Returns the listener's reason for rejecting the client, or '' if it is accepted. */
 async function problemOfClient(contexts: TlsContexts, { key, chain }: Shown, options: ConnectionOptions): Promise<string> {
   const acceptor = new TlsAcceptor({ contexts, clientAuth: 'required', handshakeTimeoutMs: 10_000 });
   let judged: (problem: string) => void = () => undefined;
@@ -102,7 +102,7 @@ async function problemOfClient(contexts: TlsContexts, { key, chain }: Shown, opt
   return problem;
 }
 
-/** What a broker says that connects to the server; empty when it goes on. */
+/** Returns a connecting broker's reason for rejecting the server, or '' if it is accepted. */
 async function problemOfServer(contexts: TlsContexts, { key, chain }: Shown): Promise<string> {
   const server = createServer({ key, cert: chain.join('') }, (socket) => socket.on('error', () => undefined));
   const port = await listening(server);

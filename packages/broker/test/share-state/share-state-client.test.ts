@@ -1,4 +1,4 @@
-/** Questions to share coordinators: they go to the brokers that have the states, and again where it was too early. */
+/** Tests routing and retrying requests to share coordinators. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
@@ -21,7 +21,7 @@ interface Asked {
   readonly topics: readonly { readonly topicId: string; readonly partitions: readonly { readonly partition: number }[] }[];
 }
 
-/** Brokers that answer each partition with the next error code of the list, and then with success. */
+/** Creates a client whose coordinator returns the listed error codes, one per partition, and then succeeds. */
 function worldOf(errors: number[], image = imageOfTopics([orders, stateTopic])): { client: ShareStateClient; asked: number[][] } {
   const clock = new ManualClock(0, 0);
   const asked: number[][] = [];

@@ -1,4 +1,4 @@
-/** A large acknowledgement request yields to the event loop between partitions, and an ordinary one does not. */
+/** Tests that a large acknowledgement request yields to the event loop between partitions, and an ordinary one does not. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';

@@ -1,4 +1,4 @@
-/** What members reject, or get too often, goes to the group's dead-letter topic, whatever stands in the way. */
+/** Tests that rejected records reach the group's dead-letter topic, despite errors and leader changes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';

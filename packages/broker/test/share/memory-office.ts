@@ -1,4 +1,4 @@
-/** Another broker, which leads the dead-letter topic: it keeps what it is sent, or refuses it. */
+/** A fake leader of the dead-letter topic, which stores the records that it receives or returns scripted errors. */
 import assert from 'node:assert/strict';
 import { ConfigView } from '@jackdaw/metadata';
 import {
@@ -21,17 +21,17 @@ export interface Letter {
 }
 
 export class MemoryOffice {
-  /** What the next requests are answered with; then they are taken. */
+  /** The error codes for the next requests. Later requests succeed. */
   readonly errorCodes: number[] = [];
   readonly letters: Letter[] = [];
-  /** Why the letters wait. */
+  /** The reported reasons why dead-letter records are blocked. */
   readonly reasons: string[] = [];
   readonly created: string[] = [];
-  /** Of each request: producer id and first sequence number. */
+  /** The producer id and base sequence of each request. */
   readonly requests: string[] = [];
   readonly settings = new Map<string, string>();
   maxMessageBytes = 1 << 20;
-  /** What share coordinators say to leaders. */
+  /** Handles a share coordinator's reminder to a partition leader. */
   onReminder: (request: ShareAcknowledgeRequest) => object = () => assert.fail('nobody is reminded');
   #nextProducerId = 100;
 

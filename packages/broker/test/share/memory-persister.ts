@@ -1,4 +1,4 @@
-/** A share coordinator that forgets nothing and can be told to fail. */
+/** An in-memory share coordinator whose writes can be made to fail. */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { SharePartitionKey, SharePersister, ShareState, StateBatch } from '@jackdaw/share';
 
@@ -8,7 +8,7 @@ interface Kept {
 }
 
 export class MemoryPersister implements SharePersister {
-  /** What every write is answered with. */
+  /** The error code that every write returns. */
   errorCode: number = ErrorCode.NONE;
   writes = 0;
   readonly #states = new Map<string, Kept>();
@@ -37,7 +37,7 @@ export class MemoryPersister implements SharePersister {
     this.#states.clear();
   }
 
-  /** Where records wait for their dead letters. */
+  /** Yields the share partitions that have pending dead-letter records. */
   *owingLetters(): Generator<SharePartitionKey, void> {
     for (const [name, { records }] of this.#states) {
       if ([...records.values()].some(({ deliveryState }) => deliveryState === 3)) yield JSON.parse(name) as SharePartitionKey;

@@ -1,4 +1,4 @@
-/** A broker that leads one partition and serves share groups, with a clock that moves when the test says so. */
+/** A test broker that leads one partition and serves share groups, with a manual clock. */
 import { ManualClock, type Timer, type Timers } from '@jackdaw/base';
 import type { PartitionLog, ReadOptions } from '@jackdaw/log';
 import {
@@ -117,7 +117,7 @@ export class ShareBroker {
     this.services = services as BrokerServices;
   }
 
-  /** In a new epoch; null: somebody else does. */
+  /** Becomes the leader in the given epoch, or resigns if it is null. */
   lead(leaderEpoch: number | null): void {
     const log = this.#log;
     const leader = {
@@ -153,10 +153,10 @@ export class ShareBroker {
 type Fetched = ShareFetchResponseDraft['responses'][number]['partitions'][number];
 type Words = ShareFetchRequest['topics'][number]['partitions'][number]['acknowledgementBatches'];
 
-/** Its requests count the epochs of its session. */
+/** A share group member that tracks its session epoch. */
 export class TestMember {
   connection = new TestConnection();
-  /** Its quota. */
+  /** The member's client quota. */
   budget: ClientBudget | null = null;
   epoch = 0;
   readonly #services: BrokerServices;
@@ -187,12 +187,12 @@ export class TestMember {
     return (await shareAcknowledgeHandler.handle(this.#services, request, context)) as ShareAcknowledgeResponseDraft;
   }
 
-  /** What it gets of the partition; undefined when there is nothing to tell. */
+  /** Fetches and returns the partition's response, or undefined if the response omits it. */
   async fetch(change: Partial<ShareFetchRequest> = {}, words: Words = []): Promise<Fetched | undefined> {
     return (await this.ask(change, words)).responses[0]?.partitions[0];
   }
 
-  /** First and last offsets of what it gets. */
+  /** Fetches and returns the first and last offset of each acquired range. */
   async take(change: Partial<ShareFetchRequest> = {}, words: Words = []): Promise<number[][]> {
     const ranges = (await this.fetch(change, words))?.acquiredRecords ?? [];
     return ranges.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]);

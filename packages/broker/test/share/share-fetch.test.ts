@@ -1,4 +1,4 @@
-/** Members of a share group fetch and acknowledge records of one partition, by the requests that they send. */
+/** Tests ShareFetch, ShareAcknowledge and share sessions on one partition. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -7,7 +7,7 @@ import { ShareBroker, TestConnection, type TestMember } from './share-broker.ts'
 
 const accept = [1];
 
-/** A broker with ten records, and two members that have opened their sessions. */
+/** Creates a broker with ten records and two members with open sessions. */
 async function twoMembers(maxSessions?: number): Promise<{ broker: ShareBroker; one: TestMember; other: TestMember }> {
   const broker = new ShareBroker(maxSessions);
   const [one, other] = [broker.member('one'), broker.member('other')];

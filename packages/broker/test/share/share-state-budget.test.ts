@@ -1,4 +1,4 @@
-/** The total of share state on a leader, here with room for 100 acquired records. */
+/** Tests a leader's memory budget for share state, sized here for 100 acquired records. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';

@@ -1,4 +1,4 @@
-/** The limit on the idempotent producers of all logs together. */
+/** Tests the broker-wide limit on idempotent producers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limitProducers } from '../../src/storage/producer-limit.ts';

@@ -1,9 +1,9 @@
-/** Timers that fire when the test lets time pass, each at its own time. */
+/** Timers on a manual clock. Advancing the clock fires each timer at its due time. */
 import { ManualClock, type Timer, type Timers } from '@jackdaw/base';
 
 export class ManualTimers implements Timers {
   readonly clock = new ManualClock();
-  /** How many have fired. */
+  /** The number of timers that have fired. */
   fired = 0;
   readonly #pending = new Map<Timer, { readonly atMs: number; readonly callback: () => void }>();
 

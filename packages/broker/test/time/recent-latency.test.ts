@@ -1,10 +1,10 @@
-/** The percentile that slows the copying of replicas down: what it is, and how far chance can move it. */
+/** Tests the p99 estimate that paces reassignments, and its confidence interval. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { RecentLatency } from '../../src/time/recent-latency.ts';
 
-/** A bucket. */
+/** The relative width of one histogram bucket. */
 const tolerance = 1.06;
 
 function measured(durations: readonly number[]) {
@@ -13,7 +13,7 @@ function measured(durations: readonly number[]) {
   return latency.p99();
 }
 
-/** The slowest takes 1 s, the second half of that, the third a third. */
+/** Generates a long-tailed distribution: 1 s, 1/2 s, 1/3 s and so on. */
 function longTail(count: number): number[] {
   return Array.from({ length: count }, (_, i) => 1_000 / (i + 1));
 }

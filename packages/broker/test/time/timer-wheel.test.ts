@@ -1,4 +1,4 @@
-/** The wheel of waiting requests: when it calls, and how often it wakes the process. */
+/** Tests the timer wheel's accuracy and how often it wakes the process. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng, type Timer } from '@jackdaw/base';

@@ -1,4 +1,4 @@
-/** A transaction's first batch in a partition, and what comes while its coordinator is asked. */
+/** Tests a transaction's first batch in a partition, and the batches that arrive while the coordinator verifies it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Verification } from '@jackdaw/log';
@@ -9,7 +9,7 @@ import { imageOfTopics } from '../test-images.ts';
 
 const transaction = { transactionalId: 'id', mayAdd: true };
 
-/** A partition, and a coordinator that answers when the test says so. */
+/** A partition and a fake coordinator whose responses the test triggers. */
 class Scene {
   readonly batches = new FirstBatches();
   readonly settled: string[] = [];

@@ -1,4 +1,4 @@
-/** Patterns of transactional ids: RE2's, on an engine that no pattern can keep busy. */
+/** Tests transactional id patterns, which use RE2 syntax and match in linear time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { idPattern } from '../../src/transactions/id-pattern.ts';

@@ -1,4 +1,4 @@
-/** The API port: who may call it, from which pages and under which names, and what it refuses before an application sees it. */
+/** Tests the API port's authentication, CORS, Host header checks and limits. */
 import assert from 'node:assert/strict';
 import { request, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
@@ -25,7 +25,7 @@ interface Options {
 
 const { clock, scheduler: timers } = systemPlatform;
 
-/** A server with one application, which says who calls. */
+/** Starts a server with one application, which returns the caller's name. */
 async function start(context: TestContext, options: Options = {}): Promise<WebServer> {
   const cors = new Cors({ origins: [], methods: ['GET', 'POST'], ...options.cors });
   const callers = new WebCallers({
@@ -82,7 +82,7 @@ function basic(login: string): Record<string, string> {
   return { authorization: `Basic ${Buffer.from(login).toString('base64')}` };
 }
 
-/** Takes anna's password, and counts how often it is asked. */
+/** A fake login service that accepts anna's password and counts the checks. */
 function logins(): WebCallersOptions['logins'] & { checks: number; password: string } {
   return {
     checks: 0,
