@@ -45,13 +45,13 @@ async function partitionFor(version: number) {
   return { errorCode, replicaNodes, isrNodes };
 }
 
-test('Metadata 0 names only replicas that are there, and says when one is missing', async () => {
+test('Metadata v0 omits unavailable replicas and returns REPLICA_NOT_AVAILABLE', async () => {
   const { REPLICA_NOT_AVAILABLE, NONE } = ErrorCode;
   assert.deepEqual(await partitionFor(0), { errorCode: REPLICA_NOT_AVAILABLE, replicaNodes: [1], isrNodes: [1] });
   assert.deepEqual(await partitionFor(1), { errorCode: NONE, replicaNodes: [1, 2], isrNodes: [1, 2] });
 });
 
-test('Fetch below 6 says of a failed disk that the leader is elsewhere', () => {
+test('Fetch below v6 reports a storage error as NOT_LEADER_OR_FOLLOWER', () => {
   const errorOf = (version: number): number | undefined => {
     const request = { topics: [{ topic: 't', topicId, partitions: [{ partition: 0 }] }] };
     const refusal = { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage: '' };

@@ -22,12 +22,12 @@ function answer(version: number, target: { clusterId?: string | null; nodeId?: n
   return decodeWhole(apiVersionsResponse, version, encodeBody(apiVersionsResponse, version, body as never));
 }
 
-test('a client that asks in version 3 is told of no feature whose lowest level is 0, which Java 3.3 to 3.7 cannot read', () => {
+test('v3 omits features with a minimum level of 0, which Java clients 3.3 to 3.7 cannot parse', () => {
   const names = answer(3).supportedFeatures.map(({ name, minVersion }) => [name, minVersion]);
   assert.deepEqual(names, [['metadata.version', 7]]);
 });
 
-test('from version 4 on all features are told, with the levels that this build can run', () => {
+test('v4 and later report all features with their supported levels', () => {
   for (let version = 4; version <= apiVersionsResponse.versions[1]; version++) {
     const told = answer(version).supportedFeatures;
     const expected = supportedFeatures.filter(({ maxSupportedVersion }) => maxSupportedVersion > 0);
@@ -48,7 +48,7 @@ test('a feature at level 0 is not finalized', () => {
   );
 });
 
-test('a client that names another node or cluster is sent back to its bootstrap servers (KIP-1242)', () => {
+test('a mismatched node id or cluster id returns REBOOTSTRAP_REQUIRED (KIP-1242)', () => {
   assert.equal(answer(5, { clusterId: 'this', nodeId: 2 }).errorCode, ErrorCode.NONE);
   for (const target of [
     { clusterId: 'other', nodeId: 2 },
@@ -60,7 +60,7 @@ test('a client that names another node or cluster is sent back to its bootstrap 
   }
 });
 
-test('a client names both the node and the cluster, or neither', () => {
+test('the node id and cluster id must be sent together or not at all', () => {
   for (const target of [{ clusterId: 'this' }, { nodeId: 2 }, { clusterId: 'other' }, { clusterId: '' }]) {
     assert.equal(answer(5, target).errorCode, ErrorCode.INVALID_REQUEST);
   }

@@ -51,7 +51,7 @@ async function describe(groupIds: readonly string[], context = contextOf(1, limi
   return answer.groups.map(({ groupId, errorCode, members }) => [groupId, errorCode, members.length]);
 }
 
-test('a member needs READ of its group, and DESCRIBE of the topics that it names', async () => {
+test('a heartbeat requires READ on the group and DESCRIBE on the subscribed topics', async () => {
   const broker = brokerWith();
   assert.equal((await beat(broker, { subscribedTopicNames: ['orders'] })).errorCode, ErrorCode.NONE);
   assert.equal(
@@ -61,11 +61,11 @@ test('a member needs READ of its group, and DESCRIBE of the topics that it names
   assert.equal((await beat(broker, { groupId: 'secret' })).errorCode, ErrorCode.GROUP_AUTHORIZATION_FAILED);
 });
 
-test('a regular expression finds no topic that the member may not describe', async () => {
+test('a regex subscription skips topics that the member may not describe', async () => {
   assert.equal((await beat(brokerWith(), { subscribedTopicRegex: '.*' })).memberId, 'orders');
 });
 
-test('a group that reads a topic which the client may not describe is not described', async () => {
+test('describing a group fails if the client may not describe one of its topics', async () => {
   assert.deepEqual(await describe(['billing', 'secret']), [
     ['billing', ErrorCode.TOPIC_AUTHORIZATION_FAILED, 0],
     ['secret', ErrorCode.GROUP_AUTHORIZATION_FAILED, 0],
@@ -73,14 +73,14 @@ test('a group that reads a topic which the client may not describe is not descri
   assert.deepEqual(await describe(['billing'], contextOf(1)), [['billing', ErrorCode.NONE, 1]]);
 });
 
-test('without the feature level, or without consumer in its protocols, a broker has no such groups', async () => {
+test('consumer groups require the feature level and the consumer rebalance protocol', async () => {
   const off = new Map([['group.coordinator.rebalance.protocols', 'classic']]);
   for (const broker of [brokerWith(new Map(), 0), brokerWith(off)]) {
     assert.equal((await beat(broker, {})).errorCode, ErrorCode.UNSUPPORTED_VERSION);
   }
 });
 
-test('assignors are known by their names and by those of their classes', () => {
+test('assignors are recognized by short name and by Java class name', () => {
   assert.deepEqual(knownAssignors(['org.apache.kafka.coordinator.group.assignor.RangeAssignor', 'com.acme.Assignor']), ['range']);
   assert.deepEqual(knownAssignors(['com.acme.Assignor']), ['uniform', 'range']);
   assert.deepEqual(unknownAssignors(['range', 'com.acme.Assignor']), ['com.acme.Assignor']);

@@ -30,7 +30,7 @@ function describe(resources: readonly { resourceType: number; resourceName: stri
   return describeConfigsHandler.handle(broker, body, { version: 4 } as RequestContext) as Promise<DescribeConfigsResponseDraft>;
 }
 
-test('F3: groups that anybody can name are described up to a limit, the whole request is refused beyond it', async () => {
+test('F3: a request that describes more than 1,000 unconfigured groups is rejected', async () => {
   const groups = (count: number): { resourceType: number; resourceName: string }[] =>
     Array.from({ length: count }, (_, i) => ({ resourceType: configResourceTypes.group, resourceName: `g${i}` }));
   const described = await describe(groups(1_000));
@@ -39,7 +39,7 @@ test('F3: groups that anybody can name are described up to a limit, the whole re
   assert.ok(refused.results.every(({ errorCode, configs }) => errorCode === ErrorCode.INVALID_REQUEST && configs.length === 0));
 });
 
-test('F3: an error text does not repeat a long name for everything that was asked', async () => {
+test('F3: error messages do not repeat a long resource name for every resource', async () => {
   const long = 'x'.repeat(30_000);
   const resources = Array.from({ length: 100 }, (_, i) => ({ resourceType: 77, resourceName: i === 0 ? long : 'y' }));
   for (const { errorCode, errorMessage } of (await describe(resources)).results) {
@@ -48,7 +48,7 @@ test('F3: an error text does not repeat a long name for everything that was aske
   }
 });
 
-test('topics on which nothing is set are told alike, and one with a configuration of its own is not', async () => {
+test('topics without overrides share the defaults, and a topic with overrides gets its own values', async () => {
   const own = new Map([['retention.ms', '1000']]);
   const image = { topicByName: () => ({}), overridesOf: (_type: number, name: string) => (name === 'own' ? own : new Map()) };
   const broker = brokerWith(image);

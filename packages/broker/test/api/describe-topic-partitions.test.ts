@@ -32,7 +32,7 @@ async function describe(
   return (await describeTopicPartitionsHandler.handle(broker, body, context)) as DescribeTopicPartitionsResponseDraft;
 }
 
-test('pages together are all partitions of all topics, in the order of their names', async () => {
+test('paging returns every partition of every topic in name order', async () => {
   const image = imageOf({ zoo: 3, ant: 5, bee: 1 });
   const seen: string[] = [];
   let cursor: DescribeTopicPartitionsRequest['cursor'] = null;
@@ -47,7 +47,7 @@ test('pages together are all partitions of all topics, in the order of their nam
   assert.equal(pages, 5);
 });
 
-test('a topic that does not exist is an error when it was asked for, and ends no page', async () => {
+test('a requested topic that does not exist gets an error and does not end the page', async () => {
   const response = await describe(imageOf({ bee: 1 }), { topics: [{ name: 'gone' }, { name: 'bee' }, { name: 'a/b' }] });
   assert.deepEqual(
     response.topics.map(({ name, errorCode }) => [name, errorCode]),
@@ -60,12 +60,12 @@ test('a topic that does not exist is an error when it was asked for, and ends no
   assert.equal(response.nextCursor, null);
 });
 
-test('a page that is exactly full points at the next topic', async () => {
+test('an exactly full page returns a cursor to the next topic', async () => {
   const response = await describe(imageOf({ a: 2, b: 1 }), { responsePartitionLimit: 2 });
   assert.deepEqual(response.nextCursor, { topicName: 'b', partitionIndex: 0 });
 });
 
-test('a cursor must be for one of the topics that are asked for', async () => {
+test('a cursor must name one of the requested topics', async () => {
   const cursor = { topicName: 'c', partitionIndex: 0 };
   const response = await describe(imageOf({ a: 1 }), { topics: [{ name: 'a' }], cursor });
   assert.deepEqual(
@@ -74,7 +74,7 @@ test('a cursor must be for one of the topics that are asked for', async () => {
   );
 });
 
-test('a page of many topics is described some of them at a time', async () => {
+test('a page with many topics is built in time slices', async () => {
   const names = Array.from({ length: 30 }, (_none, i) => `t${String(i).padStart(2, '0')}`);
   const image = imageOf(Object.fromEntries(names.map((name) => [name, 1])));
   const clock = new ManualClock();

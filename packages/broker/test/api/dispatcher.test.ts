@@ -73,7 +73,7 @@ async function dispatch(options: { handle: () => Answer | Promise<Answer>; refus
   return { ...seen, open: dispatcher.openRequests };
 }
 
-test('F3: answers that may be large are those that carry records or all offsets of groups', () => {
+test('F3: only Fetch, OffsetFetch and ShareFetch responses count as potentially large', () => {
   const observer = {
     onResponse: () => undefined,
     onError: () => undefined,
@@ -89,19 +89,19 @@ test('F3: answers that may be large are those that carry records or all offsets 
   assert.deepEqual(large, [ApiKey.Fetch, ApiKey.OffsetFetch, ApiKey.ShareFetch]);
 });
 
-test('F9: an answer that cannot be encoded becomes an error response, and the request is counted once', async () => {
+test('F9: an unencodable response becomes an error response, and the request is counted once', async () => {
   const refuse = (): Answer => refused;
   const expected = { sent: 1, aborted: 0, errors: 1, responses: [ErrorCode.UNKNOWN_SERVER_ERROR], open: 0 };
   assert.deepEqual(await dispatch({ handle: () => unencodable, refuse }), expected);
   assert.deepEqual(await dispatch({ handle: () => Promise.resolve(unencodable), refuse }), expected);
 });
 
-test('F9: a request whose refusal cannot be encoded either ends its connection, and is counted once', async () => {
+test('F9: an unencodable error response closes the connection, and the request is counted once', async () => {
   const expected = { sent: 0, aborted: 1, errors: 2, responses: [], open: 0 };
   assert.deepEqual(await dispatch({ handle: () => unencodable, refuse: () => unencodable }), expected);
 });
 
-test('a long answer is written in slices of the event loop, and what cannot be encoded is found there too', async () => {
+test('a large response is encoded in time slices, and encoding errors are still handled', async () => {
   const topics = Array.from({ length: 20_000 }, (_none, i) => ({
     ...{ errorCode: 0, name: `orders-of-a-long-name-${i}`, topicId: zeroUuid, isInternal: false },
     partitions: [],
@@ -147,7 +147,7 @@ test('a long answer is written in slices of the event loop, and what cannot be e
   }
 });
 
-test('a producer above its quota is paused before it is answered: what it has sent ahead waits', () => {
+test('a producer over its quota is muted before the response, so pipelined requests wait', () => {
   const told: string[] = [];
   const handler = defineHandler({
     api: apis.produce,

@@ -8,7 +8,7 @@ import type { BrokerServices } from '../../src/api/broker-services.ts';
 import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 
-test('the controller is asked for a thousand elections at a time, and one answer names all', async () => {
+test('elections are forwarded in batches of 1,000 and merged into one response', async () => {
   const asked: number[] = [];
   const call = (_api: unknown, { topicPartitions }: ElectLeadersRequest): Promise<ElectLeadersResponseDraft> => {
     asked.push(topicPartitions?.length ?? -1);

@@ -9,7 +9,7 @@ import { contextOf } from './test-context.ts';
 
 const refusal = { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, errorMessage: 'a reason' };
 
-test('there is one handler for an API, and they stand in the order of their keys', () => {
+test('there is one handler per API, sorted by API key', () => {
   const keys = handlers.map(({ apiKey }) => apiKey);
   assert.deepEqual(
     keys,
@@ -17,7 +17,7 @@ test('there is one handler for an API, and they stand in the order of their keys
   );
 });
 
-test('a handler that does not say what a client must be allowed is none, and no broker starts with it', () => {
+test('a handler that does not declare its required access cannot be defined', () => {
   const forgotten = { api: apis.metadata, access: undefined as never };
   assert.throws(
     () => defineHandler({ ...forgotten, handle: () => assert.fail(), refuse: () => closeConnection }),
@@ -25,7 +25,7 @@ test('a handler that does not say what a client must be allowed is none, and no 
   );
 });
 
-test('F9: every handler can refuse every version of its API with an answer that says so', () => {
+test('F9: every handler can build an error response for every version of its API', () => {
   for (const handler of handlers) {
     const definition = apiDefinitions.get(handler.apiKey);
     assert.ok(definition !== undefined);
@@ -40,7 +40,7 @@ test('F9: every handler can refuse every version of its API with an answer that 
   }
 });
 
-test('a Produce that expects no answer and fails loses its connection, as in Kafka', () => {
+test('a failed Produce with acks=0 closes the connection, as in Kafka', () => {
   const produce = handlers.find(({ apiKey }) => apiKey === ApiKey.Produce);
   const body = { acks: 0, topicData: [], timeoutMs: 1, transactionalId: null };
   assert.equal(produce?.refuse(body, refusal, contextOf(9)), closeConnection);

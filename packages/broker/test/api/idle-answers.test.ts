@@ -45,7 +45,7 @@ async function ask<R>(apiKey: ApiKey, draft: unknown, version = apiDefinitions.g
   return decodeWhole(handler.response, version, encodeBody(handler.response, version, answer)) as R;
 }
 
-test('a request about a feature that nobody uses is told so with the error code that Kafka has for it', async () => {
+test('requests for disabled features return the same error codes as Kafka', async () => {
   const anyAcl = { resourceTypeFilter: 1, resourceNameFilter: null, principalFilter: null, hostFilter: null, operation: 1 };
   const expected: [ApiKey, unknown, string][] = [
     [ApiKey.SaslHandshake, { mechanism: 'PLAIN' }, 'ILLEGAL_SASL_STATE'],
@@ -63,7 +63,7 @@ test('a request about a feature that nobody uses is told so with the error code 
   }
 });
 
-test('filters of quotas are checked although there is nothing to find', async () => {
+test('quota filters are validated even if no quotas exist', async () => {
   const quotas = async (entityType: string, matchType: number, match: string | null): Promise<string> => {
     const components = [{ entityType, matchType, match }];
     const answer = await ask<{ errorCode: number }>(ApiKey.DescribeClientQuotas, { components, strict: true });
@@ -75,7 +75,7 @@ test('filters of quotas are checked although there is nothing to find', async ()
   assert.equal(await quotas('color', 2, null), 'UNSUPPORTED_VERSION');
 });
 
-test('users that do not exist are an error each, and new ones wait for the feature level', async () => {
+test('each unknown SCRAM user gets an error, and creating users requires the feature level', async () => {
   const { results } = await ask<DescribeUserScramCredentialsResponse>(ApiKey.DescribeUserScramCredentials, {
     users: [{ name: 'a' }, { name: 'b' }, { name: 'b' }],
   });
@@ -98,13 +98,13 @@ test('users that do not exist are an error each, and new ones wait for the featu
   assert.match(altered.results[0]?.errorMessage ?? '', /jackdaw cluster features upgrade/);
 });
 
-test('a cluster that may hold brokers of 0.1.0 moves no partitions yet', async () => {
+test('reassignments are rejected while the cluster may contain 0.1.0 brokers', async () => {
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [1, 3] }] }];
   const { errorCode } = await ask<AlterPartitionReassignmentsResponse>(ApiKey.AlterPartitionReassignments, { topics });
   assert.equal(errorName(errorCode), 'UNSUPPORTED_VERSION');
 });
 
-test('records that wait are neither listed nor changed before every broker knows them', async () => {
+test('listing or altering scheduled records requires the feature level', async () => {
   const remedy = /requires feature level jackdaw.version 2; the cluster is at 0\..* jackdaw cluster features upgrade/;
   const wanted = { topics: null, limit: 1, timeoutMs: 1_000 };
   const listed = await ask<ListScheduledRecordsResponse>(ApiKey.ListScheduledRecords, wanted);
@@ -117,13 +117,13 @@ test('records that wait are neither listed nor changed before every broker knows
   }
 });
 
-test('users are not imported before every broker knows the call', async () => {
+test('importing users requires the feature level', async () => {
   const answer = await ask<ImportUsersResponse>(ApiKey.ImportUsers, { users: [], replaces: false, validateOnly: false });
   assert.equal(errorName(answer.errorCode), 'UNSUPPORTED_VERSION');
   assert.match(answer.errorMessage ?? '', /^importing users requires feature level jackdaw.version 2; .* features upgrade$/);
 });
 
-test('a transactional producer tries again until the feature level is raised, and the log says what it waits for', async () => {
+test('transactions get a retriable error until the feature level is raised, and it is logged', async () => {
   const remedy = /requires feature level jackdaw.version 1; the cluster is at 0\..* jackdaw cluster features upgrade/;
   const transaction = { keyType: 1, key: 'id', coordinatorKeys: ['id'] };
   const { coordinators } = await ask<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction);

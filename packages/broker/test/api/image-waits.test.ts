@@ -33,14 +33,14 @@ function waitingClient(): { waiting: Promise<boolean>; leave: () => void; pass: 
   return { waiting, leave: callAll(listeners), pass: callAll(timers), listeners };
 }
 
-test('nobody waits for a topic longer than the client that has created it', async () => {
+test('the wait for a topic ends when the client disconnects', async () => {
   const { waiting, leave, listeners } = waitingClient();
   leave();
   assert.equal(await waiting, false);
   assert.equal(listeners.size, 0);
 });
 
-test('a client that stays is told when its time is over', async () => {
+test('the wait for a topic ends at its deadline', async () => {
   const { waiting, pass, listeners } = waitingClient();
   pass();
   assert.equal(await waiting, false);

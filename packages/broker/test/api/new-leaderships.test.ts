@@ -40,14 +40,14 @@ function brokerThatLeads(partitions: number) {
   return { world, produce, pass, started };
 }
 
-test('what is led proceeds at once', () => {
+test('a request for a ready leader proceeds immediately', () => {
   const { world, produce, started } = brokerThatLeads(1);
   world.logs.add(0);
   void produce('a', 0);
   assert.deepEqual(started, ['a']);
 });
 
-test('a log that is being opened is waited for, and what follows on the connection stays behind', async () => {
+test('a request waits for its log to open, and later requests on the connection queue behind it', async () => {
   const { world, produce, pass, started } = brokerThatLeads(2);
   world.logs.add(0);
   void produce('a', 0, 1);
@@ -61,7 +61,7 @@ test('a log that is being opened is waited for, and what follows on the connecti
   assert.deepEqual(started, ['a', 'b', 'c'], 'nothing waits any more');
 });
 
-test('a topic that this broker has not heard of is waited for, but not for long', async () => {
+test('a request for an unknown topic waits briefly for the metadata', async () => {
   const { world, produce, pass, started } = brokerThatLeads(1);
   world.logs.add(0);
   world.isKnown = false;
@@ -78,7 +78,7 @@ test('a topic that this broker has not heard of is waited for, but not for long'
   assert.deepEqual(started, ['a', 'b'], 'it answers that there is no such topic');
 });
 
-test('what another broker leads is not waited for', () => {
+test('a request for a partition led by another broker does not wait', () => {
   const { world, produce, started } = brokerThatLeads(1);
   world.leader = 2;
   void produce('a', 0);

@@ -20,14 +20,14 @@ const block = (producerIdStart: number) => (): Promise<Answer> =>
 const isLoading = (error: unknown): boolean =>
   error instanceof ControllerError && error.errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
 
-test('C4: ids are given once each, and whoever comes while a block is asked for waits for the same one', async () => {
+test('C4: producer ids are unique, and concurrent callers share one block request', async () => {
   const { ids, asked } = producerIds(block(1_000), block(5_000));
   assert.deepEqual(await Promise.all([ids.next(), ids.next()]), [1_000, 1_001]);
   assert.equal(asked(), 1);
   assert.deepEqual(await Promise.all([ids.next(), ids.next()]), [5_000, 5_001]);
 });
 
-test('C4: without a controller the answer is COORDINATOR_LOAD_IN_PROGRESS, and the next request asks again', async () => {
+test('C4: a controller failure returns COORDINATOR_LOAD_IN_PROGRESS, and the next request retries', async () => {
   const timeout = (): Promise<Answer> => Promise.reject(new ControllerError(ErrorCode.REQUEST_TIMED_OUT, 'it did not answer'));
   const refusal = (): Promise<Answer> =>
     Promise.resolve({ errorCode: ErrorCode.STALE_BROKER_EPOCH, producerIdStart: 0, producerIdLen: 0 });

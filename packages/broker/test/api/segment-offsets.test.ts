@@ -22,7 +22,7 @@ function ask(
   return segmentOffsets({ ...led, hosted } as unknown as LedPartition, { timestamp, maxNumOffsets }, 9_000);
 }
 
-test('the latest offset is the end, the earliest the start, and more of them are those of segments', () => {
+test('latest returns the end offset and then segment base offsets, and earliest the start offset', () => {
   assert.deepEqual(ask(-1, 1), [25]);
   assert.deepEqual(ask(-1, 3), [25, 20, 10]);
   assert.deepEqual(ask(-1, 99), [25, 20, 10, 0]);
@@ -31,20 +31,20 @@ test('the latest offset is the end, the earliest the start, and more of them are
   assert.deepEqual(ask(-1, 0), []);
 });
 
-test('a time gives the segments that were done by then', () => {
+test('a timestamp returns the segments last modified by that time', () => {
   assert.deepEqual(ask(2_000, 5), [10, 0]);
   assert.deepEqual(ask(1_999, 5), [0]);
   assert.deepEqual(ask(999, 5), []);
   assert.deepEqual(ask(9_000, 1), [25]);
 });
 
-test('an empty log begins and ends at one offset, told once', () => {
+test('an empty log returns its only offset once', () => {
   const empty = { segmentTimes: [{ baseOffset: 7, lastAppendMs: 1_000 }], logEndOffset: 7, activeSegmentBaseOffset: 7 };
   assert.deepEqual(ask(-1, 5, { log: empty, leader: { highWatermark: 7 } }), [7]);
   assert.deepEqual(ask(-2, 5, { log: empty, leader: { highWatermark: 7 } }), [7]);
 });
 
-test('the high watermark stands in for what consumers may not see; a new leader that does not know it yet says nothing', () => {
+test('offsets are capped at the high watermark, and latest is unavailable until a new leader knows it', () => {
   assert.deepEqual(ask(-1, 1, { leader: { highWatermark: 18 } }), [18]);
   assert.deepEqual(ask(-1, 3, { leader: { highWatermark: 18 } }), [18, 10]);
   assert.equal(ask(-1, 1, { leader: { highWatermark: 18, isHighWatermarkReady: false } }), null);

@@ -44,7 +44,7 @@ async function errorOf(broker: BrokerServices, name: string): Promise<string> {
 
 const settings = { 'auto.create.topics.enable': true, 'num.partitions': 7, 'default.replication.factor': 2 };
 
-test('whoever asks for a topic that does not exist begins its creation, and may have to ask again', async () => {
+test('a Metadata request for a missing topic starts its creation and returns a retriable error', async () => {
   const { broker, world } = brokerWith(settings);
   assert.equal(await errorOf(broker, 'orders'), 'UNKNOWN_TOPIC_OR_PARTITION');
   assert.equal(await errorOf(broker, 'orders'), 'UNKNOWN_TOPIC_OR_PARTITION');
@@ -53,20 +53,20 @@ test('whoever asks for a topic that does not exist begins its creation, and may 
   assert.equal(await errorOf(broker, 'orders'), 'NONE');
 });
 
-test('the topic has as many partitions and replicas as the broker says that was asked', async () => {
+test('an auto-created topic uses the partition count and replication factor of the local broker', async () => {
   const { broker, world } = brokerWith(settings);
   await errorOf(broker, 'orders');
   assert.deepEqual(world.asked, [{ name: 'orders', numPartitions: 7, replicationFactor: 2, assignments: [], configs: [] }]);
 });
 
-test('a want of brokers is no error that ends a client: it passes, and the next request tries again', async () => {
+test('too few brokers causes a retriable error, and the next request retries the creation', async () => {
   const { broker, world } = brokerWith(settings, ErrorCode.INVALID_REPLICATION_FACTOR);
   assert.equal(await errorOf(broker, 'orders'), 'UNKNOWN_TOPIC_OR_PARTITION');
   assert.equal(await errorOf(broker, 'orders'), 'UNKNOWN_TOPIC_OR_PARTITION');
   assert.equal(world.asked.length, 2);
 });
 
-test('an internal topic that cannot be created leaves its reason with the operator', async () => {
+test('a failure to create an internal topic is reported with its reason', async () => {
   const numbers = { 'offsets.topic.num.partitions': 4, 'offsets.topic.replication.factor': 3, 'offsets.topic.segment.bytes': 1 };
   const { broker } = brokerWith(numbers, ErrorCode.INVALID_REPLICATION_FACTOR);
   const refused: string[][] = [];
@@ -78,7 +78,7 @@ test('an internal topic that cannot be created leaves its reason with the operat
   assert.deepEqual(refused, [['__consumer_offsets', 'INVALID_REPLICATION_FACTOR']]);
 });
 
-test('nothing is created where the broker does not allow it, nor under a name that no topic may have', async () => {
+test('no topic is created if auto-creation is disabled or the name is invalid', async () => {
   const { broker, world } = brokerWith({ ...settings, 'auto.create.topics.enable': false });
   assert.equal(await errorOf(broker, 'orders'), 'UNKNOWN_TOPIC_OR_PARTITION');
   const allowing = brokerWith(settings);

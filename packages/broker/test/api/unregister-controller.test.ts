@@ -23,17 +23,17 @@ async function unregister(controllerId: number, quorum: object = {}): Promise<Un
   return (await unregisterControllerHandler.handle(broker, { controllerId }, context)) as UnregisterControllerResponseDraft;
 }
 
-test('a node that has no vote is no controller any more', async () => {
+test('unregistering a node that is not a voter succeeds', async () => {
   for (const id of [4, 5]) assert.equal((await unregister(id)).errorCode, ErrorCode.NONE, `node ${id}`);
 });
 
-test('a controller that votes stays one, and the answer says what to do', async () => {
+test('unregistering a voter fails with a remedy', async () => {
   const { errorCode, errorMessage } = await unregister(3);
   assert.equal(errorCode, ErrorCode.INVALID_REQUEST);
   assert.match(errorMessage ?? '', /Controller 3 is a quorum voter: remove it from the quorum/);
 });
 
-test('the active controller and an unknown id are refused in the words of Kafka', async () => {
+test('the active controller and an unknown id are rejected with the same messages as in Kafka', async () => {
   const active = await unregister(2);
   assert.deepEqual(
     [active.errorCode, active.errorMessage],
@@ -46,7 +46,7 @@ test('the active controller and an unknown id are refused in the words of Kafka'
   );
 });
 
-test('nothing is said of a controller while the quorum cannot be asked', async () => {
+test('an error from DescribeQuorum is passed on', async () => {
   const { errorCode } = await unregister(4, { errorCode: ErrorCode.NOT_CONTROLLER, topics: [] });
   assert.equal(errorCode, ErrorCode.NOT_CONTROLLER);
 });

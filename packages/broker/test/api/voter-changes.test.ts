@@ -20,21 +20,21 @@ function ask({ before, after, votes, errorCode }: { before: Voters; after: Voter
   return changeVoter({ quorum, timers }, { id: 1, votes }, answer);
 }
 
-test('a voter that is gone by the time of the answer has been removed', async () => {
+test('VOTER_NOT_FOUND counts as success if the voter was removed in the meantime', async () => {
   const { errorCode, errorMessage } = await ask({
     ...{ before: votersOf(1, 2, 3), after: votersOf(2, 3), votes: false, errorCode: ErrorCode.VOTER_NOT_FOUND },
   });
   assert.deepEqual([errorCode, errorMessage], [ErrorCode.NONE, null]);
 });
 
-test('a voter that votes by the time of the answer has been added', async () => {
+test('DUPLICATE_VOTER counts as success if the voter was added in the meantime', async () => {
   const { errorCode } = await ask({
     ...{ before: votersOf(2, 3), after: votersOf(1, 2, 3), votes: true, errorCode: ErrorCode.DUPLICATE_VOTER },
   });
   assert.equal(errorCode, ErrorCode.NONE);
 });
 
-test('who was none before, or still is one, is no such case', async () => {
+test('the error is kept if the voter set did not change', async () => {
   const unknown = { before: votersOf(2, 3), after: votersOf(2, 3), votes: false, errorCode: ErrorCode.VOTER_NOT_FOUND };
   assert.equal((await ask(unknown)).errorCode, ErrorCode.VOTER_NOT_FOUND);
   // The request named a different directory than the voter has.
@@ -45,7 +45,7 @@ test('who was none before, or still is one, is no such case', async () => {
   assert.equal((await ask(again)).errorCode, ErrorCode.DUPLICATE_VOTER);
 });
 
-test('any other refusal is passed on', async () => {
+test('any other error is passed on', async () => {
   const busy = { before: votersOf(1, 2), after: votersOf(2), votes: false, errorCode: ErrorCode.REQUEST_TIMED_OUT };
   assert.equal((await ask(busy)).errorCode, ErrorCode.REQUEST_TIMED_OUT);
 });

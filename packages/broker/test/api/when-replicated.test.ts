@@ -69,14 +69,14 @@ test('a wait ends when the last partition is replicated or has failed', async ()
   expectNothingLeft(waited);
 });
 
-test('a wait for what is replicated already leaves no listener on its connection', async () => {
+test('a wait for already replicated records leaves no listener on the connection', async () => {
   const waited = waitFor(2, { isReplicated: true });
   await waited.over;
   assert.deepEqual(waited.settled, [ErrorCode.NONE, ErrorCode.NONE]);
   expectNothingLeft(waited);
 });
 
-test('A22: at the timeout, what is replicated stays so and the rest is REQUEST_TIMED_OUT', async () => {
+test('A22: on timeout, replicated partitions succeed and the rest get REQUEST_TIMED_OUT', async () => {
   const waited = waitFor(3);
   waited.complete(1, ErrorCode.NONE);
   for (const fire of waited.timers) fire();
@@ -85,7 +85,7 @@ test('A22: at the timeout, what is replicated stays so and the rest is REQUEST_T
   expectNothingLeft(waited);
 });
 
-test('a client that is gone is not waited for until the timeout of its request', async () => {
+test('a wait ends as soon as the client disconnects', async () => {
   const waited = waitFor(2);
   for (const close of waited.closeListeners) close();
   await waited.over;

@@ -27,7 +27,7 @@ const kinds: readonly Packing[] = ['gzip', 'snappy', 'lz4', 'zstd'];
 const megabyte = 1_048_576;
 
 for (const vector of vectors) {
-  test(`${vector.codec} as others write it is read: ${vector.name}`, () => {
+  test(`${vector.codec} from another implementation is decoded: ${vector.name}`, () => {
     const content = vector.content === 'small' ? small : large;
     const compressed = Buffer.from(vector.hex, 'hex');
     assert.deepEqual(Buffer.from(inflate(vector.codec, compressed, content.length)), content);
@@ -39,7 +39,7 @@ for (const vector of vectors) {
 }
 
 for (const name of kinds) {
-  test(`${name} gives back what it was given, whatever that is`, () => {
+  test(`${name} round-trips arbitrary input`, () => {
     const repetitive = fc
       .array(fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 12 }), fc.integer({ min: 1, max: 400 })), { maxLength: 40 })
       .map((parts) => Buffer.concat(parts.flatMap(([bytes, times]) => Array.from({ length: times }, () => bytes))));
@@ -60,7 +60,7 @@ for (const name of kinds) {
     assert.ok(Buffer.from(inflate(name, compressed, long.length)).equals(long));
   });
 
-  test(`F6: a ${name} bomb is refused at the limit, without inflating what lies beyond it`, () => {
+  test(`F6: a ${name} bomb is rejected at the limit without being fully decompressed`, () => {
     const limit = megabyte;
     const bomb = bombs[name]();
     const before = process.memoryUsage();
@@ -70,13 +70,13 @@ for (const name of kinds) {
     assert.ok(growth < 24 * megabyte, `${growth} bytes were set aside for a limit of ${limit}`);
   });
 
-  test(`F6: ${name} inflates one layer only, so a bomb inside a bomb stays a value`, () => {
+  test(`F6: ${name} decompresses only one layer of a nested bomb`, () => {
     const inner = bombs[name]();
     const outer = nodeCodecs.compress(idOf(name), inner);
     assert.ok(Buffer.from(inflate(name, outer, inner.length)).equals(inner));
   });
 
-  test(`F6: damaged ${name} is sound, malformed or too large, and nothing else`, () => {
+  test(`F6: corrupt ${name} input either decodes or throws a documented error`, () => {
     const sound = Buffer.from(nodeCodecs.compress(idOf(name), large.subarray(0, 5_000)));
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(sound.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 }), (damage) => {
@@ -97,13 +97,13 @@ test('snappy and lz4 are framed as the Java client frames them', () => {
   assert.equal(lz4.readUInt32LE(lz4.length - 4), 0);
 });
 
-test('an lz4 frame with a wrong descriptor checksum is refused', () => {
+test('an lz4 frame with a wrong descriptor checksum is rejected', () => {
   const frame = Buffer.from(nodeCodecs.compress(3, small));
   frame[6] = (frame[6] as number) ^ 1;
   assert.throws(() => inflate('lz4', frame, small.length), CorruptCompressedError);
 });
 
-test('zstd by WebAssembly reads and refuses as the native one does', () => {
+test('the WebAssembly zstd codec accepts and rejects the same input as the native one', () => {
   for (const vector of vectors.filter((candidate) => candidate.codec === 'zstd')) {
     const content = vector.content === 'small' ? small : large;
     const bytes = Buffer.from(vector.hex, 'hex');
@@ -115,7 +115,7 @@ test('zstd by WebAssembly reads and refuses as the native one does', () => {
   assert.throws(() => decompressZstdByWasm(packed, { maxBytes: 1_000, bound: large.length }), DecompressedTooLargeError);
 });
 
-test('a zstd frame that declares more than the limit is refused by its header', () => {
+test('a zstd frame whose header declares more than the limit is rejected', () => {
   // Single segment, 8-byte content size of 2^40, no block needed.
   const frame = Buffer.from('28b52ffd' + 'e0' + '0000000000010000' + '010000', 'hex');
   assert.throws(() => inflate('zstd', frame, megabyte), DecompressedTooLargeError);

@@ -42,7 +42,7 @@ const options: ValidateOptions = {
 };
 const limits = { maxDecompressedBytes: 100_000 };
 
-test('a batch of any codec passes unchanged, and is turned into any other', () => {
+test('a batch of any codec is accepted unchanged or recompressed to any other codec', () => {
   for (const from of codecIds) {
     const sent = batchOf(from);
     const kept = validateBatches(sent, options);
@@ -70,7 +70,7 @@ test('batches of the Java client pass and decode', () => {
   }
 });
 
-test('an lz4 frame whose blocks may depend on each other, which Java clients refuse, is stored as one that they read', () => {
+test('an lz4 frame with dependent blocks, which Java clients reject, is recompressed', () => {
   const sent = batchOf(3);
   // Patch the frame's flags and the checksum that covers them.
   const frame = sent.subarray(61);
@@ -85,7 +85,7 @@ test('an lz4 frame whose blocks may depend on each other, which Java clients ref
   assert.deepEqual(valuesOf(result.batches), valuesOf(sent));
 });
 
-test('F6: a produced bomb of any codec is MESSAGE_TOO_LARGE', () => {
+test('F6: a decompression bomb of any codec fails with MESSAGE_TOO_LARGE', () => {
   for (const codec of codecIds) {
     const bomb = encodeBatch({ records: [{ key: null, value: Buffer.alloc(9_000_000), timestamp: nowMs }], codec }, nodeCodecs);
     const result = validateBatches(bomb, options);
@@ -97,7 +97,7 @@ test('F6: a produced bomb of any codec is MESSAGE_TOO_LARGE', () => {
   }
 });
 
-test('F6: 20,000 damaged compressed batches are refused or whole, and nothing is thrown', () => {
+test('F6: 20,000 corrupted compressed batches are rejected or valid, and never throw', () => {
   const prng = new Prng(4);
   const seeds = codecIds.map(batchOf);
   let valid = 0;
@@ -115,7 +115,7 @@ test('F6: 20,000 damaged compressed batches are refused or whole, and nothing is
   assert.ok(valid > 100 && valid < 19_000, `${valid} passed`);
 });
 
-test('the native checksum agrees with the JavaScript one, where it loads', (t) => {
+test('the native checksum, if available, matches the JavaScript one', (t) => {
   t.after(() => installNativeCrc32c(undefined));
   const bytes = Buffer.from(batchOf(1));
   const expected = [crc32c(bytes), crc32c(bytes, 7, 200), crc32c(bytes, 200, bytes.length, crc32c(bytes, 0, 200))];

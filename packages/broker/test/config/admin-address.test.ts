@@ -14,7 +14,7 @@ function addressOf(words: string, env: Record<string, string> = {}): AdminAddres
   return adminAddress(words.split(' '), { env, readFile: (path) => files[path] ?? assert.fail(path) });
 }
 
-test('the admin port is found in a file, in variables and in options, in the order of the broker', () => {
+test('the admin port is read from files, variables and flags with the same precedence as in the broker', () => {
   assert.deepEqual(addressOf(''), { host: '127.0.0.1', port: 9644, isSecure: false });
   for (const words of ['-c /b.properties', '--config /b.properties', '--config=/b.properties', '--node-id 3 -c=/b.properties']) {
     assert.equal(addressOf(words)?.port, 9700, words);
@@ -27,7 +27,7 @@ test('the admin port is found in a file, in variables and in options, in the ord
   assert.equal(addressOf('-c /off.properties'), null);
 });
 
-test('a host of its own is asked there, every address by the loopback', () => {
+test('a specific admin host is used as is, and a wildcard host becomes loopback', () => {
   assert.deepEqual(addressOf('-c /b.yaml'), { host: '10.0.0.5', port: 9701, isSecure: true });
   assert.equal(addressOf('-c /b.yaml', { JACKDAW_ADMIN_HOST: '0.0.0.0' })?.host, '127.0.0.1');
 });

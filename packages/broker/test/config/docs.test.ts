@@ -9,13 +9,13 @@ import { configurationJsonSchema, configurationMarkdown } from '../../src/config
 /** Relative to packages/broker/dist/test/config. */
 const docs = new URL('../../../../../docs/', import.meta.url);
 
-test('docs/configuration.md and its schema are what the tables say (node packages/broker/dist/src/config/docs-main.js)', () => {
+test('docs/configuration.md and its schema are up to date (node packages/broker/dist/src/config/docs-main.js)', () => {
   assert.ok(existsSync(new URL('configuration.md', docs)), 'docs/configuration.md is missing');
   assert.equal(readFileSync(new URL('configuration.md', docs), 'utf8'), configurationMarkdown());
   assert.equal(readFileSync(new URL('configuration.schema.json', docs), 'utf8'), configurationJsonSchema());
 });
 
-test('every key of the tables is documented, with a sentence', () => {
+test('every config key is documented with a complete sentence', () => {
   const text = configurationMarkdown();
   for (const key of [...brokerConfigKeys.values(), ...topicConfigKeys.values()]) {
     assert.ok(text.includes(`\n\`${key.name}\` | `), key.name);

@@ -45,7 +45,7 @@ test('a properties file is read as java.util.Properties reads it', () => {
   ]);
 });
 
-test('an entry of a properties file knows its line, a broken escape is an error', () => {
+test('properties entries record their line number, and an invalid escape is an error', () => {
   const parsed = parsePropertiesFile('a=1\\\n2\nb=3');
   assert.ok(parsed.ok);
   assert.deepEqual(
@@ -77,7 +77,7 @@ test('YAML may be nested or dotted, and keeps the text of its scalars', () => {
   assert.deepEqual(pairs(parseYamlFile('')), []);
 });
 
-test('a path of Windows in a properties file is an error that shows how to write it', () => {
+test('an unescaped Windows path in a properties file is an error that shows the fix', () => {
   for (const value of ['C:\\data\\new', '/a, D:\\kafka\\logs']) {
     const parsed = parsePropertiesFile(`node.id=1\nlog.dirs=${value}\n`);
     assert.ok(!parsed.ok);
@@ -86,13 +86,13 @@ test('a path of Windows in a properties file is an error that shows how to write
   assert.deepEqual(pairs(parsePropertiesFile('log.dirs=C:\\\\data\\\\new')), [['log.dirs', 'C:\\data\\new']]);
 });
 
-test('no-break spaces around a key, from a web page, are spaces; in a value they stay', () => {
+test('non-breaking spaces are trimmed around a key but kept inside a value', () => {
   const expected = [['broker.rack', 'a\u00a0b']];
   assert.deepEqual(pairs(parseConfigFile('c.properties', '\u00a0broker.rack\u00a0=\u00a0a\u00a0b')), expected);
   assert.deepEqual(pairs(parseConfigFile('c.yaml', 'broker.rack\u00a0:\u00a0a\u00a0b')), expected);
 });
 
-test('YAML with the line ends of any system is the same', () => {
+test('YAML accepts CR, CRLF and LF line endings', () => {
   for (const end of ['\r', '\r\n', '\n']) {
     const parsed = parseYamlFile(['node.id: 7', 'log:', '  dirs: /a', ''].join(end));
     assert.deepEqual(pairs(parsed), [
@@ -128,7 +128,7 @@ test('a file may be in UTF-8, in UTF-16 as Windows PowerShell writes it, or in L
   assert.match(binary.error, /not a text file/);
 });
 
-test('YAML that is no plain map of keys is refused with its line', () => {
+test('YAML that is not a plain map of keys is rejected', () => {
   for (const text of ['- a', 'a: &x 1\nb: *x', 'a: [{b: 1}]', 'a: 1\na: 2', '? [x]\n: 1', 'a: [', 'x']) {
     assert.equal(parseYamlFile(text).ok, false, text);
   }
@@ -137,7 +137,7 @@ test('YAML that is no plain map of keys is refused with its line', () => {
   assert.equal(parseYamlFile(deep).ok, false);
 });
 
-test('every key has a variable by the rule of the image, which leads back to the key', () => {
+test('every key round-trips through its environment variable name', () => {
   for (const name of brokerConfigKeys.keys()) {
     const [entry] = readEnvironment({ [environmentName(name)]: 'x' });
     assert.equal(entry?.name, name);
@@ -145,7 +145,7 @@ test('every key has a variable by the rule of the image, which leads back to the
   }
 });
 
-test('JACKDAW_ variables go before KAFKA_CFG_, before KAFKA_', () => {
+test('JACKDAW_ variables take precedence over KAFKA_CFG_, and those over KAFKA_', () => {
   const entries = readEnvironment({
     JACKDAW_NODE_ID: '3',
     KAFKA_CFG_NODE_ID: '2',
@@ -163,7 +163,7 @@ test('JACKDAW_ variables go before KAFKA_CFG_, before KAFKA_', () => {
   );
 });
 
-test('variables of launchers, images, clients and orchestrators are passed over', () => {
+test('variables set by launchers, images, clients and orchestrators are ignored', () => {
   const others = {
     KAFKA_HEAP_OPTS: '-Xmx1G',
     KAFKA_OPTS: 'x',
@@ -182,7 +182,7 @@ test('variables of launchers, images, clients and orchestrators are passed over'
   assert.deepEqual(readEnvironment(others), []);
 });
 
-test('aliases, short names and files of secrets lead to their keys', () => {
+test('aliases, short names and _FILE variables map to their keys', () => {
   const entries = readEnvironment({
     CLUSTER_ID: 'abc',
     JACKDAW_DURABILITY: 'page-cache',
@@ -200,7 +200,7 @@ test('aliases, short names and files of secrets lead to their keys', () => {
   );
 });
 
-test('variables behind KAFKA_ obey the rules of a properties file, into which Kafka’s images write them', () => {
+test('KAFKA_ variables follow properties file escaping, as in the Kafka images', () => {
   const valueOf = (name: string, value: string): string | undefined => readEnvironment({ [name]: value })[0]?.value;
   const cases = [
     ['PLAINTEXT://h:1,\\\n   B://h:2,\\\r\n\tC://h:3\n', 'PLAINTEXT://h:1,B://h:2,C://h:3'],
@@ -221,7 +221,7 @@ test('variables behind KAFKA_ obey the rules of a properties file, into which Ka
   );
 });
 
-test('endpoints are read with their names in capitals, IPv6 in brackets and empty hosts', () => {
+test('endpoint parsing uppercases names and accepts bracketed IPv6 and empty hosts', () => {
   const parsed = parseEndpoints(['plaintext://:9092', 'EXTERNAL://[::1]:0', 'A_B://host-1.example:65535']);
   assert.ok(parsed.ok);
   assert.deepEqual(parsed.value, [
@@ -231,7 +231,7 @@ test('endpoints are read with their names in capitals, IPv6 in brackets and empt
   ]);
 });
 
-test('endpoints and voters that are wrong say which and why', () => {
+test('invalid endpoints and voters are rejected with the reason', () => {
   const endpoints: [string[], RegExp][] = [
     [['localhost:9092'], /not of the form NAME:\/\/host:port/],
     [['A://localhost'], /"localhost" is not of the form host:port/],

@@ -42,7 +42,7 @@ test('the warning for a default quota key names the command that replaces it', (
   assert.match(loaded.warnings.join('\n'), /jackdaw quota set consume=2048 --client-defaults/);
 });
 
-test('a guard that cannot be obeyed stops the start; the message says what to do and how to start all the same', () => {
+test('an unsupported plug-in key fails startup with a remedy and an override', () => {
   for (const name of [...guardKeys.keys()].filter((key) => !warningOnly.includes(key))) {
     const refused = load({ [name]: guardingValue(name) });
     assert.ok(!refused.ok, `${name} was taken`);
@@ -59,7 +59,7 @@ test('a guard that cannot be obeyed stops the start; the message says what to do
   }
 });
 
-test('what the message says to set names all guards of the configuration', () => {
+test('the suggested jackdaw.ignored.guards value lists every configured plug-in key', () => {
   const guards = { 'create.topic.policy.class.name': 'a.B', 'listener.name.outside.ssl.engine.factory.class': 'c.D' };
   const refused = load({ ...guards, 'jackdaw.ignored.guards': 'security.providers' });
   assert.ok(!refused.ok);
@@ -69,7 +69,7 @@ test('what the message says to set names all guards of the configuration', () =>
   assert.ok(load({ ...guards, 'jackdaw.ignored.guards': value }).ok);
 });
 
-test('the classes that come with Kafka, and its defaults, guard nothing that is not guarded here', () => {
+test('the built-in Kafka classes and default values are accepted without a warning', () => {
   const kafkas = {
     'principal.builder.class': 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder',
     'ssl.engine.factory.class': 'org.apache.kafka.common.security.ssl.DefaultSslEngineFactory',
@@ -89,7 +89,7 @@ test('the classes that come with Kafka, and its defaults, guard nothing that is 
   }
 });
 
-test('variables of Kafka’s images put up guards, too', () => {
+test('plug-in keys are also detected in the environment variables of Kafka images', () => {
   for (const [variable, name] of [
     ['KAFKA_CLIENT_QUOTA_CALLBACK_CLASS', 'client.quota.callback.class'],
     ['KAFKA_BROKER_INTERCEPTOR_CLASS', 'broker.interceptor.class'],
@@ -99,7 +99,7 @@ test('variables of Kafka’s images put up guards, too', () => {
   }
 });
 
-test('no client puts up a guard that nobody keeps', () => {
+test('an unsupported plug-in cannot be set as a dynamic config', () => {
   const change = (name: string, value: string): string | null => validateBrokerConfigChange({ name, value, scope: 'broker' });
   assert.match(change('listener.name.outside.principal.builder.class', 'com.example.Ours') ?? '', /cannot run this Java plug-in/);
   assert.match(change('ssl.engine.factory.class', 'com.example.Ours') ?? '', /cannot run this Java plug-in/);

@@ -74,7 +74,7 @@ test('every broker key that is honoured is read by the broker or its controller'
   );
 });
 
-test('no broker key that is taken and ignored is read', () => {
+test('no broker key that is accepted but ignored is read', () => {
   const ignored = [...brokerConfigKeys.values()].filter(({ status, name }) => status === 'accepted' && !refusedAtStart.has(name));
   const read = ignored.filter(({ name }) => !topicConfigKeys.has(name) && readersOf(name).length > 0);
   assert.deepEqual(
@@ -83,13 +83,13 @@ test('no broker key that is taken and ignored is read', () => {
   );
 });
 
-test('a broker key is honoured exactly when the topic configuration whose default it is is', () => {
+test('a broker key has the same status as the topic config that it is the default for', () => {
   for (const key of brokerConfigKeys.values()) {
     for (const topicKey of topicKeysBehind(key.name)) assert.equal(key.status, topicKey.status, `${key.name}, ${topicKey.name}`);
   }
 });
 
-test('every topic configuration that is honoured is used by something besides the table', () => {
+test('every honoured topic config is used outside the key table', () => {
   const fields = fieldsOfTopicConfig();
   assert.ok(fields.size > 15, 'the pattern no longer finds the fields of TopicConfig');
   const others = [...sources].filter(([path]) => path !== 'metadata/src/config/topic-config.ts').map(([, text]) => text);

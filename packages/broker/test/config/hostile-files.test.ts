@@ -11,32 +11,32 @@ function errorsOf(file: 'c.yaml' | 'c.properties', text: string): readonly strin
   return loaded.errors;
 }
 
-test('YAML that nests without end is refused before a parser recurses into it', () => {
+test('deeply nested YAML is rejected before the parser recurses into it', () => {
   const staircase = Array.from({ length: 1_200 }, (_, depth) => `${' '.repeat(depth)}a:`).join('\n');
   const texts = ['['.repeat(20_000), '- '.repeat(20_000), '? '.repeat(20_000), '{a: '.repeat(20_000), staircase];
   for (const text of texts) assert.match(errorsOf('c.yaml', text).join('\n'), /c\.yaml: line \d+: the nesting is too deep/);
   assert.match(errorsOf('c.yaml', 'log: { dirs: [[a]] }').join('\n'), /line 1: log\.dirs must be a list of plain values/);
 });
 
-test('two equal keys of one YAML map are refused with the line of the second', () => {
+test('a duplicate YAML key is rejected with the line of the second occurrence', () => {
   assert.match(errorsOf('c.yaml', 'node.id: 1\nlog:\n  dirs: a\nnode.id: 2\n').join('\n'), /line 4: duplicate key node\.id/);
 });
 
-test('a file that is no configuration gets one error, which asks whether it is the right one', () => {
+test('a file with no known keys gets a single error that suggests it is the wrong file', () => {
   const text = Array.from({ length: 5_000 }, (_, i) => `some.quite.long.name.that.is.no.key.of.anybody.${i}=1`).join('\n');
   const errors = errorsOf('c.properties', text);
   assert.equal(errors.length, 1);
   assert.match(errors[0] ?? '', /c\.properties: none of its 5000 settings is a broker config .* is it the right file\?/);
 });
 
-test('a hundred mistakes are listed, and how many more there are', () => {
+test('at most 100 errors are listed, followed by a count of the rest', () => {
   const text = Array.from({ length: 5_000 }, (_, i) => `num.partitions=${i}x`).join('\n');
   const errors = errorsOf('c.properties', text);
   assert.equal(errors.length, 101);
   assert.match(errors.at(-1) ?? '', /4900 more .* is this a Jackdaw configuration/);
 });
 
-test('what goes to the terminal is one line each, without control characters and not endless', () => {
+test('errors and warnings are single lines of bounded length without control characters', () => {
   const [first = '', second = ''] = errorsOf(
     'c.properties',
     `node.id=a\\nb\\u001b[2J\\u202e\nnum.partitions=${'k'.repeat(100_000)}\n`,
@@ -52,7 +52,7 @@ test('what goes to the terminal is one line each, without control characters and
   assert.ok(loaded.warnings.join('').length < 1_000);
 });
 
-test('runs of backslashes and of openings of references are read in one pass', () => {
+test('long runs of backslashes and reference prefixes are parsed in linear time', () => {
   const read = (text: string): boolean => loadConfig({ file: 'c.properties', env: {}, readFile: () => text }).ok;
   assert.ok(read(`x=${'\\'.repeat(400_001)}y`));
   assert.ok(read(`x=${'${env:'.repeat(100_000)}`));

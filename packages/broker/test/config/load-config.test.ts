@@ -29,7 +29,7 @@ function errorsOf(keys: Record<string, string>): string {
   return loaded.errors.join('\n');
 }
 
-test('a setting that has no effect above a limit says so', () => {
+test('a value above its effective limit causes a warning', () => {
   const text = warningsOf({ 'replica.fetch.max.bytes': '10485760', 'replica.fetch.response.max.bytes': '1000000' });
   assert.equal(text, 'replica.fetch.max.bytes=10485760 is capped at 524288: followers never receive more at once');
 });
@@ -40,7 +40,7 @@ function warningsOf(keys: Record<string, string>): string {
   return loaded.warnings.join('\n');
 }
 
-test('nothing at all starts one broker that is its own quorum, without a warning', () => {
+test('an empty config yields a single-node cluster without warnings', () => {
   const loaded = load({});
   assert.ok(loaded.ok);
   const { config } = loaded;
@@ -59,7 +59,7 @@ test('nothing at all starts one broker that is its own quorum, without a warning
   assert.equal(config.metadataLogDir, config.logDirs[0]);
 });
 
-test('a flag goes before the environment, before the file, before the default', () => {
+test('precedence is flag, environment, file, default', () => {
   const files = { '/c.properties': 'num.partitions=2\nlog.retention.ms=2\nbroker.rack=r2\n' };
   const loaded = load({
     file: '/c.properties',
@@ -82,13 +82,13 @@ test('a flag goes before the environment, before the file, before the default', 
   );
 });
 
-test('a flag of its own counts like --set', () => {
+test('a dedicated flag has the same precedence as --set', () => {
   const loaded = load({ flags: new Map([['node.id', '7']]), env: { KAFKA_NODE_ID: '3' } });
   assert.ok(loaded.ok);
   assert.equal(loaded.config.nodeId, 7);
 });
 
-test('a slip in a name stops the start with the name that was meant, wherever it stands', () => {
+test('a misspelled key from any source fails startup with a suggestion', () => {
   const loaded = load({
     file: '/c.yaml',
     files: { '/c.yaml': 'log:\n  retenton.ms: 1\n' },
@@ -105,7 +105,7 @@ test('a slip in a name stops the start with the name that was meant, wherever it
   assert.match(text, /--set novalue: expected key=value/);
 });
 
-test('variables of an application that talks to Kafka are passed over, and named in one warning', () => {
+test('environment variables meant for Kafka clients are ignored and listed in one warning', () => {
   const env = {
     KAFKA_TOPIC: 'orders',
     KAFKA_GROUP_ID: 'billing',
@@ -127,12 +127,12 @@ test('variables of an application that talks to Kafka are passed over, and named
   assert.ok(!load({ env: { JACKDAW_LOG_LEVEL: 'nothing' } }).ok, 'show the config overrides for Jackdaw must be right');
 });
 
-test('no setting of a client of Kafka counts as a slip of a broker key', () => {
+test('Kafka client configs are not mistaken for misspelled broker keys', () => {
   const names = ['fetch.min.bytes', 'group.id', 'client.id', 'security.protocol', 'sasl.mechanism', 'enable.auto.commit', 'acks'];
   for (const name of names) assert.ok(load({ keys: { [name]: '1' } }).ok, name);
 });
 
-test('keys of older versions of Kafka, of ZooKeeper and of Bitnami are taken, whatever their value, and named', () => {
+test('legacy Kafka, ZooKeeper and Bitnami keys are accepted with any value and listed in a warning', () => {
   const files = {
     '/s.properties': [
       'controlled.shutdown.max.retries=3',
@@ -154,14 +154,14 @@ test('keys of older versions of Kafka, of ZooKeeper and of Bitnami are taken, wh
   assert.deepEqual(shown, { name: 'port', value: '9093', source: 'file', place: '/s.properties line 6' });
 });
 
-test('a key in other letters is taken for the one in small letters', () => {
+test('a mixed-case key is treated as its lowercase form', () => {
   const loaded = load({ keys: { 'Num.Partitions': '5' } });
   assert.ok(loaded.ok);
   assert.equal(loaded.config.view.number('num.partitions'), 5);
   assert.match(loaded.warnings.join('\n'), /^Num\.Partitions \(from --set Num\.Partitions\) is treated as num\.partitions/);
 });
 
-test('any other name is passed over with a hint where one can be given', () => {
+test('other unknown keys are ignored, with a hint where possible', () => {
   const text = warningsOf({ 'foo.bar': '1', 'retention.ms': '5' });
   assert.match(
     text,
@@ -169,7 +169,7 @@ test('any other name is passed over with a hint where one can be given', () => {
   );
 });
 
-test('quotes around a value go, a comment behind it is an error, and YAML has its own rules for both', () => {
+test('properties values lose their quotes and may not have trailing comments, unlike YAML values', () => {
   const read = (text: string): LoadedConfig => load({ file: '/c.properties', files: { '/c.properties': text } });
   const quoted = read(
     'process.roles="broker","controller"\nbroker.rack=\'r 1\'\nnum.partitions="3"\nssl.keystore.password="x"\n',
@@ -195,13 +195,13 @@ test('quotes around a value go, a comment behind it is an error, and YAML has it
   assert.equal(yaml.config.rack, 'r #1');
 });
 
-test('a file that sets nothing is told from one that says what it should', () => {
+test('a config file that sets nothing causes a warning', () => {
   const loaded = load({ file: '/c.properties', files: { '/c.properties': '# nothing yet\n\n' } });
   assert.ok(loaded.ok);
   assert.deepEqual(loaded.warnings, ['configuration file /c.properties contains no settings: using the defaults']);
 });
 
-test('a wrong value says key, value, place, limit and default', () => {
+test('the error for an invalid value includes the key, value, source, limit and default', () => {
   const loaded = load({ env: { KAFKA_LOG_SEGMENT_BYTES: '1000' } });
   assert.ok(!loaded.ok);
   assert.deepEqual(loaded.errors, [
@@ -220,7 +220,7 @@ test('a secret is read from its file and never shown', () => {
   assert.ok(!load({ file: '/none.properties' }).ok);
 });
 
-test('a password in which Kafka’s images take a backslash away is told from one that is meant so', () => {
+test('a warning is given if unescaping removes a backslash from a KAFKA_ password', () => {
   const warnings = (env: Record<string, string>): readonly string[] => {
     const loaded = load({ env });
     return loaded.ok ? loaded.warnings : loaded.errors;
@@ -276,7 +276,7 @@ test("the environment of Apache's three-broker compose example starts", () => {
   assert.match(loaded.warnings.join('\n'), /these settings have no effect.*share\.coordinator\.threads/);
 });
 
-test('zookeeper-age keys and vendor add-ons are taken, ignored and named', () => {
+test('ZooKeeper-era and vendor keys are accepted, ignored and listed in a warning', () => {
   const text = warningsOf({ 'zookeeper.connect': 'zk:2181', 'num.network.threads': '3', 'confluent.metrics.reporter': 'x' });
   assert.match(text, /zookeeper\.connect/);
   assert.match(text, /num\.network\.threads/);
@@ -292,7 +292,7 @@ test('KAFKA_CFG_ is an alias with a warning', () => {
   assert.match(loaded.warnings.join('\n'), /KAFKA_CFG_/);
 });
 
-test('0.0.0.0 is never advertised, be it written or derived', () => {
+test('0.0.0.0 is never advertised, whether explicit or derived', () => {
   assert.match(errorsOf({ 'advertised.listeners': 'PLAINTEXT://0.0.0.0:9092' }), /clients cannot connect to/);
   assert.match(errorsOf({ 'advertised.listeners': 'PLAINTEXT://[::]:9092' }), /clients cannot connect to/);
   assert.match(
@@ -301,7 +301,7 @@ test('0.0.0.0 is never advertised, be it written or derived', () => {
   );
 });
 
-test('an empty host binds everything and advertises the name of the machine', () => {
+test('an empty listener host binds all interfaces and advertises the host name', () => {
   const [listener] = configOf({ listeners: 'PLAINTEXT://:9092' }).listeners;
   assert.deepEqual(listener, {
     name: 'PLAINTEXT',
@@ -312,7 +312,7 @@ test('an empty host binds everything and advertises the name of the machine', ()
   });
 });
 
-test('an advertised listener without a host stands for the name of the machine', () => {
+test('an advertised listener without a host uses the host name', () => {
   const config = configOf({
     listeners: 'INSIDE://:9092,OUTSIDE://:9094',
     'advertised.listeners': 'INSIDE://:9092,OUTSIDE://b1.example:9094',
@@ -326,7 +326,7 @@ test('an advertised listener without a host stands for the name of the machine',
   );
 });
 
-test('advertised listeners alone are bound on every interface', () => {
+test('advertised.listeners without listeners binds all interfaces', () => {
   const config = configOf({ 'advertised.listeners': 'PLAINTEXT://b1.example:9092' });
   assert.deepEqual(config.listeners, [
     { name: 'PLAINTEXT', host: '', port: 9092, advertised: { host: 'b1.example', port: 9092 }, protocol: 'PLAINTEXT' },
@@ -353,7 +353,7 @@ test('the controller listener takes the port of its own entry among the voters',
   assert.deepEqual(config.controllerListener.advertised, { host: 'b2', port: 9200 });
 });
 
-test('without listeners, the controller listener follows the voters and its own name', () => {
+test('without listeners, the controller listener is derived from the voters and its configured name', () => {
   const alone = configOf({ 'controller.quorum.voters': '1@localhost:9093' });
   assert.deepEqual(alone.controllerListener, {
     name: 'CONTROLLER',
@@ -380,7 +380,7 @@ test('port 0 asks for a free port, for the controller listener too', () => {
   assert.equal(config.admin, null);
 });
 
-test('listeners that contradict each other or their neighbours are refused', () => {
+test('conflicting listeners are rejected', () => {
   assert.match(errorsOf({ listeners: 'A://h:9092,B://h:9092' }), /A and B both use port 9092/);
   assert.match(errorsOf({ listeners: 'A://h:9644', 'admin.host': 'h' }), /admin\.port=9644.*A already uses this port/s);
   assert.match(errorsOf({ listeners: 'CONTROLLER://h:1' }), /needs a listener for Kafka clients/);
@@ -389,12 +389,12 @@ test('listeners that contradict each other or their neighbours are refused', () 
   assert.match(errorsOf({ listeners: 'A://h:65500' }), /port 65600/);
 });
 
-test('an unknown authorizer is refused, for ignoring it would open a door', () => {
+test('an unknown authorizer is rejected, because ignoring it would disable authorization', () => {
   assert.match(errorsOf({ 'authorizer.class.name': 'x.Y' }), /only the ACL-based StandardAuthorizer is supported/);
   assert.ok(configOf({ 'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT' }));
 });
 
-test('an authorizer that would let nobody in starts with a warning that says what to set', () => {
+test('an authorizer that would deny everyone causes a warning with a remedy', () => {
   const name = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' };
   assert.match(warningsOf(name), /all requests are denied.*Set super\.users=User:/);
   assert.doesNotMatch(warningsOf({ ...name, 'super.users': 'User:admin;User:CN=ops,O=x' }), /all requests are denied/);
@@ -404,7 +404,7 @@ test('an authorizer that would let nobody in starts with a warning that says wha
   assert.match(warningsOf({ 'super.users': 'User:admin' }), /has no effect without authorizer\.class\.name/);
 });
 
-test('a quorum has 1, 3 or 5 voters, this node among them exactly when it is a controller', () => {
+test('a quorum has 1, 3 or 5 voters, and includes this node if and only if it is a controller', () => {
   assert.match(errorsOf({ 'controller.quorum.voters': '1@a:1,2@b:1' }), /2 voters are listed; a quorum must have 1, 3 or 5/);
   assert.match(errorsOf({ 'node.id': '9', 'controller.quorum.voters': '1@a:1' }), /node\.id=9 has the controller role but/);
   assert.match(errorsOf({ 'process.roles': 'broker', 'controller.quorum.voters': '1@a:1' }), /has no controller role/);
@@ -414,7 +414,7 @@ test('a quorum has 1, 3 or 5 voters, this node among them exactly when it is a c
   assert.equal(observer.controllerListener.port, 9192);
 });
 
-test('a node that is told only where the quorum is has no voters; its own address alone is a cluster of one', () => {
+test('a node with only bootstrap servers has no static voters, unless it lists only itself', () => {
   const joining = configOf({ 'controller.quorum.bootstrap.servers': 'a:9192,[::2]:9192' });
   assert.deepEqual([joining.voters, joining.bootstrapServers], [[], ['a:9192', '[::2]:9192']]);
   assert.deepEqual(
@@ -434,14 +434,14 @@ test('a node that is told only where the quorum is has no voters; its own addres
   assert.match(errorsOf({ 'controller.quorum.bootstrap.servers': '0.0.0.0:1' }), /does not specify a host/);
 });
 
-test('a controller alone has no Kafka listener', () => {
+test('a controller-only node has no Kafka listener', () => {
   const config = configOf({ 'process.roles': 'controller', 'controller.quorum.voters': '1@a:9093' });
   assert.deepEqual(config.listeners, []);
   assert.equal(config.interBrokerListenerName, null);
   assert.match(errorsOf({ 'process.roles': 'controller', listeners: 'A://h:1,CONTROLLER://h:2' }), /serves no Kafka clients/);
 });
 
-test('broker.id is another name of node.id and must not differ from it', () => {
+test('broker.id is an alias of node.id and must not differ from it', () => {
   const older = configOf({ 'broker.id': '5' });
   assert.deepEqual([older.nodeId, older.view.text('node.id')], [5, '5']);
   assert.equal(configOf({ 'node.id': '5' }).view.text('broker.id'), '5', 'tools that read the older name find it');
@@ -455,7 +455,7 @@ test('broker.id is another name of node.id and must not differ from it', () => {
   assert.equal(variable.config.nodeId, 7);
 });
 
-test('values that contradict each other are refused', () => {
+test('inconsistent values are rejected', () => {
   assert.match(errorsOf({ 'group.min.session.timeout.ms': '2000000' }), /at most group\.max\.session\.timeout\.ms/);
   assert.match(errorsOf({ 'log.retention.ms': '0' }), /-1 \(no limit\) or at least 1/);
   assert.match(errorsOf({ 'log.roll.ms': '-1' }), /at least 1/);
@@ -465,7 +465,7 @@ test('values that contradict each other are refused', () => {
   assert.match(errorsOf({ 'cluster.id': 'a b' }), /printable/);
 });
 
-test('risky choices start with a warning each', () => {
+test('each risky setting causes a warning', () => {
   assert.match(warningsOf({ 'default.replication.factor': '3' }), /exceeds the 1 broker/);
   assert.match(warningsOf({ 'min.insync.replicas': '2' }), /always fail/);
   assert.match(warningsOf({ 'jackdaw.durability': 'page-cache' }), /power failure/);

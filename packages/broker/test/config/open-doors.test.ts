@@ -18,7 +18,7 @@ function toldBy(settings: Readonly<Record<string, string>>): string {
   return lasting.join('\n');
 }
 
-test('brokers without TLS are let in only with a warning, at each start and every day', () => {
+test('allowing plaintext brokers causes a startup warning and a daily warning', () => {
   const told = toldBy({ 'jackdaw.plaintext.brokers.allowed': 'true' });
   assert.match(
     told,
@@ -26,7 +26,7 @@ test('brokers without TLS are let in only with a warning, at each start and ever
   );
 });
 
-test('so is everybody where no ACL speaks of a topic', () => {
+test('allow.everyone.if.no.acl.found causes a startup warning and a daily warning', () => {
   assert.match(
     toldBy({ ...authorizer, 'allow.everyone.if.no.acl.found': 'true' }),
     /^allow\.everyone\.if\.no\.acl\.found=true: /,
@@ -34,7 +34,7 @@ test('so is everybody where no ACL speaks of a topic', () => {
   assert.equal(toldBy(authorizer), '');
 });
 
-test('a setting that opens nothing is not warned of', () => {
+test('settings that do not weaken security cause no warning', () => {
   assert.equal(toldBy({}), '');
   assert.equal(toldBy({ 'allow.everyone.if.no.acl.found': 'true' }), '');
 });

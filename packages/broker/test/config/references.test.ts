@@ -37,7 +37,7 @@ function errorsOf(loaded: LoadedConfig): string {
   return loaded.errors.join('\n');
 }
 
-test('the value of a provider is the password, in the file, in a variable and in a flag', () => {
+test('provider references are resolved in files, variables and flags', () => {
   const env = { PW: 'right' };
   const line = (reference: string): string => `${module} user_admin="${reference}";`;
   for (const reference of ['${env:PW}', '${file:/secrets.properties:admin}', '${directory:/s:admin}']) {
@@ -48,7 +48,7 @@ test('the value of a provider is the password, in the file, in a variable and in
   }
 });
 
-test('providers are declared by the file or by variables', () => {
+test('providers can be declared in the file or in variables', () => {
   const jaas = `${jaasKey}=${module} user_admin="\${own:/secrets.properties:admin}";`;
   const className = 'org.apache.kafka.common.config.provider.FileConfigProvider';
   assert.equal(passwordOf(load([jaas, 'config.providers=own', `config.providers.own.class=${className}`])), 'right');
@@ -58,7 +58,7 @@ test('providers are declared by the file or by variables', () => {
   assert.match(errorsOf(load([jaas], { env: limited })), /allowed\.paths=\/s does not allow \/secrets\.properties/);
 });
 
-test('a reference that leads nowhere stops the start, and the message has its place', () => {
+test('an unresolvable reference fails startup with its location', () => {
   const text = errorsOf(
     load([`${jaasKey}=${module} user_admin="\${vault:secret/kafka:admin}";`, 'ssl.key.password=${env:NONE}']),
   );
@@ -69,12 +69,12 @@ test('a reference that leads nowhere stops the start, and the message has its pl
   assert.match(text, /^ssl\.key\.password \(from \/c\.properties line 5\): \$\{env:NONE\}: .* NONE is not set$/m);
 });
 
-test('what has no effect may refer to anything', () => {
+test('references in ignored keys are not resolved', () => {
   const ignored = ['confluent.license=${vault:x:y}', 'config.providers.vault.param.token=${env:NONE}', 'my.own=${a:b}'];
   assert.equal(passwordOf(load([`${jaasKey}=${module} user_admin="right";`, ...ignored])), 'right');
 });
 
-test('a secret in the wrong place is in no message', () => {
+test('a resolved secret never appears in an error message', () => {
   const env = { PW: 'hunter2-hunter2' };
   const wrong = ['num.partitions=${env:PW}', 'advertised.listeners=CLIENT://h:1,${env:PW}', 'broker.rack="${env:PW}" # x'];
   const text = errorsOf(load([`${jaasKey}=${module} user_admin="right";`, ...wrong], { env }));
@@ -87,14 +87,14 @@ test('a secret in the wrong place is in no message', () => {
   assert.doesNotMatch(later, /hunter2/);
 });
 
-test('a secret that comes from a file of its own is taken as it is', () => {
+test('a secret read from a _FILE variable is not searched for references', () => {
   const env = { KAFKA_SSL_KEY_PASSWORD_FILE: '/odd' };
   const loaded = loadConfig({ env, readFile: () => 'a${b:c}\n', hostname: 'machine' });
   assert.ok(loaded.ok);
   assert.equal(loaded.config.view.text('ssl.key.password'), 'a${b:c}');
 });
 
-test('a placeholder of a shell is told from a reference', () => {
+test('a shell-style placeholder is kept literally, with a warning', () => {
   const loaded = load([`${jaasKey}=${module} user_admin="\${ADMIN_PASSWORD}";`]);
   assert.ok(loaded.ok);
   assert.match(
@@ -104,7 +104,7 @@ test('a placeholder of a shell is told from a reference', () => {
   assert.doesNotMatch(JSON.stringify(effectiveSettings(loaded.config.view, loaded.sources)), /ADMIN_PASSWORD/);
 });
 
-test('a login file has the Java properties of KAFKA_OPTS, as in Kafka, and references', (context) => {
+test('a JAAS file resolves references and the Java properties in KAFKA_OPTS', (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-jaas-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
   const file = join(directory, 'jaas.conf');

@@ -24,7 +24,7 @@ function errorsOf(settings: Record<string, string>, env?: Record<string, string>
   return loaded.ok ? '' : loaded.errors.join('\n');
 }
 
-test('the variables of a compose file for Apache’s image, with its login file, start a broker', () => {
+test('a compose environment for the Apache image, with a JAAS file, is accepted', () => {
   const file = join(directory, 'kafka_jaas.conf');
   writeFileSync(file, `KafkaServer {\n  ${plain} username="admin" password="a" user_admin="a" user_alice="b";\n};`);
   const store = join(directory, 'broker.pem');
@@ -48,7 +48,7 @@ test('the variables of a compose file for Apache’s image, with its login file,
   assert.match(loaded.warnings.join('\n'), /traffic on CONTROLLER, port \d+, is unauthenticated/);
 });
 
-test('keys of one listener and mechanism go before common ones, also as variables', () => {
+test('listener- and mechanism-prefixed keys override general ones, also as variables', () => {
   const env = { KAFKA_LISTENER_NAME_INSIDE_PLAIN_SASL_JAAS_CONFIG: `${plain} user_x="1";` };
   const sasl = { listeners: 'INSIDE://127.0.0.1:9092', 'listener.security.protocol.map': 'INSIDE:SASL_PLAINTEXT' };
   const settings = { ...sasl, 'sasl.jaas.config': `${plain} user_y="2";`, 'connections.max.reauth.ms': '5' };
@@ -65,7 +65,7 @@ test('keys of one listener and mechanism go before common ones, also as variable
   assert.ok(!shown.includes('user_x') && !shown.includes('user_y'), 'secrets are hidden');
 });
 
-test('what cannot work stops the start, with the remedy', () => {
+test('an invalid security config fails startup with a remedy', () => {
   const sslOnly = { listeners: 'SSL://127.0.0.1:9092' };
   const sasl = { listeners: 'SASL_SSL://127.0.0.1:9092', ...tls };
   const oauth = { ...sasl, 'sasl.enabled.mechanisms': 'OAUTHBEARER', 'sasl.oauthbearer.jwks.endpoint.url': 'https://idp/keys' };
@@ -95,7 +95,7 @@ test('what cannot work stops the start, with the remedy', () => {
   assert.equal(errorsOf({ ...oauth, ...verified }), '');
 });
 
-test('what protects the links between brokers follows from both protocols', () => {
+test('inter-broker link protection is derived from the inter-broker and controller protocols', () => {
   const cases: readonly (readonly [Record<string, string>, string])[] = [
     [{}, 'none'],
     [{ 'security.inter.broker.protocol': 'SSL' }, 'certificates'],
@@ -109,7 +109,7 @@ test('what protects the links between brokers follows from both protocols', () =
   }
 });
 
-test('a console that sends passwords in the clear to other machines is told before the start', () => {
+test('a console that exposes plaintext passwords to the network causes a startup warning', () => {
   const scram = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="a" password="b";';
   const sasl = { listeners: 'SASL_SSL://127.0.0.1:9092', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256', 'sasl.jaas.config': scram };
   const open = { ...tls, ...sasl, 'security.inter.broker.protocol': 'SSL', 'admin.host': '0.0.0.0' };

@@ -36,7 +36,7 @@ async function offsetsFor(thread: ScanThread, contains: string): Promise<number[
   return (await thread.scan(request(contains), 'anna'))[0]?.found.map(({ offset }) => offset);
 }
 
-test('several people search at once, and each finds what he looks for', async (context) => {
+test('concurrent searches each get their own results', async (context) => {
   const thread = threadWith(context, systemPlatform.scheduler);
   const searches = Array.from({ length: 20 }, (_, i) => offsetsFor(thread, `RECORD 9${i + 10}`));
   assert.deepEqual(
@@ -46,7 +46,7 @@ test('several people search at once, and each finds what he looks for', async (c
   assert.equal(batch.length > 0, true, 'the bytes are still those of the caller');
 });
 
-test('damaged records are an error for those who read them, and others go on', async (context) => {
+test('a corrupt batch fails only the search that reads it', async (context) => {
   const thread = threadWith(context, systemPlatform.scheduler);
   const damaged = batch.slice();
   damaged[damaged.length - 9] = (damaged[damaged.length - 9] as number) ^ 1;
@@ -58,7 +58,7 @@ test('damaged records are an error for those who read them, and others go on', a
   assert.deepEqual(answered.status === 'fulfilled' && answered.value, [77, 770, 771, 772, 773, 774, 775, 776, 777, 778]);
 });
 
-test('what takes too long is ended, and the next search has a new thread', async (context) => {
+test('a scan that times out is aborted, and the next search gets a new thread', async (context) => {
   const due: (() => void)[] = [];
   const timers: Timers = {
     setTimer: (delayMs, callback) => {
@@ -76,7 +76,7 @@ test('what takes too long is ended, and the next search has a new thread', async
   assert.deepEqual(await next, [500]);
 });
 
-test('a light user does not wait for the rest that a heavy user has caused', async (context) => {
+test('a light user does not wait for the throttle delay that a heavy user caused', async (context) => {
   let nowMs = 0;
   // No timer fires, so a throttled task never runs.
   const timers: Timers = { setTimer: () => ({ cancel: () => undefined }) };
@@ -93,7 +93,7 @@ test('a light user does not wait for the rest that a heavy user has caused', asy
   await resting;
 });
 
-test('a broker that stops ends what is under way', async (context) => {
+test('closing the thread rejects searches in progress', async (context) => {
   const thread = threadWith(context, systemPlatform.scheduler);
   const searches = [thread.scan(request('1'), 'anna'), thread.scan(request('2'), 'anna')];
   thread.close();

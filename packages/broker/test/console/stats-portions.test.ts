@@ -25,7 +25,7 @@ function statsWith(topicCount: number, groupCount: number): BrokerStats {
   return { ...empty, version: '1', bytes: 7, topics, groups, shares };
 }
 
-test('long lists come in small messages, and are whole again at the other end', () => {
+test('long lists are split into small messages and reassembled', () => {
   for (const stats of [statsWith(1_234, 501), statsWith(0, 0), statsWith(500, 0)]) {
     const joined = new JoinedStats();
     const portions = [...portionsOf(stats, empty)];

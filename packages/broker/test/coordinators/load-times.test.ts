@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LoadTimes } from '../../src/coordinators/load-times.ts';
 
-test('load times are told for a minute', () => {
+test('load times are reported for one minute', () => {
   const times = new LoadTimes();
   assert.equal(times.stats(0), null);
   times.add(1_000, 40);

@@ -89,7 +89,7 @@ test('E2: a flipped bit in the database is corrected or stops the node, and neve
   context.diagnostic(`${files.size} files: ${JSON.stringify(outcomes)}`);
 });
 
-test('E2: worse damage to the write-ahead log stops the node, and a torn end does not', async (context) => {
+test('E2: multi-bit corruption in the write-ahead log stops the node, and a torn tail does not', async (context) => {
   const directory = temporaryDirectory(context);
   const files = await writtenFiles(directory);
   const [name, { length }] = [...files].find(([one]) => one.endsWith('.log')) ?? assert.fail();

@@ -52,7 +52,7 @@ function fill(path: string): { free: () => void } {
 
 const value = Buffer.alloc(3_000, 7);
 
-test('B10: the quorum writes on when the disk is full to the last byte, and keeps everything', async (context) => {
+test('B10: the quorum keeps writing on a completely full disk and loses nothing', async (context) => {
   const disk = smallDisk(context);
   if (disk === undefined) return;
   const directory = join(disk, 'raft');
@@ -75,7 +75,7 @@ test('B10: the quorum writes on when the disk is full to the last byte, and keep
   await again.close();
 });
 
-test('B10: once there is space the reserve is taken again, write or none: the disk may be full again soon', async (context) => {
+test('B10: the reserved space is reclaimed once the disk has room, even without a write', async (context) => {
   const disk = smallDisk(context);
   if (disk === undefined) return;
   const directory = join(disk, 'raft');
@@ -98,7 +98,7 @@ test('B10: once there is space the reserve is taken again, write or none: the di
   await db.close();
 });
 
-test('B10: when the reserve is used up, too, the write is refused as one for a full disk', async (context) => {
+test('B10: a write fails with noSpace once the reserved space is exhausted', async (context) => {
   const disk = smallDisk(context);
   if (disk === undefined) return;
   const directory = join(disk, 'raft');
@@ -112,7 +112,7 @@ test('B10: when the reserve is used up, too, the write is refused as one for a f
   await db.close();
 });
 
-test('B16: a database in which a file is damaged or missing is refused with its directory, as damage', async (context) => {
+test('B16: a corrupt or missing database file is reported as corruption, with the directory', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-level-'));
   context.after(() => rmSync(directory, { recursive: true }));
   const db = await openLevelDatabase(directory);
@@ -134,7 +134,7 @@ test('B16: a database in which a file is damaged or missing is refused with its 
   await assert.rejects(openLevelDatabase(directory), isDamage);
 });
 
-test('a table that cannot be read is a failing disk, with its file', (context) => {
+test('an unreadable table is reported as an I/O error, with the file name', (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-level-'));
   context.after(() => rmSync(directory, { recursive: true }));
   // A directory cannot be read as a file, even by root.

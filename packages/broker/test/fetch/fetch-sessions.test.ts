@@ -52,7 +52,7 @@ function planned(result: FetchPlanResult): FetchPlan {
   return result;
 }
 
-test('F11: the partitions of all sessions together are bounded, and a consumer beyond them goes without a session', () => {
+test('F11: total session partitions are bounded, and a consumer beyond the limit gets no session', () => {
   const { sessions } = newSessions();
   const first = planned(sessions.plan(requestOf({ count: maxSessionPartitions - 1 }), false, 'alice'));
   assert.ok(first.sessionId > 0);
@@ -63,7 +63,7 @@ test('F11: the partitions of all sessions together are bounded, and a consumer b
   assert.equal(sessions.partitionCount, maxSessionPartitions);
 });
 
-test('F11: sessions that nobody uses any more give way to one with many partitions', () => {
+test('F11: idle sessions are evicted to make room for a new one', () => {
   const { sessions, clock } = newSessions();
   planned(sessions.plan(requestOf({ count: maxSessionPartitions }), false, 'alice'));
   clock.advance(60_000);
@@ -73,7 +73,7 @@ test('F11: sessions that nobody uses any more give way to one with many partitio
   assert.deepEqual([sessions.size, sessions.partitionCount], [1, 1]);
 });
 
-test('F11: a session that grows past the bound is dropped, and its client asks anew', () => {
+test('F11: a session that grows past the limit is dropped with FETCH_SESSION_ID_NOT_FOUND', () => {
   const { sessions } = newSessions();
   const { sessionId } = planned(sessions.plan(requestOf({ count: 3 }), false, 'alice'));
   planned(sessions.plan(requestOf({ sessionId, sessionEpoch: 1, count: maxSessionPartitions }), false, 'alice'));
@@ -83,7 +83,7 @@ test('F11: a session that grows past the bound is dropped, and its client asks a
   assert.deepEqual([sessions.size, sessions.partitionCount], [0, 0]);
 });
 
-test('the count of remembered partitions follows sessions that forget, end, are replaced and are evicted', () => {
+test('the partition count stays correct as sessions shrink, are replaced and are evicted', () => {
   const { sessions, clock } = newSessions(2);
   const a = planned(sessions.plan(requestOf({ count: 5 }), false, 'alice')).sessionId;
   planned(sessions.plan(requestOf({ sessionId: a, sessionEpoch: 1, forget: [0, 1] }), false, 'alice'));

@@ -43,7 +43,7 @@ async function nextOffsetOf(read: ReadResult | Promise<ReadResult>): Promise<num
   return result.kind === 'data' ? result.nextOffset : -1;
 }
 
-test('a consumer that reads on gets everything once and in order, and waits only for the first read', async () => {
+test('a sequential consumer gets each record once, in order, and waits only for the first read', async () => {
   const log = fileLog();
   const ahead = new ReadAhead(handTimers());
   const offsets: number[] = [];
@@ -58,7 +58,7 @@ test('a consumer that reads on gets everything once and in order, and waits only
   assert.deepEqual(log.reads, offsets, 'each is read once');
 });
 
-test('A20: what was read before the log was cut is not given out', async () => {
+test('A20: data prefetched before a truncation is discarded', async () => {
   const log = fileLog();
   const ahead = new ReadAhead(handTimers());
   await ahead.read(log, options);
@@ -68,7 +68,7 @@ test('A20: what was read before the log was cut is not given out', async () => {
   assert.equal(read.kind === 'data' && read.chunks[0]?.[0], 1);
 });
 
-test('C8, A20: a reader gets nothing behind what it may see, nor more than it asks for', async () => {
+test('C8, A20: prefetched data respects the maximum offset and size of the read', async () => {
   for (const narrower of [{ maxOffset: 15 }, { maxBytes: 500 << 10 }]) {
     const log = fileLog();
     const ahead = new ReadAhead(handTimers());
@@ -78,7 +78,7 @@ test('C8, A20: a reader gets nothing behind what it may see, nor more than it as
   }
 });
 
-test('C9: read_committed does not get what was read without the aborted transactions', async () => {
+test('C9: read_committed does not use data prefetched without the aborted transactions', async () => {
   const log = fileLog();
   const ahead = new ReadAhead(handTimers());
   await ahead.read(log, options);
@@ -97,7 +97,7 @@ test('two consumers of one log do not share memory', async () => {
   assert.notEqual(one.chunks[0]?.buffer, other.chunks[0]?.buffer);
 });
 
-test('at most eight reads wait, and each for two seconds; then its memory is used again', async () => {
+test('at most eight prefetched reads are held, and their memory is released after two seconds', async () => {
   const timers = handTimers();
   const ahead = new ReadAhead(timers);
   const buffers = new ReadBuffers();
@@ -114,7 +114,7 @@ test('at most eight reads wait, and each for two seconds; then its memory is use
   assert.deepEqual(log.reads, [0, 10, 10]);
 });
 
-test('nothing is read ahead at the end of a log, of what is in memory, and of large requests', async () => {
+test('there is no read-ahead at the log end, for in-memory data, or for small or large requests', async () => {
   const ahead = new ReadAhead(handTimers());
   const cases = [{ maxOffset: 10 }, { maxBytes: 200 << 10 }, { maxBytes: 2 * mib }];
   for (const asked of cases) {

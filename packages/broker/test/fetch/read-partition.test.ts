@@ -54,7 +54,7 @@ function leading(leader: object): Role {
   return { kind: 'leader', leader: leader as PartitionLeader };
 }
 
-test('A20: records that were read are answered while the role lasts', async () => {
+test('A20: records are returned if the role did not change during the read', async () => {
   const { broker, finish } = slowBroker();
   const reading = readPartition(broker, wanted, budget);
   finish();
@@ -75,7 +75,7 @@ test('C8: with read_committed nothing is read at or above the last stable offset
   assert.equal((await readPartition(broker, { ...wanted, fetchOffset: 11 }, budget)).abortedTransactions, null);
 });
 
-test('A20: records that were read when the role had ended, or begun anew, are not answered', async () => {
+test('A20: records are discarded if leadership was lost or regained during the read', async () => {
   for (const next of [null, { highWatermark: 10, checkEpoch: () => ErrorCode.NONE }]) {
     const { broker, hosted, finish } = slowBroker();
     const reading = readPartition(broker, wanted, budget);
@@ -86,7 +86,7 @@ test('A20: records that were read when the role had ended, or begun anew, are no
   }
 });
 
-test('A26: a leader that is cut off calls no offset too high that another one may have (seed 7900)', async () => {
+test('A26: an isolated leader does not return OFFSET_OUT_OF_RANGE beyond its log end (seed 7900)', async () => {
   const { broker, lifecycle } = slowBroker();
   const ask = async (fetchOffset: number): Promise<number> =>
     (await readPartition(broker, { ...wanted, fetchOffset }, budget)).errorCode;
@@ -95,7 +95,7 @@ test('A26: a leader that is cut off calls no offset too high that another one ma
   assert.equal(await ask(11), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test('a follower compares leader epochs before it says that another one leads, as in Kafka', async () => {
+test('a follower checks the leader epoch before returning NOT_LEADER_OR_FOLLOWER, as in Kafka', async () => {
   const { broker, hosted } = slowBroker();
   hosted.changeRole({ kind: 'none' });
   const ask = async (currentLeaderEpoch: number): Promise<number> =>
@@ -106,7 +106,7 @@ test('a follower compares leader epochs before it says that another one leads, a
   assert.equal(await ask(6), ErrorCode.UNKNOWN_LEADER_EPOCH);
 });
 
-test('a follower in sync serves consumers up to what it knows to be committed, and nobody else does (KIP-392)', async () => {
+test('only an in-sync follower serves consumers, up to its high watermark (KIP-392)', async () => {
   const { broker, hosted, lifecycle, finish } = slowBroker();
   hosted.changeRole({ kind: 'follower', follower: { highWatermark: 5 } as PartitionFollower });
   hosted.onLeaderEnd(12);

@@ -178,7 +178,7 @@ class World {
   }
 }
 
-test('D2: a deletion of a group that an ISR too small has left open says the same now and after a change of leader', async () => {
+test('D2: a group deletion that timed out on a small ISR has the same effect after a leader change', async () => {
   const world = await World.open();
   await world.lead();
   const commit = world.commit(50);
@@ -201,7 +201,7 @@ test('D2: a deletion of a group that an ISR too small has left open says the sam
   world.service.close();
 });
 
-test('groups that could not be loaded are loaded again while the broker still leads', async () => {
+test('a failed group load is retried while the broker is still the leader', async () => {
   const world = await World.open();
   // An unparsable record: its value has an unknown version.
   const broken = { key: Buffer.from([0, 1, 0, 1, 103, 0, 1, 111, 0, 0, 0, 0]), value: Buffer.from([0, 99]), timestamp: 1 };
@@ -222,7 +222,7 @@ test('groups that could not be loaded are loaded again while the broker still le
   world.service.close();
 });
 
-test('B19: a wall clock that is days ahead for a round of expiry costs no group its offsets (D9)', async () => {
+test('B19: a temporary forward jump of the wall clock does not expire committed offsets (D9)', async () => {
   const world = await World.open({ offsetsRetentionMs: 86_400_000 });
   await world.lead();
   world.commit(5);
@@ -237,7 +237,7 @@ test('B19: a wall clock that is days ahead for a round of expiry costs no group 
   world.service.close();
 });
 
-test('the state of many groups is written anew in batches of bounded size, and nothing of it is lost', async () => {
+test('the state of many groups is rewritten in bounded batches without loss', async () => {
   const world = await World.open({ maxLogBytes: 2_000_000 });
   await world.lead();
   const metadata = 'm'.repeat(4_000);

@@ -8,7 +8,7 @@ import { imageOfTopics } from '../test-images.ts';
 
 const topicId = uuidOf(new Uint8Array(16).fill(3));
 
-test('topics get another version when one is created or its replicas move, and none when an ISR shrinks', () => {
+test('the version changes on topic creation and reassignment, but not when an ISR shrinks', () => {
   const image = imageOfTopics([{ name: 'orders', topicId, partitions: 2, replicas: [1, 2] }]);
   const topics = new GroupTopics(() => image);
   const versionAfter = (record: MetadataRecord): number => {

@@ -26,7 +26,7 @@ function fixture(): { bursts: LineBursts; lines: string[]; debug: string[]; cloc
   return { bursts: new LineBursts(logger, { clock, timers }), lines, debug, clock, fire };
 }
 
-test('a thousand leaders elected at once are ten lines and one that counts the rest', () => {
+test('a thousand simultaneous elections log ten lines and one summary', () => {
   const { bursts, lines, debug, fire } = fixture();
   for (let i = 0; i < 1_000; i++) bursts.tell('info', { partition: i }, 'leader elected');
   fire();
@@ -35,7 +35,7 @@ test('a thousand leaders elected at once are ten lines and one that counts the r
   assert.match(lines[10] ?? '', /^leader elected: further occurrences/);
 });
 
-test('kinds are counted apart, and a new second begins anew', () => {
+test('each message is counted separately, and the limit resets every second', () => {
   const { bursts, lines, debug, clock } = fixture();
   for (let i = 0; i < 10; i++) bursts.tell('info', {}, 'leader elected');
   bursts.tell('warn', {}, 'ISR shrunk');
@@ -45,7 +45,7 @@ test('kinds are counted apart, and a new second begins anew', () => {
   assert.equal(debug.length, 0);
 });
 
-test('what was counted is told when the broker stops, once', () => {
+test('the pending summary is logged once at shutdown', () => {
   const { bursts, lines, fire } = fixture();
   for (let i = 0; i < 12; i++) bursts.tell('info', {}, 'leader elected');
   bursts.end();

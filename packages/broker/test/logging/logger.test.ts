@@ -9,7 +9,7 @@ function capture(): { lines: string[]; destination: { write(line: string): void 
   return { lines, destination: { write: (line) => void lines.push(line) } };
 }
 
-test('a JSON line has its level by name, the node, the time and the fields of its child', () => {
+test('a JSON line has the level name, node id, time and child logger fields', () => {
   const { lines, destination } = capture();
   const log = createLogger({ nodeId: 7, level: 'info', format: 'json', destination });
   log.child({ component: 'raft' }).warn({ term: 3 }, 'no leader');
@@ -24,7 +24,7 @@ test('a JSON line has its level by name, the node, the time and the fields of it
   assert.match(String(record['time']), /^\d{4}-\d\d-\d\dT/);
 });
 
-test('control characters of a client are escaped in both forms, and long texts are cut', () => {
+test('client control characters are escaped in both formats, and long text is truncated', () => {
   for (const format of ['json', 'pretty'] as const) {
     const { lines, destination } = capture();
     const log = createLogger({ nodeId: 1, level: 'info', format, destination, isTerminal: false });
@@ -37,7 +37,7 @@ test('control characters of a client are escaped in both forms, and long texts a
   }
 });
 
-test('secrets do not reach a line', () => {
+test('secrets are redacted', () => {
   const { lines, destination } = capture();
   const log = createLogger({ nodeId: 1, level: 'info', format: 'json', destination });
   log.info({ password: 'hunter2', user: { token: 'hunter2', name: 'me' } }, 'login');
@@ -55,7 +55,7 @@ test('an error is written with its cause', () => {
   assert.match(String(err['stack']), /logger\.test/);
 });
 
-test('several brokers of one process log apart from each other', () => {
+test('brokers in the same process have independent loggers', () => {
   const first = capture();
   const second = capture();
   createLogger({ nodeId: 1, level: 'info', format: 'json', destination: first.destination }).info('a');
@@ -64,7 +64,7 @@ test('several brokers of one process log apart from each other', () => {
   assert.equal(second.lines.length, 0);
 });
 
-test('the text of a client is cut at its limit', () => {
+test('client text is truncated at the length limit', () => {
   assert.equal(clientText('a\u0000b'), 'a\\x00b');
   assert.equal(clientText('y'.repeat(300)).length, maxLoggedLength + 1);
 });

@@ -47,7 +47,7 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
 
 const data = encodeBatch({ records: [{ key: null, value: Buffer.from('x') }], baseOffset: 0, lastOffset: 0, leaderEpoch: 1 });
 
-test('the next leader ends what the one before it had begun to end', async () => {
+test('a new leader completes a promotion that the previous leader started', async () => {
   const first = copyOf([data]);
   first.copy.finish();
   const markers = first.log.batches.slice(1).map((batch) => readEndTxnMarker(batch));
@@ -69,7 +69,7 @@ test('the next leader ends what the one before it had begun to end', async () =>
   assert.equal(last.copy.isFinished, true);
 });
 
-test('a topic of a source that was a copy itself is not taken for one whose copy has ended', async () => {
+test('the end marker of an earlier mirror in the source topic does not finish this mirror', async () => {
   const source = copyOf([data], { topicId: other });
   source.copy.finish();
   for (const state of ['mirroring', 'finishing']) {

@@ -71,7 +71,7 @@ test('a waiting connection keeps only what it uses, so two of them cannot deadlo
   assert.deepEqual([events, pool.used], [['one granted'], 80]);
 });
 
-test('too many waiting connections cost the user with the most of them one', () => {
+test('when too many connections wait, one of the user with the most is closed', () => {
   const { events, open } = newPool(2);
   open('flood', 'holder').resize(100);
   for (const name of ['first', 'second']) open('flood', name).resize(10);

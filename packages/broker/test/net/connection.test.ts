@@ -72,7 +72,7 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-test('a request sees what those before it have done: only writes are started while others are open', async (context) => {
+test('requests run in order, and only writes overlap with earlier requests', async (context) => {
   const { client, slots } = await connected(context);
   client.write(frames(write, write, other, write, large, other));
   await until(() => slots.length === 2);
@@ -85,7 +85,7 @@ test('a request sees what those before it have done: only writes are started whi
   }
 });
 
-test('requests of one chunk beyond the limit of open ones wait for a slot', async (context) => {
+test('requests beyond the in-flight limit wait for a slot', async (context) => {
   const { client, slots } = await connected(context, { maxOpenRequests: 3 });
   client.write(frames(0, 0, 0, 0, 0));
   await until(() => slots.length === 3);
@@ -93,7 +93,7 @@ test('requests of one chunk beyond the limit of open ones wait for a slot', asyn
   assert.equal(slots.length, 4);
 });
 
-test('F3: an answer that is not read stops the next requests, and is counted until the socket is gone', async (context) => {
+test('F3: an unread response blocks further requests and is counted until the socket closes', async (context) => {
   const { client, connection, slots, memory } = await connected(context);
   client.pause();
   client.write(frames(0));
@@ -108,7 +108,7 @@ test('F3: an answer that is not read stops the next requests, and is counted unt
   await until(() => memory.usedBytes === 0);
 });
 
-test('F3: a second large answer is not begun while the first one is not taken', async (context) => {
+test('F3: a second large response is not started until the client has read the first', async (context) => {
   const { client, slots } = await connected(context, { maxQueuedResponseBytes: 100_000_000 });
   client.pause();
   client.write(frames(large, large));
@@ -119,7 +119,7 @@ test('F3: a second large answer is not begun while the first one is not taken', 
   await until(() => slots.length === 2);
 });
 
-test('an answer that is read is counted no more, and the next request is started', async (context) => {
+test('reading a response releases its memory and starts the next request', async (context) => {
   const { client, slots, memory } = await connected(context);
   client.resume();
   client.write(frames(0, 0));
@@ -129,7 +129,7 @@ test('an answer that is read is counted no more, and the next request is started
   await until(() => memory.usedBytes === 0 && slots.length === 3);
 });
 
-test('what was read from disk may be overwritten once the socket has taken it, and no sooner', async (context) => {
+test('a read buffer is reused only after the socket has written it', async (context) => {
   const { client, slots, memory } = await connected(context, { maxQueuedResponseBytes: 100_000_000 });
   client.pause();
   client.write(frames(0));
@@ -144,7 +144,7 @@ test('what was read from disk may be overwritten once the socket has taken it, a
   assert.equal(memory.buffers.take(1 << 20).buffer, bytes.buffer);
 });
 
-test('what a client had sent before it left is done in its order, but for what only asks for large answers', async (context) => {
+test('requests sent before a disconnect still run in order, except those with large responses', async (context) => {
   const { connection, client, slots, keys } = await connected(context);
   client.write(frames(large, other, large, write, write, other));
   await until(() => slots.length === 1);
@@ -161,7 +161,7 @@ test('what a client had sent before it left is done in its order, but for what o
   assert.deepEqual(keys, [large, other, write, write, other]);
 });
 
-test('what waits on a connection that the broker closes is not done', async (context) => {
+test('queued requests are dropped when the broker closes the connection', async (context) => {
   const { connection, client, slots, keys } = await connected(context);
   client.write(frames(other, other));
   await until(() => slots.length === 1);
@@ -170,7 +170,7 @@ test('what waits on a connection that the broker closes is not done', async (con
   assert.deepEqual(keys, [other]);
 });
 
-test('who waits for a connection is told its end once, also when it has ended already', async (context) => {
+test('a close listener is called once, even if added after the close', async (context) => {
   const { connection, client } = await connected(context);
   let told = 0;
   const listener = (): void => void told++;
@@ -182,7 +182,7 @@ test('who waits for a connection is told its end once, also when it has ended al
   assert.equal(told, 2);
 });
 
-test('grants shrink with what is used and never become negative', () => {
+test('memory grants shrink as usage grows and never become negative', () => {
   const memory = new ResponseMemory(systemPlatform, 100_000_000);
   const client = { owner: 'alice', close: () => undefined };
   assert.deepEqual([memory.grant(10e6), memory.grant(100e6), memory.grant(100e6)], [10e6, 22_500_000, 16_875_000]);

@@ -76,7 +76,7 @@ async function networkWith(
   return { connect, pass, refusals, served, servers, timers };
 }
 
-test('limits count for all listeners together, and a connection that is closed makes room', async () => {
+test('limits apply across all listeners, and closing a connection frees a slot', async () => {
   const { connect, refusals, served } = await networkWith({ most: () => 3, mostOf: (ip) => (ip === '10.0.0.1' ? 2 : 1) });
   const first = connect('10.0.0.1', 0);
   // The same address over an IPv6 socket.
@@ -90,7 +90,7 @@ test('limits count for all listeners together, and a connection that is closed m
   assert.equal(served.length, 4);
 });
 
-test('who connects faster than the quota of its address is closed after a pause, and others are not held up', async () => {
+test('connections above the per-IP rate are closed after a delay, without affecting other IPs', async () => {
   const { connect, pass, refusals, served } = await networkWith({ perSecondOf: (ip) => (ip === '10.0.0.1' ? 2 : null) });
   const sockets = Array.from({ length: 30 }, () => connect());
   const taken = served.length;
@@ -104,7 +104,7 @@ test('who connects faster than the quota of its address is closed after a pause,
   assert.equal(served.length, taken + 1, 'those that were closed are not served');
 });
 
-test('beyond the rate of the broker a connection waits, unless it gives up or its listener closes', async () => {
+test('connections above the broker-wide rate wait, unless they or their listener close', async () => {
   const { connect, pass, served, servers, timers } = await networkWith({ perSecond: () => 1 });
   const sockets = Array.from({ length: 20 }, () => connect());
   const taken = served.length;
@@ -120,7 +120,7 @@ test('beyond the rate of the broker a connection waits, unless it gives up or it
   assert.equal(served.length, 19);
 });
 
-test('a listener may have a number of its own, which closes no other one', async () => {
+test('a per-listener connection limit does not affect other listeners', async () => {
   const { connect, refusals } = await networkWith({}, { most: () => 2, perSecond: () => 1_000 });
   const first = connect('10.0.0.1', 2);
   connect('10.0.0.2', 2);
@@ -131,7 +131,7 @@ test('a listener may have a number of its own, which closes no other one', async
   assert.equal(connect('10.0.0.3', 2).isDestroyed, false);
 });
 
-test('a listener may have a rate of its own, which holds up no other one', async () => {
+test('a per-listener connection rate does not delay other listeners', async () => {
   const { connect, pass, served } = await networkWith({}, { most: () => 1_000, perSecond: () => 1 });
   for (let i = 0; i < 20; i++) connect('10.0.0.1', 2);
   const taken = served.length;
@@ -142,7 +142,7 @@ test('a listener may have a rate of its own, which holds up no other one', async
   assert.equal(served.length, 21);
 });
 
-test('the listener between brokers has room of its own, however many there are elsewhere', async () => {
+test('the inter-broker listener is counted separately from the other listeners', async () => {
   const own = { most: () => 1_000, perSecond: () => 1_000, isApart: true };
   const { connect, refusals, served } = await networkWith({ most: () => 30, perSecond: () => 1 }, own);
   for (let i = 0; i < 31; i++) connect('10.0.0.1', 0);
@@ -153,7 +153,7 @@ test('the listener between brokers has room of its own, however many there are e
   assert.ok(connect('10.0.0.2', 2).isDestroyed, 'it has a limit all the same');
 });
 
-test('numbers for single addresses are read, and names are refused', () => {
+test('per-IP overrides are parsed, and host names are rejected', () => {
   assert.deepEqual(
     [...(perAddressLimits('10.0.0.1:5, [::1]:7,') ?? [])],
     [

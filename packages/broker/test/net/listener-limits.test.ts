@@ -12,7 +12,7 @@ async function connected(context: TestContext, port: number): Promise<Socket> {
   return socket;
 }
 
-test('listener.name.<listener>.max.connections counts for that listener alone', async (context) => {
+test('listener.name.<listener>.max.connections applies only to that listener', async (context) => {
   const [inside = 0, outside = 0] = await freePorts(2);
   const { lines } = await startSecured(context, {
     listeners: `INSIDE://127.0.0.1:${inside},OUTSIDE://127.0.0.1:${outside}`,

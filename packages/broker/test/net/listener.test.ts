@@ -63,7 +63,7 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-test('a listener takes its port first, turns everybody away until it is opened, and keeps its limits then', async () => {
+test('a listener binds first, rejects connections until opened, and then enforces its limits', async () => {
   const { listener, refusals, closed } = listenerWith();
   await listener.listen();
   assert.ok(listener.port > 0);
@@ -83,7 +83,7 @@ test('a listener takes its port first, turns everybody away until it is opened, 
   assert.deepEqual(closed, ['the broker is shutting down']);
 });
 
-test('a port that is taken rejects with the error of the system', async () => {
+test('binding a port that is in use fails with EADDRINUSE', async () => {
   const { listener: first } = listenerWith();
   await first.listen();
   const { listener: second } = listenerWith({ port: first.port });
@@ -92,7 +92,7 @@ test('a port that is taken rejects with the error of the system', async () => {
   await first.close();
 });
 
-test('who is idle for too long by the given clock is closed when the given timer says to look', async () => {
+test('idle connections are closed by the periodic check', async () => {
   const clock = new ManualClock();
   let look = (): void => undefined;
   let delayMs = 0;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
 import { RequestTurns } from '../../src/net/request-turns.ts';
 
-test('of twenty requests that come at once, each turn begins what takes 8 ms, in their order', () => {
+test('simultaneous requests start in order, with 8 ms of work per turn', () => {
   const clock = new ManualClock(1_000);
   const deferred: (() => void)[] = [];
   const turns = new RequestTurns({ clock, scheduler: { defer: (callback) => void deferred.push(callback) } });

@@ -12,7 +12,7 @@ function settlingAfter(patienceMs: number) {
   return { settling: new FirstSettling(clock, patienceMs), pass: (ms: number) => (nowMs += ms) };
 }
 
-test('a broker that has started is ready once the cluster has settled, and stays so', () => {
+test('a broker becomes ready once the cluster has settled, and stays ready', () => {
   const { settling, pass } = settlingAfter(60_000);
   assert.deepEqual(
     settling.report(fine, () => unsettled),
@@ -23,7 +23,7 @@ test('a broker that has started is ready once the cluster has settled, and stays
   assert.equal(settling.report(fine, () => unsettled).isOk, true);
 });
 
-test('a cluster that never settles keeps a broker from being ready for a limited time, from when it serves', () => {
+test('if the cluster never settles, a broker becomes ready a timeout after it starts serving', () => {
   const { settling, pass } = settlingAfter(60_000);
   const joining = { isOk: false, reasons: ['the broker is joining the cluster'] };
   assert.deepEqual(
@@ -38,6 +38,6 @@ test('a cluster that never settles keeps a broker from being ready for a limited
   assert.equal(settling.report(fine, () => unsettled).isOk, true);
 });
 
-test('without a patience nothing is waited for', () => {
+test('with a timeout of zero, readiness does not wait for the cluster', () => {
   assert.equal(settlingAfter(0).settling.report(fine, () => assert.fail('asked')).isOk, true);
 });

@@ -14,7 +14,7 @@ function report(partitions: { isr: number[]; replicas?: number[]; addingReplicas
   return settledReport({ ready, image, nodeId: 1, minIsrOf: () => 2, voterIds: [1, 2, 3], unreached: [], ...more });
 }
 
-test('many partitions are counted, and the first of them named', () => {
+test('many partitions are reported as a count with the first few names', () => {
   const { isOk, reasons } = report(Array.from({ length: 1_000 }, () => ({ isr: [2, 3] })));
   assert.equal(isOk, false);
   assert.deepEqual(reasons, [
@@ -23,7 +23,7 @@ test('many partitions are counted, and the first of them named', () => {
   ]);
 });
 
-test('replicas that a move is bringing are not waited for, and single replicas only named', () => {
+test('replicas being added are ignored, and single-replica partitions cause only a warning', () => {
   const { isOk, warnings } = report([
     { replicas: [2, 3, 4, 1], addingReplicas: [1], isr: [2, 3, 4] },
     { replicas: [2], isr: [2] },
@@ -32,7 +32,7 @@ test('replicas that a move is bringing are not waited for, and single replicas o
   assert.deepEqual(warnings, ['1 partition(s) interrupted whenever a broker that hosts them restarts: t-1']);
 });
 
-test('a voter that is not reached takes the one that could be spared', () => {
+test('an unreachable voter leaves the quorum with no voter to spare', () => {
   assert.deepEqual(report([], { unreached: [3] }).reasons, [
     'the quorum cannot lose another voter while 1 of 3 voters is down: 3',
   ]);

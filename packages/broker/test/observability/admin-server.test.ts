@@ -67,7 +67,7 @@ function ask(server: AdminServer, path: string, options: Asked = {}): Promise<An
   });
 }
 
-test('a free port is taken and /metrics is answered with its type', async (context) => {
+test('the server binds a free port and serves /metrics with its content type', async (context) => {
   const server = await start(context);
   assert.ok(server.port > 0);
   const answer = await ask(server, '/metrics?x=1');
@@ -83,7 +83,7 @@ test('HEAD has the headers of GET and no body', async (context) => {
   assert.equal(answer.headers['content-length'], '16');
 });
 
-test('a broker that is not ready says why, and is live all the same', async (context) => {
+test('a broker that is not ready reports the reason and is still live', async (context) => {
   const server = await start(context, { isReady: () => ({ isOk: false, reasons: ['broker 1 is fenced'] }) });
   const ready = await ask(server, '/health/ready');
   assert.equal(ready.status, 503);
@@ -92,7 +92,7 @@ test('a broker that is not ready says why, and is live all the same', async (con
   assert.equal((await ask(server, '/health/started')).status, 200);
 });
 
-test('anything else is refused in JSON', async (context) => {
+test('unknown paths, other methods and request bodies are rejected', async (context) => {
   const server = await start(context);
   const unknown = await ask(server, '/__proto__');
   assert.equal(unknown.status, 404);
@@ -115,7 +115,7 @@ function applicationWith(text: string, options: { prefix?: string; maxConnection
   };
 }
 
-test('each application gets the paths that it takes, and has its own limit of connections', async (context) => {
+test('each application handles its own paths and has its own connection limit', async (context) => {
   const full = applicationWith('subjects', { prefix: '/subjects', maxConnections: 0 });
   const server = await start(context, {
     applications: [full, applicationWith('schemas', { prefix: '/schemas' }), applicationWith('page')],
@@ -128,7 +128,7 @@ test('each application gets the paths that it takes, and has its own limit of co
   assert.match(refused.body, /the application of subjects has reached its limit of 0 connections/);
 });
 
-test('the address itself is the console for browsers, and lists the paths for machines', async (context) => {
+test('the root path serves the console to browsers and a path list to other clients', async (context) => {
   const page = applicationWith('<p>');
   const server = await start(context, { applications: [page] });
   for (const accept of [
@@ -148,7 +148,7 @@ test('the address itself is the console for browsers, and lists the paths for ma
   assert.equal((await ask(server, '/app.js', { accept: '*/*' })).body, '<p>', 'the rest is the console’s');
 });
 
-test('a failing source is status 500, told to the log and not to the client', async (context) => {
+test('a failing metrics source returns 500, and the error is logged but not exposed', async (context) => {
   const errors: unknown[] = [];
   const failing = { contentType: 'text/plain', page: () => Promise.reject(new Error('secret path')) };
   const server = await start(context, { metrics: failing, onError: (error) => errors.push(error) });
@@ -158,7 +158,7 @@ test('a failing source is status 500, told to the log and not to the client', as
   assert.equal(errors.length, 1);
 });
 
-test('a page that fails in its middle ends the connection, so that nobody takes it for whole', async (context) => {
+test('a failure in the middle of a page resets the connection', async (context) => {
   const errors: unknown[] = [];
   const parts = function* (): Generator<string> {
     yield 'a'.repeat(100_000);
@@ -171,7 +171,7 @@ test('a page that fails in its middle ends the connection, so that nobody takes 
   assert.equal((await ask(server, '/health/live')).status, 200);
 });
 
-test('a long page is made no faster than it is read, and one reader does not wait for another', async (context) => {
+test('a long page is generated with backpressure, and a slow reader blocks no other', async (context) => {
   let written = 0;
   const partCount = 1_000;
   const parts = function* (): Generator<string> {
@@ -191,7 +191,7 @@ test('a long page is made no faster than it is read, and one reader does not wai
   assert.equal(whole.body.length, partCount * 64 * 1024);
 });
 
-test('a broker whose admin port nobody has chosen steps aside for the one that has it', async (context) => {
+test('a broker whose default admin port is in use picks a nearby one', async (context) => {
   const first = await start(context);
   const options = { metrics: { contentType: '', page: () => pageOf([]) }, onError: () => {} };
   const health = () => ({ isOk: true, reasons: [] });
@@ -208,7 +208,7 @@ test('a broker whose admin port nobody has chosen steps aside for the one that h
   assert.equal((await ask(second, '/health/live')).status, 200);
 });
 
-test('a port that is taken is an error of the start, and closing frees it', async (context) => {
+test('startup fails if the port is in use, and closing the server frees its port', async (context) => {
   const first = await start(context);
   await assert.rejects(start(context, { port: first.port }), { code: 'EADDRINUSE' });
   const second = await startAdminServer({
@@ -224,7 +224,7 @@ test('a port that is taken is an error of the start, and closing frees it', asyn
   await start(context, { port: second.port });
 });
 
-test('connections that say nothing keep probes out no longer than a request may take', async (context) => {
+test('idle connections cannot block probes for longer than the request timeout', async (context) => {
   const server = await start(context, { requestTimeoutMs: 100 });
   const silent = Array.from({ length: 64 }, () => connect(server.port, server.host));
   context.after(() => silent.forEach((socket) => socket.destroy()));

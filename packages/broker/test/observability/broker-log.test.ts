@@ -24,7 +24,7 @@ function header(apiKey: number, apiVersion: number) {
   return { apiKey, apiVersion, correlationId: 1, clientId: 'billing' };
 }
 
-test('a client that is too old for the record format is told with the versions that work, once in five seconds', () => {
+test('a client too old for the record format is logged with working versions, once per five seconds', () => {
   const { log, lines, clock } = fixture();
   log.onRejected(connection, 'Produce v2 is not supported; the supported versions are 3 to 13', header(ApiKey.Produce, 2));
   log.onRejected(connection, 'Fetch v3 is not supported; the supported versions are 4 to 18', header(ApiKey.Fetch, 3));
@@ -38,7 +38,7 @@ test('a client that is too old for the record format is told with the versions t
   assert.equal(lines.length, 2);
 });
 
-test('what holds up the event loop is told when clients notice it, the same work once in five seconds', () => {
+test('noticeable event-loop stalls are logged once per five seconds for each cause', () => {
   const { log, lines, clock } = fixture();
   const stall = { work: 'GET /metrics', heldMs: 150.4, computingMs: 100, garbageMs: 20, diskMs: 0, waitingMs: 30.4 };
   for (const heldMs of [150.4, 160, 99]) log.onStall({ ...stall, heldMs });
@@ -57,7 +57,7 @@ test('what holds up the event loop is told when clients notice it, the same work
   );
 });
 
-test('no other refused request is taken for that of an old client', () => {
+test('other rejected requests are not attributed to an old client', () => {
   const { log, lines, clock } = fixture();
   const others = [header(ApiKey.Produce, 3), header(ApiKey.Fetch, 99), header(ApiKey.CreateTopics, 1), header(999, 0), null];
   for (const one of others) {
@@ -67,7 +67,7 @@ test('no other refused request is taken for that of an old client', () => {
   assert.deepEqual(new Set(lines.map(({ message }) => message)), new Set(['request rejected, connection closed']));
 });
 
-test('what is dangerous as long as it lasts is told every day, until the log ends', () => {
+test('persistent config warnings are logged daily until shutdown', () => {
   const lines: string[] = [];
   const logger = { warn: (_fields: object, message: string) => lines.push(message) } as unknown as Logger;
   const due: { readonly delayMs: number; readonly callback: () => void; isCancelled: boolean }[] = [];

@@ -173,7 +173,7 @@ async function pageOf(options: Partial<MetricsOptions> = {}, feed: (metrics: Bro
   }
 }
 
-test('the page has the names of the dashboards with the numbers of the sources', async () => {
+test('the page exposes the source values under the names that dashboards use', async () => {
   const lines = new Set((await pageOf()).split('\n'));
   for (const line of [
     'kafka_server_brokertopicmetrics_messagesin_total 15',
@@ -223,7 +223,7 @@ test('the page has the names of the dashboards with the numbers of the sources',
   }
 });
 
-test('series of the whole cluster and of a leader come from one broker only', async () => {
+test('cluster-wide and leader-only series are exposed by only one broker', async () => {
   const page = await pageOf();
   assert.ok(!/^kafka_brokers /m.test(page));
   assert.ok(!page.includes('kafka_cluster_partition_replicascount{topic="orders",partition="1"}'));
@@ -243,7 +243,7 @@ test('every line of the page is a comment or a sample, and no family comes twice
   assert.ok(page.includes('process_cpu_seconds_total'));
 });
 
-test('a scrape does not count twice what it reads again, and soon after it gets the same page', async () => {
+test('repeated scrapes do not double-count, and a quick second scrape gets the cached page', async () => {
   let messagesIn = 10;
   const growing: MetricSources = {
     ...sources,
@@ -260,7 +260,7 @@ test('a scrape does not count twice what it reads again, and soon after it gets 
   cached.close();
 });
 
-test('what a source does not know is not told as 0', async () => {
+test('unknown values are omitted instead of reported as 0', async () => {
   const page = await pageOf({ sources: { ...sources, raft: () => null } });
   assert.ok(!/^kafka_server_raftmetrics_current_leader /m.test(page));
 });
@@ -290,7 +290,7 @@ test('requests are counted by version and error, with their quantiles in millise
   assert.match(page, /jackdaw_request_duration_seconds_count\{api="Produce"\} 100\n/);
 });
 
-test('quantiles of requests are those of the last minutes: a broker that is slow now does not look fast', () => {
+test('request quantiles cover only the last few minutes', () => {
   const manual = new ManualClock();
   const requests = new RequestMetrics(manual);
   const answer = (count: number, ms: number): void => {
@@ -310,7 +310,7 @@ test('quantiles of requests are those of the last minutes: a broker that is slow
   assert.equal([...requests.apis()][0]?.sinceStart.count, 100_101);
 });
 
-test('the page names who has held up the event loop, also while the last page was made', async () => {
+test('the page attributes event-loop stalls, including those of the previous scrape', async () => {
   const followers: LoopFollower[] = [];
   const loop = { follow: (follower: LoopFollower) => void followers.push(follower) } as unknown as LoopWatch;
   const metrics = new BrokerMetrics({
@@ -335,7 +335,7 @@ test('the page names who has held up the event loop, also while the last page wa
   metrics.close();
 });
 
-test('a page with ten thousand topics leaves the event loop to others, all the time', async () => {
+test('a page with ten thousand topics is generated in short time slices', async () => {
   const [counts] = [...sources.topics()];
   const many = Array.from({ length: 10_000 }, (_none, i) => ({ ...(counts as TopicCounters), topic: `topic-${i}` }));
   // Each clock read advances the time by 0.1 ms.
@@ -357,7 +357,7 @@ test('a page with ten thousand topics leaves the event loop to others, all the t
   assert.ok(longestMs < 10, `others had to wait for ${longestMs} ms`);
 });
 
-test('auto stops telling of single partitions above its limit, on does not', async () => {
+test('perPartition=auto omits partition metrics above its limit, and on does not', async () => {
   const many = Array.from({ length: maxAutoPartitions + 1 }, (_, partition) => partitionStats(partition, true));
   const crowded = { ...sources, partitions: () => many };
   assert.ok(!(await pageOf({ sources: crowded })).includes('kafka_log_log_size{'));

@@ -14,7 +14,7 @@ for (const [what, work, pieces] of [
   ['one piece of work', 'long', 1],
   ['many short pieces in one turn', 'short', 100],
 ] as const) {
-  test(`a watch that rests finds a stall of ${what}`, { timeout: 120_000 }, async (context) => {
+  test(`a sleeping monitor detects a stall caused by ${what}`, { timeout: 120_000 }, async (context) => {
     const stalls: Stall[] = [];
     const watch = new LoopWatch();
     context.after(watch.follow({ onStall: (stall) => stalls.push(stall) }));

@@ -58,7 +58,7 @@ class FakeLoop {
 
 const nothing = { computingMs: 0, garbageMs: 0, diskMs: 0, waitingMs: 0 };
 
-test('a long turn is told with the name of the work that ran longest in it', () => {
+test('a stall is attributed to the work that ran longest in it', () => {
   const loop = new FakeLoop();
   loop.run('Produce', 1);
   loop.run('Metadata', 30);
@@ -71,7 +71,7 @@ test('a long turn is told with the name of the work that ran longest in it', () 
   assert.deepEqual(loop.lags, [30, 0]);
 });
 
-test('one that begins right after a look is told as whole as one that begins before the next', () => {
+test('a stall is measured in full wherever it starts between two samples', () => {
   for (const idleMs of [0, 10, 20]) {
     const loop = new FakeLoop();
     loop.idle(idleMs);
@@ -90,7 +90,7 @@ test('many short turns are no stall, however busy the loop is', () => {
   assert.deepEqual(loop.settled(), []);
 });
 
-test('work without a name is counted all the same, and what has waited gives its name afterwards', () => {
+test('unnamed work is counted, and asynchronous work can be named afterward', () => {
   const loop = new FakeLoop();
   loop.compute(40);
   loop.look();
@@ -110,7 +110,7 @@ test('work without a name is counted all the same, and what has waited gives its
   );
 });
 
-test('a timer is called by its source until something inside has a name, and the outermost name stays', () => {
+test('a timer is named by its source unless it runs named work, and the outermost name wins', () => {
   const loop = new FakeLoop();
   const unnamed = loop.detector.begin(() => loop.idle(1));
   loop.compute(30);
@@ -127,7 +127,7 @@ test('a timer is called by its source until something inside has a name, and the
   );
 });
 
-test('garbage collection, slow disks and waiting for a CPU are told apart from computing', () => {
+test('garbage collection, disk waits and CPU waits are separated from computing', () => {
   const loop = new FakeLoop();
   const outer = loop.detector.begin('CreateTopics');
   const collectedMs = loop.nowMs;
@@ -142,7 +142,7 @@ test('garbage collection, slow disks and waiting for a CPU are told apart from c
   assert.deepEqual(loop.settled(), [expected]);
 });
 
-test('a machine that does not wake the loop up in time is a stall of nobody', () => {
+test('a late wake-up by the operating system is reported as an unnamed stall', () => {
   const loop = new FakeLoop();
   loop.idle(320);
   loop.look();

@@ -25,7 +25,7 @@ async function outcomeOf(maxDescriptors: number): Promise<string[]> {
   return outcomes;
 }
 
-test('F11: connections that would take the last file descriptors are turned away, and it is said why', async () => {
+test('F11: connections that would use reserved file descriptors are rejected with a reason', async () => {
   assert.deepEqual(await outcomeOf(10), [
     'more than 8 files and sockets are open, and the remaining descriptors are reserved for files (ulimit -n)',
   ]);
@@ -33,7 +33,7 @@ test('F11: connections that would take the last file descriptors are turned away
   assert.deepEqual(await outcomeOf(Number.POSITIVE_INFINITY), ['accepted']);
 });
 
-test('F11: sealed segments that stay open leave room for those that are written to, however few descriptors there are', () => {
+test('F11: idle open segments leave file descriptors for active segments at any limit', () => {
   for (const maxDescriptors of [256, 700, 1024, 20_000, 1_048_576, Number.POSITIVE_INFINITY]) {
     const reserved = reservedForFiles(maxDescriptors);
     assert.ok(idleSegmentLimit(maxDescriptors) <= reserved / 2, `${maxDescriptors}`);
@@ -53,7 +53,7 @@ function listenOn(host: string, port: number): Promise<BoundServer> {
   return createTcpNetwork(100_000).listen({ host, port, backlog: 5, onSocket, onAcceptError: () => undefined });
 }
 
-test('a listener on a name is reached at every address of the name', async () => {
+test('a listener on a host name accepts connections on all its addresses', async () => {
   const server = await listenOn('localhost', 0);
   for (const address of await addressesOfLocalhost()) {
     const socket = connect(server.port, address);
@@ -63,7 +63,7 @@ test('a listener on a name is reached at every address of the name', async () =>
   await server.close();
 });
 
-test('a port that is taken at one address of a name is taken, and nothing stays bound', async (context) => {
+test('binding a host name fails and rolls back if one of its addresses is in use', async (context) => {
   const last = (await addressesOfLocalhost()).at(-1) ?? '127.0.0.1';
   const other = await listenOn(last, 0);
   context.after(() => other.close());

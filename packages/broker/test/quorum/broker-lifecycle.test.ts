@@ -6,7 +6,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { BrokerLifecycle, type BrokerLifecycleOptions } from '../../src/quorum/broker-lifecycle.ts';
 import { controllerApis } from '../../src/quorum/controller-apis.ts';
 
-test('F12: a stop that no controller can answer ends at once, and what it had asked is no failure afterwards', async () => {
+test('F12: a shutdown without a quorum ends immediately, and its pending calls are not logged as failures', async () => {
   const asked: ((error: Error) => void)[] = [];
   const failures: string[] = [];
   const controller = {
@@ -124,7 +124,7 @@ const duplicate = { errorCode: ErrorCode.DUPLICATE_BROKER_REGISTRATION, brokerEp
 const stale = { errorCode: ErrorCode.STALE_BROKER_EPOCH, isFenced: true };
 const well = { errorCode: ErrorCode.NONE, isFenced: false };
 
-test('E13: a broker that was replaced takes no records, waits for as long as it must, and comes back', async () => {
+test('E13: a replaced broker rejects writes, keeps retrying registration, and rejoins', async () => {
   const life = new Life();
   life.lifecycle.start();
   await life.pass(500);
@@ -142,7 +142,7 @@ test('E13: a broker that was replaced takes no records, waits for as long as it 
   life.lifecycle.stop();
 });
 
-test('E13: a process that never served gives up when another one keeps the id for two sessions', async () => {
+test('E13: a new process exits if another one holds its id for two session timeouts', async () => {
   const life = new Life();
   life.registration = duplicate;
   life.lifecycle.start();
@@ -152,7 +152,7 @@ test('E13: a process that never served gives up when another one keeps the id fo
   assert.equal(life.events.at(-1), 'NodeIdTakenError');
 });
 
-test('A26: a process that stood still takes no records before a controller has answered, or none has for a session', async () => {
+test('A26: after a process pause, writes are rejected until a heartbeat succeeds or a session passes', async () => {
   const life = new Life();
   life.lifecycle.start();
   await life.pass(500);
@@ -171,7 +171,7 @@ test('A26: a process that stood still takes no records before a controller has a
   life.lifecycle.stop();
 });
 
-test('A26: a controller that is away makes no broker refuse records', async () => {
+test('A26: an unavailable controller does not make a broker reject writes', async () => {
   const life = new Life();
   life.lifecycle.start();
   await life.pass(500);

@@ -25,7 +25,7 @@ const sinceLaterLevels = new Set([
   'updateRaftVoter',
 ]);
 
-test('brokers of 0.1.0 understand every call to the controller that is made before the feature level is raised', () => {
+test('controller calls made before a feature upgrade use versions that 0.1.0 supports', () => {
   const old = Object.entries(controllerApis).filter(([name]) => !sinceLaterLevels.has(name));
   const versions = Object.fromEntries(old.map(([name, { apiVersion }]) => [name, apiVersion]));
   assert.deepEqual(versions, {

@@ -45,7 +45,7 @@ function clientWith(local: () => Promise<Uint8Array>): { client: ControllerClien
   return { client, pass };
 }
 
-test('B19: a heartbeat to the controller of its own node, which waits for the disks of others, ends in time', async () => {
+test('B19: a call to a local controller that is blocked on replication times out', async () => {
   const late: (() => void)[] = [];
   const { client, pass } = clientWith(() => new Promise((_, reject) => late.push(() => reject(new Error('too late')))));
   const outcome = client.call(api, { brokerId: 2 }, 300).catch((error: unknown) => error);
@@ -64,7 +64,7 @@ test('B19: a heartbeat to the controller of its own node, which waits for the di
   assert.equal(late.length, 1);
 });
 
-test('the controller of its own node answers without the network', async () => {
+test('a local controller is called without the network', async () => {
   const answer = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null };
   const { client } = clientWith(() => Promise.resolve(encodeBody(api.response, api.apiVersion, answer)));
   assert.deepEqual({ ...(await client.call(api, { brokerId: 2 }, 300)) }, answer);

@@ -66,7 +66,7 @@ function startController(): { driver: ControllerDriver; quorum: Quorum; metadata
   return { driver, quorum, metadata, clock };
 }
 
-test("E11: from its Raft node's step-down on a controller decides nothing, though the disk is still busy with it", async () => {
+test('E11: a controller makes no decisions once its Raft node steps down, even before that is on disk', async () => {
   const { driver, quorum } = startController();
   assert.ok(driver.isActive);
   assert.ok(quorum.proposed.length > 0, 'the first records of the cluster');
@@ -82,7 +82,7 @@ test("E11: from its Raft node's step-down on a controller decides nothing, thoug
   driver.close();
 });
 
-test('E11: a controller that leads again without having been told of the gap begins anew from what is committed', () => {
+test('E11: a controller re-elected without seeing its step-down restarts from the committed state', () => {
   const { driver, quorum, metadata } = startController();
   const first = driver.active;
   quorum.term = 3;
@@ -94,7 +94,7 @@ test('E11: a controller that leads again without having been told of the gap beg
   driver.close();
 });
 
-test('E11: while its Raft node hands the lead over a controller decides nothing, and goes on when that has failed', async () => {
+test('E11: a controller pauses during a leadership transfer and resumes if the transfer fails', async () => {
   const { driver, quorum } = startController();
   const first = driver.active;
   quorum.transferringTo = 2;

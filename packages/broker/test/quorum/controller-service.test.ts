@@ -81,34 +81,34 @@ function openStream(service: ControllerService, brokerEpoch: number): () => void
   return () => events.onEnd({ reason: 'reset', isRefused: false });
 }
 
-test('E13: a new controller fences a broker at once when nothing listens there, or another process', async () => {
+test('E13: a new controller immediately fences a broker whose port is closed or has another process', async () => {
   assert.deepEqual((await lookFor(['refused'])).broken, [{ brokerId: 2, isGone: true }]);
   assert.deepEqual((await lookFor([{ ...there, incarnationId: 'other' }])).broken, [{ brokerId: 2, isGone: true }]);
 });
 
-test('F10: a broker that stays silent is treated as one whose stream broke, not left for a whole session', async () => {
+test('F10: an unresponsive broker is treated as disconnected without waiting for its session timeout', async () => {
   const { broken, asked, pauses } = await lookFor(['failed']);
   assert.deepEqual([broken, asked, pauses], [[{ brokerId: 2, isGone: false }], 4, 4]);
 });
 
-test('F10: a broker that answers after a stall, or whose controller is none any more, is left alone', async () => {
+test('F10: a broker is not fenced if it responds after a stall or the controller has resigned', async () => {
   assert.deepEqual((await lookFor(['failed', 'failed', there])).broken, []);
   let questions = 0;
   assert.deepEqual((await lookFor(['failed'], { isActive: () => questions++ < 2 })).broken, []);
 });
 
-test('E13: a second process has to wait while the first one lives, on whatever disks it runs', async () => {
+test('E13: a second process must wait while the first is alive, whichever disks it uses', async () => {
   assert.equal(await register(there, { logDir: otherDisk }), 'waits');
   assert.equal(await register(there, { logDir: ownDisk }), 'waits', 'its disks are a copy');
 });
 
-test('E13: a restart on the same disks is let in at once, even when the machine of the former process is silent', async () => {
+test('E13: a restart on the same disks registers immediately, even if the old host is unresponsive', async () => {
   for (const answer of ['refused', 'failed', { ...there, incarnationId: 'another' }] as const) {
     assert.equal(await register(answer, { logDir: ownDisk, hasStream: true }), 'let in');
   }
 });
 
-test('E13: a process with other disks is let in once the first one is gone, not because it has its address', async () => {
+test('E13: a process with other disks registers only once the first is gone, even at the same address', async () => {
   const another = { ...there, incarnationId: 'another' };
   assert.equal(await register('failed', { logDir: otherDisk }), 'waits');
   assert.equal(await register(another, { logDir: otherDisk, hasStream: true }), 'waits');
@@ -116,7 +116,7 @@ test('E13: a process with other disks is let in once the first one is gone, not 
   assert.equal(await register('refused', { logDir: otherDisk }), 'let in');
 });
 
-test('E13: only the registered process has a say in whether its broker is there', async () => {
+test('E13: only the stream of the registered process affects the liveness of its broker', async () => {
   const { service, broken, counts } = serviceWith(['failed']);
   openStream(service, -1)();
   openStream(service, 6)();

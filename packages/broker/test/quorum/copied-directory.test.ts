@@ -26,7 +26,7 @@ async function verdict(
   return [wrong, holder];
 }
 
-test('E9: of two living processes on one directory, the one is the node that runs where the cluster has it', async () => {
+test('E9: of two live processes with one directory, the one at the registered address wins', async () => {
   const [original, copy] = [streamFrom('a:1'), streamFrom('b:1')];
   const answers = { 'a:1': process('first'), 'b:1': process('second') };
   const expectedAt = 'a:1';
@@ -40,14 +40,14 @@ test('E9: of two living processes on one directory, the one is the node that run
   );
 });
 
-test('E9: a whole machine that was copied tells the address of the other one, and is known by its process', async () => {
+test('E9: a cloned machine that reports the same address is identified by its incarnation id', async () => {
   const [original, copy] = [streamFrom('a:1', 'first'), streamFrom('a:1', 'second')];
   const answers = { 'a:1': process('first') };
   assert.deepEqual(await verdict({ newcomer: copy, older: [original], expectedAt: 'a:1' }, answers), [[copy], 'a:1']);
   assert.deepEqual(await verdict({ newcomer: original, older: [copy], expectedAt: 'a:1' }, answers), [[copy], 'a:1']);
 });
 
-test('a node that has moved, or was started again, takes its place at once', async () => {
+test('a node that has moved or restarted is accepted immediately', async () => {
   const former = streamFrom('a:1', 'first');
   const moved = streamFrom('b:1', 'second');
   assert.deepEqual(await verdict({ newcomer: moved, older: [former], expectedAt: 'a:1' }, { 'b:1': process('second') }), [
@@ -64,12 +64,12 @@ test('a node that has moved, or was started again, takes its place at once', asy
   assert.deepEqual(await verdict({ newcomer: moved, expectedAt: 'a:1' }, answers), [[], 'b:1'], 'another node is there now');
 });
 
-test('a process with two names is one process', async () => {
+test('one process with two addresses is not a duplicate', async () => {
   const answers = { 'host-a:1': process('first'), '10.0.0.1:1': process('first') };
   assert.deepEqual(await verdict({ newcomer: streamFrom('10.0.0.1:1'), expectedAt: 'host-a:1' }, answers), [[], 'host-a:1']);
 });
 
-test('E9: a process that stands still keeps its place for as long as it is connected', async () => {
+test('E9: a paused process keeps its node id as long as it is connected', async () => {
   const [frozen, copy] = [streamFrom('a:1'), streamFrom('b:1')];
   const answers = { 'a:1': 'silent', 'b:1': process('second') } as const;
   assert.deepEqual(await verdict({ newcomer: copy, older: [frozen], expectedAt: 'a:1' }, answers), [[copy], 'a:1']);

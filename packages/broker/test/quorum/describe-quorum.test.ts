@@ -48,7 +48,7 @@ const facts = {
 };
 const metadata = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }];
 
-test('the leader tells its own end, its followers and how long ago it heard from them', () => {
+test('the leader reports its log end offset, its followers and their last contact times', () => {
   const response = describeQuorum({ topics: metadata }, facts);
   const partition = response.topics[0]?.partitions[0];
   assert.equal(partition?.leaderId, 2);
@@ -77,7 +77,7 @@ test('the leader tells its own end, its followers and how long ago it heard from
   );
 });
 
-test('nothing but the one partition of the metadata can be described', () => {
+test('only partition 0 of the metadata topic can be described', () => {
   for (const topics of [
     [{ topicName: 'other', partitions: [{ partitionIndex: 0 }] }],
     [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 1 }] }],

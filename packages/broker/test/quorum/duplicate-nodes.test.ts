@@ -77,7 +77,7 @@ function votersAt(ports: readonly number[]): Record<string, string> {
 const timeout = 60_000;
 
 test(
-  'E13: a broker with a copied configuration waits while the first one lives, says why, and takes its place then',
+  'E13: a broker with a copied config reports the conflict, and takes over once the original stops',
   { timeout },
   async (context) => {
     const root = directoryFor(context);
@@ -99,7 +99,7 @@ test(
   },
 );
 
-test('E9: a copy of a voter’s data does not vote while the voter lives, and ends', { timeout }, async (context) => {
+test('E9: a copy of a live voter does not vote and exits', { timeout }, async (context) => {
   const root = directoryFor(context);
   const [port = 0, other = 0] = await freePorts(2);
   const settings = votersAt([port]);
@@ -117,7 +117,7 @@ test('E9: a copy of a voter’s data does not vote while the voter lives, and en
 });
 
 test(
-  'voters that have all moved find each other by their configuration, and the log has their new places',
+  'voters that have all moved reconnect through their config and update their addresses in the log',
   { timeout },
   async (context) => {
     const root = directoryFor(context);

@@ -50,7 +50,7 @@ function id(incarnation: number): string {
   return uuidOf(new Uint8Array(16).fill(incarnation));
 }
 
-test('B3, A18: damage that one start has cut away keeps the next from naming a former registration (seed 32251)', async () => {
+test('B3, A18: once corruption is truncated, later startups cannot claim an older registration (seed 32251)', async () => {
   const fs = new MemoryFs();
   const first = await start(fs);
   assert.deepEqual(named(fs, first, 1), []);
@@ -66,7 +66,7 @@ test('B3, A18: damage that one start has cut away keeps the next from naming a f
   assert.deepEqual(named(fs, fourth, 4), [id(3)], 'the controller has not heard of that one');
 });
 
-test('A18: a crash in page-cache mode, a foreign file and one of an older version leave nothing to name', async () => {
+test('A18: no registration is claimed after a page-cache crash, or from an invalid or old-format file', async () => {
   const fs = new MemoryFs();
   await write(await start(fs), 3);
   saveLastRegistration(fs, [directory], { incarnationIds: [id(1)], durability: 'page-cache' });
@@ -80,7 +80,7 @@ test('A18: a crash in page-cache mode, a foreign file and one of an older versio
   }
 });
 
-test('A18: only the newest of very many starts are named', async () => {
+test('A18: only the latest 100 incarnations are claimed', async () => {
   const fs = new MemoryFs();
   await write(await start(fs), 1);
   for (let incarnation = 0; incarnation < 150; incarnation++) named(fs, await start(fs), incarnation);
@@ -88,7 +88,7 @@ test('A18: only the newest of very many starts are named', async () => {
   assert.deepEqual([incarnationIds.length, incarnationIds.at(-1)], [100, id(149)]);
 });
 
-test('B3: who must know of damage is told before the log is cut', async () => {
+test('B3: the corruption callback runs before the log is truncated', async () => {
   const fs = new MemoryFs();
   await write(await start(fs), 3);
   rot(fs);
@@ -116,7 +116,7 @@ function emptied(fs: MemoryFs, path: string): void {
   for (const name of fs.list(path)) fs.unlink(`${path}/${name}`);
 }
 
-test('A18: a start that misses one of its log directories names no former registration', async () => {
+test('A18: a startup with a missing log directory claims no previous registration', async () => {
   const fs = new MemoryFs();
   await restart(fs, 1);
   assert.deepEqual(await restart(fs, 2), [id(1)]);
@@ -133,7 +133,7 @@ test('A18: a start that misses one of its log directories names no former regist
   assert.deepEqual(await restart(fs, 8), [], 'the first one was');
 });
 
-test('A18: a log directory that is added changes nothing, unless the last release did not say which there were', async () => {
+test('A18: adding a log directory keeps the claim, unless the old release recorded no directory ids', async () => {
   const fs = new MemoryFs();
   await restart(fs, 1, ['/data']);
   assert.deepEqual(await restart(fs, 2), [id(1)]);
@@ -145,7 +145,7 @@ test('A18: a log directory that is added changes nothing, unless the last releas
   assert.deepEqual(await restart(fs, 4), [], 'the second directory may have replaced another one');
 });
 
-test('a data directory of 0.1.0 names its last registration, also when there are several', async () => {
+test('a 0.1.0 data directory keeps its last registration, even with several log directories', async () => {
   const fs = new MemoryFs();
   (await openTestLogs({ fs, clock: new ManualClock() }, { directories: two })).abandon();
   saveLastRegistration(fs, ['/data'], { incarnationIds: [id(1)], durability: 'fsync' });

@@ -70,7 +70,7 @@ const taken =
   'node.id=4 is already in use by another process in this cluster, at there:1: ' +
   'stop one of the two processes, or give this one a different node.id and an empty data directory';
 
-test('a process takes part once nobody else answers under its id', async () => {
+test('a process joins once no other process responds with its id', async () => {
   const world = new World();
   world.addresses = ['there:1', 'moved:1', 'foreign:1'];
   world.runAt('here:1', 'own');
@@ -87,7 +87,7 @@ test('a process takes part once nobody else answers under its id', async () => {
   world.ownId.close();
 });
 
-test('a process that never was the node gives up after a while; one that was does not', async () => {
+test('a process that never joined gives up after a timeout, and one that had joined keeps waiting', async () => {
   for (const wasSettled of [false, true]) {
     const world = new World();
     world.isSettled = wasSettled;
@@ -107,7 +107,7 @@ test('a process that never was the node gives up after a while; one that was doe
   }
 });
 
-test('a copy of a whole machine finds the other one at the address that it takes for its own', async () => {
+test('a cloned machine detects the original at its own advertised address', async () => {
   const world = new World();
   world.runAt('here:1', 'other');
   world.ownId.start(() => assert.fail('it must not take part'));
@@ -116,7 +116,7 @@ test('a copy of a whole machine finds the other one at the address that it takes
   world.ownId.close();
 });
 
-test('a node that is in the cluster asks nobody', async () => {
+test('a node that has joined the cluster sends no probes', async () => {
   const world = new World();
   world.isSettled = true;
   world.addresses = ['there:1'];

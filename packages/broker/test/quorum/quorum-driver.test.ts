@@ -87,7 +87,7 @@ async function oneOfThree(context: TestContext, nodeId: number): Promise<{ drive
   return { driver, sent };
 }
 
-test('at the start the lowest voter of a majority that can be reached asks for votes, without a timeout', async (context) => {
+test('at startup, the lowest voter of a reachable majority campaigns without waiting', async (context) => {
   const { driver, sent } = await oneOfThree(context, 1);
   driver.onPeerReached(2);
   assert.deepEqual(sent, ['preVote to 2', 'preVote to 3']);
@@ -95,14 +95,14 @@ test('at the start the lowest voter of a majority that can be reached asks for v
   assert.equal(sent.length, 4, 'the third may have missed the question, and is the one that a new cluster waits for');
 });
 
-test('at the start a voter that reaches a lower one leaves the election to that', async (context) => {
+test('at startup, a voter that reaches a lower voter does not campaign', async (context) => {
   const { driver, sent } = await oneOfThree(context, 2);
   driver.onPeerReached(1);
   driver.onPeerReached(3);
   assert.deepEqual(sent, []);
 });
 
-test('an election that another voter has begun at the start is not disturbed', async (context) => {
+test('at startup, a voter does not disrupt an election in progress', async (context) => {
   const { driver, sent } = await oneOfThree(context, 1);
   const lastOfNothing = { lastIndex: 0, lastTerm: 0 };
   driver.step({ kind: 'vote', from: 2, to: 1, term: 1, directoryId: 'b', ...lastOfNothing, isTransfer: false });
@@ -110,7 +110,7 @@ test('an election that another voter has begun at the start is not disturbed', a
   assert.ok(!sent.some((message) => message.startsWith('preVote')));
 });
 
-test('what is new gets a snapshot after metadata.log.max.snapshot.interval.ms, and nothing new gets none', async (context) => {
+test('new entries are snapshotted after metadata.log.max.snapshot.interval.ms', async (context) => {
   const quorum = await startQuorum(context, { snapshotBytes: 1_000_000, snapshotIntervalMs: 60_000 });
   quorum.clock.advance(200_000);
   await quorum.driver.propose(new Uint8Array(10)).committed;
@@ -126,7 +126,7 @@ test('what is new gets a snapshot after metadata.log.max.snapshot.interval.ms, a
   assert.equal(quorum.snapshots, 2);
 });
 
-test('without an interval, only bytes make a snapshot due', async (context) => {
+test('without an interval, only the byte threshold triggers a snapshot', async (context) => {
   const quorum = await startQuorum(context, { snapshotBytes: 100, snapshotIntervalMs: 0 });
   quorum.clock.advance(1_000_000);
   const { nextSnapshot } = quorum;
@@ -137,7 +137,7 @@ test('without an interval, only bytes make a snapshot due', async (context) => {
   assert.equal(quorum.snapshots, 1);
 });
 
-test('the time from a proposal to its commit is told', async (context) => {
+test('the commit latency of a proposal is reported', async (context) => {
   const quorum = await startQuorum(context, { snapshotBytes: 1_000_000, snapshotIntervalMs: 0 });
   await quorum.driver.propose(new Uint8Array(10)).committed;
   assert.deepEqual(quorum.durations, [0], 'the clock of the test stands still');

@@ -57,7 +57,7 @@ test('an idle leader is woken for its heartbeats, and no timer wakes its followe
   assert.equal(leader.node.status().role, 'leader');
 });
 
-test('E5: a leader that is cut off steps down within an election timeout, and nobody campaigns before one', () => {
+test('E5: an isolated leader steps down within an election timeout, and no follower campaigns earlier', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { timers, cutOff, leader, followers } = startQuorum(seed);
     timers.pass(seed * 7);

@@ -60,7 +60,7 @@ async function writeSome(directory: string): Promise<void> {
   await db.close();
 }
 
-test('E2, B3: a bit that flips in a table of the quorum’s database is refused, or changes nothing', async (context) => {
+test('E2, B3: a bit flip in a quorum database table is detected or harmless', async (context) => {
   const base = temporaryDirectory(context);
   const whole = join(base, 'whole');
   mkdirSync(whole);

@@ -34,7 +34,7 @@ function transportWith(answering: ReadonlyMap<string, string>) {
   return { connect, events };
 }
 
-test('E9: a voter on a copied directory is refused, and the log says who has its id', async () => {
+test('E9: a voter with a copied directory is rejected, and the log names the holder of its id', async () => {
   const { connect, events } = transportWith(
     new Map([
       ['two:1', 'first'],
@@ -46,7 +46,7 @@ test('E9: a voter on a copied directory is refused, and the log says who has its
   assert.deepEqual(events, ['refused at copy:1: its node.id is taken by the node at two:1', 'second is ended']);
 });
 
-test('a voter that comes back after a power cut ends the stream of its last run, and nobody is said to be refused', async () => {
+test('a voter that returns after a power loss replaces its old stream without a rejection', async () => {
   const { connect, events } = transportWith(new Map([['two:1', 'after']]));
   await connect('two:1', 'before');
   await connect('two:1', 'after');

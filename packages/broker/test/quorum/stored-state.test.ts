@@ -25,7 +25,7 @@ const sound: StoredValues = {
   entries: entries.map((entry) => [entry.index, encodeStoredEntry(entry)] as const),
 };
 
-test('E2: what the store writes is read as it was, and so is an empty database', () => {
+test('E2: stored state round-trips, and an empty database yields the initial state', () => {
   const state = readStoredState(sound);
   assert.deepEqual(state.entries, entries);
   assert.deepEqual(state.hardState, { term: 2, vote: 1, commitIndex: 4 });
@@ -54,7 +54,7 @@ const damages: readonly (readonly [string, Partial<StoredValues>])[] = [
 ];
 
 for (const [what, damage] of damages) {
-  test(`E2: ${what} is refused as damage`, () => {
+  test(`E2: ${what} is rejected as corruption`, () => {
     assert.throws(
       () => readStoredState({ ...sound, ...damage }),
       (error) => error instanceof StorageError && error.kind === 'corrupt' && error.message.includes('is corrupt'),
@@ -62,14 +62,14 @@ for (const [what, damage] of damages) {
   });
 }
 
-test('F14: a term or an index that no cluster reaches makes no message', () => {
+test('F14: a message with an impossibly large term or index is dropped', () => {
   const vote = { lastIndex: 4, lastTerm: 2, isTransfer: false };
   assert.equal(messageOf({ from: 2, to: 1, term: 3, directoryId: 'd2', vote })?.kind, 'vote');
   assert.equal(messageOf({ from: 2, to: 1, term: 2 ** 64, directoryId: 'd2', vote }), null);
   assert.equal(messageOf({ from: 2, to: 1, term: 3, directoryId: 'd2', vote: { ...vote, lastIndex: 2 ** 60 } }), null);
 });
 
-test('E9: a directory id that is no uuid is refused as damage', async () => {
+test('E9: a directory id that is not a UUID is rejected as corruption', async () => {
   const db: Database = {
     get: (key) => Promise.resolve(key === 'directory-id' ? Buffer.from('') : undefined),
     entries: () => Promise.resolve([]),

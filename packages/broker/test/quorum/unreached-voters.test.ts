@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnreachedVoters } from '../../src/quorum/unreached-voters.ts';
 
-test('a voter is named after some seconds, once a minute, and not when it was only late', () => {
+test('an unreachable voter is reported after five seconds and then once a minute', () => {
   let nowMs = 0;
   const told: string[] = [];
   const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };

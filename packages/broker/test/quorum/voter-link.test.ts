@@ -57,7 +57,7 @@ function linkWith(context: TestContext, nodes: Map<string, number>, addresses: r
   return { link, events, open, pass };
 }
 
-test('a voter that has moved is found at the next of its addresses, and looked for where it was last', async (context) => {
+test('a moved voter is found at its next address, and reconnected at the last working one', async (context) => {
   const nodes = new Map([['new:1', 2]]);
   const { link, events, open, pass } = linkWith(context, nodes, ['old:1', 'new:1']);
   link.start();
@@ -70,7 +70,7 @@ test('a voter that has moved is found at the next of its addresses, and looked f
   assert.deepEqual(events.splice(0), ['broken', 'reached at new:1']);
 });
 
-test('another node at an old address is not taken for the voter', async (context) => {
+test('another node at an old address is not mistaken for the voter', async (context) => {
   const { link, events, pass } = linkWith(context, new Map([['old:1', 1], ['new:1', 2]]), ['old:1', 'new:1']); // prettier-ignore
   link.start();
   await pass(4);
@@ -88,7 +88,7 @@ test('a voter is gone when nothing listens at any of its addresses', async (cont
   assert.deepEqual([link.isGone, link.reachedAt], [false, 'old:1']);
 });
 
-test('a voter that the quorum has elsewhere by now is dialled there', async (context) => {
+test('a voter is redialed when the quorum records a new address for it', async (context) => {
   const nodes = new Map([['old:1', 2], ['new:1', 2]]); // prettier-ignore
   const { link, pass } = linkWith(context, nodes, ['old:1']);
   link.start();

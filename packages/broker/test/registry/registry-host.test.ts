@@ -54,7 +54,7 @@ function registryAt(level: number, { hasBacklog = false } = {}) {
 const caller = { may: () => true };
 const schema = { type: 'AVRO', text: '"long"', references: [] } as const;
 
-test('below the level, schemas are read from the own copy, and nobody is asked what he does not know', async () => {
+test('below the feature level, schemas are read from the local replica without calling other brokers', async () => {
   const { registry, asked } = registryAt(1);
   assert.equal((await registry.schemaOf(7, caller))?.text, '"string"');
   await assert.rejects(registry.idFor('notes-value', schema, caller), {
@@ -64,14 +64,14 @@ test('below the level, schemas are read from the own copy, and nobody is asked w
   assert.deepEqual(asked, []);
 });
 
-test('from the level on, the leader is asked for schemas, and registers', async () => {
+test('at the feature level, reads and registrations go to the leader', async () => {
   const { registry, asked } = registryAt(2);
   assert.equal((await registry.latestOf('orders-value', caller))?.id, 7);
   assert.equal(await registry.idFor('notes-value', schema, caller), 8);
   assert.deepEqual(new Set(asked), new Set(['20002 of 2', '20003 of 2']));
 });
 
-test('a backlog comes from the own copy, and the leader is still asked for the rest', async () => {
+test('a backlog is read from the local replica, and the rest from the leader', async () => {
   const { registry, offsets } = registryAt(2, { hasBacklog: true });
   assert.equal((await registry.latestOf('orders-value', caller))?.id, 7);
   assert.deepEqual(offsets, [1]);

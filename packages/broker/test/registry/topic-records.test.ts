@@ -13,7 +13,7 @@ function batchAt(offset: number, ...pairs: readonly (readonly [key: string | nul
   return batch;
 }
 
-test('records come from the wanted offset on, with tombstones, and without those that have no key', () => {
+test('records are returned from the requested offset, including tombstones but not null keys', () => {
   const chunks = [
     Buffer.concat([batchAt(4, ['a', '1'], ['b', 'größe']), batchAt(6, [null, '2'])]),
     batchAt(9, ['c', null], ['d', '']),
@@ -25,7 +25,7 @@ test('records come from the wanted offset on, with tombstones, and without those
   ]);
 });
 
-test('a damaged batch is refused before the first record is given', () => {
+test('a corrupt batch is rejected before any record is returned', () => {
   const damaged = batchAt(1, ['b', '2']);
   const countPosition = 57;
   damaged.writeInt32BE(2, countPosition);

@@ -31,7 +31,7 @@ function begin(count: number) {
   return { clock, arrivals, begun, replicas };
 }
 
-test('the next replica begins when one is in sync, and at last all have begun', async () => {
+test('a queued replica starts whenever another one joins the ISR', async () => {
   const { arrivals, begun, replicas } = begin(3 * mostArrivals);
   assert.deepEqual(begun, replicas.slice(0, mostArrivals));
   for (const [i, replica] of replicas.entries()) {
@@ -43,7 +43,7 @@ test('the next replica begins when one is in sync, and at last all have begun', 
   assert.deepEqual(begun, replicas);
 });
 
-test('replicas that do not get further make room; one that does keeps its place', async () => {
+test('stalled replicas lose their slots, and a progressing one keeps its slot', async () => {
   const { clock, arrivals, begun } = begin(2 * mostArrivals);
   const [first] = begun;
   clock.advance(arrivalPatienceMs);
@@ -53,7 +53,7 @@ test('replicas that do not get further make room; one that does keeps its place'
   assert.equal(begun.length, 2 * mostArrivals - 1);
 });
 
-test('who is called off, removed or elected while it waits does not wait any longer', async () => {
+test('a queued replica stops waiting if it is cancelled, removed or elected leader', async () => {
   const { arrivals, begun, replicas } = begin(mostArrivals + 3);
   const [calledOff, removed, elected] = replicas.slice(mostArrivals) as [Replica, Replica, Replica];
   calledOff.desired.state.adding = [];
@@ -64,7 +64,7 @@ test('who is called off, removed or elected while it waits does not wait any lon
   assert.deepEqual(begun, replicas);
 });
 
-test('replicas that are here, or that their partition needs, never wait', () => {
+test('replicas that are not being added by a reassignment never wait', () => {
   const { arrivals } = begin(mostArrivals);
   const needed = arriving();
   needed.desired.state.adding = [];

@@ -26,7 +26,7 @@ function services(isOutOfTouch: boolean, leaders: readonly PartitionLeader[]) {
   } as unknown as Pick<BrokerServices, 'clock' | 'scheduler' | 'lifecycle' | 'replicas'>;
 }
 
-test('A26: without a controller, only the producers that wait for a silent follower are sent away', async () => {
+test('A26: without a controller, only producers waiting for an unresponsive follower are failed', async () => {
   const stranded = leaderWith({ isHeldUp: true, replicas: 3 });
   const served = leaderWith({ isHeldUp: false, replicas: 3 });
   const broker = services(true, [stranded.leader, served.leader]);
@@ -35,14 +35,14 @@ test('A26: without a controller, only the producers that wait for a silent follo
   assert.deepEqual([stranded.failures, served.failures], [[ErrorCode.NOT_LEADER_OR_FOLLOWER], []]);
 });
 
-test('A26: while a controller answers, a silent follower is its business and nobody is sent away', async () => {
+test('A26: with a controller, no producer is failed because of an unresponsive follower', async () => {
   const stranded = leaderWith({ isHeldUp: true, replicas: 3 });
   const broker = services(false, [stranded.leader]);
   await releaseCutOff(broker);
   assert.deepEqual([cannotAcknowledge(broker, stranded.leader), stranded.failures], [false, []]);
 });
 
-test('A26: a consumer at the end is sent to look elsewhere only when there is an elsewhere', () => {
+test('A26: a consumer at the log end is redirected only if the partition has other replicas', () => {
   const [alone, replicated] = [leaderWith({ isHeldUp: false, replicas: 1 }), leaderWith({ isHeldUp: false, replicas: 3 })];
   const broker = services(true, []);
   assert.deepEqual([mayMissRecords(broker, alone.leader), mayMissRecords(broker, replicated.leader)], [false, true]);

@@ -81,7 +81,7 @@ const waysToEmpty: { name: string; empty: (log: PartitionLog) => unknown }[] = [
 ];
 
 for (const { name, empty } of waysToEmpty) {
-  test(`C1: after ${name} emptied a partition, changes of leader forget no producer and wait for no disk (F10)`, async () => {
+  test(`C1: after ${name} empties a log, leader changes keep producer state and do not block (F10)`, async () => {
     const disks = [countingDisk(), countingDisk()] as const;
     const [a, b] = await Promise.all([openLog(disks[0].fs), openLog(disks[1].fs)]);
     a.assignEpochStartOffset(1, 0);

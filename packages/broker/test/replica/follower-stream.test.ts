@@ -137,7 +137,7 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
   return { hosted, sent, throttle, turn, fire, open, acknowledge, total, opened };
 }
 
-test('partitions that catch up share a small window in turns, and leave the rest of the stream to those in sync', () => {
+test('lagging partitions share a small window round-robin, leaving the rest to in-sync partitions', () => {
   const { hosted, sent, turn, open, acknowledge, total } = newStream(101);
   const inSync = hosted[100];
   assert.ok(inSync !== undefined);
@@ -156,7 +156,7 @@ test('partitions that catch up share a small window in turns, and leave the rest
   assert.equal(total(), before + readBytes, 'what is acknowledged makes room for as much');
 });
 
-test('a limit holds back who catches up, until there is some of it left, and nobody in sync', () => {
+test('the throttle delays lagging partitions but not in-sync ones', () => {
   const { hosted, sent, throttle, turn, fire, open, acknowledge } = newStream(2, { limit: 50_000 });
   const [behind, inSync] = hosted;
   assert.ok(behind !== undefined && inSync !== undefined);
@@ -181,7 +181,7 @@ test('a limit holds back who catches up, until there is some of it left, and nob
   assert.ok((sent.get(0) ?? 0) > 70_000);
 });
 
-test('a follower that asks for many partitions at once is answered some at a time', async () => {
+test('many partitions opened at once are processed in time slices', async () => {
   const { sent, open, turn, opened } = newStream(50, { msPerOpen: 1 });
   open(Array.from({ length: 50 }, (_none, partition) => partition));
   while (opened.reduce((sum, count) => sum + count, 0) < 50) {

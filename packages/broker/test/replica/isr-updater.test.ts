@@ -49,7 +49,7 @@ function newUpdater() {
   return { updater, requests, run };
 }
 
-test('a partition in which all is in order is looked at when something happens, not by the clock', async () => {
+test('a settled partition is checked on events, not periodically', async () => {
   const { updater, run } = newUpdater();
   const quiet: FakeLeader = { isSettled: true, proposal: null, looks: 0 };
   const busy: FakeLeader = { isSettled: false, proposal: null, looks: 0 };
@@ -68,7 +68,7 @@ test('a partition in which all is in order is looked at when something happens, 
   assert.deepEqual([quiet.looks, busy.looks], [2, 3]);
 });
 
-test('a change of the ISR that the controller refuses is asked for again by the clock', async () => {
+test('an ISR change that the controller rejects is retried on the next tick', async () => {
   const { updater, requests, run } = newUpdater();
   const proposal: IsrProposal = { leaderEpoch: 1, partitionEpoch: 1, isr: [{ brokerId: 1, brokerEpoch: 1 }] };
   const fake: FakeLeader = { isSettled: false, proposal, looks: 0 };
@@ -80,7 +80,7 @@ test('a change of the ISR that the controller refuses is asked for again by the 
   assert.equal(requests.length, 2);
 });
 
-test('a leader that was elected uncleanly, and one that leads no longer', async () => {
+test('a recovering leader is checked on every tick, and a former leader is not', async () => {
   const { updater, run } = newUpdater();
   const recovering: FakeLeader = { isSettled: true, proposal: null, looks: 0 };
   const former: FakeLeader = { isSettled: false, proposal: null, looks: 0 };
@@ -96,7 +96,7 @@ test('a leader that was elected uncleanly, and one that leads no longer', async 
   assert.deepEqual([recovering.looks, former.looks], [3, 1]);
 });
 
-test('of thousands of partitions whose ISR changes, each request has some', async () => {
+test('thousands of ISR changes are split across several requests', async () => {
   const { updater, requests, run } = newUpdater();
   const proposal: IsrProposal = { leaderEpoch: 1, partitionEpoch: 1, isr: [{ brokerId: 1, brokerEpoch: 1 }] };
   for (let i = 0; i < 2 * maxChangesAtOnce + 1; i++) updater.check(partition({ isSettled: false, proposal, looks: 0 }));

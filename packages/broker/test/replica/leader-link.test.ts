@@ -58,14 +58,14 @@ function told(written: readonly FollowerMessage[]): number[][] {
   return written.map(({ positions }) => (positions ?? []).map(({ handle }) => handle));
 }
 
-test('a position is told in the turn of the event loop in which the records became durable', () => {
+test('a position is reported in the same event-loop turn in which the records became durable', () => {
   const { link, hosted, written, timers, turn } = newLink(2);
   for (const partition of hosted) link.onDurable(partition);
   turn();
   assert.deepEqual([told(written), timers.size], [[[1, 2]], 0]);
 });
 
-test('while many logs wait for the disk, positions are told together', () => {
+test('positions are batched while many logs are waiting for a sync', () => {
   const { link, hosted, state, written, timers, turn, fire } = newLink(3);
   state.waitingSyncs = 100;
   for (const partition of hosted) {
@@ -77,7 +77,7 @@ test('while many logs wait for the disk, positions are told together', () => {
   assert.deepEqual([told(written), timers.size], [[[1, 2, 3]], 0]);
 });
 
-test('what is told at once takes along what has been waiting', () => {
+test('an immediate report includes the batched positions', () => {
   const { link, hosted, state, written, turn, fire } = newLink(2);
   const [one, other] = hosted as [Partition, Partition];
   state.waitingSyncs = 100;
@@ -90,7 +90,7 @@ test('what is told at once takes along what has been waiting', () => {
   assert.equal(written.length, 1);
 });
 
-test('a leader is asked for thousands of partitions some at a time, and never for one that is no longer followed', () => {
+test('thousands of partitions are opened in several messages, skipping unfollowed ones', () => {
   const { link, hosted, written, turn } = newLink(maxOpensInMessage + 2);
   const [last, other] = [hosted.at(-1) as Partition, hosted.at(-2) as Partition];
   link.unfollow(last);
@@ -103,7 +103,7 @@ test('a leader is asked for thousands of partitions some at a time, and never fo
   );
 });
 
-test('the end of a link leaves no timer behind', () => {
+test('closing a link cancels its timers', () => {
   const { link, hosted, state, timers } = newLink(1);
   state.waitingSyncs = 100;
   link.onDurable(hosted[0] as Partition);

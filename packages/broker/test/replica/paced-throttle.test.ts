@@ -35,7 +35,7 @@ function copyFor(seconds: number, { at, throttle }: ReturnType<typeof throttleWi
   return lastSecond;
 }
 
-test('a move gets faster while producers are served as before, slower when they are not, and faster again', () => {
+test('a reassignment speeds up while produce latency is stable and slows down when it rises', () => {
   const paced = throttleWith();
   const early = copyFor(2, paced);
   const calm = copyFor(15, paced);
@@ -47,7 +47,7 @@ test('a move gets faster while producers are served as before, slower when they 
   assert.ok(copyFor(20, paced) > 2 * disturbed);
 });
 
-test('without producers, and for replicas that are missed, only the limit of the operator counts', () => {
+test('only the configured limit applies to existing replicas, or if there are no producers', () => {
   const paced = throttleWith({ limitBytes: 7 });
   copyFor(1, paced);
   assert.equal(paced.throttle.allowedBytes(partitionWith([])), 7);
@@ -56,7 +56,7 @@ test('without producers, and for replicas that are missed, only the limit of the
   assert.equal(free.throttle.allowedBytes(partitionWith([4])), Number.POSITIVE_INFINITY);
 });
 
-test('a replica that waits is told for how long, and it may have something then', () => {
+test('a throttled replica gets a delay, after which it may copy again', () => {
   const { at, throttle } = throttleWith();
   const moving = partitionWith([4]);
   throttle.record(moving, throttle.allowedBytes(moving) + 1_000, false);

@@ -64,7 +64,7 @@ function partitionOn(directory: string, partition: number): Partition {
   return new Partition({ topicName: 't', topicId, partition }, desired(directory), host);
 }
 
-test('a replica on a replaced disk is told to be in the new directory, until the metadata says so', async () => {
+test('a replica on a replaced disk is reported until the metadata has its new directory', async () => {
   const { directories, told, turn } = fixture();
   const hosted = partitionOn(oldDirectory, 3);
   directories.check(hosted);
@@ -78,7 +78,7 @@ test('a replica on a replaced disk is told to be in the new directory, until the
   directories.close();
 });
 
-test('a broker that is not registered says nothing, and says it once it is', async () => {
+test('directory assignments are reported only once the broker is registered', async () => {
   const { directories, told, broker, turn } = fixture();
   broker.epoch = -1;
   directories.check(partitionOn(oldDirectory, 0));
@@ -90,7 +90,7 @@ test('a broker that is not registered says nothing, and says it once it is', asy
   directories.close();
 });
 
-test('a replica that is where the controller believes it to be is nothing to tell', async () => {
+test('a replica in its expected directory is not reported', async () => {
   const { directories, told, turn } = fixture();
   directories.check(partitionOn(newDirectory, 0));
   await turn();
@@ -98,7 +98,7 @@ test('a replica that is where the controller believes it to be is nothing to tel
   directories.close();
 });
 
-test('the replicas of a replaced disk are told a hundred at a time', async () => {
+test('the replicas of a replaced disk are reported 100 at a time', async () => {
   const { directories, told, turn } = fixture();
   const hosted = Array.from({ length: 250 }, (_none, partition) => partitionOn(oldDirectory, partition));
   for (const one of hosted) directories.check(one);

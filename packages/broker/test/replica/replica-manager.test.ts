@@ -110,7 +110,7 @@ async function diskOfLaterTopic(): Promise<Disk> {
   return disk;
 }
 
-test('A25: metadata older than the disk does not cost the records of a topic that was made anew since', async () => {
+test('A25: stale metadata does not delete the records of a topic that was recreated since', async () => {
   const { replicas, quarantined } = await start(await diskOfLaterTopic());
   replicas.update(keyOf(formerId), leading(3));
   await settle();
@@ -124,7 +124,7 @@ test('A25: metadata older than the disk does not cost the records of a topic tha
   assert.deepEqual(quarantined, []);
 });
 
-test('A25: a directory of another topic is put aside when the metadata is up to date', async () => {
+test('A25: a directory with another topic id is quarantined once the metadata is current', async () => {
   const { replicas, quarantined } = await start(await diskOfLaterTopic());
   replicas.update(keyOf(formerId), leading(3));
   await settle();
@@ -134,7 +134,7 @@ test('A25: a directory of another topic is put aside when the metadata is up to 
   assert.equal(replicas.getById(formerId, 0)?.log?.logEndOffset, 0);
 });
 
-test('A24: old metadata that moves a partition away does not cost the log of one that has come back since', async () => {
+test('A24: replaying an old reassignment does not delete the log of a partition that has moved back', async () => {
   const { replicas } = await start(await diskOfLaterTopic(), true);
   replicas.update(keyOf(laterId), leading(1));
   await settle();
@@ -147,7 +147,7 @@ test('A24: old metadata that moves a partition away does not cost the log of one
   assert.equal(replicas.getById(laterId, 0)?.role.kind, 'leader');
 });
 
-test('A24: a partition that has moved away for good loses its log once the metadata is up to date', async () => {
+test('A24: the log of a reassigned partition is deleted once the metadata is current', async () => {
   const { replicas, logs, quarantined } = await start(await diskOfLaterTopic(), true);
   replicas.update(keyOf(laterId), leading(1));
   await settle();
@@ -160,7 +160,7 @@ test('A24: a partition that has moved away for good loses its log once the metad
   assert.deepEqual(quarantined, []);
 });
 
-test('B10: a partition that a full disk had no room for is opened when there is some, and nothing is left over', async () => {
+test('B10: a log that could not be created on a full disk is opened later, without leftover files', async () => {
   const disk = newDisk();
   const { replicas, failures } = await start(disk);
   disk.fs.capacityBytes = 0;
@@ -195,7 +195,7 @@ async function diskWithEpochs(epochs: readonly number[]): Promise<Disk & { reado
   return { ...disk, log };
 }
 
-test('B3: an epoch that no leader has been given is damage, once the metadata is up to date', async () => {
+test('B3: an epoch beyond the current leader epoch counts as corruption once the metadata is current', async () => {
   const { log, ...disk } = await diskWithEpochs([0, 0, 512]);
   const { replicas, damage } = await start(disk);
   replicas.update(keyOf(laterId), leading(3));
@@ -213,7 +213,7 @@ test('B3: an epoch that no leader has been given is damage, once the metadata is
   assert.equal(replicas.getById(laterId, 0)?.log?.logEndOffset, 2);
 });
 
-test('B3: a damaged epoch that equals the one given to the only copy does not keep it from leading', async () => {
+test('B3: a corrupt epoch equal to the new leader epoch does not stop the only replica from leading', async () => {
   const { log: _log, ...disk } = await diskWithEpochs([0, 0, 2, 2]);
   const { replicas, damage, mended } = await start(disk);
   replicas.update(keyOf(laterId), { ...leading(2), isOnlyCandidate: true });
@@ -224,7 +224,7 @@ test('B3: a damaged epoch that equals the one given to the only copy does not ke
   assert.deepEqual([damage, mended, replica.role.kind, replica.log?.logEndOffset], [[2], [2], 'leader', 4]);
 });
 
-test('B3: where nobody else can lead, records with a rotten epoch are led with in the new one', async () => {
+test('B3: if no other replica can lead, corrupt epochs are rewritten to the new leader epoch', async () => {
   const { log: former, ...disk } = await diskWithEpochs([0, 1, 512, 513]);
   const { replicas, damage, mended, failures, unmended } = await start(disk);
   const another = { ...leading(3), isOnlyCandidate: false };
@@ -272,7 +272,7 @@ async function epochsOf(log: PartitionLog): Promise<number[]> {
   return epochs;
 }
 
-test('A4, B14: a log that begins anew in the middle of a batch takes the whole batch, and keeps its start', async () => {
+test('A4, B14: a log that restarts in the middle of a batch appends the whole batch and keeps its start', async () => {
   const { replicas } = await start(newDisk());
   const state = { leader: 2, leaderEpoch: 4, partitionEpoch: 1, replicas: [nodeId, 2], isr: [2] };
   replicas.update(keyOf(laterId), { ...leading(4), state });
@@ -288,7 +288,7 @@ test('A4, B14: a log that begins anew in the middle of a batch takes the whole b
   assert.equal(hosted.log.logEndOffset, 3);
 });
 
-test('A5: when a full disk refuses the batch with which a log was to begin anew, the log stays where it was', async () => {
+test('A5: if a full disk rejects the first batch after a full truncation, the log offsets do not change', async () => {
   const disk = newDisk();
   const { replicas } = await start(disk);
   const state = { leader: 2, leaderEpoch: 4, partitionEpoch: 1, replicas: [nodeId, 2], isr: [2] };
@@ -307,7 +307,7 @@ test('A5: when a full disk refuses the batch with which a log was to begin anew,
   assert.equal(hosted.log?.logEndOffset, 3);
 });
 
-test('A9: metadata in which a leader epoch falls is a broken invariant, not another role', async () => {
+test('A9: a decreasing leader epoch in the metadata throws an InvariantError', async () => {
   const { replicas } = await start(newDisk());
   replicas.update(keyOf(formerId), leading(3));
   await settle();

@@ -25,7 +25,7 @@ async function silentServer(context: TestContext): Promise<{ port: number; conne
   return { port: (server.address() as AddressInfo).port, connections, server };
 }
 
-test('a peer that accepts connections and says nothing is given up', async (context) => {
+test('a connection to a peer that never responds times out', async (context) => {
   const { port } = await silentServer(context);
   const channel = network.channel(`127.0.0.1:${port}`, 'control');
   context.after(() => channel.close());
@@ -38,7 +38,7 @@ test('a peer that accepts connections and says nothing is given up', async (cont
   assert.ok(performance.now() - began >= Number(controlChannelOptions[firstWordTimeoutOption]) - 100);
 });
 
-test('links between brokers do not go through the proxy that the environment names', async (context) => {
+test('inter-broker links ignore the http_proxy variable', async (context) => {
   const proxy = await silentServer(context);
   const before = process.env['http_proxy'];
   process.env['http_proxy'] = `http://127.0.0.1:${proxy.port}`;
@@ -59,7 +59,7 @@ test('links between brokers do not go through the proxy that the environment nam
   assert.equal(proxy.connections.length, 0);
 });
 
-test('only a refused connection says that a process is gone, not an unknown name or a broken one', async (context) => {
+test('only a refused connection means that a peer is down, not a DNS failure or a reset', async (context) => {
   const ask = async (address: string): Promise<unknown> => {
     const channel = network.channel(address, 'control');
     const answer = await channel.call(rpcMethods.controllerPing, question, 5_000);

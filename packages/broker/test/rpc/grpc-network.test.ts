@@ -87,7 +87,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-test('an accepted stream is told as open before its first message, and its headers reach the handler', async () => {
+test('an accepted stream opens before its first message, and its headers reach the handler', async () => {
   let seen: string | undefined;
   const raftLink: RpcHandlers['raftLink'] = (stream, headers) => {
     seen ??= headers['jackdaw-node-id'];
@@ -107,7 +107,7 @@ test('an accepted stream is told as open before its first message, and its heade
   });
 });
 
-test('a stream that its handler refuses is told as ended, and never as open', async () => {
+test('a stream that its handler rejects ends without opening', async () => {
   const raftLink = (stream: RpcStream<RaftFrame>): RpcStreamEvents<unknown> => {
     stream.end();
     return noStreamEvents;
@@ -120,7 +120,7 @@ test('a stream that its handler refuses is told as ended, and never as open', as
   });
 });
 
-test('a server that gives a stream up with an error ends it on both sides, and tells the peer why', async () => {
+test('a server-side cancel ends the stream on both sides and passes on the error', async () => {
   const atServer = new Events();
   const raftLink = (stream: RpcStream<RaftFrame>): RpcStreamEvents<RaftFrame> => ({
     onMessage: () => {
@@ -140,7 +140,7 @@ test('a server that gives a stream up with an error ends it on both sides, and t
   });
 });
 
-test('a client that gives a stream up ends it on both sides, once on each, and hears nothing else', async () => {
+test('a client-side cancel ends the stream once on each side, with no further events', async () => {
   const atServer = new Events();
   const raftLink = (stream: RpcStream<RaftFrame>): RpcStreamEvents<RaftFrame> => ({
     onMessage: () => {
@@ -165,7 +165,7 @@ test('a client that gives a stream up ends it on both sides, once on each, and h
   });
 });
 
-test('a server that closes ends its streams, even those of peers that do not let go', async () => {
+test('closing a server ends its streams, even if the peers keep them open', async () => {
   const events = new Events();
   const server = await network.serve('127.0.0.1', 0, handlers);
   const channel = network.channel(`127.0.0.1:${server.port}`, 'control');
@@ -176,7 +176,7 @@ test('a server that closes ends its streams, even those of peers that do not let
   channel.close();
 });
 
-test('where nobody listens, a stream ends as refused and a call finds nobody', async () => {
+test('streams and calls to a closed port are reported as refused', async () => {
   const channel = network.channel(`127.0.0.1:${await freePort()}`, 'control');
   const events = new Events();
   channel.open(rpcMethods.raftLink, {}, events);
@@ -187,7 +187,7 @@ test('where nobody listens, a stream ends as refused and a call finds nobody', a
   channel.close();
 });
 
-test('a call is answered, fails when the peer does, and fails when no answer comes in time', async () => {
+test('a call returns its response, and fails on a handler error or a timeout', async () => {
   await withServer({}, async (channel) => {
     const answer = await channel.call(rpcMethods.controllerPing, { clusterId: 'c' }, 5_000);
     assert.ok(typeof answer === 'object');
@@ -210,7 +210,7 @@ test('a call is answered, fails when the peer does, and fails when no answer com
   silent.close();
 });
 
-test('a node without the role of a broker refuses replication', async () => {
+test('a node without the broker role rejects replication streams', async () => {
   await withServer({}, async (channel) => {
     const end = await new Promise<RpcEnd>((resolve) => {
       channel.open(rpcMethods.fetch, {}, { onMessage: () => undefined, onEnd: resolve });
@@ -219,7 +219,7 @@ test('a node without the role of a broker refuses replication', async () => {
   });
 });
 
-test('pushes arrive as they were written, whatever their size, and positions come back', async () => {
+test('pushes of any size arrive intact, and so do follower positions', async () => {
   const plain = {
     error: 0,
     highWatermark: 1,
@@ -259,7 +259,7 @@ test('pushes arrive as they were written, whatever their size, and positions com
   });
 });
 
-test('a port that is taken is told by its code and number', async () => {
+test('binding a port that is in use fails with EADDRINUSE and the port number', async () => {
   await withServer({}, async (_, { port }) => {
     await assert.rejects(network.serve('127.0.0.1', port, handlers), { code: 'EADDRINUSE', port });
   });

@@ -71,7 +71,7 @@ test('a peer has at most 1,000 streams at a time', patience, async (context) => 
   assert.ok(await answersOthers());
 });
 
-test('a peer whose headers go on and on loses its connection, and others are served', patience, async (context) => {
+test('a peer that sends oversized headers is disconnected, and others are served', patience, async (context) => {
   const { session, answersOthers } = await serve(context);
   // This takes nine CONTINUATION frames, which HTTP/2 itself does not limit (CVE-2024-27983).
   const long = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`x-${i}`, 'y'.repeat(10_000)]));
@@ -81,7 +81,7 @@ test('a peer whose headers go on and on loses its connection, and others are ser
   assert.ok(await answersOthers());
 });
 
-test('a message that announces more than 128 MiB is refused before it has come', patience, async (context) => {
+test('a message that declares more than 128 MiB is rejected before it arrives', patience, async (context) => {
   const { session, answersOthers } = await serve(context);
   const stream = ask(session);
   const head = Buffer.alloc(5 + 100);
@@ -91,7 +91,7 @@ test('a message that announces more than 128 MiB is refused before it has come',
   assert.ok(await answersOthers());
 });
 
-test('a peer that opens streams only to drop them loses its connection, and others are served', patience, async (context) => {
+test('a peer that rapidly resets streams is disconnected, and others are served', patience, async (context) => {
   const { session, answersOthers } = await serve(context);
   const closed = new Promise<void>((resolve) => void session.once('close', () => resolve()));
   let opened = 0;

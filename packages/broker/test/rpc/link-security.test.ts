@@ -7,7 +7,7 @@ import { createServer } from 'node:tls';
 import { linkProtocols, secureLink, type LinkSecurity } from '../../src/rpc/link-security.ts';
 import { authority, certificateOf, loopback } from '../security/secured-brokers.ts';
 
-test('a link that breaks before its owner listens to it ends nothing else', async (context) => {
+test('a link error before any error listener is attached does not crash the process', async (context) => {
   const { key, certificate } = certificateOf('broker', loopback);
   const server = createServer({ key, cert: certificate, ALPNProtocols: linkProtocols }, (socket) => {
     socket.on('error', () => undefined);

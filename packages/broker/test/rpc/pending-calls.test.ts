@@ -6,7 +6,7 @@ import { ManualTimers } from '../time/manual-timers.ts';
 
 const silent = (): Error => new Error('silent');
 
-test('answers find their calls in any order, and leave no timer behind', async () => {
+test('responses are matched to their calls in any order, and no timer is leaked', async () => {
   const timers = new ManualTimers();
   const calls = new PendingCalls<string>(timers);
   const ids: number[] = [];
@@ -21,7 +21,7 @@ test('answers find their calls in any order, and leave no timer behind', async (
   assert.deepEqual([calls.size, timers.open], [0, 0]);
 });
 
-test('a call that gets no answer in time is over, and its answer finds nobody', async () => {
+test('a call without a response times out, and a late response is ignored', async () => {
   const timers = new ManualTimers();
   const calls = new PendingCalls<string>(timers);
   let id = -1;
@@ -31,7 +31,7 @@ test('a call that gets no answer in time is over, and its answer finds nobody', 
   assert.equal(calls.resolve(id, 'too late'), false);
 });
 
-test('a broker that does not answer itself in time is over as well, and one that does leaves no timer', async () => {
+test('a local call also times out, and cancels its timer if it completes', async () => {
   const timers = new ManualTimers();
   const waiting = answeredWithin(new Promise<string>(() => undefined), { timers, timeoutMs: 100, silent });
   timers.pass(100);
@@ -41,7 +41,7 @@ test('a broker that does not answer itself in time is over as well, and one that
   assert.equal(timers.open, 0);
 });
 
-test('a call is tried again until its deadline, and not after an error that stays', async () => {
+test('a call is retried until its deadline, but not after a non-retriable error', async () => {
   const timers = new ManualTimers();
   const clock = { monotonicMs: () => timers.clock.monotonicMs(), wallMs: () => 0 };
   const retries = { clock, timers, timeoutMs: 100, firstPauseMs: 5, maxPauseMs: 20, isWanted: () => true };

@@ -30,7 +30,7 @@ const position = fc.record(
   { noNullPrototype: true },
 );
 
-test('positions mean the same to their .proto definition, both ways', () => {
+test('positions encode and decode the same as with the protobuf library', () => {
   fc.assert(
     fc.property(fc.array(position, { minLength: 1, maxLength: 5 }), (positions) => {
       const bytes = encodePositions({ open: [], positions, close: [] });
@@ -42,7 +42,7 @@ test('positions mean the same to their .proto definition, both ways', () => {
   );
 });
 
-test('a message with more than positions is the library’s', () => {
+test('a message with fields other than positions falls back to the library', () => {
   const hello = { clusterId: 'c', brokerId: 1, brokerEpoch: 2 };
   const positions = [{ handle: 1, fetchOffset: 2, durableOffset: 2, logStartOffset: 0, dueOffset: 1 }];
   for (const message of [{ hello }, { positions, close: [3] }, { positions, hello }, { close: [1] }]) {
@@ -57,7 +57,7 @@ test('a message with more than positions is the library’s', () => {
   }
 });
 
-test('F14: damaged positions are read as the library reads them, or refused as it refuses them', () => {
+test('F14: corrupt positions are decoded as the library would, or left to the library', () => {
   fc.assert(
     fc.property(fc.array(position, { minLength: 1, maxLength: 3 }), fc.nat(), fc.nat(255), (positions, at, value) => {
       const bytes = encodePositions({ positions });

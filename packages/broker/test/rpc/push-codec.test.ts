@@ -41,7 +41,7 @@ const partition = fc.record(
   { noNullPrototype: true },
 );
 
-test('a push means the same to its .proto definition, both ways', () => {
+test('a push encodes and decodes the same as with the protobuf library', () => {
   const codec = reference();
   fc.assert(
     fc.property(fc.array(partition, { maxLength: 5 }), (partitions: PartitionPush[]) => {
@@ -68,7 +68,7 @@ function withoutEmpty(push: PartitionPush): PartitionPush {
   return { ...push, batches: push.batches.filter(({ length }) => length > 0) };
 }
 
-test('F14: a damaged push is refused or decodes to something, and never reads past its end', () => {
+test('F14: a corrupt push decodes or throws PushDecodeError, and never reads past its end', () => {
   fc.assert(
     fc.property(fc.array(partition, { minLength: 1, maxLength: 3 }), fc.nat(), fc.nat(255), (partitions, at, value) => {
       const bytes = encodePush(partitions);

@@ -114,7 +114,7 @@ function checker(url: string): Checker {
   };
 }
 
-test('a token lets in whom it is about, for this audience, from this issuer and in its time', async (context) => {
+test('a token needs a subject and a valid audience, issuer and lifetime', async (context) => {
   const { url } = await provider(context, [published(signers.rsa)]);
   const { check } = checker(url);
   const cases: readonly (readonly [object, RegExp])[] = [
@@ -150,7 +150,7 @@ test('a token lets in whom it is about, for this audience, from this issuer and 
   assert.match(await check(tokenOf(good, signers.rsa), { subjectClaim: 'constructor' }), /no subject claim/);
 });
 
-test('only signatures of the provider’s own keys count, by the algorithm of the key', async (context) => {
+test('a token must be signed by a provider key with a matching algorithm', async (context) => {
   const keys = Object.values(signers).map((signer) => published(signer));
   const { url } = await provider(context, [...keys, { kty: 'oct', k: 'c2VjcmV0', kid: 'secret' }, { kty: 'none' }]);
   const { check } = checker(url);
@@ -196,7 +196,7 @@ test('only signatures of the provider’s own keys count, by the algorithm of th
   }
 });
 
-test('keys that the provider changes count from the first token on, and those it had while it is away', async (context) => {
+test('rotated keys apply immediately, and cached keys are used while the provider is down', async (context) => {
   const told = await provider(context, [published(signers.rsa)]);
   const { check, clock, failures } = checker(told.url);
   const old = tokenOf(good, signers.rsa);
@@ -226,7 +226,7 @@ test('keys that the provider changes count from the first token on, and those it
   assert.match(await check(tokenOf(good, next)), /^alice/);
 });
 
-test('keys without names are tried one after the other', async (context) => {
+test('keys without a key id are tried in turn', async (context) => {
   const keys = [stranger, signers.p256, signers.rsa].map((signer) =>
     published({ ...signer, kid: undefined } as unknown as Signer),
   );
@@ -236,7 +236,7 @@ test('keys without names are tried one after the other', async (context) => {
   assert.match(await check(tokenOf(good, signers.p256, { alg: 'ES256' })), /^alice/);
 });
 
-test('with a token clients log in to a broker', async (context) => {
+test('clients authenticate to a broker with OAUTHBEARER', async (context) => {
   const { url } = await provider(context, [published(signers.rsa)]);
   const { bootstrapServers, lines } = await startSecured(context, {
     listeners: 'SASL_PLAINTEXT://127.0.0.1:0',

@@ -36,7 +36,7 @@ async function statuses(port: number, question: Question = {}): Promise<(number 
   return [(await ask(port, '/subjects', question)).statusCode, (await ask(port, '/topics', question)).statusCode];
 }
 
-test('the cookie of the console is a login at the API port, for allowed pages, until its session ends', async (context) => {
+test('a console cookie authenticates allowed origins on the API port until logout', async (context) => {
   const origin = 'https://shop.example.com';
   const { broker } = await startSecured(context, {
     ...{
@@ -68,7 +68,7 @@ test('the cookie of the console is a login at the API port, for allowed pages, u
   assert.deepEqual(await statuses(port, { headers: { cookie } }), [401, 401]);
 });
 
-test('where the API port asks for client certificates, they are the login', async (context) => {
+test('a client certificate authenticates the caller if the API port requires one', async (context) => {
   const { broker } = await startSecured(context, {
     ...{ ...api, ...tlsSettings(), listeners: 'SSL://127.0.0.1:0' },
     'listener.name.schema.registry.ssl.client.auth': 'required',

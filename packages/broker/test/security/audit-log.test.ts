@@ -25,7 +25,7 @@ function auditLog() {
   return { clock, lines, refuse };
 }
 
-test('a refusal says who, from where and what, and is told again after a while with its number', () => {
+test('a denial logs the principal, host and operation, and repeats are logged later with a count', () => {
   const { clock, lines, refuse } = auditLog();
   for (let i = 0; i < 5; i++) refuse('orders');
   assert.deepEqual(
@@ -38,7 +38,7 @@ test('a refusal says who, from where and what, and is told again after a while w
   assert.equal(lines[1]?.['repeated'], 4);
 });
 
-test('whoever asks for a new name each time gets a hundred lines a second, and the next one says how many are missing', () => {
+test('distinct denials are limited to 100 lines per second, and the next line counts those omitted', () => {
   const { clock, lines, refuse } = auditLog();
   for (let i = 0; i < 1_000; i++) refuse(`topic-${i}`);
   assert.equal(lines.length, 100);

@@ -59,7 +59,7 @@ async function replicate({ nodes }: Started): Promise<void> {
 const plainModule = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 const mutual = { 'security.inter.broker.protocol': 'SSL', 'controller.quorum.election.timeout.ms': '300' };
 
-test('with certificates three brokers form a cluster, and nobody else gets in', async (context) => {
+test('three brokers form a cluster with mutual TLS, and other clients are rejected', async (context) => {
   const started = await startThree(context, () => ({ ...mutual, ...tlsSettings() }));
   await replicate(started);
   const [port = 0] = started.controllerPorts;
@@ -88,7 +88,7 @@ test('with certificates three brokers form a cluster, and nobody else gets in', 
   assert.ok(refusals('inter-broker link rejected: the certificate does not match any address of broker 2') > 0);
 });
 
-test('brokers trust an authority that another one has signed, and refuse a broker of another cluster', async (context) => {
+test('brokers trust an intermediate CA, and reject a broker from another cluster', async (context) => {
   const below = issueCertificate({ commonName: 'brokers', usage: 'authority', ...days(0, 10) }, authority);
   const withIssuer = ({ key, certificate }: IssuedCertificate): IssuedCertificate => {
     return { key, certificate: certificate + below.certificate };
@@ -104,7 +104,7 @@ test('brokers trust an authority that another one has signed, and refuse a broke
   assert.equal(nodes[0]?.lines('cluster id theirs is not secured').length, 1);
 });
 
-test('with SASL_PLAINTEXT brokers prove that they know the password of their common login', async (context) => {
+test('with SASL_PLAINTEXT, brokers authenticate with their shared password', async (context) => {
   const line = (password: string): string =>
     `${plainModule} required username="admin" password="${password}" user_admin="${password}";`;
   const settings = (password: string): Record<string, string> => ({

@@ -27,7 +27,7 @@ async function until(what: string, isTrue: () => Promise<boolean>): Promise<void
   assert.fail(what);
 }
 
-test('a certificate is replaced under load, by file and by configuration, and a wrong one is not taken', async (context) => {
+test('a certificate is replaced under load by file or config, and an invalid one is ignored', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-certificates-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
   const file = join(directory, 'broker.pem');
@@ -89,7 +89,7 @@ test('a certificate is replaced under load, by file and by configuration, and a 
   assert.ok((await load) > 0);
 });
 
-test('the name that a client asks for chooses among several certificates', async (context) => {
+test('SNI selects among several certificates', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-certificates-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
   const file = join(directory, 'both.pem');

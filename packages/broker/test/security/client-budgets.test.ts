@@ -20,7 +20,7 @@ function budgetWith(key: string, value: number): { budget: ClientBudget; budgets
   return { budget, budgets, clock };
 }
 
-test('a percentage of requests is one of a thread`s time, and no pause is longer than a window', () => {
+test('request_percentage is a share of one thread, and throttle time is capped at one window', () => {
   const { budget, budgets, clock } = budgetWith('request_percentage', 10);
   // 10% of ten windows is 1,000 ms.
   assert.equal(budget.worked(1_000), 0);
@@ -32,7 +32,7 @@ test('a percentage of requests is one of a thread`s time, and no pause is longer
   assert.equal(budget.worked(20), 200);
 });
 
-test('a fetch above its quota counts as not sent, and what nobody limits is not measured', () => {
+test('a fetch above its quota is not counted, and fetches without a quota are not measured', () => {
   const { budget, clock } = budgetWith('consumer_byte_rate', 1_000);
   assert.equal(budget.mostFetchBytes, 10_000);
   assert.equal(
@@ -55,7 +55,7 @@ test('a fetch above its quota counts as not sent, and what nobody limits is not 
   );
 });
 
-test('a change that overspends goes through without a pause, and the next is refused until it is paid back', () => {
+test('a mutation that exceeds the quota succeeds, and the next is rejected until the debt is repaid', () => {
   const { budget, clock } = budgetWith('controller_mutation_rate', 2);
   const create = (version: number, ...sizes: number[]) => {
     const context = contextOf(version, { budget });

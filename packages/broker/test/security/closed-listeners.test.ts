@@ -24,7 +24,7 @@ function isAlert(answer: Buffer): boolean {
   return answer.length === 7 && answer[0] === 0x15;
 }
 
-test('a listener with TLS says nothing to whoever comes without, and neither does the one between brokers', async (context) => {
+test('client and inter-broker TLS listeners reveal nothing to plaintext clients', async (context) => {
   const [kafka = 0, controller = 0] = await freePorts(2);
   const { lines } = await startSecured(context, {
     listeners: `SASL_SSL://127.0.0.1:${kafka},CONTROLLER://127.0.0.1:${controller}`,
@@ -52,7 +52,7 @@ test('a listener with TLS says nothing to whoever comes without, and neither doe
   assert.ok(lines('Metadata before the login').length > 0);
 });
 
-test('a client cannot begin a second handshake on its connection', async (context) => {
+test('TLS renegotiation is rejected', async (context) => {
   const { broker } = await startSecured(context, { listeners: 'SSL://127.0.0.1:0', ...tlsSettings() });
   const socket = connectTls({ port: broker.port, host: '127.0.0.1', ca: authority.certificate, maxVersion: 'TLSv1.2' });
   context.after(() => socket.destroy());
@@ -64,7 +64,7 @@ test('a client cannot begin a second handshake on its connection', async (contex
   assert.match(await outcome, /no renegotiation/);
 });
 
-test('without a configuration no port is open to other machines', () => {
+test('by default, all ports bind only to loopback', () => {
   const loaded = loadConfig({ env: {}, sets: [] });
   assert.ok(loaded.ok);
   const { listeners, controllerListener, admin } = loaded.config;

@@ -16,7 +16,7 @@ const mechanism = 'SCRAM-SHA-256';
 const alterUsers = { request: alterUserScramCredentialsRequest, response: alterUserScramCredentialsResponse };
 const createToken = { request: createDelegationTokenRequest, response: createDelegationTokenResponse };
 
-test('a user and a token of the metadata log in with SCRAM until they are gone', async (context) => {
+test('a user and a delegation token authenticate with SCRAM, and a deleted user cannot', async (context) => {
   const { bootstrapServers, lines } = await startSecured(context, {
     listeners: 'SASL_SSL://127.0.0.1:0',
     'sasl.enabled.mechanisms': mechanism,

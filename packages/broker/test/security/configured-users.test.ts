@@ -121,7 +121,7 @@ async function expectUser(cluster: Cluster, name: string): Promise<User> {
 const doorsOf = (...running: readonly number[]): string[] =>
   ['clients', 'console'].flatMap((door) => running.map((id) => `${door} ${id}`));
 
-test('one password of three lines counts, and none once the user is deleted, at whichever broker', async (context) => {
+test('of three configured passwords one is valid on all brokers, and none after a deletion', async (context) => {
   const trio = await Trio.create(context);
   const lineOf = (id: number): string => `username="admin" password="of-${id}"`;
   await Promise.all([1, 2].map((id) => trio.start(id, lineOf(id))));
@@ -146,7 +146,7 @@ test('one password of three lines counts, and none once the user is deleted, at 
   assert.equal(trio.running.get(1)?.lines('lists users that do not exist in the cluster').length, 1);
 });
 
-test('a new password holds after a restart of all brokers with the old line', async (context) => {
+test('a changed password survives a restart of all brokers with the old JAAS config', async (context) => {
   const trio = await Trio.create(context);
   const line = 'username="admin" password="first" user_bob="his"';
   await Promise.all(ids.map((id) => trio.start(id, line)));
@@ -161,7 +161,7 @@ test('a new password holds after a restart of all brokers with the old line', as
   assert.equal((await trio.letInBy('bob', 'his')).length, 6);
 });
 
-test('in a cluster of 0.2.0 all goes on as it was, with a warning, until its level is raised', async (context) => {
+test('a 0.2.0 cluster keeps per-broker users, with a warning, until its feature upgrade', async (context) => {
   const trio = await Trio.create(context);
   await trio.writeOldMetadata();
   const lineOf = (id: number): string => `username="admin" password="first" user_only-${id}="his"`;

@@ -35,7 +35,7 @@ async function session({ port, own, login }: Request): Promise<Answer> {
 
 const admin = { 'admin.port': '0', 'admin.security.protocol': 'SSL' };
 
-test('users of a listener log in at the console, with a secure cookie under TLS; refusals are logged', async (context) => {
+test('listener users log in to the console with a secure cookie, and failures are logged', async (context) => {
   const module = (kind: string, options: string): string =>
     `org.apache.kafka.common.security.${kind}LoginModule required ${options};`;
   const { broker, lines } = await startSecured(context, {
@@ -62,7 +62,7 @@ test('users of a listener log in at the console, with a secure cookie under TLS;
   assert.deepEqual([...lines('guess-me'), ...lines('wonder'), ...lines('s3cret')], []);
 });
 
-test('where the admin port asks for client certificates, they are the login', async (context) => {
+test('a client certificate authenticates the user if the admin port requires one', async (context) => {
   const { broker } = await startSecured(context, {
     ...{ ...admin, ...tlsSettings(), listeners: 'SSL://127.0.0.1:0' },
     'listener.name.admin.ssl.client.auth': 'required',

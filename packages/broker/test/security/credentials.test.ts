@@ -13,7 +13,7 @@ const storeOf = (users: Readonly<Record<string, ScramCredential>>): CredentialSt
   token: () => null,
 });
 
-test('the first store that knows a user answers for it, and nobody is known to no store', () => {
+test('the first store that has a user wins, and an unknown user yields null', () => {
   const first = credential(4096);
   const second = credential(8192);
   const store = layeredCredentials(storeOf({ alice: first }), storeOf({ alice: second, bob: second }));

@@ -9,7 +9,7 @@ import { authority, certificateOf, loopback, startSecured, tlsSettings } from '.
 
 const provider = 'org.apache.kafka.common.config.provider.DirectoryConfigProvider';
 
-test('a certificate is set by reference, where the broker declares the provider, and nowhere else', async (context) => {
+test('a certificate can be set by reference only through a declared provider', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-references-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
   const next = certificateOf('broker', [...loopback, 'next.example']);

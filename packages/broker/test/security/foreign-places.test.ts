@@ -8,7 +8,7 @@ import { brokerConfigKeys } from '@jackdaw/metadata';
 import { isPlaceKey } from '../../src/security/listener-settings.ts';
 import { certificateOf, startSecured, tlsSettings } from './secured-brokers.ts';
 
-test('no configuration that a client sends has the broker open a file or an address', async (context) => {
+test('no client-supplied config makes the broker open a file or URL', async (context) => {
   let visits = 0;
   const listener = createServer((socket) => {
     visits++;

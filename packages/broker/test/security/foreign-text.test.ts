@@ -74,7 +74,7 @@ async function startWithLogins(context: TestContext): Promise<Secured> {
   });
 }
 
-test('names of users, mechanisms and resources cannot forge a line of the log', async (context) => {
+test('user, mechanism and resource names cannot forge a log line', async (context) => {
   const secured = await startWithLogins(context);
   const { port } = secured.broker;
   const stranger = await RawClient.open(port);
@@ -103,7 +103,7 @@ test('names of users, mechanisms and resources cannot forge a line of the log', 
   expectClean(secured);
 });
 
-test('names of groups, members and transactions cannot forge a line of the log', async (context) => {
+test('group, member and transactional ids cannot forge a log line', async (context) => {
   const secured = await startSecured(context, {
     listeners: 'PLAINTEXT://127.0.0.1:0',
     'group.initial.rebalance.delay.ms': '0',
@@ -133,7 +133,7 @@ test('names of groups, members and transactions cannot forge a line of the log',
   expectClean(secured);
 });
 
-test('the subject of a certificate cannot forge a line of the log', async (context) => {
+test('a certificate subject cannot forge a log line', async (context) => {
   const secured = await startSecured(context, {
     listeners: 'SSL://127.0.0.1:0',
     'ssl.client.auth': 'required',

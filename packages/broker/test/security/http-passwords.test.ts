@@ -71,7 +71,7 @@ for (const [name, settings, accepted] of cases) {
   });
 }
 
-test('an unknown password source stops the start', async (context) => {
+test('an unknown password source fails startup', async (context) => {
   await assert.rejects(
     startSecured(context, { ...tlsSettings(), ...withSasl, [sourcesKey]: 'CLIENT' }),
     /CLIENT is neither a SASL listener nor a SCRAM mechanism; use one or more of OTHER, SCRAM-SHA-256/,

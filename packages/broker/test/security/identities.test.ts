@@ -70,7 +70,7 @@ function shown(identity: IssuedCertificate | null): ConnectionOptions {
   return identity === null ? {} : { key: identity.key, cert: identity.certificate };
 }
 
-test('a port answers only to whom it should, at the first connection and at every resumed one', async (context) => {
+test('each port responds only to permitted clients, on new and resumed TLS sessions', async (context) => {
   const [required = 0, requested = 0, login = 0, brokers = 0, admin = 0] = await freePorts(5);
   const { lines } = await startSecured(context, {
     'node.id': '1',
@@ -109,7 +109,7 @@ test('a port answers only to whom it should, at the first connection and at ever
   assert.ok(lines('the client presented no certificate').length > 0);
 });
 
-test('a client whose authority has left the trust store is refused, also when it resumes its session', async (context) => {
+test('a client whose CA was removed from the trust store cannot resume its session', async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-identities-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
   const file = join(directory, 'trusted.pem');

@@ -29,7 +29,7 @@ const token: AccessRecord = {
   ...{ issueTimestamp: 0, maxTimestamp: 9_000, expirationTimestamp: 5_000 },
 };
 
-test('users of the first start log in with the password, and only with the mechanism that they have', async () => {
+test('bootstrap users authenticate with their password, and only with their own mechanism', async () => {
   const records = decodeRecordBatch(await firstUsers(['SCRAM-SHA-256=[name=alice,password="secret",iterations=8192]']));
   const { store } = storeWith(records as AccessRecord[]);
   const credential = store.scram('alice', 'SCRAM-SHA-256');
@@ -42,7 +42,7 @@ test('users of the first start log in with the password, and only with the mecha
   for (const nobody of ['bob', '', '__proto__', 'constructor']) assert.equal(store.scram(nobody, 'SCRAM-SHA-256'), null);
 });
 
-test('a token logs in with its secret as password, until it expires or is removed', () => {
+test('a delegation token authenticates with its HMAC until it expires or is removed', () => {
   const { store, replay, setTime } = storeWith([token]);
   const credential = store.token('id-1', 'SCRAM-SHA-512');
   assert.ok(credential !== null);
@@ -59,7 +59,7 @@ test('a token logs in with its secret as password, until it expires or is remove
   assert.equal(store.token('id-1', 'SCRAM-SHA-512'), null);
 });
 
-test('a user that cannot be read is refused without a word of its password', async () => {
+test('a malformed user definition is rejected without revealing its password', async () => {
   const texts: readonly (readonly [text: string, why: RegExp])[] = [
     ['alice:hunter2', /write SCRAM-SHA-256=/],
     ['PLAIN=[name=a,password=hunter2]', /unknown mechanism PLAIN/],

@@ -104,7 +104,7 @@ async function codeOf(client: RawClient, step: Step): Promise<number | null> {
   return frame?.readInt16BE(4) ?? null;
 }
 
-test('before the login nothing is served, in whatever order requests come', { timeout: 60_000 }, async (context) => {
+test('no request order is served before authentication', { timeout: 60_000 }, async (context) => {
   const { broker } = await startSecured(context, settings);
   const ends = new Map<State, number>();
   for (let seed = 1; seed <= 300; seed++) {
@@ -137,7 +137,7 @@ test('before the login nothing is served, in whatever order requests come', { ti
   client.close();
 });
 
-test('before the login no frame is larger than 64 KiB, and afterwards one may be', async (context) => {
+test('frames are limited to 64 KiB before authentication, but not after', async (context) => {
   const { broker } = await startSecured(context, settings);
   const large = 'x'.repeat(30_000);
   const topics = Array.from({ length: 3 }, (_, i) => ({ name: `${i}${large}` }));

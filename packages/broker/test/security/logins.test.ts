@@ -29,7 +29,7 @@ async function topicsOf(options: ClientOptions): Promise<number> {
   }
 }
 
-test('users log in over TLS with each mechanism; whoever fails learns nothing but that, and later', async (context) => {
+test('each SASL mechanism works over TLS, and failures get the same delayed error', async (context) => {
   const { bootstrapServers, lines } = await startSecured(context, { ...saslSsl, ...tlsSettings() });
   const tls = { ca: authority.certificate };
   const admin = { username: 'admin', password: 's3cret' };
@@ -56,7 +56,7 @@ test('users log in over TLS with each mechanism; whoever fails learns nothing bu
   assert.deepEqual([...lines('guess-me'), ...lines('s3cret'), ...lines('wonder')], []);
 });
 
-test('a mechanism that is not offered, and a client without SASL or TLS, are told so', async (context) => {
+test('an unsupported mechanism and a client without SASL or TLS are rejected with a reason', async (context) => {
   const settings = { ...saslSsl, 'sasl.enabled.mechanisms': 'SCRAM-SHA-256', ...tlsSettings() };
   const { bootstrapServers, lines } = await startSecured(context, settings);
   const tls = { ca: authority.certificate };
@@ -69,7 +69,7 @@ test('a mechanism that is not offered, and a client without SASL or TLS, are tol
   await assert.rejects(topicsOf({ bootstrapServers, tls: {}, deadlineMs: 500 }));
 });
 
-test('with SSL a certificate is the login: its subject is mapped, and none that is not good is taken', async (context) => {
+test('an SSL client certificate is mapped to a principal, and invalid ones are rejected', async (context) => {
   const { bootstrapServers, lines } = await startSecured(context, {
     listeners: 'SSL://127.0.0.1:0',
     'ssl.client.auth': 'required',
@@ -91,7 +91,7 @@ test('with SSL a certificate is the login: its subject is mapped, and none that 
   for (const reason of reasons) assert.ok(lines(reason).length > 0, reason);
 });
 
-test('clients of Kafka 0.10 send their tokens without headers', async (context) => {
+test('Kafka 0.10 clients can send raw SASL tokens without request headers', async (context) => {
   const { broker } = await startSecured(context, {
     listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
     'security.inter.broker.protocol': 'PLAINTEXT',
@@ -125,7 +125,7 @@ test('clients of Kafka 0.10 send their tokens without headers', async (context) 
   assert.equal(refused.length, 4 + refused.readInt32BE(0), 'nothing follows the handshake');
 });
 
-test('a login that lasts for a time is renewed by clients, and ends the connection of those that do not', async (context) => {
+test('clients re-authenticate before their session expires, or are disconnected', async (context) => {
   const { bootstrapServers, lines } = await startSecured(context, {
     ...saslSsl,
     ...tlsSettings(),
@@ -146,7 +146,7 @@ test('a login that lasts for a time is renewed by clients, and ends the connecti
   await cluster.close();
 });
 
-test('whoever does not log in is disconnected, and one address has so many tries', async (context) => {
+test('unauthenticated connections time out and are limited per IP address', async (context) => {
   const { broker, lines } = await startSecured(context, {
     ...saslSsl,
     ...tlsSettings(),

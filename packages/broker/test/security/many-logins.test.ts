@@ -36,7 +36,7 @@ async function logIn(port: number, user: string, password: string): Promise<numb
   }
 }
 
-test('hundreds of logins, most of them with wrong names, hold up nobody who is in', { timeout: 60_000 }, async (context) => {
+test('hundreds of mostly invalid logins do not stall a producer', { timeout: 60_000 }, async (context) => {
   const { broker, bootstrapServers, lines } = await startSecured(context, settings);
   const sasl = { mechanism: 'SCRAM-SHA-256', username: 'admin', password: 's3cret' } as const;
   const cluster = await Cluster.connect({ bootstrapServers, sasl });

@@ -10,7 +10,7 @@ import { ListenerSettings } from '../../src/security/listener-settings.ts';
 import { TlsContexts } from '../../src/security/tls-contexts.ts';
 import { authority, certificateOf, loopback } from './secured-brokers.ts';
 
-test('a mounted secret is a certificate with its key, and is read again when it is renewed', (context) => {
+test('a mounted secret provides a certificate and key, and is reloaded on renewal', (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-secret-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
   const mount = (version: string) => {

@@ -19,7 +19,7 @@ function allow(operation: Acl['operation'], name = 'alice'): Acl {
   return { ...topic, principal: `User:${name}`, host: '*', operation, permission: 'ALLOW' };
 }
 
-test('rights are made before there is an authorizer, and a producer goes on while brokers get theirs', async (context) => {
+test('ACLs can be created before a rolling restart enables the authorizer under load', async (context) => {
   const root = mkdtempSync(join(tmpdir(), 'jackdaw-prepared-'));
   context.after(() => rmSync(root, { recursive: true, force: true }));
   const ports = await freePorts(2 * ids.length);

@@ -6,7 +6,7 @@ import { principalMapping } from '../../src/security/principal-mapping.ts';
 const rules = `RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/, RULE:^CN=(.*?),OU=(.*?),O=(.*?),L=(.*?),ST=(.*?),C=(.*?)$/$1@$2/L,
   RULE:^.*[Cc][Nn]=([a-zA-Z0-9.]*).*$/$1/U, DEFAULT`;
 
-test('the first rule that fits decides', () => {
+test('the first matching rule wins', () => {
   const map = principalMapping(rules);
   assert.equal(map('CN=kafka-server1, OU=KafkaUsers'), 'KAFKA');
   assert.equal(map('CN=Duke,OU=ServiceUsers,O=Org,C=US'), 'Duke');
@@ -15,16 +15,16 @@ test('the first rule that fits decides', () => {
   assert.equal(map('OU=JavaSoft,O=Sun'), 'OU=JavaSoft,O=Sun');
 });
 
-test('groups that are not there stand for themselves, and what JavaScript means by $ is not meant', () => {
+test('missing capture groups and JavaScript-only $ patterns are kept literally', () => {
   assert.equal(principalMapping('RULE:^CN=(.*)$/$1@$4$&/')('CN=a'), 'a@$4$&');
   assert.equal(principalMapping(String.raw`RULE:^CN=(.*)$/$1\$1/`)('CN=a'), 'a$1');
 });
 
-test('no rule that fits means no name', () => {
+test('a subject that matches no rule maps to null', () => {
   assert.equal(principalMapping('RULE:^CN=(.*),OU=x$/$1/')('CN=a'), null);
 });
 
-test('what is no rule is named', () => {
+test('an invalid rule throws a RangeError', () => {
   for (const text of ['RULE:^CN=(.*)$', 'default', 'RULE:(/x/', 'DEFAULT, RULE:a/b']) {
     assert.throws(() => principalMapping(text), RangeError, text);
   }

@@ -45,7 +45,7 @@ async function logIn(login: SaslLogin, user = 'alice', mechanism = 'PLAIN'): Pro
   return errorCode === ErrorCode.NONE ? (await login.onAuthenticate(tokenOf(user))).errorCode : errorCode;
 }
 
-test('a login is renewed at any time, and from then on once in a second', async () => {
+test('the first re-authentication is allowed at any time, and later ones once per second', async () => {
   const clock = { nowMs: 5 };
   const login = loginAt(clock, 10_000);
   assert.equal(await logIn(login), ErrorCode.NONE);
@@ -60,7 +60,7 @@ test('a login is renewed at any time, and from then on once in a second', async 
   assert.equal(await logIn(login), ErrorCode.NONE);
 });
 
-test('a login that has ended is renewed, and one that never ends is not', async () => {
+test('an expired session can re-authenticate, and one without an expiry cannot', async () => {
   const clock = { nowMs: 5 };
   const ending = loginAt(clock, 300);
   assert.equal(await logIn(ending), ErrorCode.NONE);
@@ -113,7 +113,7 @@ async function isServed(client: RawClient): Promise<boolean> {
   return (await client.next(metadataResponse, 9)) !== null;
 }
 
-test('a connection is served through renewals, and ends with one by another user or mechanism', async (context) => {
+test('re-authentication keeps a connection open, unless the user or mechanism changes', async (context) => {
   const connect = await start(context, 60_000);
   const client = await connect();
   assert.ok(await isServed(client));
@@ -137,7 +137,7 @@ test('a connection is served through renewals, and ends with one by another user
   assert.equal((await changed.rest()).length, 0);
 });
 
-test('after its login has ended, a connection serves nothing more', async (context) => {
+test('a connection is closed on the first request after its session expires', async (context) => {
   const connect = await start(context, 1);
   const client = await connect();
   while (await isServed(client));

@@ -87,7 +87,7 @@ for (const [what, before, after, expected] of refusals) {
   });
 }
 
-test('a certificate that was refused is taken when its time comes, or when the old one has ended', (context) => {
+test('a rejected certificate is loaded once it becomes valid or the old one expires', (context) => {
   const { contexts, install, shown } = installed(context, good);
   const first = shown();
   install(textOf(brokers(days(2, 200))));
@@ -103,7 +103,7 @@ test('a certificate that was refused is taken when its time comes, or when the o
   assert.equal(second.contexts.refresh(Date.now() + 95 * dayMs), true, 'nothing is worse than an expired one');
 });
 
-test('authorities may change, and a chain may be shorter where its last issuer is known', (context) => {
+test('the CA may change, and a chain may omit an issuer that is in the trust store', (context) => {
   const { contexts, install } = installed(context, chained);
   const steps: readonly (readonly [string, string])[] = [
     [good, authority.certificate],
@@ -120,7 +120,7 @@ test('authorities may change, and a chain may be shorter where its last issuer i
   assert.throws(() => contexts.refresh(Date.now()), /the trust store has no valid certificate.*CN=late expired on/);
 });
 
-test('between brokers a certificate must also do for clients, and be trusted here', (context) => {
+test('an inter-broker certificate must also be trusted by the local trust store', (context) => {
   const { contexts, install, shown } = installed(context, good, { isForLinks: true });
   const first = shown();
   install(textOf(brokers({}, others)));
@@ -143,7 +143,7 @@ function warningsOf(settings: Record<string, string>): string {
   return loaded.warnings.join('\n');
 }
 
-test('what others will refuse is told when a configuration is checked, once for all listeners', () => {
+test('config validation warns once about certificates that peers will reject', () => {
   const expired = brokers(days(-9, -2));
   const late = issueCertificate({ commonName: 'late', usage: 'authority', ...days(-9, -2) });
   const alone = brokers({}, below);

@@ -10,7 +10,7 @@ import { authority, freePorts, startSecured, tlsSettings, type Secured } from '.
 const ids = [1, 2, 3] as const;
 const line = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="s3cret";';
 
-test('PLAINTEXT to SASL_SSL, brokers and clients, one restart at a time, without a lost record', async (context) => {
+test('a rolling migration from PLAINTEXT to SASL_SSL loses no records', async (context) => {
   const root = mkdtempSync(join(tmpdir(), 'jackdaw-rolling-'));
   const ports = await freePorts(9);
   const addresses = (first: number): string[] => ids.map((id) => `127.0.0.1:${ports[first + id - 1]}`);

@@ -50,7 +50,7 @@ async function login({
   return await exchange.step(Buffer.from(final(`${withoutProof},p=${proof}`)));
 }
 
-test('the conversation of RFC 7677 succeeds, word for word', async () => {
+test('the example exchange from RFC 7677 is reproduced exactly', async () => {
   const exchange = scramExchange({ mechanism, credentials: await storeOf(), nonce: () => nonce });
   const challenge = await exchange.step(Buffer.from('n,,n=user,r=rOprNGfwEbeRWgbNEkqO'));
   assert.equal(challenge.kind, 'challenge');
@@ -63,7 +63,7 @@ test('the conversation of RFC 7677 succeeds, word for word', async () => {
   assert.deepEqual([done.principal.name, done.expiresMs], ['user', null]);
 });
 
-test('a wrong password and an unknown user fail alike: after a challenge, at the proof', async () => {
+test('a wrong password and an unknown user both fail at the proof, indistinguishably', async () => {
   const wrong = await login({ password: 'pen' });
   const unknown = await login({ first: 'n,,n=nobody,r=abcdefgh' });
   for (const step of [wrong, unknown]) assert.deepEqual([step.kind, 'told' in step ? step.told : ''], ['refused', null]);
@@ -83,7 +83,7 @@ test('an unknown user has the same salt each time', async () => {
   assert.ok(first.length >= 32);
 });
 
-test('another nonce, another channel binding, a proof that is cut off or missing are refused', async () => {
+test('a wrong nonce or channel binding, or a truncated or missing proof, is rejected', async () => {
   const changes: readonly ((text: string) => string)[] = [
     (text) => text.replace(/r=[^,]+/, 'r=rOprNGfwEbeRWgbNEkqO'),
     (text) => text.replace(/r=([^,]+)/, 'r=x$1'),
@@ -95,13 +95,13 @@ test('another nonce, another channel binding, a proof that is cut off or missing
   for (const final of changes) assert.equal((await login({ final })).kind, 'refused', final.toString());
 });
 
-test('nobody acts for somebody else, and an authorization id of one’s own is taken', async () => {
+test('an authorization id is accepted only if it equals the user name', async () => {
   assert.equal((await login({ first: 'n,a=user,n=user,r=abc' })).kind, 'accepted');
   const other = await login({ first: 'n,a=admin,n=user,r=abc' });
   assert.match('reason' in other ? other.reason : '', /authorization id/);
 });
 
-test('a delegation token speaks for its owner until it expires', async () => {
+test('a delegation token authenticates as its owner until it expires', async () => {
   const step = await login({ first: 'n,,n=token-1,r=abc,tokenauth=true' });
   assert.ok(step.kind === 'accepted');
   assert.deepEqual([step.principal, step.expiresMs], [{ type: 'User', name: 'bob', isTokenAuthenticated: true }, 1_234]);
@@ -109,12 +109,12 @@ test('a delegation token speaks for its owner until it expires', async () => {
   assert.equal((await login({ first: 'n,,n=token-1,r=abc' })).kind, 'refused');
 });
 
-test('a password with few iterations lets nobody in', async () => {
+test('a credential with too few iterations is rejected', async () => {
   const step = await login({ store: await storeOf(1_000) });
   assert.match('reason' in step ? step.reason : '', /fewer than 4096/);
 });
 
-test('messages that are no SCRAM are refused at once, and a finished conversation stays finished', async () => {
+test('malformed messages are rejected immediately, and a finished exchange cannot be restarted', async () => {
   for (const first of [
     '',
     'n,,',

@@ -56,32 +56,32 @@ function worldOf(errors: number[], image = imageOfTopics([orders, stateTopic])):
 
 const partitions = [0, 1, 2].map((partition) => ({ topicId, partition }));
 
-test('partitions go to their broker in one request, and only those that failed go again', async () => {
+test('partitions are batched per coordinator, and only retriable failures are resent', async () => {
   const { client, asked } = worldOf([ErrorCode.NONE, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.FENCED_STATE_EPOCH]);
   assert.deepEqual(await client.delete('g', partitions), [ErrorCode.NONE, ErrorCode.NONE, ErrorCode.FENCED_STATE_EPOCH]);
   assert.deepEqual(asked, [[0, 1, 2], [1]]);
 });
 
-test('a broker that is not reached is asked again', async () => {
+test('a request to an unreachable broker is retried', async () => {
   const { client, asked } = worldOf([ErrorCode.NETWORK_EXCEPTION]);
   assert.deepEqual(await client.delete('g', partitions), [ErrorCode.NONE, ErrorCode.NONE, ErrorCode.NONE]);
   assert.equal(asked.length, 2);
 });
 
-test('a question that nobody wants any more is not repeated', async () => {
+test('a cancelled request is not retried', async () => {
   const { client, asked } = worldOf([ErrorCode.COORDINATOR_LOAD_IN_PROGRESS]);
   const errors = await client.delete('g', partitions.slice(0, 1), () => false);
   assert.deepEqual(errors, [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS]);
   assert.equal(asked.length, 1);
 });
 
-test('a question ends in time, with the last error', async () => {
+test('a request times out with its last error', async () => {
   const { client, asked } = worldOf(Array.from({ length: 100 }, () => ErrorCode.NOT_COORDINATOR));
   assert.equal(await client.read({ groupId: 'g', topicId, partition: 0 }, 1), ErrorCode.NOT_COORDINATOR);
   assert.ok(asked.length > 3 && asked.length < 20, String(asked.length));
 });
 
-test('what a new topic is said to lack is asked for again, but not a partition that it does not have', async () => {
+test('UNKNOWN_TOPIC_OR_PARTITION is retried only if the partition exists in the local metadata', async () => {
   const lacking = (): number[] => [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION];
   const known = worldOf(lacking());
   assert.deepEqual(await known.client.delete('g', [{ topicId, partition: 2 }]), [ErrorCode.NONE]);
@@ -89,7 +89,7 @@ test('what a new topic is said to lack is asked for again, but not a partition t
   assert.deepEqual(await none.client.delete('g', [{ topicId, partition: 3 }]), lacking());
 });
 
-test('the first question brings the topic of the states into being', async () => {
+test('the first request creates the share state topic', async () => {
   const { client } = worldOf([], imageOfTopics([orders]));
   const states = partitions.map((one) => ({ ...one, stateEpoch: 1, startOffset: -1 }));
   assert.deepEqual(await client.initialize('g', states), [ErrorCode.NONE, ErrorCode.NONE, ErrorCode.NONE]);

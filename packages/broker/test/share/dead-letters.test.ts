@@ -24,8 +24,8 @@ function open(broker: ShareBroker): void {
 
 const settled = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
 
-describe('dead letters', () => {
-  it('say where the record is and why it has come to this', async () => {
+describe('dead-letter records', () => {
+  it('have headers with the original position and the reason', async () => {
     const { broker, member } = await opened();
     await member.acknowledge([{ firstOffset: 3, lastOffset: 4, acknowledgeTypes: reject }]);
     await settled();
@@ -42,7 +42,7 @@ describe('dead letters', () => {
     );
   });
 
-  it('of scattered records share one produce request and one state write', async () => {
+  it('for scattered offsets share one produce request and one state write', async () => {
     const { broker, member } = await opened();
     const writesBefore = broker.persister.writes;
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [3, 1, 3, 1, 3, 3, 1, 3, 1, 3] }]);
@@ -56,7 +56,7 @@ describe('dead letters', () => {
     assert.deepEqual([...broker.persister.owingLetters()], []);
   });
 
-  it('of scattered records are written once each when a batch ends inside a range', async () => {
+  it('for scattered offsets are written once each when a batch ends inside a range', async () => {
     const { broker, member } = await opened();
     broker.office.maxMessageBytes = 800;
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [3, 1, 3, 3, 3, 3, 1, 3, 1, 3] }]);
@@ -69,7 +69,7 @@ describe('dead letters', () => {
     assert.deepEqual([...broker.persister.owingLetters()], []);
   });
 
-  it('are sent again as they were while their leader does not answer', async () => {
+  it('are retried unchanged while the leader is unavailable', async () => {
     const { broker, member } = await opened();
     broker.office.errorCodes.push(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: reject }]);
@@ -82,7 +82,7 @@ describe('dead letters', () => {
     assert.deepEqual(broker.office.requests, ['100:0', '100:0', '100:0']);
   });
 
-  it('wait for a topic that takes them, and its records are not done before', async () => {
+  it('wait until the topic is enabled for dead letters', async () => {
     const { broker, member } = await opened({ isOpen: false });
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: reject }]);
     for (let i = 0; i < 10; i++) {
@@ -98,7 +98,7 @@ describe('dead letters', () => {
     assert.equal(broker.office.letters.length, 10);
   });
 
-  it('go only to topics with the prefix, and create one only where the cluster allows it', async () => {
+  it('require the topic prefix, and auto-create the topic only if that is enabled', async () => {
     for (const [topic, createsTopics, reason, created] of [
       ['payments', 'true', /does not begin with dlq\./, []],
       ['dlq.new', 'false', /does not exist/, []],
@@ -131,7 +131,7 @@ describe('dead letters', () => {
     }
   });
 
-  it('are written by the next leader when the one before it has not', async () => {
+  it('are written by the next leader if the previous one failed to', async () => {
     const { broker, member } = await opened();
     broker.office.errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await member.acknowledge([{ firstOffset: 0, lastOffset: 4, acknowledgeTypes: reject }]);
@@ -145,7 +145,7 @@ describe('dead letters', () => {
     assert.deepEqual(await next.take(), [[5, 9]]);
   });
 
-  it('are written by the next leader, too, when nobody of the group is there any more', async () => {
+  it('are written by the next leader even if the group has no members', async () => {
     const { broker, member } = await opened();
     broker.office.errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await member.acknowledge([{ firstOffset: 0, lastOffset: 4, acknowledgeTypes: reject }]);
@@ -176,7 +176,7 @@ describe('dead letters', () => {
     assert.deepEqual(offsets, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
   });
 
-  it('have no content where the record does not fit into the topic', async () => {
+  it('omit the value if the record is too large for the topic', async () => {
     const { broker, member } = await opened();
     broker.office.maxMessageBytes = 100;
     await member.acknowledge([{ firstOffset: 0, lastOffset: 1, acknowledgeTypes: reject }]);

@@ -18,7 +18,7 @@ async function twoMembers(maxSessions?: number): Promise<{ broker: ShareBroker; 
 }
 
 describe('ShareFetch', () => {
-  it('gives each member records of its own', async () => {
+  it('gives each member different records', async () => {
     const { one, other } = await twoMembers();
     assert.deepEqual(await one.take({ maxRecords: 4 }), [[0, 3]]);
     assert.deepEqual(await other.take({ maxRecords: 4 }), [[4, 7]]);
@@ -44,7 +44,7 @@ describe('ShareFetch', () => {
     assert.deepEqual(await other.take(), [[0, 9]]);
   });
 
-  it('waits for records and answers when they come', async () => {
+  it('waits for records and responds when they arrive', async () => {
     const { broker, one, other } = await twoMembers();
     await one.take();
     const waiting = other.take({ maxWaitMs: 500 });
@@ -53,7 +53,7 @@ describe('ShareFetch', () => {
     assert.deepEqual(await waiting, [[10, 12]]);
   });
 
-  it('waits no longer than it was asked to', async () => {
+  it('returns an empty response after maxWaitMs', async () => {
     const { broker, one, other } = await twoMembers();
     await one.take();
     const waiting = other.ask({ maxWaitMs: 500 });
@@ -63,7 +63,7 @@ describe('ShareFetch', () => {
     assert.deepEqual([errorCode, responses], [ErrorCode.NONE, []]);
   });
 
-  it('gives records to somebody else when their lock has timed out', async () => {
+  it('redelivers records to another member when their lock expires', async () => {
     const { broker, one, other } = await twoMembers();
     await one.take();
     const waiting = other.fetch({ maxWaitMs: 60_000 });
@@ -72,7 +72,7 @@ describe('ShareFetch', () => {
     assert.deepEqual((await waiting)?.acquiredRecords, [{ firstOffset: 0, lastOffset: 9, deliveryCount: 2 }]);
   });
 
-  it('gives records of a member whose connection broke to the others at once', async () => {
+  it('redelivers the records of a disconnected member immediately', async () => {
     const { one, other } = await twoMembers();
     await one.take();
     const waiting = other.fetch({ maxWaitMs: 60_000 });
@@ -81,7 +81,7 @@ describe('ShareFetch', () => {
     assert.deepEqual((await waiting)?.acquiredRecords, [{ firstOffset: 0, lastOffset: 9, deliveryCount: 2 }]);
   });
 
-  it('ends with its connection, though another one has opened the session', async () => {
+  it('ends when its connection closes, even if another connection opened the session', async () => {
     const { one } = await twoMembers();
     await one.take();
     const { connection } = one;
@@ -94,7 +94,7 @@ describe('ShareFetch', () => {
     assert.equal(connection.isClosed, false);
   });
 
-  it('gives a member above its quota a pause instead of records, and counts only what it gets', async () => {
+  it('throttles a member above its quota, and counts only delivered bytes', async () => {
     const { broker, one, other } = await twoMembers();
     const chunks = (await other.fetch())?.records as readonly Uint8Array[];
     const size = chunks.reduce((sum, { length }) => sum + length, 0);
@@ -116,7 +116,7 @@ describe('ShareFetch', () => {
     assert.equal(bytes, size);
   });
 
-  it('takes acknowledgements, and gives what they release to whoever asks next', async () => {
+  it('applies piggybacked acknowledgements and redelivers released records', async () => {
     const { one, other } = await twoMembers();
     await one.take();
     const words = [
@@ -128,7 +128,7 @@ describe('ShareFetch', () => {
     assert.deepEqual(await other.take(), [[5, 9]]);
   });
 
-  it('says that an acknowledgement was not written, and takes it again', async () => {
+  it('reports a failed state write and accepts the retried acknowledgement', async () => {
     const { broker, one } = await twoMembers();
     await one.take();
     const words = [{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: accept }];
@@ -138,7 +138,7 @@ describe('ShareFetch', () => {
     assert.equal((await one.fetch({}, words))?.acknowledgeErrorCode, ErrorCode.NONE);
   });
 
-  it('renews locks without records', async () => {
+  it('renews locks without fetching records', async () => {
     const { broker, one } = await twoMembers();
     await one.take();
     broker.timers.advance(20_000);
@@ -151,7 +151,7 @@ describe('ShareFetch', () => {
     assert.deepEqual(await broker.member('third').take(), []);
   });
 
-  it('tells members of a partition that is led elsewhere, and the next leader goes on', async () => {
+  it('returns NOT_LEADER_OR_FOLLOWER after a resignation, and the next leader continues', async () => {
     const { broker, one, other } = await twoMembers();
     await one.take();
     await one.fetch({ maxRecords: 0 }, [{ firstOffset: 0, lastOffset: 6, acknowledgeTypes: accept }]);
@@ -161,7 +161,7 @@ describe('ShareFetch', () => {
     assert.deepEqual(await other.take({ maxWaitMs: 500 }), [[7, 9]]);
   });
 
-  it('begins where the group is to begin', async () => {
+  it('starts at the offset reset position of the group', async () => {
     const broker = new ShareBroker();
     broker.produce(10);
     broker.config.autoOffsetReset = 'latest';
@@ -174,7 +174,7 @@ describe('ShareFetch', () => {
 });
 
 describe('ShareAcknowledge', () => {
-  it('says of each partition whether what was said of its records counts', async () => {
+  it('returns an acknowledgement result for each partition', async () => {
     const { one, other } = await twoMembers();
     await one.take();
     const words = [{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: accept }];
@@ -196,12 +196,12 @@ describe('ShareAcknowledge', () => {
 });
 
 describe('a share session', () => {
-  it('counts its requests', async () => {
+  it('rejects a wrong session epoch', async () => {
     const { one } = await twoMembers();
     assert.equal((await one.ask({ shareSessionEpoch: 7 })).errorCode, ErrorCode.INVALID_SHARE_SESSION_EPOCH);
   });
 
-  it('has to be opened, with nothing to acknowledge', async () => {
+  it('must be opened first, without acknowledgements', async () => {
     const broker = new ShareBroker();
     const member = broker.member('one');
     assert.equal((await member.ask({ shareSessionEpoch: 1 })).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
@@ -209,14 +209,14 @@ describe('a share session', () => {
     assert.equal((await member.ask({ shareSessionEpoch: 0 }, words)).errorCode, ErrorCode.INVALID_REQUEST);
   });
 
-  it('is one of few', async () => {
+  it('counts toward the session limit until it is closed', async () => {
     const { broker, one } = await twoMembers(2);
     assert.equal((await broker.member('third').ask()).errorCode, ErrorCode.SHARE_SESSION_LIMIT_REACHED);
     await one.ask({ shareSessionEpoch: -1 });
     assert.equal((await broker.member('third').ask()).errorCode, ErrorCode.NONE);
   });
 
-  it('leaves its records to others when it is closed', async () => {
+  it('releases its records when it is closed', async () => {
     const { one, other } = await twoMembers();
     await one.take();
     await one.ask({ shareSessionEpoch: -1 });

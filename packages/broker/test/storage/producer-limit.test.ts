@@ -18,6 +18,6 @@ test('one log may use the whole limit', () => {
   assert.deepEqual(countsAfter([990, 10], 1_000), [990, 10]);
 });
 
-test('beyond the limit, only the logs with the most producers forget some', () => {
+test('above the limit, producers are evicted only from the logs that have the most', () => {
   assert.deepEqual(countsAfter([5_000, 20, 800, 80], 1_000), [400, 20, 400, 80]);
 });

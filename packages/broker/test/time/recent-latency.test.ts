@@ -18,7 +18,7 @@ function longTail(count: number): number[] {
   return Array.from({ length: count }, (_, i) => 1_000 / (i + 1));
 }
 
-test('the range holds the percentile, and becomes narrow with many requests', () => {
+test('the confidence interval contains p99 and narrows with more samples', () => {
   const few = measured(longTail(300));
   const many = measured(longTail(100_000));
   assert.ok(few !== null && many !== null);
@@ -28,7 +28,7 @@ test('the range holds the percentile, and becomes narrow with many requests', ()
   assert.ok(many.mostMs < 1.2 * many.ms && many.leastMs > many.ms / 1.2);
 });
 
-test('whatever was measured, the percentile lies in its range', () => {
+test('p99 lies within its confidence interval for any input', () => {
   fc.assert(
     fc.property(fc.array(fc.double({ min: 0.001, max: 1e6, noNaN: true }), { minLength: 200, maxLength: 400 }), (durations) => {
       const found = measured(durations);
@@ -37,6 +37,6 @@ test('whatever was measured, the percentile lies in its range', () => {
   );
 });
 
-test('of too few requests nothing is said', () => {
+test('p99 is null when there are too few samples', () => {
   assert.equal(measured([5, 6, 7]), null);
 });

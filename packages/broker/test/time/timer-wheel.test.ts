@@ -10,7 +10,7 @@ function wheelOnTimers(): { wheel: TimerWheel; timers: ManualTimers } {
   return { wheel: new TimerWheel(timers.clock, timers), timers };
 }
 
-test('what is not cancelled is called once, never early and at most a slot late, also when callbacks set more', () => {
+test('each uncancelled timer fires once, never early and at most one slot late', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const prng = new Prng(seed);
     const { wheel, timers } = wheelOnTimers();
@@ -46,7 +46,7 @@ test('a fetch that waits for half a second wakes the process once', () => {
   assert.deepEqual([calls, timers.fired], [1, 1]);
 });
 
-test('after a stall of several rounds all that is due is called, and nothing else', () => {
+test('after a stall of several rotations, exactly the due timers fire', () => {
   const { wheel, timers } = wheelOnTimers();
   const called: number[] = [];
   for (const delayMs of [100, 9_000, 25_000, 50_000]) wheel.setTimer(delayMs, () => called.push(delayMs));

@@ -76,7 +76,7 @@ class Scene {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('later batches wait behind the first, and follow it in their order', async () => {
+test('later batches queue behind the first and are appended in order', async () => {
   const scene = new Scene();
   const all = [scene.produce(0), scene.produce(1), scene.produce(2)];
   assert.equal(scene.questions, 1);
@@ -85,7 +85,7 @@ test('later batches wait behind the first, and follow it in their order', async 
   assert.deepEqual(scene.settled, ['0: 0', '1: 0', '2: 0']);
 });
 
-test('a first batch that fails takes those behind it along', async () => {
+test('a failed first batch also fails the batches queued behind it', async () => {
   const scene = new Scene();
   const all = [scene.produce(0), scene.produce(1)];
   scene.answer(ErrorCode.CONCURRENT_TRANSACTIONS);
@@ -94,7 +94,7 @@ test('a first batch that fails takes those behind it along', async () => {
   assert.deepEqual(scene.settled, [`0: ${code}`, `1: ${code}`]);
 });
 
-test('C7: after a marker that came while the coordinator was asked, it is asked again', async () => {
+test('C7: verification is repeated if a marker arrives while it is in flight', async () => {
   const scene = new Scene();
   const all = [scene.produce(0), scene.produce(1)];
   scene.markerComes();
@@ -106,7 +106,7 @@ test('C7: after a marker that came while the coordinator was asked, it is asked 
   assert.deepEqual(scene.settled, ['0: 0', '1: 0']);
 });
 
-test('C7: in the older protocol that marker ends the attempt', async () => {
+test('C7: in the older protocol, a marker during verification ends the attempt', async () => {
   const scene = new Scene();
   const sent = scene.produce(0, { ...transaction, mayAdd: false });
   scene.markerComes();

@@ -8,7 +8,7 @@ function found(pattern: string, ids: readonly string[]): readonly string[] | nul
   return matches === null ? null : ids.filter(matches);
 }
 
-test('a pattern is held against the whole id, and an empty one takes every id', () => {
+test('a pattern must match the whole id, and an empty pattern matches every id', () => {
   const ids = ['pay-1', 'pay-22', 'repay-1', 'PAY-1', ''];
   assert.deepEqual(found('pay-[0-9]', ids), ['pay-1']);
   assert.deepEqual(found('.*pay-\\d+', ids), ['pay-1', 'pay-22', 'repay-1']);
@@ -16,16 +16,16 @@ test('a pattern is held against the whole id, and an empty one takes every id', 
   assert.deepEqual(found('(?P<what>pay|repay)-1', ids), ['pay-1', 'repay-1']);
 });
 
-test('flags are those of RE2', () => {
+test('RE2 inline flags are supported', () => {
   assert.deepEqual(found('(?i)pay-1', ['pay-1', 'PAY-1', 'pay_1']), ['pay-1', 'PAY-1']);
   assert.deepEqual(found('(?i)[a-c]x', ['ax', 'BX', 'dx']), ['ax', 'BX']);
 });
 
-test('what RE2 does not know is no pattern', () => {
+test('syntax that RE2 does not support is rejected', () => {
   for (const pattern of ['(', '[a', '(a)\\1', '(?=a)a', 'a(?!b)']) assert.equal(idPattern(pattern), null, pattern);
 });
 
-test('no pattern takes long', () => {
+test('a pathological pattern does not backtrack', () => {
   const matches = idPattern('(a+)+$');
   const startMs = performance.now();
   assert.equal(matches?.(`${'a'.repeat(5_000)}b`), false);

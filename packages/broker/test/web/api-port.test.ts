@@ -96,7 +96,7 @@ function logins(): WebCallersOptions['logins'] & { checks: number; password: str
   };
 }
 
-test('without users everybody is anonymous, but not under a name that a stranger could make lead here', async (context) => {
+test('without authentication callers are anonymous, and unknown host names are rejected', async (context) => {
   const server = await start(context);
   for (const host of ['127.0.0.1:1', '[::1]', 'localhost', 'schemas.example.com', 'broker-1:8081', 'jackdaw.kafka.svc']) {
     assert.deepEqual((await ask(server, { host })).text, '"ANONYMOUS"\n', host);
@@ -106,7 +106,7 @@ test('without users everybody is anonymous, but not under a name that a stranger
   assert.match(refused.text, /evil\.example\.org.*schema\.registry\.names/);
 });
 
-test('pages of other origins may do nothing until the configuration names them', async (context) => {
+test('cross-origin requests are rejected unless the origin is configured', async (context) => {
   const page = { origin: 'https://app.example.com', 'sec-fetch-site': 'cross-site' };
   const preflight = { ...page, method: 'OPTIONS', 'access-control-request-method': 'POST' };
   const closed = await start(context);
@@ -132,7 +132,7 @@ test('pages of other origins may do nothing until the configuration names them',
   );
 });
 
-test('a password in each request is checked once, until it changes', async (context) => {
+test('a Basic password is verified once and then cached', async (context) => {
   const users = logins();
   const server = await start(context, { callers: { hasUsers: true, logins: users } });
   const refused = await ask(server);
@@ -145,7 +145,7 @@ test('a password in each request is checked once, until it changes', async (cont
   assert.equal((await ask(server, { authorization: 'Basic !' })).status, 401);
 });
 
-test('a new password counts at once, and the old one no more', async () => {
+test('a password change invalidates the cached password immediately', async () => {
   const users = logins();
   const callers = new WebCallers({
     onAuthenticated: () => undefined,
@@ -162,7 +162,7 @@ test('a new password counts at once, and the old one no more', async () => {
   assert.equal((await callers.userOf(asked('anna:new'))).principal.name, 'anna');
 });
 
-test('a burst of logins waits for its turn', async (context) => {
+test('concurrent password checks are limited and queued', async (context) => {
   let running = 0;
   let most = 0;
   const logIn: WebCallersOptions['logins']['logIn'] = async ({ user, address }) => {
@@ -177,14 +177,14 @@ test('a burst of logins waits for its turn', async (context) => {
   assert.ok(most <= 8, `${most} at once`);
 });
 
-test('what no application takes is refused as clients know it, and so is all before the broker serves', async (context) => {
+test('an unknown path returns 404, and any request before startup returns 503', async (context) => {
   const { status, text } = await ask(await start(context), { path: '/nothing' });
   assert.deepEqual([status, JSON.parse(text)], [404, { error_code: 404, message: 'HTTP 404 Not Found' }]);
   const starting = await ask(await start(context, { server: { isOpen: () => false } }));
   assert.deepEqual([starting.status, starting.headers['retry-after']], [503, '1']);
 });
 
-test('a body must arrive in time, and an answer may take longer', async (context) => {
+test('the request timeout applies to the body but not to the response', async (context) => {
   const due: (() => void)[] = [];
   const playedTimers = { setTimer: (_ms: number, fire: () => void) => (due.push(fire), { cancel: () => undefined }) };
   const answers: (() => void)[] = [];
@@ -215,7 +215,7 @@ test('a body must arrive in time, and an answer may take longer', async (context
   await closed;
 });
 
-test('connections and headers have limits', async (context) => {
+test('the number of connections and the header size are limited', async (context) => {
   const server = await start(context, { server: { connections: new HttpConnections(1) } });
   const first = connect(server.port, '127.0.0.1');
   await new Promise((resolve) => first.once('connect', resolve));
