@@ -1,8 +1,8 @@
 /**
- * The HTTP gateway of one broker: records and topics on the API port, in the format of Confluent's REST proxy.
+ * A broker's HTTP gateway, which serves records and topics on the API port in the format of Confluent's REST Proxy.
  *
- * It is a Kafka client of its own cluster. Each user has a client, so rights, quotas and the audit log work as for any other
- * client. Without requests, nothing runs.
+ * It is a Kafka client of its own cluster. Each user gets a separate client, so ACLs, quotas and the audit log apply as usual.
+ * Nothing runs while there are no requests.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { during, settleWork } from '@jackdaw/base';
@@ -45,9 +45,9 @@ const routes: readonly Route[] = [
 ];
 
 const firstParts: ReadonlySet<string> = new Set(['topics', 'brokers', 'consumers', 'v3']);
-/** After a refusal, the client may still be sending its body. Closing the connection at once could lose the answer. */
+/** After an error, the client may still be sending its body. Closing the connection immediately could discard the response. */
 const lingerMs = 1_000;
-/** For the bodies, records and responses of all requests. */
+/** The memory budget shared by the bodies, records and responses of all requests. */
 const maxGatewayBytes = 64 * 1024 * 1024;
 const maxStreams = 200;
 
@@ -81,7 +81,7 @@ export class Gateway {
     return firstParts.has(path.split('/', 2)[1] ?? '');
   }
 
-  /** Whether the body of a request may go on for ever. */
+  /** Whether the request's body may be an unbounded stream. */
   isEndless({ method, url = '' }: IncomingMessage): boolean {
     return method === 'POST' && isEndlessPath(pathOf(url));
   }
@@ -94,7 +94,7 @@ export class Gateway {
       const { route, parameters } = findRoute(routes, request.method ?? '', path);
       await this.#scopes.run({ request, response }, user, async (scope) => {
         const call = this.#callOf(scope, { user, parameters });
-        // For the log of what has held up the event loop.
+        // The label under which event-loop stalls caused by this request are logged.
         const work = `${route.method} ${route.path} of the HTTP gateway`;
         const answer = await scope.respond(async () => {
           const built = await during(work, () => route.answer(call));
@@ -109,7 +109,7 @@ export class Gateway {
     }
   }
 
-  /** What is open now. */
+  /** Returns the numbers of open event streams and consumers. */
   stats(): { readonly eventStreams: number; readonly consumers: number } {
     return { eventStreams: this.#parts.streams.used, consumers: this.#parts.consumers.size };
   }

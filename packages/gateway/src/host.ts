@@ -1,14 +1,14 @@
 /**
- * What the gateway needs of the broker that serves it. The broker implements this; nothing here knows how.
+ * The interface through which the gateway accesses its broker. The broker package implements it.
  *
- * Metadata is read where it is, in the broker's image. Records go by a Kafka client that speaks for the caller.
+ * Metadata is read directly from the broker's image. Records go through a Kafka client that acts as the caller.
  */
 import type { IncomingMessage } from 'node:http';
 import type { ClientsHost, ClusterState, HttpUser, LargeBatches } from '@jackdaw/http';
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import type { ConversionTask, Converted } from './records/data-conversion.ts';
 
-/** Not written to the audit log. What the user then does is checked again, and logged, by the broker that handles it. */
+/** Checks a permission without auditing. The broker that handles the resulting Kafka request authorizes and audits it. */
 export type MayDo = (operation: 'CREATE' | 'DESCRIBE' | 'READ' | 'WRITE', topic: string) => boolean;
 
 export interface Action {
@@ -19,13 +19,15 @@ export interface Action {
 
 /** The schema registry of this cluster. A lookup rejects with an `ApiError` of status 403 if the user may not read the schema. */
 export interface SchemaSource {
-  /** Null: nobody has registered it. */
+  /** Returns null if the id is not registered. */
   schemaOf(id: number, user: HttpUser): Promise<StoredSchema | null>;
-  /** Null: the subject has none. */
+  /** Returns null if the subject has no schema. */
   latestOf(subject: string, user: HttpUser): Promise<StoredSchema | null>;
-  /** Rises whenever an ACL changes. */
+  /** Returns a counter that increases whenever an ACL changes. */
   aclVersion(): number;
-  /** Registers it when it is new. Throws an `ApiError` with the registry's reason. */
+  /**
+   * Returns the schema's id, registering the schema if it is new. Throws an `ApiError` with the registry's message on failure.
+   */
   idFor(subject: string, schema: NewSchema, user: HttpUser): Promise<number>;
 }
 
@@ -39,25 +41,23 @@ export interface GatewayHost extends ClientsHost {
   readonly schemas: SchemaSource;
   clusterId(): string;
   cluster(): ClusterState;
-  /** −1 without a leader of the quorum, and if the leader is only a controller. */
+  /** Returns −1 if the quorum has no leader or its leader is a controller-only node. */
   controllerId(): number;
   isInternalTopic(name: string): boolean;
-  /** The Kafka listener whose addresses are shown for brokers; null: the first one of each. */
+  /** The listener whose address is reported for each broker. If null, the first listener is used. */
   readonly shownListener: string | null;
-  /** Where this broker's own port is reached, without a slash at the end; null: as the request was addressed. */
+  /** This port's external URL, without a trailing slash. If null, the request's Host header is used. */
   readonly publicUrl: string | null;
-  /**
-   * RE2 expressions, as in consumer groups: they are matched in linear time. `error` is a part of a sentence.
-   */
+  /** Compiles an RE2 topic pattern, which matches in linear time, as for consumer groups. `error` is a sentence fragment. */
   topicPattern(text: string): { readonly matches: (topic: string) => boolean } | { readonly error: string };
   mayDo(user: HttpUser): MayDo;
-  /** For a check that decides a request: a denial is written to the audit log and counted. */
+  /** Checks a permission that decides a request's outcome. Denials are audited and counted. */
   authorize(user: HttpUser, action: Action): boolean;
-  /** Throws an error that `problemOf` knows if the request is refused. */
+  /** Authenticates the request. On failure, throws an error that `problemOf` recognizes. */
   userOf(request: IncomingMessage): Promise<HttpUser>;
   /**
-   * Decodes a compressed batch that is too large for the event loop, from an offset on, in a separate thread. The records are
-   * printed as `recordData` does it.
+   * Decodes a compressed batch that is too large for the event loop on a worker thread. Records are serialized as by
+   * `recordData`.
    */
   decodeLarge(batch: LargeBatch): Promise<DecodedPart>;
   readonly largeBatches: LargeBatches;
@@ -67,24 +67,24 @@ export interface GatewayHost extends ClientsHost {
 }
 
 export interface LargeBatch {
-  /** Whose share of the thread is used. */
+  /** The user whose share of the worker thread is charged. */
   readonly owner: string;
   readonly topic: string;
   readonly partition: number;
-  /** One whole batch. */
+  /** One complete batch. */
   readonly bytes: Uint8Array;
   readonly from: number;
-  /** The offset after its last record. */
+  /** The offset after the batch's last record. */
   readonly to: number;
   readonly maxRecords: number;
-  /** Characters of all records together. At least one record is returned. */
+  /** The character limit for all records together. At least one record is always returned. */
   readonly maxText: number;
   readonly maxRecordText: number;
 }
 
 export interface DecodedPart {
-  /** As JSON; the text is empty when it would be too long. */
+  /** The serialized records. `json` is empty for a record that is too large. */
   readonly records: readonly { readonly offset: number; readonly timestamp: number; readonly json: string }[];
-  /** Where to go on. */
+  /** The offset at which to continue. */
   readonly next: number;
 }

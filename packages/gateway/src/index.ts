@@ -1,5 +1,5 @@
 /**
- * Records and topics over HTTP. What the gateway needs of its broker is in `host.ts`.
+ * The HTTP gateway for records and topics. `host.ts` defines its interface to the broker.
  */
 export type { DecodedPart, GatewayHost, LargeBatch, MayDo } from './host.ts';
 export { DataConverter, type ConversionTask, type Converted } from './records/data-conversion.ts';

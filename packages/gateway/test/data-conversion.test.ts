@@ -1,4 +1,4 @@
-/** What the gateway converts for writing, it can also convert for reading. */
+/** Tests that every record that the gateway can write can also be read back through it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StoredSchema } from '@jackdaw/schemas';

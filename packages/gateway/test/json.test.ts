@@ -1,4 +1,4 @@
-/** JSON of requests: cut into values without losing a digit, and refused where it is none. */
+/** Tests that request JSON is split into values without losing digits, and that invalid JSON is rejected. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -8,7 +8,7 @@ import { JsonStream } from '../src/json/json-stream.ts';
 import { compactSteps } from '../src/json/json-check.ts';
 import { bytesOfBase64 } from '../src/json/json-text.ts';
 
-/** Null: it is no JSON. */
+/** Returns the compacted JSON, or null if it is invalid. */
 function compact(bytes: Uint8Array): string | null {
   const steps = compactSteps(bytes);
   for (;;) {

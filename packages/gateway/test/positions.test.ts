@@ -1,4 +1,4 @@
-/** The text that says where an event stream is. */
+/** Tests encoding and parsing event stream positions. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startIn } from '../src/events/event-query.ts';

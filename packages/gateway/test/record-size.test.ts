@@ -1,4 +1,4 @@
-/** The gateway writes only records of a size that it can read back. */
+/** Tests that the gateway writes only records that are small enough for it to read back. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { expectReadableSize, maxDataBytes } from '../src/records/record-decoder.ts';

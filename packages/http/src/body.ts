@@ -6,12 +6,12 @@ import type { IncomingMessage } from 'node:http';
 import { ApiError } from './problem.ts';
 import type { RequestScope } from './request-scope.ts';
 
-/** From the end of the headers to the last byte of the body. */
+/** The time allowed from the end of the headers to the last byte of the body. */
 export const bodyTimeoutMs = 30_000;
-/** What a body without a Content-Length is admitted with. */
+/** The size assumed when admitting a body without a Content-Length. */
 const assumedChunkedBytes = 256 * 1024;
 
-/** Rejects with an `ApiError`. The client may then still be sending the rest. */
+/** Reads the whole body. Rejects with an `ApiError`, in which case the client may still be sending. */
 export async function readBody(scope: RequestScope, maxBytes: number): Promise<Buffer> {
   const { request, timers } = scope;
   expectIdentityEncoding(request);
@@ -34,7 +34,7 @@ export async function readBody(scope: RequestScope, maxBytes: number): Promise<B
   return body.bytes;
 }
 
-/** The body as it arrives. Throws as soon as the scope is aborted, even if the client is silent. */
+/** Yields the body's chunks as they arrive. Throws as soon as the scope is aborted, even if the client is idle. */
 export async function* chunksOf(scope: RequestScope): AsyncGenerator<Buffer, void> {
   const { request, signal } = scope;
   let wakeUp = (): void => undefined;

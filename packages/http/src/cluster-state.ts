@@ -1,12 +1,12 @@
 /**
- * The metadata of the cluster, as HTTP applications see it. It is read where it is, in the broker's image: these types name the
- * part of the image that the console and the gateway look at.
+ * The cluster metadata as HTTP applications see it. These types describe the part of the broker's metadata image that the
+ * console and the gateway read directly.
  */
 
 export interface PartitionState {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
-  /** −1 while there is none. */
+  /** −1 if the partition has no leader. */
   readonly leader: number;
   readonly addingReplicas: readonly number[];
   readonly removingReplicas: readonly number[];
@@ -30,14 +30,14 @@ export interface ClusterState {
   readonly topicsById: ReadonlyMap<string, TopicState>;
   readonly topicIdsByName: ReadonlyMap<string, string>;
   readonly brokers: ReadonlyMap<number, BrokerState>;
-  /** By resource. */
+  /** The config overrides by resource. */
   readonly configs: ReadonlyMap<
     string,
     { readonly resourceType: number; readonly resourceName: string; readonly overrides: ReadonlyMap<string, string> }
   >;
   readonly features: ReadonlyMap<string, number>;
   readonly access: { readonly users: ReadonlyMap<string, unknown> };
-  /** How much of the metadata log is in it. */
+  /** The index of the last metadata log entry that was applied. */
   readonly appliedIndex: number;
   topicByName(name: string): TopicState | null;
 }

@@ -1,21 +1,21 @@
 /**
- * Server-sent events: one answer that goes on. What a browser does not take in time is left out, never queued without end.
+ * Server-sent events. If the browser falls behind, events are dropped instead of being queued without bound.
  */
 import { setRepeating } from '@jackdaw/base';
 import type { RequestScope } from './request-scope.ts';
 
 export interface EventStream {
-  /** False: the browser is behind, and the event was left out. */
+  /** Returns false if the event was dropped because the browser is behind. */
   send(event: string, data: unknown): boolean;
-  /** `json`: for what many pages are told. */
+  /** Like `send`, for data that is already serialized. */
   sendText(event: string, json: string): boolean;
   end(): void;
 }
 
-/** Proxies end connections on which nothing moves; many after a minute. */
+/** Many proxies close connections that are idle for a minute. */
 const keepAliveMs = 20_000;
 const maxQueuedBytes = 4 * 1024 * 1024;
-/** What Node allocates for a write that waits for the socket. */
+/** The memory that Node allocates for each pending socket write. */
 const writeOverheadBytes = 256;
 
 /** The stream ends when the scope is aborted. The response to HEAD ends at once. */

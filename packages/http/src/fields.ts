@@ -1,5 +1,5 @@
 /**
- * Reads what a request says in its body and its query. A wrong value gets a sentence with the value, the limit and an example.
+ * Reads and validates body fields and query parameters. Errors state the invalid value and what is expected.
  */
 import { badRequest } from './problem.ts';
 
@@ -41,7 +41,7 @@ export function wholesOf(fields: Fields, name: string, range: Range): number[] {
   return value.map((one: unknown) => wholeOf({ [name]: one }, name, range));
 }
 
-/** A map of texts, such as configurations; empty when it is left out. */
+/** Reads a map of strings, such as configs. A missing field yields an empty map. */
 export function textsOf(fields: Fields, name: string): Map<string, string> {
   const value = fields[name];
   if (value === undefined) return new Map();

@@ -1,29 +1,29 @@
 /**
- * Refuses requests that a page of another site makes through a user's browser (cross-site requests, DNS rebinding).
+ * Rejects cross-site requests and DNS rebinding attacks made through a user's browser.
  */
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { ApiError } from './problem.ts';
 
-/** The addresses under which an application is reached. */
+/** The addresses at which an application is served. */
 export interface OwnNames {
-  /** The address by which people reach it through a proxy; null: none. */
+  /** The external URL behind a proxy, or null if there is none. */
   readonly publicUrl: URL | null;
-  /** Names that a request may be addressed to, beside addresses and `localhost`. */
+  /** The host names accepted in the Host header, in addition to IP addresses and `localhost`. */
   readonly hostNames: () => readonly string[];
 }
 
-/** For the error message. */
+/** Describes an application for error messages. */
 export interface NamedApplication {
-  /** "the console" */
+  /** For example, "the console". */
   readonly name: string;
-  /** What to do to have it answer under another name. */
+  /** How to make the application accept another host name. */
   readonly remedy: string;
 }
 
 /**
- * Somebody else can point a host name of theirs to this broker (DNS rebinding). The browser would then treat their page as one of
- * ours. So only known names are accepted, and addresses, with which this is impossible.
+ * Accepts only known host names and IP addresses. An attacker could point their own name at this broker (DNS rebinding), and
+ * the browser would then treat their page as same-origin.
  */
 export function expectOwnHost(
   request: IncomingMessage,
@@ -37,13 +37,13 @@ export function expectOwnHost(
   throw new ApiError(421, 'BAD_REQUEST', `${name} does not answer under the name "${host.slice(0, 100)}"; ${remedy}`);
 }
 
-/** Names that exist only in private networks: no outsider can point them to this broker. */
+/** Whether the host name exists only in private networks, so that no outsider can point it at this broker. */
 export function isPrivateName({ headers }: IncomingMessage): boolean {
   const host = nameIn(headers.host ?? '');
   return host !== '' && (!host.includes('.') || privateNames.test(host));
 }
 
-/** Reserved by RFC 6761, 6762, 8375 and ICANN, and services of Kubernetes. */
+/** Suffixes reserved by RFC 6761, 6762, 8375 and ICANN, and for Kubernetes services. */
 const privateNames = /\.(test|local|internal|home\.arpa|svc)\.?$/;
 
 export function expectOwnPage(request: IncomingMessage, { publicUrl }: Pick<OwnNames, 'publicUrl'>): void {

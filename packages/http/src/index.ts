@@ -1,5 +1,5 @@
 /**
- * What the HTTP applications of a broker share. Each of them brings its routes and says who may call them.
+ * Infrastructure shared by a broker's HTTP applications. Each application provides its own routes and authorization.
  */
 export { BodyBuffer, bodyTimeoutMs, chunksOf, expectIdentityEncoding, readBody } from './body.ts';
 export type { BrokerState, ClusterState, PartitionState, TopicState } from './cluster-state.ts';

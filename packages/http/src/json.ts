@@ -1,20 +1,20 @@
 /**
- * JSON in and out, within limits.
+ * Reads and writes JSON bodies, with limits on size and complexity.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { readBody } from './body.ts';
 import { badRequest } from './problem.ts';
 import type { RequestScope } from './request-scope.ts';
 
-/** A record of a megabyte in base64, with headers; nothing else comes near it. */
+/** Enough for the largest body: a 1 MB record in base64, with headers. */
 const maxJsonBodyBytes = 2 * 1024 * 1024;
 /** `JSON.parse` cannot be interrupted, and its time and memory depend on the number of values more than on their size. */
 const maxJsonValues = 200_000;
-/** Routes compare and serialize parts of a body recursively. */
+/** Limited because routes compare and serialize parts of a body recursively. */
 const maxJsonLevels = 500;
 const bytesPerValue = 64;
 
-/** Undefined without a body. */
+/** Reads and parses the body. Returns undefined if it is empty. */
 export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes): Promise<unknown> {
   const bytes = await readBody(scope, maxBytes);
   if (bytes.length === 0) return undefined;
@@ -64,7 +64,7 @@ export function writeJson(
   writeBytes(request, response, { status, bytes: Buffer.from(`${JSON.stringify(body)}\n`) });
 }
 
-/** For the result of `RequestScope.respond`. */
+/** Writes the serialized result of `RequestScope.respond`. */
 export function writeJsonText({ request, response }: RequestScope, json: string): void {
   writeBytes(request, response, { status: 200, bytes: Buffer.from(`${json}\n`) });
 }

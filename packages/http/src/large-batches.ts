@@ -16,7 +16,7 @@ const lengthPosition = 8;
 const maxTurnWaitMs = 20_000;
 export const largeBatchBusy = 'LARGE_BATCH_BUSY';
 
-/** The start of a batch of this size, which a leader sends in its place. */
+/** Builds the offset and length prefix that a leader sends instead of a large batch. */
 export function batchPrefixOf(offset: number, sizeBytes: number): Uint8Array {
   const prefix = Buffer.alloc(prefixBytes);
   prefix.writeBigInt64BE(BigInt(offset));
@@ -28,7 +28,7 @@ export function isBatchPrefix(bytes: Uint8Array): boolean {
   return bytes.length === prefixBytes;
 }
 
-/** The broker's total that the batch counts against while it is read. */
+/** The broker's memory budget, which a batch counts against while it is read. */
 export interface BatchMemory {
   overdraw(bytes: number): void;
   release(bytes: number): void;
@@ -37,14 +37,14 @@ export interface BatchMemory {
 export interface LargeBatchReader {
   readonly cluster: Cluster;
   readonly owner: string;
-  /** Called when it is the reader's turn. Throws if nobody waits for the batch any more. */
+  /** Called when the reader's turn starts. Throws if the request has been cancelled. */
   readonly expectWanted: () => void;
 }
 
 export class LargeBatches {
   readonly #timers: Timers;
   readonly #memory: BatchMemory;
-  /** By owner, in the order of their turns. */
+  /** The waiting readers by owner, in round-robin order. */
   readonly #waiting = new Map<string, Set<() => void>>();
   #isBusy = false;
 

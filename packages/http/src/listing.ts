@@ -1,5 +1,5 @@
 /**
- * Pages of long lists: searched, sorted and cut by the server, so that a browser never gets ten thousand rows.
+ * Searches, sorts and pages long lists on the server, so that a browser never receives thousands of rows.
  */
 import { isOn, wholeIn } from './fields.ts';
 import { badRequest } from './problem.ts';
@@ -7,9 +7,9 @@ import type { RequestScope } from './request-scope.ts';
 
 export interface Columns<Item> {
   readonly nameOf: (item: Item) => string;
-  /** What else can be sorted by. */
+  /** The sort keys other than the name. */
   readonly sorts: Readonly<Record<string, (item: Item) => number | string>>;
-  /** The largest page; left out: 500 rows. */
+  /** The maximum page size. Defaults to 500 rows. */
   readonly maxRows?: number;
 }
 
@@ -22,7 +22,7 @@ interface Keyed<Item> {
   readonly name: string;
 }
 
-/** `items` are all; only those on the page are turned into rows. */
+/** Selects one page from all `items`, and converts only that page to rows. */
 export async function pageOf<Item, Row>(
   { query, scope }: { readonly query: URLSearchParams; readonly scope: Pick<RequestScope, 'isTurnOver' | 'nextTurn'> },
   items: readonly Item[],
@@ -31,7 +31,7 @@ export async function pageOf<Item, Row>(
   const search = (query.get('search') ?? '').toLowerCase();
   const found = search === '' ? [...items] : items.filter((item) => nameOf(item).toLowerCase().includes(search));
   const sort = query.get('sort') ?? 'name';
-  // Groups and transactions call it their id.
+  // For groups and transactions, the name is called `id`.
   const valueOf = sort === 'name' || sort === 'id' ? nameOf : Object.hasOwn(sorts, sort) ? sorts[sort] : undefined;
   if (valueOf === undefined) {
     throw badRequest(`sort=${sort.slice(0, 40)}: this list is sorted by ${['name', ...Object.keys(sorts)].join(', ')}`);
@@ -45,7 +45,7 @@ export async function pageOf<Item, Row>(
     keyed.push({ item, key: valueOf(item), name: nameOf(item) });
   }
   const sorted = smallest(keyed, offset + limit, (a, b) => sign * order(a.key, b.key) || order(a.name, b.name));
-  // Whoever types the whole name of something finds it first, in a list by name.
+  // In a list sorted by name, an exact match of the search text comes first.
   const exact = search === '' || valueOf !== nameOf ? undefined : keyed.find(({ name }) => name.toLowerCase() === search);
   const all = exact === undefined ? sorted : [exact, ...sorted.filter((one) => one !== exact)];
   const rows: Row[] = [];
@@ -56,7 +56,7 @@ export async function pageOf<Item, Row>(
   return { total: found.length, items: rows };
 }
 
-/** The first `count` in order. A page has fifty of ten thousand: what comes after them is not sorted. */
+/** Returns the first `count` items in order, without sorting the rest. */
 function smallest<Item>(
   items: readonly Keyed<Item>[],
   count: number,

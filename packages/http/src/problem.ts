@@ -1,5 +1,5 @@
 /**
- * Errors as the API tells them: a status, a code and a sentence.
+ * API errors, which consist of an HTTP status, a code and a message.
  */
 import type { ServerResponse } from 'node:http';
 import { ConnectionError, KafkaError, TimeoutError, UnsupportedError } from '@jackdaw/client';
@@ -36,7 +36,7 @@ export function notFound(message: string): ApiError {
   return new ApiError(404, 'NOT_FOUND', message);
 }
 
-/** A limit that all clients share is reached. The same request may succeed later. */
+/** Builds a retriable 503 error, for example for a shared limit that has been reached. */
 export function unavailable(message: string, code = 'BROKER_NOT_AVAILABLE'): ApiError {
   return new ApiError(503, code, message).withHeader('retry-after', '1');
 }
@@ -51,7 +51,7 @@ export function setErrorHeaders(response: ServerResponse, error: unknown): void 
   if (error instanceof ApiError) for (const [name, value] of error.headers) response.setHeader(name, value);
 }
 
-/** Null for what is a defect of the server. */
+/** Converts an error to an API response. Returns null for an unexpected error, which indicates a bug. */
 export function problemOf(error: unknown): Problem | null {
   if (error instanceof ApiError) return problem(error.status, error.code, error.message);
   if (error instanceof KafkaError) return problem(statusOf(error), error.codeName, error.message);

@@ -36,7 +36,7 @@ const pauseFraction = 1 / 2;
 export class RequestTurns {
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;
-  /** By owner, in the order of their turns. */
+  /** The queued steps by owner, in round-robin order. */
   readonly #users = new Map<string, UserSteps>();
   #nextRound: Round | null = null;
   #running: { readonly owner: string; readonly startMs: number } | null = null;

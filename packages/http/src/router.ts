@@ -1,5 +1,5 @@
 /**
- * Finds the route of a path in a table, and the names in the path.
+ * Matches a path against a route table and extracts its parameters.
  */
 import { badRequest, methodNotAllowed, notFound } from './problem.ts';
 
@@ -7,7 +7,7 @@ export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 export interface RoutePattern {
   readonly method: Method;
-  /** Below the prefix of its application; `:name` stands for one part. */
+  /** The path relative to the application's prefix. `:name` matches one segment. */
   readonly path: string;
 }
 
@@ -16,7 +16,7 @@ export interface Found<Route extends RoutePattern> {
   readonly name: string;
 }
 
-/** `path` is what follows the prefix. Throws NOT_FOUND, or 405 with what the path can do. */
+/** Finds the route for a path without its prefix. Throws 404 for an unknown path, or 405 with the allowed methods. */
 export function findRoute<Route extends RoutePattern>(routes: readonly Route[], method: string, path: string): Found<Route> {
   const parts = path.split('/');
   const matching = routes.filter((route) => parametersIn(route.path.split('/'), parts) !== null);
@@ -27,7 +27,7 @@ export function findRoute<Route extends RoutePattern>(routes: readonly Route[], 
   throw methodNotAllowed(`${method} is not served here, only ${methods.join(', ')}`, methods);
 }
 
-/** The parts of a path at the places where the pattern has `:name`; null: the path does not match. */
+/** Returns the values of the pattern's `:name` parameters, or null if the path does not match. */
 export function parametersIn(pattern: readonly string[], parts: readonly string[]): Readonly<Record<string, string>> | null {
   if (pattern.length !== parts.length) return null;
   const found: Record<string, string> = {};
@@ -39,7 +39,7 @@ export function parametersIn(pattern: readonly string[], parts: readonly string[
   return found;
 }
 
-/** Throws status 400 when the part is not URL-encoded. */
+/** Decodes a path segment. Throws status 400 if its percent-encoding is invalid. */
 export function decodedPart(part: string): string {
   try {
     return decodeURIComponent(part);

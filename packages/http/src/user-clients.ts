@@ -1,11 +1,11 @@
 /**
- * Kafka clients with which an HTTP application of a broker uses its own cluster: one for each user. Their connections lead
- * straight to the request handlers of the brokers.
+ * The per-user Kafka clients through which an HTTP application accesses its own cluster. They connect directly to the brokers'
+ * request handlers.
  */
 import { setRepeating, type Clock, type Randomness, type Scheduler, type Timer } from '@jackdaw/base';
 import { Cluster, type BrokerSocket, type ClientOptions, type ClientPlatform } from '@jackdaw/client';
 
-/** The user of a request: the principal, as in access control lists, and the address. */
+/** The Kafka principal and client address of a request's user. */
 export interface HttpUser {
   readonly principal: { readonly type: string; readonly name: string; readonly isTokenAuthenticated: boolean };
   readonly address: string;
@@ -13,16 +13,16 @@ export interface HttpUser {
   readonly sessionEnded?: AbortSignal;
 }
 
-/** What clients need of the broker that the application runs in. */
+/** The broker services that the clients need. */
 export interface ClientsHost {
   readonly nodeId: number;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly random: Randomness;
   readonly codecs: NonNullable<ClientOptions['codecs']>;
-  /** A connection to a broker's request handlers, on which the user has logged in. */
+  /** Opens a connection to a broker's request handlers that is already authenticated as the user. */
   connect(brokerId: number, user: HttpUser): BrokerSocket;
-  /** The id behind the address that a broker has on such connections. */
+  /** Returns the id of the broker that has this host name on connections from `connect`. */
   brokerAt(host: string): number | null;
 }
 
@@ -32,11 +32,11 @@ interface Client {
   usedMs: number;
 }
 
-/** Users with a client at once; the one that has been idle for longest goes first. */
+/** The number of clients at which idle ones are closed to make room. */
 const maxClients = 200;
 const idleMs = 30_000;
 const requestTimeoutMs = 15_000;
-/** A person waits; a command line waits for longer. */
+/** Shorter than the CLI's deadline, because a user is waiting for the response. */
 const deadlineMs = 10_000;
 
 export class UserClients {
@@ -45,13 +45,13 @@ export class UserClients {
   readonly #clients = new Map<string, Client>();
   #timer: Timer | null = null;
 
-  /** `clientId`: as the brokers' logs, metrics and quotas name the application. */
+  /** `clientId` identifies the application in broker logs, metrics and quotas. */
   constructor(host: ClientsHost, clientId: string) {
     this.#host = host;
     this.#clientId = clientId;
   }
 
-  /** Calls with a client that speaks for the user, and keeps it open for as long as the call takes. */
+  /** Runs `call` with the user's client, which stays open until the call finishes. */
   async with<T>(user: HttpUser, call: (cluster: Cluster) => Promise<T>): Promise<T> {
     const client = this.#clientOf(user);
     client.uses++;

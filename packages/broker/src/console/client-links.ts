@@ -1,9 +1,10 @@
 /**
- * Kafka connections that come from consoles, of this broker or of others, and those that this broker's console opens.
+ * Kafka connections between consoles and brokers: those that this broker's console opens, and those that it accepts from any
+ * console.
  *
- * They end in the connection handler of the Kafka ports, with the user who has logged in at the console already set: the same
- * handlers, access control, quotas and audit log as for every client, whatever listeners there are. Brokers trust each other here
- * as on their other streams.
+ * They use the same connection handler as the Kafka ports, with the console's user already authenticated. The same request
+ * handlers, ACLs, quotas and audit log therefore apply, whichever listeners are configured. Brokers trust each other here, as
+ * on their other streams.
  */
 import type { Clock, NodeId, Scheduler } from '@jackdaw/base';
 import type { BrokerSocket } from '@jackdaw/client';
@@ -15,7 +16,7 @@ import { rpcMethods } from '../rpc/services.ts';
 import type { Principal } from '../security/principal.ts';
 import { StreamEnd, streamPair } from './stream-end.ts';
 
-/** Who speaks, and from where. */
+/** The principal and client address that a link acts for. */
 export interface LinkUser {
   readonly principal: Principal;
   readonly address: string;
@@ -25,7 +26,7 @@ export interface ClientLinksOptions {
   readonly nodeId: NodeId;
   readonly clusterId: () => string;
   readonly image: () => MetadataImage;
-  /** `host:port` of a broker's gRPC listener; undefined when it is not registered. */
+  /** Returns the `host:port` of a broker's gRPC listener, or undefined if the broker is not registered. */
   readonly addressOf: (brokerId: NodeId) => string | undefined;
   readonly rpc: RpcNetwork;
   readonly clock: Clock;
@@ -34,7 +35,7 @@ export interface ClientLinksOptions {
   readonly handler: ConnectionHandler;
 }
 
-/** Connections of all consoles to this broker at once: a user has a few on each broker. */
+/** The maximum number of concurrent connections from all consoles. Each user needs a few per broker. */
 const maxConnections = 500;
 
 export class ClientLinks {
@@ -46,7 +47,10 @@ export class ClientLinks {
     this.#options = options;
   }
 
-  /** A connection of this broker's console. Throws when the broker cannot be reached in this way. */
+  /**
+   * Opens a connection for this broker's console. Throws if the target broker is not registered or the feature level is too
+   * low.
+   */
   connect(brokerId: NodeId, user: LinkUser): BrokerSocket {
     const { scheduler, nodeId, image } = this.#options;
     if (brokerId === nodeId) {
@@ -60,7 +64,7 @@ export class ClientLinks {
     return this.#open(brokerId, user);
   }
 
-  /** Takes a stream that another broker's console has opened. */
+  /** Accepts a stream that another broker's console has opened. */
   readonly handleClient = (stream: RpcStream<ClientBytesMessage>): RpcStreamEvents<ClientBytesMessage> => {
     let end: StreamEnd | null = null;
     return {
@@ -95,7 +99,7 @@ export class ClientLinks {
     const { rpc, addressOf, clusterId } = this.#options;
     const place = addressOf(brokerId);
     if (place === undefined) throw new Error(`broker ${brokerId} is not registered`);
-    // A channel for each: a large answer of one user is not in the way of another's.
+    // Use one channel per connection, so that one user's large response does not delay another's.
     const channel = rpc.channel(place, 'data');
     const stream = channel.open(
       rpcMethods.peerClient,

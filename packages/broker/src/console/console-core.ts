@@ -1,7 +1,8 @@
 /**
- * The console's part of a broker: what it serves to other brokers' consoles, and, where the admin port is on, its own.
+ * The broker's console components: the services for other brokers' consoles and, if the admin port is enabled, the local
+ * console.
  *
- * Without a page that is open it costs a look at the counters every few seconds, for the graphs of the last 15 minutes.
+ * While no page is open, the only cost is sampling the counters every few seconds for the 15-minute charts.
  */
 import { setRepeating, type Timer } from '@jackdaw/base';
 import { Console, HistoryRing, historyStepMs } from '@jackdaw/console';
@@ -34,19 +35,19 @@ export interface ConsoleCoreOptions {
   readonly listeners: ClientListeners;
   readonly handler: ConnectionHandler;
   readonly requests: RecentRequests;
-  /** Whether the admin port asks for client certificates. */
+  /** Whether the admin port requests client certificates. */
   readonly isClientAsked: boolean;
   readonly log: BrokerLog;
 }
 
-/** A connection of a console has one request open, but for pages that wait for records. */
+/** A console connection usually has one request in flight, but more while pages wait for records. */
 const maxOpenRequests = 16;
-/** A browser opens six for each page, and one of them stays open for its events. */
+/** A browser opens up to six connections, and keeps one open for the event stream. */
 const maxConnections = 256;
 const maxQueuedResponseBytes = 16 * 1024 * 1024;
 
 export class ConsoleCore {
-  /** Null where there is no admin port, or no console on it. */
+  /** Null if the admin port or the console is disabled. */
   readonly console: Console | null;
   /** Shared with the HTTP gateway. */
   readonly conversions: ConversionThread;
@@ -100,24 +101,24 @@ export class ConsoleCore {
     return { peerClient: this.#clients.handleClient, peerStats: this.#stats.handleStats };
   }
 
-  /** Connections of other applications of this broker to any broker's request handlers. */
+  /** Lets this broker's other HTTP applications connect to any broker's request handlers. */
   get clients(): ClientLinks {
     return this.#clients;
   }
 
-  /** For records that hold up the event loop. */
+  /** The worker thread for record scans that would block the event loop. */
   get scans(): ScanThread {
     return this.#scans;
   }
 
-  /** What the admin server hands requests to. */
+  /** The console as an application of the admin server, or null if it is disabled. */
   get application(): HttpApplication | null {
     const { console } = this;
     if (console === null) return null;
     return {
       name: 'the console',
       maxConnections,
-      // It has a page for whatever nobody else takes.
+      // The console handles every path that no other application claims.
       takes: () => true,
       handle: (request, response, onAuthenticated) => console.handle(request, response, onAuthenticated),
       onListening: (port) => {

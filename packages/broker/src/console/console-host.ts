@@ -1,5 +1,5 @@
 /**
- * The broker as its console sees it.
+ * Implements the console's host interface on top of the broker's services.
  */
 import { hostname } from 'node:os';
 import type { NodeId } from '@jackdaw/base';
@@ -22,12 +22,12 @@ import type { StatsLinks } from './stats-links.ts';
 import type { ConversionThread } from './conversion-thread.ts';
 import type { ScanThread } from './scan-thread.ts';
 
-/** The node below the broker, as far as the console shows it. */
+/** The node-level state that the console displays. */
 export interface ShownNode {
   readonly metadata: MetadataState;
   readonly quorum: QuorumDriver;
   readonly members: QuorumMembers;
-  /** Peers that have ended their connections, and since when. */
+  /** The peers whose connections were lost, with the time of the loss. */
   readonly silentPeers: ReadonlyMap<NodeId, number>;
 }
 
@@ -97,10 +97,10 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
   };
 }
 
-/** Nothing is logged by it. */
+/** A placeholder API key for permission checks that are not written to the audit log. */
 const noApi = -1;
 
-/** Names that lead to this broker. */
+/** Returns the host names of this broker. */
 export function hostNamesOf(listeners: readonly ListenerConfig[]): string[] {
   return [hostname(), ...listeners.flatMap(({ host, advertised }) => [host, advertised?.host ?? ''])];
 }
@@ -110,7 +110,7 @@ function settingsOf({ config }: BrokerServices, hasUsers: boolean): ConsoleSetti
   const url = view.string('jackdaw.console.url');
   const isOpenToOthers = !isLoopbackHost(admin?.host ?? '') || url !== null;
   return {
-    // Whoever reaches the port could change everything: that has to be asked for.
+    // Without authentication, anyone who can reach the port could change everything, so writes require an explicit opt-in.
     isReadOnly: view.string('jackdaw.console') === 'read-only' || (!view.isSet('jackdaw.console') && !hasUsers && isOpenToOthers),
     publicUrl: url === null ? null : new URL(url),
     hostNames: () => [...hostNamesOf(listeners), admin?.host ?? ''],

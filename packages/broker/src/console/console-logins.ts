@@ -1,8 +1,8 @@
 /**
- * Checks the passwords and client certificates of an HTTP port.
+ * Verifies passwords and client certificates for an HTTP port.
  *
- * A refusal is counted and logged like one on a Kafka port. It leaves after the same time whatever was wrong, so that nobody
- * learns which names there are.
+ * Failures are counted and logged as on a Kafka port. Every failure takes the same time, so that timing does not reveal which
+ * users exist.
  */
 import { subjectOf } from '@jackdaw/client/security';
 import type { Clock, Timers } from '@jackdaw/base';
@@ -18,12 +18,12 @@ import { scramExchange } from '../security/scram-exchange.ts';
 import { sleep } from '../time/sleep.ts';
 
 export interface ConsoleLoginsOptions {
-  /** How the log names where somebody logs in. */
+  /** The listener and mechanism names that appear in the log. */
   readonly place: { readonly listener: string; readonly mechanism: string };
   readonly sources: PasswordSources;
   readonly listeners: Pick<ClientListeners, 'named'>;
   readonly credentials: CredentialStore;
-  /** Null where no client certificate is asked for. */
+  /** Null if the port does not request client certificates. */
   readonly certificateNames: PrincipalMapping | null;
   readonly failureDelayMs: number;
   readonly clock: Clock;
@@ -31,9 +31,9 @@ export interface ConsoleLoginsOptions {
   readonly log: LoginLog;
 }
 
-/** Longer than any check takes. */
+/** The minimum duration of a failed login, which is longer than any password check. */
 const refusalMs = 250;
-/** Each check keeps a thread busy for some milliseconds. */
+/** The maximum number of concurrent password checks. Each occupies a thread for a few milliseconds. */
 const maxChecks = 8;
 
 export class ConsoleLogins {

@@ -1,5 +1,5 @@
 /**
- * The schema registry of this broker for its console: answers to the pages, and records as JSON. Every lookup runs as the
+ * Gives the console access to this broker's schema registry, for its pages and for decoding records. Every lookup runs as the
  * console's user.
  */
 import type { ConsoleUser, SchemaAccess } from '@jackdaw/console';
@@ -24,7 +24,7 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
 }
 
 interface CacheEntry {
-  /** Null: the schema does not exist, or the user may not read it. */
+  /** Null if the schema does not exist or the user may not read it. */
   readonly schema: StoredSchema | null;
   readonly expiresMs: number;
   readonly aclVersion: number;
@@ -33,7 +33,7 @@ interface CacheEntry {
 class Codecs {
   readonly #broker: Broker;
   readonly #conversions: ConversionThread;
-  /** By user and schema id, oldest first. */
+  /** Keyed by user and schema id, oldest first. */
   readonly #cache = new Map<string, CacheEntry>();
 
   constructor(broker: Broker, conversions: ConversionThread) {
@@ -42,7 +42,7 @@ class Codecs {
   }
 
   async decode(bytes: Uint8Array, user: ConsoleUser): Promise<{ schemaId: number; json: string } | null> {
-    // Loaded with the first record that may have a schema.
+    // Loaded lazily, for the first record that may have a schema.
     const { schemaIdOf } = await import('@jackdaw/schemas');
     const schemaId = schemaIdOf(bytes);
     if (schemaId === null) return null;
@@ -52,7 +52,7 @@ class Codecs {
       const { bytes: json } = await this.#conversions.run({ schema, to: 'read', bytes }, ownerOf(user));
       return json === null ? null : { schemaId, json: Buffer.from(json).toString() };
     } catch {
-      // Bytes may look like a record with a schema, and the registry may be out of reach: the page shows them as they are.
+      // The bytes may only resemble the schema wire format, or the registry may be unavailable. The page then shows them raw.
       return null;
     }
   }
@@ -71,7 +71,7 @@ class Codecs {
     return schema;
   }
 
-  /** A denial is not audited: the user has not asked for the schema, and the bytes may only look like a schema id. */
+  /** Denials are not audited, because the user did not request the schema and the bytes may only resemble a schema id. */
   async #readableSchema(id: number, user: ConsoleUser): Promise<StoredSchema | null> {
     const { registry } = this.#broker;
     const caller = registry.callerOf(user);

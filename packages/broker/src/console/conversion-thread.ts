@@ -18,7 +18,7 @@ export function newConversionThread(clock: Clock, timers: Timers): ConversionThr
     timers,
     program,
     timeoutMs: conversionTimeoutMs,
-    // A copy: the bytes are a part of the request's buffer, and the whole buffer would be sent to the thread.
+    // Copy the bytes, because they are a view into the request's buffer, all of which would be sent to the thread.
     pack: (task) => ({ message: { ...task, bytes: new Uint8Array(task.bytes) }, transfer: [] }),
     tooLong: ({ schema: { id } }) => failure(`data of schema ${id} takes more than ${conversionTimeoutMs} ms to convert`),
     failed: ({ message }) => failure(`this data cannot be converted: ${message}`),

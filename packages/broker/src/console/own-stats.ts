@@ -1,8 +1,8 @@
 /**
- * What this broker says of itself to a console: the stats of peers.proto, with only what has changed since it was last asked.
+ * Reports this broker's statistics (peers.proto) to a console, including only what has changed since the previous report.
  *
- * Each console has a reporter of its own, which remembers a sum for each topic and group. Their lists cost one pass over the
- * partitions and committed offsets of this broker, and are made only while somebody looks at a page that shows them.
+ * Each console has its own reporter, which keeps a fingerprint of each topic and group. Building those lists takes one pass
+ * over the broker's partitions and committed offsets, so it happens only while a page shows them.
  */
 import { Slices } from '@jackdaw/base';
 import type {
@@ -29,16 +29,16 @@ export interface StatsSources {
   readonly fs: Fs;
   readonly requests: RecentRequests;
   readonly history: HistoryRing;
-  /** Wall clock. */
+  /** The broker's start time on the wall clock. */
   readonly startedAt: number;
-  /** Empty without a console. */
+  /** Returns '' if the console is disabled. */
   readonly consoleUrl: () => string;
   readonly seenEvents: () => SeenEvents;
 }
 
-/** Partitions in one answer; the next has the rest. */
+/** The maximum number of partitions per report. The rest follow in the next one. */
 const maxPartitions = 50_000;
-/** The sizes of all logs are added up in one answer of so many: that takes longer than the rest. */
+/** Log sizes are summed only once in this many reports, because that is the most expensive part. */
 const answersForSize = 10;
 
 export class StatsReporter {
@@ -62,7 +62,7 @@ export class StatsReporter {
     return sharePartitionsOf(this.#sources.broker, groupId);
   }
 
-  /** One at a time. */
+  /** Builds the next report. Calls must not overlap. */
   async next(hasLists: boolean): Promise<BrokerStats> {
     const { broker, fs, requests, history, startedAt, consoleUrl } = this.#sources;
     const disks = disksOf(broker, fs);
@@ -151,7 +151,7 @@ export class StatsReporter {
   }
 }
 
-/** Totals since the start. */
+/** Returns the cumulative counters since startup. */
 export function countersOf(
   { traffic }: BrokerServices,
   { answered }: RecentRequests,
@@ -160,7 +160,7 @@ export function countersOf(
   return { requests: answered, bytesIn, bytesOut, recordsIn: messagesIn };
 }
 
-/** Another text whenever something has changed that a console shows: offsets and counters only grow while the leader stays. */
+/** Returns a fingerprint of a topic's displayed state. Sums suffice, because offsets and counters only grow under one leader. */
 function sumOf({ traffic }: BrokerServices, name: string, partitions: readonly Partition[]): string {
   const { produceRequests, fetchRequests, bytesIn, bytesOut } = traffic.seenOf(name);
   let [ids, starts, ends, sizes] = [0, 0, 0, 0];
@@ -184,7 +184,7 @@ function topicStats({ traffic }: BrokerServices, name: string, partitions: reado
   };
 }
 
-/** Another text whenever the group has changed, or has committed something. */
+/** Returns a fingerprint that changes with the group's state and committed offsets. */
 function textOf({ state, members, isShare, topics }: GroupPositions): string {
   let sum = 0;
   const whole: string[] = [];

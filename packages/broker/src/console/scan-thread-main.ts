@@ -1,5 +1,5 @@
 /**
- * What runs in the thread of `ScanThread`: takes a request, answers it, waits for the next. `npm run build` makes one file of it.
+ * The entry point of `ScanThread`'s worker, which handles one scan request at a time. `npm run build` bundles it into one file.
  */
 import { readFileSync } from 'node:fs';
 import { MessageChannel, parentPort } from 'node:worker_threads';
@@ -11,11 +11,11 @@ import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 
 export interface ScanAnswer {
   readonly parts: ScannedPart[];
-  /** What is wrong with the records; null: nothing. */
+  /** The reason why the scan failed, or null on success. */
   readonly error: string | null;
   /** The HTTP status for `error`. */
   readonly status?: number;
-  /** On the processor. */
+  /** The CPU time that the scan used. */
   readonly busyMs: number;
 }
 
@@ -23,7 +23,7 @@ installNodeRsCrc32c();
 const scanner = new Scanner({ ...nodeCodecs, decompress }, release);
 const { port1: nowhere, port2: closed } = new MessageChannel();
 closed.close();
-/** The collector finds smaller ones in time. */
+/** Smaller buffers are left to the garbage collector. */
 const largeBytes = 64 * 1024;
 
 parentPort?.on('message', (request: ScanRequest) => {
@@ -40,20 +40,23 @@ function decompress(...[codec, bytes, maxBytes]: Parameters<Codecs['decompress']
   try {
     return gunzipSync(bytes, { maxOutputLength: declaredBytes, chunkSize: declaredBytes + 1 });
   } catch {
-    // The size is that of the last of several gzip members, or the data is damaged.
+    // The declared size covers only the last of several gzip members, or the data is corrupt.
     return nodeCodecs.decompress(codec, bytes, maxBytes);
   }
 }
 
 /**
- * Frees bytes at once: what is handed over to nobody is gone. The collector would let 60 MB of them come together, and the memory
- * would stay with the broker after the thread has ended.
+ * Frees a buffer immediately by transferring it to a closed port. The garbage collector would let 60 MB accumulate, which the
+ * process would keep even after the thread exits.
  */
 function release({ buffer }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength >= largeBytes) nowhere.postMessage(null, [buffer]);
 }
 
-/** What this thread has used: on a busy machine much less than has passed. Only Linux tells. */
+/**
+ * Returns this thread's CPU time, which on a busy machine is far below the elapsed time. Outside Linux, it returns the elapsed
+ * time.
+ */
 function processorMs(): number {
   try {
     return Number(readFileSync('/proc/thread-self/schedstat', 'latin1').split(' ', 1)[0]) / 1e6;

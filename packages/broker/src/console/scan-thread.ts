@@ -1,8 +1,8 @@
 /**
- * The thread in which the console looks through records: inflating a batch and comparing a hundred thousand records takes longer
- * than the event loop may stand still, which clients, the quorum and the other brokers wait for.
+ * The worker thread that scans records for the console. Decompressing a batch and matching 100,000 records would block the
+ * event loop for too long, delaying clients, the quorum and other brokers.
  *
- * One thread serves all users, who share its time equally. It rests after each request, so searches get at most a quarter of a
+ * One thread serves all users, who share its time equally. It idles after each request, so searches use at most a quarter of a
  * core.
  */
 import type { Clock, Timers } from '@jackdaw/base';
@@ -14,12 +14,12 @@ import type { ScanAnswer } from './scan-thread-main.ts';
 export interface ScanThreadOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** For one request; default 10 s. */
+  /** The timeout for one request. Defaults to 10 s. */
   readonly timeoutMs?: number;
 }
 
 const program = new URL('../../scan-thread.cjs', import.meta.url);
-/** After work for so long it rests three times as long. */
+/** After each request, the thread idles for this multiple of the CPU time that it used. */
 const restFactor = 3;
 const defaultTimeoutMs = 10_000;
 
@@ -51,7 +51,7 @@ export class ScanThread {
   }
 }
 
-/** Which the thread takes over: those of an answer are a part of more. */
+/** Copies each batch so that it can be transferred to the worker. The originals are views into a shared response buffer. */
 function withOwnBytes(request: ScanRequest): { readonly message: ScanRequest; readonly transfer: readonly ArrayBuffer[] } {
   const parts = request.parts.map((part) => ({ ...part, bytes: new Uint8Array(part.bytes) }));
   return { message: { ...request, parts }, transfer: parts.map(({ bytes }) => bytes.buffer) };

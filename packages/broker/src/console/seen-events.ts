@@ -1,5 +1,5 @@
 /**
- * What a timeline holds, on its way between brokers: peers.proto has no null.
+ * Converts timeline events to and from their form in peers.proto, which has no null values.
  */
 import type { EventStats, Happening, SeenEvents, SeenStats } from '@jackdaw/console';
 
@@ -18,7 +18,7 @@ export function fromStats({ appliedIndex, events }: SeenStats): SeenEvents {
 function happeningOf({ kind, firstSignAt, brokerId, count, ...same }: EventStats): Happening {
   return {
     ...same,
-    // A newer release may know more kinds than this one: pages show them as any other event.
+    // A newer release may send unknown kinds, which pages display like any other event.
     kind: kind as Happening['kind'],
     firstSignAt: firstSignAt === 0 ? null : firstSignAt,
     brokerId: brokerId < 0 ? null : brokerId,

@@ -1,13 +1,13 @@
 /**
- * What this broker knows of share groups, for a console: how far they are in the partitions whose state it keeps, and who has
- * which records of the partitions that it leads.
+ * Share group statistics for the console: progress in the partitions whose state this broker stores, and in-flight records in
+ * the partitions that it leads.
  */
 import type { Slices } from '@jackdaw/base';
 import type { ShareGroupStats, SharePartitionStats } from '@jackdaw/console';
 import { recordState } from '@jackdaw/share';
 import type { BrokerServices } from '../api/broker-services.ts';
 
-/** Ranges of records in one answer; the totals count all. */
+/** The maximum number of record ranges per response. The totals still include all ranges. */
 const maxRanges = 500;
 
 interface TopicProgress {
@@ -15,7 +15,7 @@ interface TopicProgress {
   readonly offsets: number[];
 }
 
-/** By group and topic. A position is the start, and as many records more as are done behind it. */
+/** Returns the progress by group and topic. A position is the start offset plus the number of finished records after it. */
 export async function shareProgress(
   { shareStates, image }: Pick<BrokerServices, 'shareStates' | 'image'>,
   slices: Slices,
@@ -37,7 +37,7 @@ export async function shareProgress(
   return groups;
 }
 
-/** Groups that are further than a console was told, and those that are gone: they have no topics. */
+/** Reports the share groups whose progress has changed since the last report. Deleted groups are reported without topics. */
 export class ShareProgressReporter {
   #told: ReadonlyMap<string, string> = new Map();
 
@@ -57,7 +57,7 @@ export class ShareProgressReporter {
   }
 }
 
-/** Another text whenever the group has gone on. */
+/** Returns a fingerprint that changes when the group makes progress. */
 function textOf(topics: ReadonlyMap<string, TopicProgress>): string {
   return Array.from(topics, ([topic, { partitions, offsets }]) => {
     const sum = offsets.reduce((all, offset, i) => all + (offset + 1) * ((partitions[i] ?? 0) + 1), 0);
@@ -65,7 +65,7 @@ function textOf(topics: ReadonlyMap<string, TopicProgress>): string {
   }).join();
 }
 
-/** Only those that somebody reads, or has read a moment ago. */
+/** Describes the group's loaded share partitions, which are those with current or recent members. */
 export function sharePartitionsOf({ shares, clock }: BrokerServices, groupId: string): SharePartitionStats[] {
   const nowMs = clock.monotonicMs();
   let room = maxRanges;
@@ -88,7 +88,7 @@ export function sharePartitionsOf({ shares, clock }: BrokerServices, groupId: st
   return found;
 }
 
-/** Those that are available for the first time, or done, are as many as a page can count itself. */
+/** The reported record states. Undelivered and acknowledged records are omitted, because a page can derive their counts. */
 const shownStates: ReadonlyMap<number, 'acquired' | 'released' | 'archiving' | 'archived'> = new Map([
   [recordState.available, 'released'],
   [recordState.acquired, 'acquired'],

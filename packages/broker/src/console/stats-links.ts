@@ -1,5 +1,5 @@
 /**
- * Figures from broker to broker: this one answers the consoles of others, and asks for its own.
+ * Exchanges statistics between brokers. It serves other brokers' consoles and fetches statistics for the local one.
  */
 import { Slices, type NodeId, type Timers } from '@jackdaw/base';
 import type { BrokerStats, StatsSource, SeenEvents, SharePartitionStats } from '@jackdaw/console';
@@ -34,7 +34,7 @@ export class StatsLinks {
   readonly handleStats = (stream: RpcStream<BrokerStats>): RpcStreamEvents<StatsRequestMessage> => {
     const reporter = new StatsReporter(this.#options.sources);
     this.#streams.add(stream);
-    // Answers leave in the order of the questions, and some take more than a turn of the event loop.
+    // Chain the responses to keep them in request order, because some take several event-loop turns.
     let last: Promise<unknown> = Promise.resolve();
     const answer = (stats: () => BrokerStats | Promise<BrokerStats>, inPortions = false): void => {
       const write = async (told: BrokerStats): Promise<void> => {
@@ -77,7 +77,7 @@ export class StatsLinks {
   }
 }
 
-/** One stream to another broker; answers come in the order of the questions. */
+/** A statistics stream to another broker. Responses arrive in request order. */
 class RemoteStats implements StatsSource {
   readonly #options: StatsLinksOptions;
   readonly #brokerId: NodeId;
@@ -109,7 +109,7 @@ class RemoteStats implements StatsSource {
   }
 
   async sharePartitionsOf(groupId: string): Promise<readonly SharePartitionStats[]> {
-    // An older one would take it for another question.
+    // An older broker would misinterpret this request.
     if (jackdawLevel(this.#options.image()) < jackdawLevels.guarded) return [];
     const { sharePartitions } = await this.#ask({ historyOfTopic: '', withoutLists: true, shareGroup: groupId });
     return sharePartitions ?? [];

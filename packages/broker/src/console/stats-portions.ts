@@ -1,13 +1,12 @@
 /**
- * Long lists of stats on their way from broker to broker: a message is encoded and decoded in one go, so ten thousand topics
- * come in several.
+ * Splits long statistics lists into several messages, because each message is encoded and decoded without yielding.
  */
 import type { BrokerStats } from '@jackdaw/console';
 
-/** Topics or groups in one message. */
+/** The maximum number of topics or groups per message. */
 const portionLength = 500;
 
-/** The first has everything that is no list. */
+/** Splits the statistics into messages. The first one carries all fields other than the lists. */
 export function* portionsOf(stats: BrokerStats, empty: BrokerStats): Generator<BrokerStats, void> {
   const { topics, groups, shares = [] } = stats;
   const count = Math.max(1, Math.ceil(Math.max(topics.length, groups.length, shares.length) / portionLength));
@@ -22,11 +21,11 @@ export function* portionsOf(stats: BrokerStats, empty: BrokerStats): Generator<B
   }
 }
 
-/** Puts them together again. Brokers of older releases send everything at once. */
+/** Reassembles split statistics. Older brokers send everything in one message. */
 export class JoinedStats {
   #begun: BrokerStats | null = null;
 
-  /** Null until the last one is here. */
+  /** Returns the complete statistics after the last message, and null before that. */
   add(portion: BrokerStats): BrokerStats | null {
     const begun = this.#begun;
     const topics = [...(begun?.topics ?? []), ...portion.topics];

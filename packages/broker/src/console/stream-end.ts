@@ -1,19 +1,19 @@
 /**
- * One end of a byte stream that is no socket: bytes go by a carrier, which is memory or a gRPC stream between brokers.
+ * One end of a byte stream that is carried in memory or over a gRPC stream between brokers, instead of a socket.
  *
- * It has the part of net.Socket that Kafka connections use on both sides, so that a console's client and the broker's own
- * connection handler meet here as they would over TCP. What is written leaves in the next turn, together.
+ * It implements the subset of net.Socket that Kafka connections use, so a console's client and the broker's connection handler
+ * work as they would over TCP. Writes are batched and sent in the next event-loop turn.
  */
 import { Buffer } from 'node:buffer';
 import type { Scheduler } from '@jackdaw/base';
 import type { BrokerSocket } from '@jackdaw/client';
 import type { ClientSocket } from '../platform/socket-network.ts';
 
-/** What takes the bytes to the other end. */
+/** The transport to the other end. */
 export interface Carrier {
-  /** False: `onDrain` says when there is room again. */
+  /** Returns false on backpressure. `onDrain` is called when there is room again. */
   send(bytes: Uint8Array): boolean;
-  /** The other end is told that this one is over. */
+  /** Notifies the other end that this end has closed. */
   end(): void;
 }
 
@@ -23,7 +23,7 @@ export interface StreamEndOptions {
   readonly remoteAddress: string;
 }
 
-/** Received while nothing may be handed on; a peer that sends more does not wait for answers as Kafka's clients do. */
+/** The limit on bytes buffered while paused. A well-behaved Kafka client waits for responses and never reaches it. */
 const maxHeldBytes = 128 * 1024 * 1024;
 const maxPieceBytes = 4 * 1024 * 1024;
 
@@ -75,7 +75,7 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
     return this;
   }
 
-  /** Small writes leave together anyway. */
+  /** Does nothing, because writes are always batched per turn. */
   setNoDelay(): void {}
   cork(): void {}
   uncork(): void {}
@@ -136,7 +136,7 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
     if (!this.#isBlocked) for (const listener of this.#listeners.drain) listener();
   }
 
-  /** The other end is over. */
+  /** Called when the other end has closed. */
   onEnd(): void {
     if (!this.#isClosed) this.#close();
   }
@@ -159,7 +159,7 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
       try {
         for (const piece of piecesOf(queued.map(({ chunk }) => chunk))) this.#isBlocked = !this.#carrier.send(piece);
       } catch (error) {
-        // A failed allocation ends only this connection.
+        // A failed allocation closes only this connection.
         if (!(error instanceof RangeError)) throw error;
         for (const listener of this.#listeners.error) listener(error);
         this.destroy();
@@ -205,7 +205,7 @@ function piecesOf(chunks: readonly Uint8Array[]): Uint8Array[] {
   );
 }
 
-/** Both ends of a stream within this process. */
+/** Creates a connected in-process pair of stream ends. */
 export function streamPair(scheduler: Scheduler, remoteAddress: string): readonly [client: StreamEnd, server: StreamEnd] {
   const carrierTo = (other: () => StreamEnd): Carrier => ({
     send: (bytes) => {

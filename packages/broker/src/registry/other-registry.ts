@@ -1,6 +1,6 @@
 /**
- * Finds out whether another registry, such as Confluent's or Karapace, writes to `_schemas`. These elect the writer with a
- * consumer group. While the group has members, this registry must not write, or the same id could stand for two schemas.
+ * Detects whether another registry, such as Confluent's or Karapace, writes to `_schemas`. Those elect their writer through a
+ * consumer group. While that group has members, this registry must not write, or one id could be assigned to two schemas.
  */
 import type { Clock, NodeId } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
@@ -14,13 +14,13 @@ export interface OtherRegistryOptions {
   readonly image: () => MetadataImage;
   readonly groups: Pick<GroupService, 'partitionOf'>;
   readonly peers: PeerClient;
-  /** `schema.registry.group.id` of the others. */
+  /** The other registry's `schema.registry.group.id`. */
   readonly groupId: string;
 }
 
-/** An answer is valid for this time. */
+/** How long a result is cached. */
 const knownMs = 2_000;
-/** Without an answer, the last one remains valid for this time, so that the coordinator can move to another broker. */
+/** How long the last result stays valid if the coordinator is unavailable, which allows for a coordinator failover. */
 const lastKnownMs = 60_000;
 const timeoutMs = 2_000;
 
@@ -34,12 +34,12 @@ export class OtherRegistry {
     this.#options = options;
   }
 
-  /** Whether the last answer is still valid. */
+  /** Whether the last result is still valid. */
   get isKnown(): boolean {
     return this.#options.clock.monotonicMs() - this.#askedMs <= lastKnownMs;
   }
 
-  /** Why this registry must not write, as of the last `look`; null: it may. */
+  /** The reason why this registry must not write, as of the last check, or null if it may. */
   get reason(): string | null {
     const { groupId } = this.#options;
     if (!this.isKnown) {
@@ -50,7 +50,7 @@ export class OtherRegistry {
     return `This registry is read-only, for ${who}; register there, or stop it first`;
   }
 
-  /** Asks again if necessary. Resolves also when there is no answer. */
+  /** Refreshes the result if it is stale. Resolves even if the coordinator is unavailable. */
   look(): Promise<void> {
     if (this.#options.clock.monotonicMs() - this.#askedMs < knownMs) return Promise.resolve();
     return (this.#asking ??= this.#ask().finally(() => (this.#asking = null)));

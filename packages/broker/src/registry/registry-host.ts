@@ -1,6 +1,6 @@
 /**
- * Creates the schema registry, and provides what it needs of its broker. Loaded only when it is used, because the three formats
- * take 15 MB of memory.
+ * Creates the schema registry and implements its host interface. It is loaded lazily, because the three schema formats take 15
+ * MB of memory.
  */
 import type { EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
 import { ownerOf } from '@jackdaw/http';
@@ -37,18 +37,18 @@ export interface BrokerRegistryOptions extends EventLoop {
   readonly topic: SchemaTopic;
   readonly others: OtherRegistry;
   readonly maxSizeBytes: number;
-  /** Ends the thread that works for the registry. */
+  /** Registers the function that stops the registry's worker thread. */
   readonly onClose: (close: () => void) => void;
-  /** The user of a request that is forwarded. */
+  /** Returns the user behind a caller, for forwarded requests. */
   readonly userOf: (caller: Caller) => RegistryUser;
   readonly onError: (error: unknown) => void;
 }
 
-/** How long a request waits for a leader of the topic. A fail-over takes a fraction of a second. */
+/** How long a request waits for the topic to have a leader. A failover takes a fraction of a second. */
 const patienceMs = 10_000;
 const pauseMs = 50;
 const callTimeoutMs = 30_000;
-/** Of parsing or comparing a schema. */
+/** The timeout for parsing or comparing a schema. */
 const workTimeoutMs = 5_000;
 const program = new URL('../../schema-thread.cjs', import.meta.url);
 
@@ -62,7 +62,7 @@ class BrokerRegistryHost implements RegistryHost {
   readonly maxSizeBytes: number;
   readonly #options: BrokerRegistryOptions;
   readonly #thread: TaskThread<SchemaWork, WorkResult>;
-  /** The topic that the registry has read; null: none. */
+  /** The id of the topic that the registry has read, or null if there is none. */
   #topicId: string | null = null;
 
   constructor(options: BrokerRegistryOptions) {
@@ -123,7 +123,7 @@ class BrokerRegistryHost implements RegistryHost {
 
   whyReadOnly(): string | null {
     const { topic, others } = this.#options;
-    // Only the leader knows whether others write, and it answers that itself.
+    // Only the leader knows whether another registry writes, and it reports that itself.
     return this.#refusalByLevel() ?? topic.problem ?? (this.leadership() === 'here' ? others.reason : null);
   }
 
@@ -146,13 +146,13 @@ class BrokerRegistryHost implements RegistryHost {
         try {
           const answer = await peers.call(leader, peerApis.forwardToRegistry, { request, timeoutMs: callTimeoutMs });
           const text = Buffer.from(answer.text).toString();
-          // Unless another broker has become the leader in the meantime.
+          // Return the response, unless it says that the leader has changed and there is time to retry.
           if (isLate || answer.status !== 500 || !text.includes(`"error_code":${errorCodes.unknownLeader}`)) {
             return { status: answer.status, text };
           }
         } catch (error) {
           if (!(error instanceof PeerError)) throw error;
-          // The leader may have done it already. Repeating that is safe, except for a deletion.
+          // The leader may already have applied the request. Retrying is safe, except for a deletion.
           if (isLate || method === 'DELETE') throw new RegistryError(errorCodes.forwarding, `Broker ${leader}: ${error.message}`);
         }
       }
@@ -173,7 +173,7 @@ class BrokerRegistryHost implements RegistryHost {
     return refusalBelow(jackdawLevels.guarded, this.#options.image(), 'registering schemas')?.errorMessage ?? null;
   }
 
-  /** An error code for temporary errors; null as in `RegistryHost.read`. */
+  /** Returns an error code for a retriable error, or null in the same cases as `RegistryHost.read`. */
   async #readOnce(from: Offset): Promise<ReadRecords | number | null> {
     const { image } = this.#options.topic;
     const isSame = image?.id === this.#topicId;
@@ -194,7 +194,8 @@ class BrokerRegistryHost implements RegistryHost {
     if (leader === nodeId) return topic.read(topicId, offset);
     const nowhere = { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, nextOffset: 0, isEnd: false, records: [] };
     if (jackdawLevel(image()) < jackdawLevels.guarded) {
-      // Leaders of older releases cannot answer this. Schemas are not registered at brokers before the level is raised.
+      // Older leaders do not support this request. No schemas are registered before the feature upgrade, so the local replica
+      // suffices.
       return (await topic.readCopy(topicId, offset)) ?? nowhere;
     }
     const backlog = await topic.readBacklog(topicId, offset);

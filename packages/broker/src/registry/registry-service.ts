@@ -1,6 +1,6 @@
 /**
- * The schema registry of this broker, for the API port, for other brokers and for other parts of this one. It is loaded at its
- * first use, because many brokers have no API port and do not lead `_schemas`.
+ * This broker's schema registry, which serves the API port, other brokers and local components. It is loaded on first use,
+ * because many brokers have no API port and do not lead `_schemas`.
  */
 import { expectDefined, type EventLoop, type NodeId, type Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
@@ -48,17 +48,20 @@ export class RegistryService {
     this.#topic = new SchemaTopic(options);
   }
 
-  /** The first call loads it. */
+  /** Returns the registry, loading it on the first call. */
   get(): Promise<SchemaRegistry> {
     return (this.#loading ??= this.#load());
   }
 
-  /** Loads it, and reads all schemas. */
+  /** Loads the registry and reads all schemas. */
   async warmUp(): Promise<void> {
     await (await this.get()).readAll();
   }
 
-  /** Does not load it. Has it read what is new, so that the next call is up to date on a broker that nobody asks. */
+  /**
+   * Returns null if the registry is not loaded. Also starts a refresh, so that an otherwise idle broker's statistics stay
+   * current.
+   */
   stats(): RegistryStats | null {
     this.#loaded?.refresh();
     return this.#loaded?.stats() ?? null;
@@ -70,12 +73,12 @@ export class RegistryService {
     return caller;
   }
 
-  /** For another broker. */
+  /** Serves another broker's read of `_schemas`. */
   readLog({ topicId, offset }: ReadSchemaLogRequest): Promise<ReadSchemaLogResponseDraft> {
     return this.#topic.read(topicId, offset);
   }
 
-  /** Answers a request that another broker has forwarded to this one, the leader of the topic. */
+  /** Handles a request that another broker has forwarded to this one as the topic's leader. */
   async answerForwarded(request: ForwardToRegistryRequest): Promise<ForwardToRegistryResponseDraft> {
     const { method, url, body, principalType: type, principalName: name, address } = request;
     const registry = await this.get();

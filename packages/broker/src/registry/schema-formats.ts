@@ -1,5 +1,5 @@
 /**
- * The formats of the schema registry, in the broker and in its thread.
+ * The schema formats that the registry supports, shared by the broker and its worker thread.
  */
 import {
   avroFormat,

@@ -1,6 +1,5 @@
 /**
- * The topic `_schemas`: reads and writes it if this broker leads it, creates it, and checks its configuration before schemas are
- * registered.
+ * Creates, reads and appends to the `_schemas` topic, and validates its configuration before schemas are registered.
  */
 import type { Clock, NodeId, Offset, Timer, Timers } from '@jackdaw/base';
 import type { MetadataImage, TopicImage } from '@jackdaw/metadata';
@@ -30,7 +29,7 @@ export interface SchemaTopicOptions {
   readonly image: () => MetadataImage;
   readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;
-  /** Resolves with null when the topic is there and led, else with the reason. */
+  /** Resolves with null once the topic exists and has a leader, or with the reason for the failure. */
   readonly createTopic: (topic: NewTopic) => Promise<string | null>;
 }
 
@@ -39,11 +38,11 @@ export interface RecordDraft {
   readonly value: string | null;
 }
 
-/** Of one read. A larger first batch is returned whole. */
+/** The size limit of one read. A larger first batch is still returned in full. */
 const maxReadBytes = 1024 * 1024;
-/** A read waits so long until the end of the log is committed. Then it returns what is committed. */
+/** How long a read waits for the log end to be committed. After that, it returns what is committed. */
 const commitWaitMs = 5_000;
-/** Fewer are taken from the leader, which has to be asked for the end of the topic in any case. */
+/** A smaller backlog is read from the leader, which must be asked for the end of the topic anyway. */
 const minBacklogRecords = 1_000;
 const wantedReplicas = 3;
 
@@ -58,12 +57,12 @@ export class SchemaTopic {
     return this.#options.image().topicByName(schemasTopic);
   }
 
-  /** −1: nobody leads, or there is no topic. */
+  /** The leader's id, or −1 if the topic has no leader or does not exist. */
   get leaderId(): NodeId {
     return this.image?.partitions.get(0)?.leader ?? -1;
   }
 
-  /** Why schemas cannot be registered in the topic as it is configured; null: they can. */
+  /** The reason why the topic's configuration prevents registrations, or null if it allows them. */
   get problem(): string | null {
     const { image } = this;
     if (image === null) return null;
@@ -78,7 +77,7 @@ export class SchemaTopic {
     return size === 1 ? null : `The topic ${schemasTopic} has ${size} partitions; a registry needs one with a single partition`;
   }
 
-  /** With three replicas, or as many as there are brokers. Resolves with the reason if it cannot be created. */
+  /** Creates the topic with up to three replicas. Resolves with the reason if that fails. */
   create(): Promise<string | null> {
     const { config, image, createTopic } = this.#options;
     const brokers = Math.max(config.voters.length, image().brokers.size);
@@ -92,7 +91,7 @@ export class SchemaTopic {
     });
   }
 
-  /** The committed records from an offset on. First waits until everything that is in the log now is committed. */
+  /** Reads committed records from an offset, after waiting for the current log end to be committed. */
   async read(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {
     const led = this.#led(topicId);
     if (typeof led === 'number') return failed(led);
@@ -101,7 +100,7 @@ export class SchemaTopic {
     return readUpTo(led.hosted, led.leader, { offset, end });
   }
 
-  /** The same from this broker's replica, which may lag. Null: it has none. */
+  /** Reads from the local replica, which may lag. Returns null if this broker has no replica. */
   readCopy(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> | null {
     const hosted = this.#options.replicas.getById(topicId, 0);
     const role = hosted?.leader ?? hosted?.follower ?? null;
@@ -109,8 +108,8 @@ export class SchemaTopic {
   }
 
   /**
-   * A part of a long way to the end, from this broker's replica: at a start the leader need not send what is on the disk here.
-   * Null: the leader has to be asked, because the end is near, or the replica is not in sync.
+   * Reads part of a large backlog from the local replica, so that the leader need not send it at startup. Returns null if the
+   * leader must be asked instead, because the end is near or the replica is not in sync.
    */
   async readBacklog(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft | null> {
     const { replicas, nodeId } = this.#options;
@@ -121,8 +120,8 @@ export class SchemaTopic {
   }
 
   /**
-   * Appends one batch if the log ends at `at`, and resolves when it is committed. Null: the log ends elsewhere, or another broker
-   * leads it. Throws when too few replicas are in sync.
+   * Appends one batch if the log end offset is `at`, and resolves when it is committed. Returns null if the offset differs or
+   * another broker is the leader. Throws if too few replicas are in sync.
    */
   append(records: readonly RecordDraft[], at: Offset): Promise<void> | null {
     const led = this.#led(this.image?.id ?? '');

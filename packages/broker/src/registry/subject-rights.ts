@@ -1,7 +1,7 @@
 /**
- * Who may do what in the registry, by the access control lists of topics: the subjects `orders-key` and `orders-value` belong to
- * the topic `orders`, and any other subject to the topic of its own name. All of them are in the topic `_schemas`: whoever may
- * read or write that may read or change them all.
+ * Maps registry permissions to topic ACLs. The subjects `orders-key` and `orders-value` belong to the topic `orders`, and any
+ * other subject to the topic of the same name. READ or WRITE on `_schemas` grants access to all subjects, because they are all
+ * stored there.
  */
 import type { Caller, Right } from '@jackdaw/registry';
 import { clusterResourceName, type AclOperationName } from '@jackdaw/protocol';
@@ -10,7 +10,7 @@ import { to, type AccessGuard } from '../security/access-guard.ts';
 import type { Principal } from '../security/principal.ts';
 import { schemasTopic } from './schema-topic.ts';
 
-/** Any of them is enough. Producers also read schemas, to find the id of what they write. */
+/** The ACL operations that grant each permission; any one suffices. WRITE grants `read`, because producers look up schema ids. */
 const operations: Readonly<Record<Right, readonly [AclOperationName, ...AclOperationName[]]>> = {
   read: ['READ', 'WRITE'],
   write: ['WRITE'],
@@ -41,7 +41,7 @@ function may(guard: AccessGuard, right: Right, subject: string | null): boolean 
   const hasAll = guard.wouldAllow(to(right === 'read' ? 'READ' : 'WRITE', 'TOPIC'), schemasTopic);
   if (hasAll) return true;
   const topic = topicOf(subject ?? '');
-  // Everybody may read what applies to all subjects or to a context.
+  // Any user may read global and context-level settings.
   if (topic === '') return right === 'read' || guard.wouldAllow(to('ALTER_CONFIGS', 'CLUSTER'), clusterResourceName);
   return operations[right].some((operation) => guard.wouldAllow(to(operation, 'TOPIC'), topic));
 }

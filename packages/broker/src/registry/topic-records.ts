@@ -1,6 +1,6 @@
 /**
- * Turns batches of `_schemas` into the registry's records. A start reads the whole topic, so the texts of a record are made only
- * when it has its turn: a megabyte of them at once would outlive a garbage collection, and be copied into the old generation.
+ * Decodes the batches of `_schemas` into registry records. Startup reads the whole topic, so strings are created lazily, one
+ * record at a time. A megabyte of them at once would survive a garbage collection and be promoted to the old generation.
  */
 import {
   batchBaseOffset,
@@ -15,12 +15,12 @@ import {
 import type { RegistryRecord } from '@jackdaw/schemas';
 
 interface Batch {
-  /** Uncompressed. */
+  /** The decompressed records. */
   readonly records: Buffer;
   readonly baseOffset: number;
 }
 
-/** Of a batch in the topic, which others can write, too. */
+/** The decompressed size limit for one batch. Other clients can write to the topic too. */
 const maxDecompressedBytes = 256 * 1024 * 1024;
 /** One read can hold hundreds of batches that each decompress to many megabytes. */
 const maxBytesPerRead = 16 * 1024 * 1024;
@@ -31,7 +31,10 @@ interface RecordsRead {
   readonly stoppedAt: number | null;
 }
 
-/** Those with a key, from an offset on. Throws at once if a batch is damaged, so that nobody replays a part of them. */
+/**
+ * Returns the keyed records from an offset on. It validates all batches first, so that a corrupt one cannot cause a partial
+ * replay.
+ */
 export function recordsIn(chunks: readonly Uint8Array[], from: number, codecs: Codecs): RecordsRead {
   const batches: Batch[] = [];
   let sizeBytes = 0;

@@ -1,16 +1,16 @@
 /**
- * Which pages of other origins may use the API port, and what their browsers are told (Fetch standard, "CORS protocol"). None,
- * until `access.control.allow.origin` names some.
+ * CORS for the API port, as defined by the Fetch standard. No cross-origin page is allowed unless `access.control.allow.origin`
+ * lists it.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 export interface CorsSettings {
-  /** `*` stands for all. */
+  /** The allowed origins. `*` allows all. */
   readonly origins: readonly string[];
   readonly methods: readonly string[];
 }
 
-/** How long a browser remembers what it may do. */
+/** How long a browser may cache a preflight response. */
 const rememberedSeconds = 600;
 
 export class Cors {
@@ -32,13 +32,13 @@ export class Cors {
     response.setHeader('vary', 'origin');
     const { origin } = request.headers;
     if (origin === undefined || !this.isAllowed(request)) return;
-    // Only pages that are listed by name may send the user's cookies and logins; `*` does not allow that.
+    // Only explicitly listed origins may send credentials, which `*` does not allow.
     const isNamed = origins.includes(origin);
     response.setHeader('access-control-allow-origin', isNamed ? origin : '*');
     if (isNamed) response.setHeader('access-control-allow-credentials', 'true');
   }
 
-  /** Answers a preflight request. False: the request is none, or comes from a page that is not allowed. */
+  /** Responds to a preflight request. Returns false if the request is not a preflight or its origin is not allowed. */
   answerPreflight(request: IncomingMessage, response: ServerResponse): boolean {
     const { headers, method } = request;
     if (method !== 'OPTIONS' || headers['access-control-request-method'] === undefined || !this.isAllowed(request)) return false;

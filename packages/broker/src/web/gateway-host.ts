@@ -1,5 +1,5 @@
 /**
- * What the HTTP gateway needs of its broker. Loaded only if there is an API port.
+ * Implements the HTTP gateway's host interface. It is loaded only if the API port is enabled.
  */
 import { compilePattern } from '@jackdaw/coordinator';
 import { Gateway, type DecodedPart, type GatewayHost, type LargeBatch, type MayDo } from '@jackdaw/gateway';
@@ -35,7 +35,7 @@ const needs = {
   READ: to('READ', 'TOPIC'),
   WRITE: to('WRITE', 'TOPIC'),
 };
-/** Checks without an API are not written to the audit log. */
+/** A placeholder API key for permission checks that are not written to the audit log. */
 const noApi = -1;
 
 function gatewayHostOf(parts: GatewayParts): GatewayHost {

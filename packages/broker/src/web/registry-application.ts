@@ -8,12 +8,12 @@ import type { RegistryService } from '../registry/registry-service.ts';
 import type { WebCallers } from './web-callers.ts';
 import type { WebApplication } from './web-server.ts';
 
-/** First parts of the registry's paths; '' is `/`. */
+/** The first path segments that belong to the registry. '' matches `/`. */
 const firstParts: ReadonlySet<string> = new Set([
   ...['', 'subjects', 'schemas', 'config', 'mode', 'compatibility', 'contexts', 'associations'],
 ]);
 
-/** For the bodies and responses of all requests. */
+/** The memory budget shared by the bodies and responses of all requests. */
 const maxRegistryBytes = 32 * 1024 * 1024;
 
 export function registryApplication(

@@ -5,11 +5,11 @@
 import type { ServerResponse } from 'node:http';
 import type { HttpRequestStats } from '../observability/metric-sources.ts';
 
-/** The connection ended before the answer began. Proxies log such requests with the same number. */
+/** The status recorded if the connection closes before the response starts. Proxies log the same code. */
 const unanswered = 499;
 
 export class RequestCounts {
-  /** By application, then by status. */
+  /** The request counts by application and status. */
   readonly #counts = new Map<string, Map<number, number>>();
 
   /** Counts the request when its response has ended. */

@@ -1,9 +1,9 @@
 /**
- * Finds the user behind a request to the API port: by client certificate, by name and password, or by the session cookie of the
- * console. In a cluster without users, all are anonymous. Pages of other origins are refused, whoever is logged in.
+ * Authenticates requests to the API port by client certificate, password or console session cookie. If the cluster has no
+ * authentication, callers are anonymous. Cross-origin requests are rejected unless CORS allows them.
  *
- * Programs send their password with each request, and checking one takes milliseconds of CPU on purpose. So successful logins are
- * cached for a while, under a keyed hash.
+ * Programs send their password with each request, and verifying one deliberately takes milliseconds of CPU. Successful logins
+ * are therefore cached briefly, under a keyed hash.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -16,12 +16,12 @@ import { anonymous } from '../security/principal.ts';
 import type { Cors } from './cors.ts';
 
 export interface WebCallersOptions {
-  /** Whether a login is needed. */
+  /** Whether callers must authenticate. */
   readonly hasUsers: boolean;
   readonly logins: Pick<ConsoleLogins, 'logIn' | 'userOfCertificate'>;
-  /** By the session of the console. */
+  /** Returns the user of the request's console session, if any. */
   readonly userOfSession: (request: IncomingMessage) => ConsoleUser | null;
-  /** Names that lead to this port. */
+  /** Returns the host names accepted in the Host header. */
   readonly hostNames: () => readonly string[];
   readonly onAuthenticated: (request: IncomingMessage, user: ConsoleUser) => void;
   readonly cors: Cors;
@@ -36,7 +36,7 @@ interface Login {
 
 const rememberedMs = 60_000;
 const maxRemembered = 1_000;
-/** As many as the logins check at once; the others of a burst wait here. */
+/** Matches the login service's concurrency limit. Further checks are queued here. */
 const maxChecks = 8;
 const maxWaiting = 200;
 const challenge = 'Basic realm="Jackdaw", charset="UTF-8"';
@@ -45,13 +45,16 @@ const named = { name: 'the schema registry', remedy: 'add it to schema.registry.
 export class WebCallers {
   readonly #options: WebCallersOptions;
   readonly #secret = randomBytes(32);
-  /** By a hash of name and password, in the order of the checks. */
+  /** The cached logins, keyed by a hash of user name and password, oldest first. */
   readonly #known = new Map<string, Login>();
-  /** Checks that are under way, by the same hash. */
+  /** The password checks in progress, keyed by the same hash. */
   readonly #checks = new Map<string, Promise<ConsoleUser['principal'] | null>>();
   readonly #waiting: (() => void)[] = [];
   #running = 0;
-  /** Rises when passwords change. A check that began before is not cached, because its password may be an old one. */
+  /**
+   * Incremented on each password change. A check that overlaps a change is not cached, because it may have used the old
+   * password.
+   */
   #changes = 0;
   readonly #responses = new WeakMap<IncomingMessage, ServerResponse>();
 
@@ -59,12 +62,12 @@ export class WebCallers {
     this.#options = options;
   }
 
-  /** Called before `userOf`, which then can ask for a login in the response. */
+  /** Registers the response before `userOf` is called, so that it can add a WWW-Authenticate header. */
   expect(request: IncomingMessage, response: ServerResponse): void {
     this.#responses.set(request, response);
   }
 
-  /** Throws an `ApiError` if the request is refused. */
+  /** Returns the authenticated user, or throws an `ApiError`. */
   async userOf(request: IncomingMessage): Promise<ConsoleUser> {
     const { hasUsers, cors, hostNames } = this.#options;
     if (!cors.isAllowed(request)) expectOwnPage(request, { publicUrl: null });
@@ -84,13 +87,13 @@ export class WebCallers {
     throw new ApiError(401, 'LOGIN_REQUIRED', 'Unauthorized: send the name and password of a user');
   }
 
-  /** These users have new passwords, or were deleted. */
+  /** Evicts the cached logins of users whose credentials were changed or deleted. */
   forget(names: ReadonlySet<string>): void {
     this.#changes++;
     for (const [key, { user }] of this.#known) if (names.has(user)) this.#known.delete(key);
   }
 
-  /** The configuration has changed, and it can contain users. */
+  /** Evicts all cached logins. Called on config changes, because configs can define users. */
   forgetAll(): void {
     this.#changes++;
     this.#known.clear();
@@ -150,7 +153,7 @@ export class WebCallers {
   }
 }
 
-/** RFC 7617; null: the header has none. */
+/** Parses Basic credentials (RFC 7617), or returns null if the header has none. */
 function basicLogin(authorization: string): { readonly user: string; readonly password: string } | null {
   const [, encoded] = /^basic +([\w+/=-]+)$/i.exec(authorization) ?? [];
   if (encoded === undefined) return null;

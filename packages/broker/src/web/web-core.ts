@@ -1,5 +1,6 @@
 /**
- * Puts the API port together: logins, the schema registry and the HTTP gateway. Without `schema.registry.port` there is none.
+ * Assembles the API port: authentication, the schema registry and the HTTP gateway. It is disabled unless
+ * `schema.registry.port` is set.
  */
 import type { Gateway } from '@jackdaw/gateway';
 import { ownerOf } from '@jackdaw/http';
@@ -61,7 +62,7 @@ export class WebCore {
     });
   }
 
-  /** 0 before it is bound. */
+  /** The bound port, or 0 before binding. */
   get port(): number {
     return this.#server?.port ?? 0;
   }
@@ -73,7 +74,7 @@ export class WebCore {
       : { requests: this.#server.requests(), ...this.#gateway.stats() };
   }
 
-  /** Takes the port; callers are told to wait. */
+  /** Binds the port. Requests get status 503 until `open` is called. */
   async start(): Promise<void> {
     const { services, platform, tls, log } = this.#options;
     const { api } = services.config;
@@ -95,11 +96,11 @@ export class WebCore {
     log.info({ host: api.host, port: server.port }, 'the schema registry listens');
   }
 
-  /** The broker serves clients from now on. */
+  /** Starts serving requests. Called once the broker serves clients. */
   open(): void {
     const { services, log } = this.#options;
     this.#isOpen = true;
-    // Otherwise the first request would wait until the whole topic is read.
+    // Load the schemas now, so that the first request does not wait for the whole topic to be read.
     services.registry.warmUp().catch((error: unknown) => log.warn({ err: error }, 'the schemas could not be read yet'));
   }
 
@@ -109,7 +110,7 @@ export class WebCore {
     await this.#server?.close();
   }
 
-  /** Loaded here: most brokers have no such port. */
+  /** Loads the gateway lazily, because most brokers have no API port. */
   async #newGateway(): Promise<Gateway> {
     const { newGateway } = await import('./gateway-host.ts');
     const { services, platform, console: consoleCore, log } = this.#options;

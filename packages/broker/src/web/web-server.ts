@@ -1,6 +1,6 @@
 /**
- * The API port: HTTP for the schema registry and the gateway. Each request goes to the first application that takes its path. The
- * applications ask `WebCallers` for the user, and answer errors in the form that their clients know.
+ * The API port's HTTP server, which hosts the schema registry and the gateway. Each request goes to the first application that
+ * claims its path. Applications authenticate through `WebCallers` and format errors as their clients expect.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -15,19 +15,19 @@ import { RequestCounts } from './request-counts.ts';
 import type { WebCallers } from './web-callers.ts';
 
 export interface WebApplication {
-  /** Its label in the metrics. */
+  /** The application's label in metrics. */
   readonly name: string;
-  /** The first one that takes the path gets the request. */
+  /** Whether the application handles this path. The first match gets the request. */
   takes(path: string): boolean;
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
-  /** Whether the body of a request may go on for ever; otherwise it has to arrive in {@link bodyTimeoutMs}. */
+  /** Whether the request's body may be an unbounded stream. Other bodies must arrive within {@link bodyTimeoutMs}. */
   isEndless?(request: IncomingMessage): boolean;
   close(): void;
 }
 
 export interface WebServerOptions {
   readonly host: string;
-  /** 0 takes a free port. */
+  /** 0 selects a free port. */
   readonly port: number;
   readonly tls: HttpTls | null;
   readonly connections: HttpConnections;
@@ -35,7 +35,7 @@ export interface WebServerOptions {
   readonly callers: WebCallers;
   readonly cors: Cors;
   readonly timers: Timers;
-  /** Whether the broker serves clients by now. */
+  /** Whether the broker is serving clients. */
   readonly isOpen: () => boolean;
   readonly onError: (error: unknown) => void;
 }
@@ -44,20 +44,20 @@ export interface WebServer {
   /** The port that is bound. */
   readonly port: number;
   requests(): readonly HttpRequestStats[];
-  /** Ends open connections and frees the port. */
+  /** Closes open connections and releases the port. */
   close(): Promise<void>;
 }
 
-/** Of the request line and all headers, which can include a long access token. */
+/** The limit for the request line and all headers, which may include a long access token. */
 const maxHeaderBytes = 32 * 1024;
 const headersTimeoutMs = 10_000;
-/** Handlers that read a body answer 408 after {@link bodyTimeoutMs}. This closes connections whose body nobody reads. */
+/** Handlers that read a body return 408 after {@link bodyTimeoutMs}. This timeout closes connections whose body is never read. */
 const unreadBodyTimeoutMs = bodyTimeoutMs + 15_000;
-/** Longer than that of most proxies: these would otherwise send requests on connections that are being closed. */
+/** Longer than most proxies' idle timeout, so that they do not send requests on connections that are being closed. */
 const keepAliveTimeoutMs = 75_000;
 const timeoutCheckMs = 1_000;
 
-/** Binds the address; rejects with the system's error when it is taken. */
+/** Binds the address. Rejects with the system error if it is in use. */
 export async function startWebServer(options: WebServerOptions): Promise<WebServer> {
   const counts = new RequestCounts();
   const server = newHttpServer(
@@ -65,7 +65,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
     {
       maxHeaderSize: maxHeaderBytes,
       headersTimeout: headersTimeoutMs,
-      // Each request has a limit of its own: some bodies go on for as long as their client has records.
+      // Timeouts are set per request instead, because streaming bodies are unbounded.
       requestTimeout: 0,
       keepAliveTimeout: keepAliveTimeoutMs,
       connectionsCheckingInterval: timeoutCheckMs,
@@ -118,7 +118,7 @@ async function answer(
   await application.handle(request, response);
 }
 
-/** In the form that clients of Confluent's servers read. */
+/** Sends an error in the format that Confluent clients expect. */
 function refuse(
   request: IncomingMessage,
   response: ServerResponse,

@@ -1,5 +1,5 @@
 /**
- * One consumer of the REST API: its options, its subscription, and the source of its records. Its requests run one after another.
+ * A REST API consumer instance, with its options, subscription and record source. Its requests run sequentially.
  */
 import { Slices } from '@jackdaw/base';
 import {
@@ -25,7 +25,7 @@ export interface InstanceOptions {
   readonly name: string;
   readonly user: HttpUser;
   readonly format: DataFormat;
-  /** An answer waits until it has so many bytes, for at most `timeoutMs`. */
+  /** A read waits up to `timeoutMs` for this many bytes. */
   readonly minBytes: number;
   readonly timeoutMs: number;
   readonly source: SourceOptions;
@@ -33,7 +33,7 @@ export interface InstanceOptions {
 
 export interface Subscription {
   readonly topics: readonly string[];
-  /** Whether a name fits the pattern, also of topics that are created later; null: `topics` has the names. */
+  /** The matcher of a pattern subscription, which also covers topics created later. Null if `topics` lists the names. */
   readonly matches: ((topic: string) => boolean) | null;
 }
 
@@ -49,15 +49,15 @@ export interface InstanceContext {
   readonly prefetch: PrefetchBuffers;
 }
 
-/** After this time at the latest, a member of a group notices that its client has hung up. */
+/** The longest single poll, which bounds how long a disconnected client goes unnoticed. */
 const pollMs = 1_000;
-/** Before a read fetches again what there was no memory for. */
+/** The backoff before refetching records for which there was no memory. */
 const memoryBackoffMs = 100;
 /** How long a read continues after its timeout while records are there but have not been fetched yet. */
 const maxOverdueMs = 10_000;
 const overduePollMs = 250;
 const busyRemedy = 'retry, read with fewer consumers and streams at a time, or use another broker';
-/** Between two searches for new topics that fit a pattern. */
+/** The interval between searches for new topics that match a pattern. */
 const patternMs = 5_000;
 /** `max_bytes` counts only keys and values. This also counts headers and objects, so it limits a read of empty records. */
 const maxReadBytes = 8 * 1024 * 1024;
@@ -78,7 +78,7 @@ export class ConsumerInstance {
   readonly options: InstanceOptions;
   readonly cluster: Cluster;
   usedMs: number;
-  /** Requests that use it, or wait for their turn. */
+  /** The number of running and queued requests. */
   #uses = 0;
   #last: Promise<unknown> = Promise.resolve();
   readonly #host: GatewayHost;
@@ -87,7 +87,7 @@ export class ConsumerInstance {
   #isClosed = false;
   #source: RecordSource | null = null;
   #subscription: Subscription | null = null;
-  /** Topics of which `#source` reads. */
+  /** The topics that `#source` consumes. */
   #topics: readonly string[] = [];
   #matchedMs = Number.NEGATIVE_INFINITY;
 
@@ -118,7 +118,7 @@ export class ConsumerInstance {
     return this.#source?.assignment ?? [];
   }
 
-  /** Calls when all earlier calls are done. */
+  /** Runs `call` after all earlier calls have finished. */
   async inTurn<T>(call: () => Promise<T>): Promise<T> {
     this.#uses++;
     const turn = this.#last.then(() => {
@@ -166,7 +166,7 @@ export class ConsumerInstance {
     }
   }
 
-  /** Null: everything that was read. */
+  /** Commits the given offsets or, if null, everything that has been read. */
   async commit(offsets: readonly OffsetToCommit[] | null): Promise<void> {
     const source = this.#source;
     if (offsets === null) {
@@ -216,7 +216,7 @@ export class ConsumerInstance {
       }
     } catch (error) {
       this.giveBack(taken);
-      // A member that the group has refused is of no more use. The next read joins with a new one.
+      // Discard a member that the group has rejected. The next read joins as a new one.
       if (error instanceof KafkaError && this.#subscription !== null) await this.#drop();
       throw error;
     } finally {
@@ -225,11 +225,11 @@ export class ConsumerInstance {
     return taken;
   }
 
-  /** The next read returns these records again. */
+  /** Rewinds, so that the next read returns these records again. */
   giveBack(records: readonly RecordPosition[]): void {
     const first = firstPositions(records);
     const held = new Set(this.assignment.map(({ topic, partition }) => `${topic}/${partition}`));
-    // Partitions that another member has by now are left out: it reads from the last commit.
+    // Skip partitions that have moved to another member, which resumes from the last commit.
     for (const [key, record] of first) if (held.has(key)) this.seek(record, record.offset);
   }
 
@@ -240,7 +240,7 @@ export class ConsumerInstance {
     await this.#drop();
   }
 
-  /** False if the partitions' leaders do not answer promptly, so that an outage does not prolong an empty read. */
+  /** Returns false if the leaders do not respond promptly, so that an outage does not prolong an empty read. */
   async #hasUnreadRecords(source: RecordSource): Promise<boolean> {
     const { isolationLevel = 'read_uncommitted' } = this.options.source;
     const queries = source.assignment.map(({ topic, partition }) => ({ topic, partition, at: 'latest' as const }));
@@ -311,7 +311,7 @@ export class ConsumerInstance {
   }
 }
 
-/** How many of the first records fit. One always fits into an empty answer. */
+/** Returns how many leading records fit. The first record of a response always fits. */
 function countWithin(records: readonly ConsumedRecord[], maxBytes: number, isFirst: boolean): number {
   let bytes = 0;
   for (const [i, record] of records.entries()) {

@@ -1,5 +1,5 @@
 /**
- * `/consumers`: consumers of version 2 of the API. Each exists only on the broker that created it.
+ * The `/consumers` routes of API v2. A consumer instance exists only on the broker that created it.
  */
 import { fetchOffsets, listOffsets, type OffsetToCommit, type TopicPartition } from '@jackdaw/client';
 import { fieldsOf, onClosed, optionalText, textOf, wholeIn, wholeOf, type Fields } from '@jackdaw/http';
@@ -72,7 +72,7 @@ async function subscribe(call: Call): Promise<Answer> {
   const instance = instanceOf(call);
   const subscription = subscriptionOf(call, await readFields(call));
   for (const topic of subscription.topics) {
-    // The broker refuses those who may not see the topic, and writes that to the audit log.
+    // Let the broker deny the request, so that the denial is written to the audit log.
     if (!call.may('DESCRIBE', topic)) await call.ask((cluster) => cluster.topic(topic, { isFresh: true }));
   }
   await instance.inTurn(() => instance.subscribe(subscription));
@@ -136,7 +136,7 @@ function rewindUnlessSent({ request, response }: Call, instance: ConsumerInstanc
   });
 }
 
-/** Commits everything that was read, or the records that the body names. */
+/** Commits the offsets in the body or, if there are none, everything that has been read. */
 async function commit(call: Call): Promise<Answer> {
   const instance = instanceOf(call);
   const { offsets } = await readFields(call);
@@ -147,12 +147,12 @@ async function commit(call: Call): Promise<Answer> {
 
 function commitOf(fields: Fields): OffsetToCommit {
   const { metadata } = fields;
-  // A committed offset is that of the next record.
+  // The request names the last consumed record, but Kafka commits the offset of the next one.
   const offset = wholeOf(fields, 'offset', { min: 0, max: maxOffset - 1 }) + 1;
   return { ...partitionOf(fields), offset, ...(typeof metadata === 'string' && { metadata }) };
 }
 
-/** For the partitions in the body, or for all that the consumer has. */
+/** Returns the committed offsets of the partitions in the body, or of all assigned partitions. */
 async function describeCommitted(call: Call): Promise<Answer> {
   const instance = instanceOf(call);
   const fields = await readFields(call);
@@ -174,7 +174,7 @@ async function seek(_call: Call, instance: ConsumerInstance, { offsets, timestam
   });
   const found = await listOffsets(instance.cluster, places);
   for (const place of found) {
-    // There is no record of this time or later, so it starts at the end.
+    // No record has this timestamp or a later one, so seek to the end.
     const [end] = place.offset < 0 ? await listOffsets(instance.cluster, [{ ...place, at: 'latest' }]) : [place];
     instance.seek(place, end?.offset ?? 0);
   }

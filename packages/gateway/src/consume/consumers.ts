@@ -12,14 +12,14 @@ import type { GatewayHost } from '../host.ts';
 import type { PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import { ConsumerInstance, type InstanceOptions } from './consumer-instance.ts';
 
-/** Each has connections of its own. */
+/** Each consumer has its own Kafka connections, so their number is limited. */
 export const maxConsumers = 100;
 export const idleMs = 5 * 60_000;
 const checkMs = 2_000;
 
 interface Entry {
   readonly instance: ConsumerInstance;
-  /** Returns its Kafka client and its slot. */
+  /** Releases the consumer's Kafka client and slot. */
   readonly release: () => void;
 }
 
@@ -28,7 +28,7 @@ export class Consumers {
   readonly #clients: UserClients;
   readonly #prefetch: PrefetchBuffers;
   readonly #slots = new FairBudget(maxConsumers);
-  /** Null while it is being made. */
+  /** An entry is null while its consumer is being created. */
   readonly #entries = new Map<string, Entry | null>();
   #timer: Timer | null = null;
 
@@ -43,7 +43,7 @@ export class Consumers {
   }
 
   async create(options: InstanceOptions, scope: RequestScope): Promise<void> {
-    // First, so that a user without the ACL cannot find out which consumers exist.
+    // Authorize first, so that a user without the ACL cannot find out which consumers exist.
     const denial = groupDenial(this.#host, options);
     if (denial !== null) throw denial;
     const key = keyOf(options);
@@ -76,7 +76,7 @@ export class Consumers {
     this.#timer ??= setRepeating(this.#host.scheduler, checkMs, () => this.#deleteExpired());
   }
 
-  /** Throws when there is none, or when it belongs to another user. */
+  /** Looks up a consumer. Throws if it does not exist or belongs to another user. */
   find(place: { readonly group: string; readonly name: string }, { principal }: HttpUser): ConsumerInstance {
     const instance = this.#entries.get(keyOf(place))?.instance;
     const owner = instance?.options.user.principal;
@@ -122,7 +122,7 @@ export class Consumers {
 
   #deleteWhere(isOver: (instance: ConsumerInstance) => boolean): void {
     for (const entry of [...this.#entries.values()]) {
-      // Nobody waits until it has left its group.
+      // Do not wait for the consumer to leave its group.
       if (entry !== null && isOver(entry.instance)) this.delete(entry.instance).catch(() => undefined);
     }
   }

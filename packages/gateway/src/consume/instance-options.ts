@@ -1,5 +1,5 @@
 /**
- * The options of a new consumer, from the request: `{"name": "a", "format": "json", "auto.offset.reset": "earliest"}`.
+ * Parses the options of a new consumer, such as `{"name": "a", "format": "json", "auto.offset.reset": "earliest"}`.
  */
 import { randomUUID } from 'node:crypto';
 import { optionalText, type Fields } from '@jackdaw/http';
@@ -11,7 +11,7 @@ import type { InstanceOptions } from './consumer-instance.ts';
 
 const maxNameLength = 249;
 const defaultTimeoutMs = 1_000;
-/** Fetched ahead from each broker, for a client that may not read for long. */
+/** The prefetch size per broker. It is small because a client may not read for a long time. */
 const maxBytes = 1024 * 1024;
 const maxPartitionBytes = 256 * 1024;
 
@@ -40,7 +40,7 @@ export function instanceOptionsOf({ parameters, user, host }: Call, fields: Fiel
   };
 }
 
-/** The first is the default. Clients write numbers and booleans with or without quotes. */
+/** Reads an enum option that defaults to the first choice. Booleans are accepted with or without quotes. */
 function choice<Choice extends string>(fields: Fields, name: string, choices: readonly [Choice, ...Choice[]]): Choice {
   const value = fields[name] ?? choices[0];
   const text = typeof value === 'boolean' ? String(value) : value;
@@ -49,7 +49,7 @@ function choice<Choice extends string>(fields: Fields, name: string, choices: re
   throw invalid(`${name} is ${JSON.stringify(value).slice(0, 60)}; it is ${choices.join(' or ')}`);
 }
 
-/** −1 stands for the default. */
+/** Reads an integer option, for which −1 selects the default. */
 function whole(fields: Fields, name: string, fallback: number): number {
   const value = Number(fields[name] ?? fallback);
   if (Number.isSafeInteger(value) && value >= -1) return value === -1 ? fallback : value;

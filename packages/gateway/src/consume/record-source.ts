@@ -1,5 +1,5 @@
 /**
- * Where an HTTP consumer gets its records: as a member of its group, or from partitions that it has assigned itself.
+ * The record source of an HTTP consumer: either a group subscription or manually assigned partitions.
  */
 import {
   commitOffsets,
@@ -14,15 +14,15 @@ import {
 } from '@jackdaw/client';
 
 export interface RecordSource {
-  /** The member that commits; left out: commits come from outside the group. */
+  /** The group member to commit as. If omitted, offsets are committed without group membership. */
   readonly member?: CommitMember;
   readonly assignment: readonly TopicPartition[];
   poll(timeoutMs: number): Promise<ConsumedRecord[]>;
   /** Throws a RangeError when the partition is not assigned. */
   seek(topic: string, partition: number, offset: number): void;
-  /** Undefined while the start is not known yet. */
+  /** Returns undefined until the start position is known. */
   position(topic: string, partition: number): number | undefined;
-  /** Commits everything that `poll` has returned, except for records that `seek` has gone back to. */
+  /** Commits the current positions, which reflect both `poll` and `seek`. */
   commit(): Promise<void>;
   interrupt(): void;
   close(): Promise<void>;
@@ -39,7 +39,7 @@ export function memberOf(cluster: Cluster, topics: readonly string[], options: S
   return new GroupConsumer(cluster, { ...options, topics });
 }
 
-/** Begins at what the group has committed. */
+/** Creates a source for manually assigned partitions, starting at the group's committed offsets. */
 export async function readerOf(
   cluster: Cluster,
   partitions: readonly TopicPartition[],

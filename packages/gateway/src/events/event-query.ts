@@ -1,5 +1,5 @@
 /**
- * The parameters of an event stream, from the URL and from the id of the last event.
+ * Parses an event stream's parameters from the URL and the Last-Event-ID header.
  */
 import type { IncomingMessage } from 'node:http';
 import type { TopicState } from '@jackdaw/http';
@@ -10,10 +10,10 @@ import { partitionIn } from '../topics/find-topic.ts';
 import { maxFollowed, offsetsIn, type Offsets } from './positions.ts';
 
 export interface EventQuery {
-  /** Null: all, also those that are added later. */
+  /** Null selects all partitions, including those added later. */
   readonly partitions: readonly number[] | null;
   readonly from: 'earliest' | 'latest' | { readonly timestamp: number };
-  /** Where the last event of the client leaves off; null: it has none. */
+  /** The offsets at which to resume, from the client's last event id. Null if it sent none. */
   readonly after: Offsets | null;
   readonly value: DataFormat;
   readonly key: DataFormat;
@@ -22,7 +22,7 @@ export interface EventQuery {
 
 export function eventQueryOf(query: URLSearchParams, { headers }: IncomingMessage, topic: TopicState): EventQuery {
   const header = headers['last-event-id'];
-  // A browser that reconnects sends the header along with its first URL, so the header is newer.
+  // A reconnecting browser sends the header with its original URL, so the header is more recent.
   const last = typeof header === 'string' && header !== '' ? header : (query.get('last-event-id') ?? '');
   const partitions = partitionsIn(query.get('partition') ?? '', topic);
   if ((partitions?.length ?? topic.partitions.size) > maxFollowed) {
@@ -44,7 +44,7 @@ function partitionsIn(text: string, { partitions }: TopicState): number[] | null
   return [...new Set(text.split(',').map((one) => partitionIn(one.trim(), partitions.size)))];
 }
 
-/** Times are in ISO 8601, or in milliseconds since 1970. */
+/** Parses `earliest`, `latest`, or a time in ISO 8601 or epoch milliseconds. */
 export function startIn(text: string): EventQuery['from'] {
   if (text === 'earliest' || text === 'latest') return text;
   const timestamp = /^\d{1,15}$/.test(text) ? Number(text) : timeOf(text);
@@ -57,7 +57,7 @@ function formatIn(query: URLSearchParams, name: string, fallback: DataFormat): D
   return query.has(name) ? oneOf(query, name, dataFormats) : fallback;
 }
 
-/** The first is the default. */
+/** Reads an enum parameter that defaults to the first choice. */
 function oneOf<Choice extends string>(query: URLSearchParams, name: string, choices: readonly Choice[]): Choice {
   const text = query.get(name) ?? choices[0];
   const choice = choices.find((one) => one === text);

@@ -1,6 +1,6 @@
 /**
- * A record as a server-sent event. A key or a value in another format than requested is sent as text, or as `{"base64": …}`, with
- * an error beside it: one such record must not end the stream for good.
+ * Formats a record as a server-sent event. A key or value that is not in the requested format is sent as text or `{"base64":
+ * …}` with an error field, so that one such record cannot block the stream permanently.
  */
 import type { Slices } from '@jackdaw/base';
 import { bytesData, type ConsumedRecord } from '@jackdaw/client';

@@ -27,9 +27,9 @@ import { eventQueryOf, type EventQuery } from './event-query.ts';
 import { eventText } from './event-text.ts';
 import { positionText } from './positions.ts';
 
-/** Many proxies close connections that are idle for half a minute, and pages notice by the silence that a machine is gone. */
+/** Many proxies close connections after 30 idle seconds. Heartbeats also let pages detect a dead broker. */
 const heartbeatMs = 10_000;
-/** Fetched from each broker at a time, and held until the client reads it. A larger batch comes whole. */
+/** The fetch size per broker, held until the client reads it. A larger batch is still fetched in full. */
 const maxBytes = 256 * 1024;
 const maxPartitionBytes = 64 * 1024;
 const maxWaitMs = 2_000;
@@ -52,7 +52,7 @@ async function follow(call: Call): Promise<typeof isAnswered> {
   await ask(async (cluster) => {
     await expectReadable(call, cluster, topic);
     if (request.method !== 'HEAD') streams.take(scope);
-    // After any other status a browser does not reconnect, so temporary errors must not cause one.
+    // Browsers do not reconnect after a non-200 status, so retriable errors must not cause one.
     response.writeHead(200, {
       'content-type': 'text/event-stream; charset=utf-8',
       'cache-control': 'no-store',
@@ -74,13 +74,13 @@ async function follow(call: Call): Promise<typeof isAnswered> {
   return isAnswered;
 }
 
-/** A comment, because a browser reconnects by itself. It tells a person with curl why the stream has ended. */
+/** Writes the error as an SSE comment. Browsers just reconnect, but curl users can see why the stream ended. */
 function writeReason({ response }: Call, error: ApiError): void {
   if (response.destroyed || response.writableEnded) return;
   response.write(`: ${JSON.stringify({ error_code: refusalOf(error)?.code, message: error.message })}\n\n`);
 }
 
-/** Before the stream begins, the broker refuses those who may not read, and writes that to the audit log. */
+/** If the user lacks READ, sends a fetch before the stream starts, so that the broker denies and audits it. */
 async function expectReadable({ may }: Call, cluster: Cluster, { name: topic }: TopicState): Promise<void> {
   if (may('READ', topic)) return;
   await fetchBatches(cluster, { topic, from: [{ partition: 0, offset: 0 }], isolationLevel: 'read_uncommitted', maxBytes: 1 });
@@ -93,7 +93,7 @@ class Following {
   readonly #query: EventQuery;
   /** The next offset for the client, by partition. */
   readonly #offsets = new Map<number, number>();
-  /** Polled records that are not events yet, the next one last. */
+  /** Polled records that have not been sent yet, in reverse order. */
   #pending: ConsumedRecord[] = [];
   #isWriting = false;
   #lastWriteMs = 0;
@@ -129,7 +129,7 @@ class Following {
     signal.addEventListener('abort', stop);
     try {
       this.#assign(consumer);
-      // So that a page knows the position even if the connection breaks before the first record.
+      // Send the position first, so that the client can resume even if it disconnects before the first record.
       await this.#writePosition();
       while (this.#isThere) {
         signal.throwIfAborted();
@@ -199,7 +199,7 @@ class Following {
     return this.#query.partitions ?? [...partitions.keys()];
   }
 
-  /** For the partitions in which the client has no position yet. */
+  /** Looks up the start offsets of the partitions that have no position yet. */
   async #findStarts(at: EventQuery['from']): Promise<void> {
     const { name: topic } = this.#topic;
     const { isolationLevel } = this.#query;
@@ -211,7 +211,7 @@ class Following {
         { isolationLevel },
       );
     const found = await ask(at, missing);
-    // There is no record of this time or later, so it starts at the end.
+    // No record has this timestamp or a later one, so start at the end.
     const tooYoung = found.filter(({ offset }) => offset < 0).map(({ partition }) => partition);
     for (const { partition, offset } of [...found, ...(await ask('latest', tooYoung))]) this.#offsets.set(partition, offset);
   }
@@ -264,7 +264,7 @@ class Following {
     return text;
   }
 
-  /** An event, because a browser tells its page nothing of comments. */
+  /** Sends the position as an event, because browsers do not expose SSE comments to pages. */
   async #writePosition(): Promise<void> {
     await this.#write(`event: position\nid: ${this.#position}\ndata: {}\n\n`);
   }

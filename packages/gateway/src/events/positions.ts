@@ -1,18 +1,18 @@
 /**
- * The position of an event stream in all partitions of a topic, as one text: `4f0c51aa.12.0.7` has the next offsets of partitions
- * 0, 1 and 2. It is the id of each event, so that any broker can continue the stream.
+ * Encodes an event stream's position in all partitions as one string. For example, `4f0c51aa.12.0.7` holds the next offsets of
+ * partitions 0, 1 and 2. It is each event's id, so any broker can resume the stream.
  *
- * It begins with a part of the topic's id, because the offsets mean nothing after the topic was deleted and created again.
+ * It starts with part of the topic id, because the offsets are meaningless once the topic has been recreated.
  */
 import type { TopicState } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 
-/** Each event carries it, and a browser sends it back in a header. */
+/** The partition limit per stream. Every event carries all offsets, and browsers send them back in a header. */
 export const maxFollowed = 1_000;
 const idLength = 8;
 const pattern = /^[A-Za-z0-9]{8}(\.\d{0,16})*$/;
 
-/** By partition. One that is missing was added later, and is read from its start. */
+/** The next offset by partition. A missing partition was added later and is read from its start. */
 export type Offsets = ReadonlyMap<number, number>;
 
 export function positionText({ id }: TopicState, offsets: Offsets): string {
@@ -21,7 +21,10 @@ export function positionText({ id }: TopicState, offsets: Offsets): string {
   return [shortId(id), ...parts].join('.');
 }
 
-/** Empty when the text is from an earlier topic with this name: then this one is read from the start. */
+/**
+ * Decodes a position. If it belongs to an earlier topic of the same name, the result is empty and reading starts from the
+ * beginning.
+ */
 export function offsetsIn(text: string, { id }: TopicState): Offsets {
   const [topic, ...parts] = text.split('.');
   const offsets = parts.map((part) => Number(part));

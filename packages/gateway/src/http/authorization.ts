@@ -5,7 +5,7 @@ import { ApiError, type HttpUser } from '@jackdaw/http';
 import type { GatewayHost } from '../host.ts';
 import type { Call } from './call.ts';
 
-/** Throws status 403. */
+/** Throws status 403 unless the user is authorized for the operation on the topic. */
 export function expectTopicAcl({ host, may, user }: Call, operation: 'READ' | 'WRITE', topic: string): void {
   if (may(operation, topic) || host.authorize(user, { operation, resourceType: 'TOPIC', name: topic })) return;
   throw denied(user, 'TOPIC_AUTHORIZATION_FAILED', `${operation} the topic ${topic}`);

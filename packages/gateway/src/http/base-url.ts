@@ -1,5 +1,5 @@
 /**
- * The address of this broker's port, for links in answers: the configured one, or the one to which the request was sent.
+ * Returns the base URL for links in responses: the configured URL, or the one that the request was sent to.
  */
 import { TLSSocket } from 'node:tls';
 import type { Call } from './call.ts';

@@ -5,12 +5,12 @@ import { fieldsOf, readJson, type Fields } from '@jackdaw/http';
 import type { Call } from './call.ts';
 import { expectJson } from './media-types.ts';
 
-/** Some records of a megabyte in base64, or ten thousand small ones. */
+/** Enough for a few 1 MB records in base64, or 10,000 small ones. */
 export const maxBodyBytes = 8 * 1024 * 1024;
-/** For requests without records, such as creating a topic or committing offsets. */
+/** The limit for requests without records, such as creating a topic or committing offsets. */
 const maxFieldBytes = 64 * 1024;
 
-/** The properties of a JSON object; none without a body. */
+/** Reads the body as a JSON object. A missing body yields an empty object. */
 export async function readFields({ request, scope }: Call): Promise<Fields> {
   expectJson(request);
   const body = await readJson(scope, maxFieldBytes);

@@ -1,5 +1,5 @@
 /**
- * One request on its way to a route, and what a route is.
+ * The types for gateway routes and for the request context that they receive.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cluster } from '@jackdaw/client';
@@ -11,7 +11,7 @@ import type { PrefetchBuffers } from '../records/prefetch-buffers.ts';
 import type { RecordDecoder } from '../records/record-decoder.ts';
 import type { SchemaCodecs } from '../records/schema-codecs.ts';
 
-/** What all routes share. */
+/** The components shared by all routes. */
 export interface Parts {
   readonly host: GatewayHost;
   readonly clients: UserClients;
@@ -26,7 +26,7 @@ export interface Parts {
 export interface Call extends Parts {
   readonly user: HttpUser;
   readonly may: MayDo;
-  /** Values of `:name` in the path, decoded. */
+  /** The decoded `:name` path parameters. */
   readonly parameters: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
   readonly request: IncomingMessage;
@@ -34,24 +34,24 @@ export interface Call extends Parts {
   readonly scope: RequestScope;
   /** The signal of `scope`. */
   readonly signal: AbortSignal;
-  /** Calls with a Kafka client that acts as this user. */
+  /** Runs a function with a Kafka client that is authenticated as this user. */
   readonly ask: <T>(question: (cluster: Cluster) => Promise<T>) => Promise<T>;
 }
 
 export interface Answer {
   readonly status: number;
-  /** JSON; empty: no content. */
+  /** The JSON body, or '' for no content. */
   readonly text: string;
-  /** Left out: the one of the API's version. */
+  /** Defaults to the media type of the API version. */
   readonly contentType?: string;
 }
 
-/** The route has written the answer itself. */
+/** Returned by a route that has written the response itself. */
 export const isAnswered = Symbol('answered');
 
 export interface Route {
   readonly method: 'GET' | 'POST' | 'DELETE';
-  /** `:name` stands for one part. */
+  /** The path pattern, in which `:name` matches one segment. */
   readonly path: string;
   readonly answer: (call: Call) => Promise<Answer | typeof isAnswered> | Answer;
 }

@@ -1,5 +1,5 @@
 /**
- * Formats of keys and values, as the REST proxy's media types name them: `application/vnd.kafka.json.v2+json`.
+ * Maps the REST Proxy's media types, such as `application/vnd.kafka.json.v2+json`, to key and value formats.
  */
 import type { IncomingMessage } from 'node:http';
 import type { DataFormat } from '../records/data-formats.ts';
@@ -17,7 +17,7 @@ const formats: ReadonlyMap<string, DataFormat> = new Map<string, DataFormat>([
   ['protobuf', 'protobuf'],
 ]);
 
-/** Of the keys and values in a request. */
+/** Returns the format of the keys and values in a request's body. */
 export function sentFormat({ headers }: IncomingMessage): DataFormat {
   const type = typeIn(headers['content-type'] ?? '');
   if (type === plainJson) return 'json';
@@ -28,8 +28,8 @@ export function sentFormat({ headers }: IncomingMessage): DataFormat {
 }
 
 /**
- * For requests without records. Other types are refused, because a page of another site may send them without a preflight
- * request.
+ * Checks the content type of a request without records. Non-JSON types are rejected, because a cross-site page could send them
+ * without a CORS preflight.
  */
 export function expectJson({ headers }: IncomingMessage): void {
   const type = typeIn(headers['content-type'] ?? '');
@@ -37,7 +37,7 @@ export function expectJson({ headers }: IncomingMessage): void {
   throw new RestError(restCodes.unsupportedMediaType, `The content type is ${type.slice(0, 100)}; send ${restJson}`);
 }
 
-/** The format of records that the client accepts; null: any. */
+/** Returns the record format in the Accept header, or null if any format is acceptable. */
 export function wantedFormat({ headers }: IncomingMessage): DataFormat | null {
   const types = (headers.accept ?? '').split(',', 20).map(typeIn);
   const named = types.flatMap((type) => embedded.exec(type)?.[1] ?? []);
@@ -51,7 +51,7 @@ export function mediaTypeOf(format: DataFormat): string {
   return `application/vnd.kafka.${format}.v2+json`;
 }
 
-/** Plain JSON only for clients that accept nothing else of ours. */
+/** Chooses plain JSON only if the client does not accept a Kafka media type. */
 export function answerType({ headers }: IncomingMessage): string {
   const accepted = headers.accept ?? '';
   return accepted.includes(plainJson) && !accepted.includes('vnd.kafka') ? plainJson : restJson;

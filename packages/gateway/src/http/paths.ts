@@ -1,5 +1,5 @@
 /**
- * Finds the route of a path, and the names in the path. A slash at the end is ignored.
+ * Matches a path to a route and extracts its parameters. A trailing slash is ignored.
  */
 import { decodedPart, methodNotAllowed, parametersIn } from '@jackdaw/http';
 import type { Route } from './call.ts';
@@ -10,7 +10,7 @@ export interface FoundRoute {
   readonly parameters: Readonly<Record<string, string>>;
 }
 
-/** Throws 404, or 405 with what the path can do. */
+/** Throws 404 for an unknown path, or 405 with the allowed methods. */
 export function findRoute(routes: readonly Route[], method: string, pathname: string): FoundRoute {
   const parts = pathname.replace(/\/$/, '').split('/').map(decodedPart);
   const found = routes.flatMap((route) => {

@@ -51,7 +51,7 @@ export function statusOf(code: number): number {
   return code >= 1_000 ? Math.floor(code / 100) : code;
 }
 
-/** Null for unexpected errors, which are to be logged. */
+/** Converts an error to the REST format. Returns null for an unexpected error, which the caller should log. */
 export function refusalOf(error: unknown): Refusal | null {
   if (error instanceof RestError) return { code: error.code, message: error.message };
   if (error instanceof ApiError) {

@@ -1,9 +1,9 @@
 /**
- * Times in requests, in ISO 8601. `Date.parse` alone accepts almost any text.
+ * Parses ISO 8601 times in requests. A pattern is checked first, because `Date.parse` accepts almost any text.
  */
 const isoTime = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/;
 
-/** Milliseconds since 1970; null: it is no time, or one before that. */
+/** Returns epoch milliseconds, or null if the text is not a valid time or is before 1970. */
 export function timeOf(text: string): number | null {
   const time = isoTime.test(text) ? Date.parse(text) : Number.NaN;
   return time >= 0 ? time : null;

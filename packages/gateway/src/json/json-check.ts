@@ -4,10 +4,10 @@
  */
 import { isSpace } from './json-cursor.ts';
 
-/** Objects and lists within each other, as in Java's Jackson. */
+/** The maximum nesting depth, as in Java's Jackson. */
 const maxLevels = 1_000;
 const stepBytes = 32 * 1024;
-/** Copied byte by byte. */
+/** Tokens shorter than this are copied byte by byte. */
 const shortBytes = 64;
 
 const quote = 0x22;
@@ -18,7 +18,7 @@ const zero = 0x30;
 const colon = 0x3a;
 const backslash = 0x5c;
 const letterU = 0x75;
-/** What may follow a backslash. */
+/** The characters that may follow a backslash. */
 const escapes: ReadonlySet<number> = new Set(Buffer.from('"\\/bfnrtu'));
 const openBrace = 0x7b;
 const closeBrace = 0x7d;
@@ -27,7 +27,7 @@ const closeBracket = 0x5d;
 
 type Expected = 'value' | 'value or ]' | 'name' | 'name or }' | 'colon' | 'comma or end';
 
-/** Yields now and then. Returns the text without white space; null: it is not JSON. */
+/** Returns the JSON without whitespace, or null if it is invalid. Yields periodically. */
 export function* compactSteps(bytes: Uint8Array): Generator<void, Uint8Array | null> {
   const compact = new Uint8Array(bytes.length);
   let size = 0;
@@ -67,7 +67,9 @@ interface Token {
   readonly closes?: true;
 }
 
-/** Null: not allowed here. `closer` ends the innermost object or list. */
+/**
+ * Reads the next token, or returns null if it is not allowed here. `closer` is the innermost open container's closing bracket.
+ */
 function tokenAt(
   bytes: Uint8Array,
   at: number,
@@ -102,7 +104,7 @@ function endOfText(bytes: Uint8Array, start: number): number {
   const { length } = bytes;
   for (let at = start + 1; at < length; at++) {
     let byte = bytes[at] as number;
-    // Most of a large value is passed over here.
+    // This loop skips most of a large value.
     while (byte !== quote && byte !== backslash && byte >= 0x20 && ++at < length) byte = bytes[at] as number;
     if (byte === quote) return at + 1;
     if (byte !== backslash || !escapes.has(bytes[++at] ?? 0)) return -1;

@@ -1,8 +1,8 @@
 /**
- * Goes through a JSON text member by member, and returns values as raw bytes. So numbers keep all their digits, and a request
- * with thousands of records is parsed in small steps.
+ * Iterates over a JSON text member by member and returns values as raw bytes. This preserves all digits of numbers, and lets a
+ * request with thousands of records be parsed in small steps.
  *
- * It checks only the structure around the values. `json-check.ts` checks the values.
+ * It validates only the structure around the values. `json-check.ts` validates the values.
  */
 import { restCodes, RestError } from '../http/rest-error.ts';
 
@@ -15,7 +15,7 @@ const closeBrace = 0x7d;
 const openBracket = 0x5b;
 const closeBracket = 0x5d;
 
-/** Enough for a megabyte in base64. A value is scanned without a pause. */
+/** Enough for a megabyte in base64. A value is scanned without yielding. */
 const maxValueBytes = 2 * 1024 * 1024;
 /** The API's objects have a few fields, but a body could repeat one a million times. */
 const maxMembers = 100;
@@ -28,7 +28,7 @@ export class JsonCursor {
     this.#bytes = bytes;
   }
 
-  /** The names in an object. Read the value of each before asking for the next name. */
+  /** Yields an object's member names. The caller must read each value before advancing. */
   *members(what: string): Generator<string, void> {
     this.#expectByte(openBrace, `${what} must be a JSON object`);
     if (this.#takes(closeBrace)) return;
@@ -44,7 +44,7 @@ export class JsonCursor {
     this.#expectByte(closeBrace);
   }
 
-  /** Yields before each element. Read it before asking for the next one. */
+  /** Yields before each array element. The caller must read the element before advancing. */
   *elements(what: string): Generator<void, void> {
     this.#expectByte(openBracket, `${what} must be a list`);
     if (this.#takes(closeBracket)) return;
@@ -53,7 +53,7 @@ export class JsonCursor {
     this.#expectByte(closeBracket);
   }
 
-  /** The next value, whatever it is. */
+  /** Returns the raw bytes of the next value, of any type. */
   value(): Buffer {
     this.#skipSpace();
     const start = this.#at;
@@ -62,7 +62,7 @@ export class JsonCursor {
     return this.#bytes.subarray(start, this.#at);
   }
 
-  /** Skips `null`, and says whether it was there. */
+  /** Consumes a `null` if it is next, and returns whether it did. */
   takesNull(): boolean {
     this.#skipSpace();
     if (this.#bytes[this.#at] !== 0x6e) return false;
@@ -106,7 +106,7 @@ function endOfValue(bytes: Buffer, start: number): number {
       if (depth === 0) return Math.min(bytes.length, at + 1);
     } else if (byte === openBrace || byte === openBracket) depth++;
     else if (byte === closeBrace || byte === closeBracket) {
-      // This ends the object or list that contains the value, which is a number or a word.
+      // This bracket closes the enclosing container, so the value was a number or a literal.
       if (depth === 0) return at;
       if (--depth === 0) return at + 1;
     } else if (depth === 0 && (byte === comma || isSpace(byte))) return at;
@@ -115,7 +115,7 @@ function endOfValue(bytes: Buffer, start: number): number {
   throw tooLarge();
 }
 
-/** Its quote, or the end of the bytes. */
+/** Returns the index of a string's closing quote, or the length of the bytes if it has none. */
 function lastOfText(bytes: Buffer, start: number, limit: number): number {
   for (let at = start + 1; at < limit; at++) {
     const byte = bytes[at];
@@ -130,13 +130,13 @@ function tooLarge(): RestError {
   return new RestError(restCodes.tooLarge, `a key or a value has more than ${maxValueBytes} bytes as JSON; ${remedy}`);
 }
 
-/** The text of a JSON string. */
+/** Decodes a JSON string. */
 export function textIn(value: Buffer): string {
   try {
     const text: unknown = JSON.parse(value.toString());
     if (typeof text === 'string') return text;
   } catch {
-    // Said below.
+    // Reported below.
   }
   throw new RestError(restCodes.badRequest, `${value.toString('utf8', 0, 60)} is not a JSON string`);
 }

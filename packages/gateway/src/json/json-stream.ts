@@ -1,6 +1,5 @@
 /**
- * Splits a stream of JSON objects, with or without white space between them. An object that is not complete is kept, up to a
- * limit.
+ * Splits a stream of concatenated JSON objects. An incomplete object is buffered, up to a size limit.
  */
 import { BodyBuffer, type RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
@@ -13,7 +12,7 @@ const closeBrace = 0x7d;
 
 export class JsonStream {
   readonly #maxBytes: number;
-  /** The beginning of an object. */
+  /** The buffered part of an incomplete object. */
   readonly #kept: BodyBuffer;
   #depth = 0;
   #isInString = false;
@@ -24,7 +23,10 @@ export class JsonStream {
     this.#maxBytes = maxBytes;
   }
 
-  /** The objects that end in this chunk. Throws for anything else, and for one that is too large; the stream is unusable then. */
+  /**
+   * Yields the objects that end in this chunk. Throws on a non-object or an oversized object, after which the stream is
+   * unusable.
+   */
   *push(chunk: Buffer): Generator<Buffer, void> {
     let start = 0;
     for (let at = 0; at < chunk.length; at++) {

@@ -1,5 +1,5 @@
 /**
- * JSON values, texts and base64 as the bytes of records, and back.
+ * Converts between record bytes and JSON, text or base64.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Slices } from '@jackdaw/base';
@@ -8,7 +8,7 @@ import { compactSteps } from './json-check.ts';
 
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Without white space, so that equal keys have equal bytes; null: it is not JSON. */
+/** Removes whitespace, so that equal keys have equal bytes. Returns null if the value is not valid JSON. */
 export async function compactJson(value: Uint8Array, slices: Slices): Promise<Uint8Array | null> {
   if (!isUtf8(value)) return null;
   const steps = compactSteps(value);
@@ -32,12 +32,12 @@ export function base64Of(bytes: Uint8Array): string {
   return bufferOf(bytes).toString('base64');
 }
 
-/** Shares the memory. */
+/** Wraps the bytes in a Buffer without copying them. */
 export function bufferOf({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength);
 }
 
-/** Throws when the text is not base64. Node would ignore the wrong characters. */
+/** Decodes base64 strictly. Node alone would silently skip invalid characters. */
 export function bytesOfBase64(text: string): Buffer {
   const bytes = Buffer.from(text, 'base64');
   // The padding at the end is optional.

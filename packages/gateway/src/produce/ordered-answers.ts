@@ -1,19 +1,19 @@
 /**
- * Writes the answers to a stream of records, in the order of the records.
+ * Writes the responses to a stream of records, in record order.
  *
- * The number of records in progress is limited: the rest of the request is read when there is room. A client that reads no
- * answers for a minute is disconnected.
+ * The number of in-flight records is limited, and the request is read only as room becomes available. A client that reads no
+ * responses for a minute is disconnected.
  */
 import type { ServerResponse } from 'node:http';
 import type { RequestScope } from '@jackdaw/http';
 
-/** Records of one request that wait for their acknowledgement. */
+/** The maximum number of unacknowledged records per request. */
 const maxPending = 1_000;
 const maxPendingBytes = 4 * 1024 * 1024;
-/** Enough answers for 20,000 records, for clients that read only after they have sent everything. */
+/** Enough for the responses to 20,000 records, for clients that read only after sending everything. */
 const maxUnreadBytes = 4 * 1024 * 1024;
 const stuckMs = 60_000;
-/** What Node allocates for a write that waits for the socket. */
+/** The memory that Node allocates for each pending socket write. */
 const writeOverheadBytes = 256;
 
 export class OrderedAnswers {
@@ -38,7 +38,7 @@ export class OrderedAnswers {
     await this.#scope.reserveSoon(bytes);
   }
 
-  /** `answer` never rejects. `reservedBytes` are released when the client has read the answer. */
+  /** Queues a response, whose promise must not reject. `reservedBytes` are released once the client has read it. */
   add(answer: Promise<string>, reservedBytes: number): void {
     this.#pending++;
     this.#pendingBytes += reservedBytes;
@@ -66,7 +66,7 @@ export class OrderedAnswers {
     timer.cancel();
   }
 
-  /** Resolves when all answers are written. */
+  /** Resolves when all responses have been written. */
   async whenWritten(): Promise<void> {
     await this.#last;
   }

@@ -1,5 +1,5 @@
 /**
- * `POST /topics/T` and `/topics/T/partitions/P`: a list of records in one request. The answer has an offset or an error for each.
+ * `POST /topics/T` and `/topics/T/partitions/P`: produces a list of records. The response has an offset or an error for each.
  */
 import { Slices } from '@jackdaw/base';
 import type { Cluster, ProducerRecord } from '@jackdaw/client';
@@ -21,7 +21,7 @@ interface Place {
   readonly error: string | null;
 }
 
-/** For converting all keys and values of a request. */
+/** The time limit for converting all keys and values of a request. */
 const maxEncodingMs = 60_000;
 
 export const produceRoutes: readonly Route[] = [
@@ -85,7 +85,7 @@ async function send(
   return Promise.all(places);
 }
 
-/** If the user lacks a right, the status says so, although the answer also has an error for each record. */
+/** Builds the response. An authorization failure sets the HTTP status in addition to the per-record errors. */
 function answerOf(offsets: readonly Place[], { key, value }: RecordWriters): Answer {
   const refused = offsets.find(({ error_code: code }) => code === restCodes.forbidden || code === restCodes.unauthenticated);
   const problem = refused === undefined ? {} : { error_code: refused.error_code, message: refused.error };

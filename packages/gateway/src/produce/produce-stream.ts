@@ -1,8 +1,7 @@
 /**
- * `POST /v3/clusters/C/topics/T/records`: JSON objects one after another, in a request that may stay open for ever, and an answer
- * for each, in order.
+ * `POST /v3/clusters/C/topics/T/records`: produces an unbounded stream of JSON objects, with one response per record, in order.
  *
- * An error in one record is reported in its answer, and the stream continues. An error that concerns all records, such as a
+ * An error in one record is reported in its response, and the stream continues. An error that affects all records, such as a
  * missing ACL, rejects the request. If the user is deleted or loses the ACL later, the stream ends with that error.
  */
 import { Slices } from '@jackdaw/base';
@@ -19,16 +18,16 @@ import { OrderedAnswers } from './ordered-answers.ts';
 import { sendCostOf } from './producers.ts';
 import { streamedRecordOf, type StreamedData, type StreamedRecord } from './streamed-record.ts';
 
-/** Enough for a value of some megabytes in base64. */
+/** Enough for a value of a few megabytes in base64. */
 const maxStreamedRecordBytes = 4 * 1024 * 1024;
-/** The objects of one header. */
+/** The memory of the objects for one header. */
 const headerOverheadBytes = 200;
 
 export const streamRoutes: readonly Route[] = [
   { method: 'POST', path: '/v3/clusters/:cluster/topics/:topic/records', answer: produceStream },
 ];
 
-/** Of a request whose body may go on for ever. */
+/** Whether the path is the streaming produce route, whose body is unbounded. */
 export function isEndlessPath(path: string): boolean {
   return /^\/v3\/clusters\/[^/]+\/topics\/[^/]+\/records\/?$/.test(path);
 }
@@ -42,7 +41,8 @@ async function produceStream(call: Call): Promise<typeof isAnswered> {
   const { 'content-length': length, 'transfer-encoding': coding } = request.headers;
   if (coding === undefined && Number(length ?? 0) === 0) throw noRecords();
   const count = await writablePartitions(call);
-  // Some clients wait for the headers before they send. Without the right to write, the first record brings the broker's refusal.
+  // Some clients wait for the headers before sending. Without WRITE, hold them back so that the first record's denial sets the
+  // status.
   if (may('WRITE', topic)) {
     begin(call);
     scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
@@ -92,14 +92,14 @@ function begin({ response }: Call): void {
 }
 
 interface Sent {
-  /** May reject. */
+  /** The record's response text. The promise may reject. */
   readonly answer: Promise<string>;
   readonly reservedBytes: number;
 }
 
 interface NextRecord {
   readonly bytes: Buffer;
-  /** The number of the topic's partitions. */
+  /** The topic's partition count. */
   readonly count: number;
   readonly slices: Slices;
   readonly answers: OrderedAnswers;

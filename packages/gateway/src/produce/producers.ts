@@ -3,11 +3,11 @@ import type { Cluster, Delivery, ProducerRecord } from '@jackdaw/client';
 import { UserProducers } from '@jackdaw/http';
 import type { MayDo } from '../host.ts';
 
-/** Of a request to a broker. The size of a batch is limited by the topic. */
+/** The size limit for a Produce request. The topic's config limits the batch size. */
 const maxRequestSizeBytes = 8 * 1024 * 1024;
 const deliveryTimeoutMs = 30_000;
 
-/** The promises, callbacks and result of one record. */
+/** The memory of one record's promises, callbacks and result. */
 const recordOverheadBytes = 768;
 
 /** The memory that a record of this size takes until it is acknowledged. */

@@ -1,5 +1,5 @@
 /**
- * The body of a produce request, in version 2 of the API: `{"records": [{"key": …, "value": …, "partition": 0}]}`.
+ * Parses the body of a v2 produce request: `{"records": [{"key": …, "value": …, "partition": 0}]}`.
  */
 import type { Slices } from '@jackdaw/base';
 import type { RequestScope } from '@jackdaw/http';
@@ -14,15 +14,15 @@ export interface RecordRequest {
 }
 
 export interface RequestedRecord {
-  /** As JSON; null: left out, or null. */
+  /** The raw JSON, or null if the field is missing or null. */
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly partition: number | null;
 }
 
-/** Each has a line in the answer. */
+/** Limited because each record has an entry in the response. */
 const maxRequestRecords = 10_000;
-/** The objects that point into the body. */
+/** The memory of a parsed record's views into the body. */
 const parsedRecordBytes = 256;
 const schemaFields = new Set(['key_schema', 'key_schema_id', 'value_schema', 'value_schema_id']);
 

@@ -1,5 +1,5 @@
 /**
- * The schemas of keys and values, from a produce request in version 2 of the API.
+ * Resolves the key and value schemas of a v2 produce request.
  */
 import type { Call } from '../http/call.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';

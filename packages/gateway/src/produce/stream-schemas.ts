@@ -1,6 +1,5 @@
 /**
- * The format and schema of a record in version 3 of the API: given by its type or its schema, or else the latest schema of the
- * topic.
+ * Resolves the format and schema of a v3 record from its type or schema fields, or else from the topic's latest schema.
  */
 import type { Slices } from '@jackdaw/base';
 import type { HttpUser } from '@jackdaw/http';
@@ -20,7 +19,7 @@ export interface StreamContext {
 }
 
 export interface StreamWriter {
-  /** As the API names the format. */
+  /** The format's name in the API. */
   readonly type: string;
   readonly subject: string | null;
   readonly writer: DataWriter;
@@ -39,10 +38,10 @@ const withSchema: ReadonlyMap<string, SchemaType> = new Map<string, SchemaType>(
   ['PROTOBUF', 'PROTOBUF'],
 ]);
 
-/** Lookups are cached under the subject's name. */
+/** Limited because lookups are cached by subject name. */
 const maxSubjectLength = 4_096;
 
-/** `named` has the fields beside `data`, as JSON. */
+/** Creates the writer for a key or value. `named` holds the raw JSON of the fields other than `data`. */
 export async function streamWriter(
   named: ReadonlyMap<string, Buffer>,
   part: 'key' | 'value',

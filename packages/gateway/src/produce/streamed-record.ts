@@ -1,6 +1,5 @@
 /**
- * A record in version 3 of the API: `{"key": {"type": "STRING", "data": "a"}, "value": {"type": "JSON",
- * "data": …}}`.
+ * Parses a v3 record: `{"key": {"type": "STRING", "data": "a"}, "value": {"type": "JSON", "data": …}}`.
  */
 import type { Slices } from '@jackdaw/base';
 import { JsonCursor, textIn } from '../json/json-cursor.ts';
@@ -16,14 +15,14 @@ export interface StreamedRecord {
   readonly key: StreamedData | null;
   readonly value: StreamedData | null;
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
-  /** Milliseconds since the Unix epoch; null: now. */
+  /** Epoch milliseconds, or null for the current time. */
   readonly timestamp: number | null;
 }
 
 export interface StreamedData {
-  /** As the API names the format. */
+  /** The format's name in the API. */
   readonly type: string;
-  /** The subject under which the schema was found; null: it was found by its id, or there is none. */
+  /** The schema's subject. Null if the schema was looked up by id, or there is none. */
   readonly subject: string | null;
   readonly schemaId: number | null;
   readonly bytes: Uint8Array | null;

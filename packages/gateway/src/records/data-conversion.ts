@@ -19,22 +19,22 @@ import { bufferOf, utf8Text } from '../json/json-text.ts';
 
 export interface ConversionTask {
   readonly schema: StoredSchema;
-  /** `write`: from JSON to a whole record. */
+  /** `write` converts JSON to the schema wire format, and `read` does the reverse. */
   readonly to: 'read' | 'write';
   readonly bytes: Uint8Array;
 }
 
 export interface Converted {
-  /** Null: it cannot be converted. */
+  /** Null if the conversion failed. */
   readonly bytes: Uint8Array | null;
-  /** A sentence without a full stop; empty when there is none. */
+  /** The error message without a final period, or '' on success. */
   readonly problem: string;
-  /** Whether the schema is the problem, not the data. */
+  /** True if the error is in the schema rather than in the data. */
   readonly isOfSchema: boolean;
 }
 
 const maxCodecs = 200;
-/** Characters of the cached codecs' schemas. A codec takes some tens of times as much memory. */
+/** The codec cache's limit, in schema characters. A codec takes tens of times the size of its schema. */
 const maxCachedLength: Readonly<Record<Effort, number>> = { quick: 256 * 1024, full: 512 * 1024 };
 const maxQuickBytes = 8 * 1024;
 /** Larger data could need arrays or strings that are too large for the worker thread. */
@@ -42,7 +42,7 @@ const maxConvertedBytes = 2 * 1024 * 1024;
 
 export class DataConverter {
   readonly #effort: Effort;
-  /** By the schema's id, least recently used first. */
+  /** The codecs by schema id, least recently used first. */
   readonly #codecs = new Map<number, { readonly codec: DataCodec; readonly text: string; readonly length: number }>();
   #cachedLength = 0;
 

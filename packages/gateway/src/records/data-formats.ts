@@ -1,5 +1,5 @@
 /**
- * Formats of keys and values, and how their bytes are shown in JSON.
+ * The key and value formats, and their representation in JSON.
  */
 import type { Slices } from '@jackdaw/base';
 import { schemaIdOf, type SchemaType } from '@jackdaw/schemas';
@@ -9,7 +9,7 @@ import { textOf } from './data-conversion.ts';
 import { maxDataBytes, maxRecordBytes, maxRecordHeaders, tooLargeData } from './record-decoder.ts';
 import type { SchemaCodecs } from './schema-codecs.ts';
 
-/** `binary` is base64; `text` is UTF-8; with `json`, the record has the JSON text itself. */
+/** `binary` is base64, `text` is UTF-8, and `json` stores the JSON text itself in the record. */
 export type PlainFormat = 'binary' | 'json' | 'text';
 export type SchemaFormat = 'avro' | 'jsonschema' | 'protobuf';
 export type DataFormat = PlainFormat | SchemaFormat;
@@ -31,7 +31,7 @@ export interface DataSource {
   readonly schemas: SchemaCodecs;
 }
 
-/** JSON without spaces. Throws when the bytes are of another format. Data with a schema is read as `json`, too. */
+/** Returns the data as compact JSON, or throws if it is not in the given format. `json` also accepts data with a schema. */
 export async function decodeData(format: DataFormat, bytes: Uint8Array | null, source: DataSource): Promise<string> {
   const { what, slices } = source;
   if (bytes === null) return 'null';
@@ -45,7 +45,7 @@ export async function decodeData(format: DataFormat, bytes: Uint8Array | null, s
     if (text !== null) return JSON.stringify(text);
     throw otherFormat(what, 'not UTF-8 text');
   }
-  // The id of a schema follows a zero byte, with which JSON cannot begin.
+  // The schema wire format starts with a zero byte, which JSON never does.
   const id = schemaIdOf(bytes);
   if (id !== null) return dataWithSchema(id, bytes, source);
   const json = format === 'json' ? await compactJson(bytes, slices) : null;

@@ -1,5 +1,5 @@
 /**
- * Converts the keys or the values of a request to the bytes of records. All have the same format and schema.
+ * Serializes a request's keys or values, which all have the same format and schema.
  */
 import type { Slices } from '@jackdaw/base';
 import type { StoredSchema } from '@jackdaw/schemas';
@@ -10,7 +10,7 @@ import type { PlainFormat } from './data-formats.ts';
 import type { SchemaCodecs } from './schema-codecs.ts';
 
 export interface DataWriter {
-  /** Null: the data has none. */
+  /** Null if the data has no schema. */
   readonly schema: StoredSchema | null;
   /** `value` is the JSON text from the request. A JSON null becomes Kafka's null. */
   write(value: Buffer, slices: Slices): Promise<Uint8Array | null>;

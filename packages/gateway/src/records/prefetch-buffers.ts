@@ -14,7 +14,7 @@ const maxPrefetchBytes = 32 * 1024 * 1024;
 /** A reader that holds this much skips its other partitions until it has delivered some. */
 const maxReaderBytes = 2 * 1024 * 1024;
 
-/** For the record objects, which are reserved after the fetched bytes. */
+/** Extra memory for the record objects, which are reserved after the fetched bytes. */
 const decodeMarginBytes = 256 * 1024;
 
 export interface PrefetchReader {
@@ -118,7 +118,7 @@ export class PrefetchBuffer {
     for (const record of records) if (this.#held.get(keyOf(record))?.lastOffset === record.offset) this.discard(record);
   }
 
-  /** The consumer has dropped its records of this partition. */
+  /** Releases a partition's memory after the consumer has dropped its records. */
   discard(partition: TopicPartition): void {
     const held = this.#held.get(keyOf(partition));
     if (held === undefined) return;
@@ -152,7 +152,7 @@ export class PrefetchBuffer {
     throw this.#full();
   }
 
-  /** Evicts other readers if necessary. */
+  /** Grows the lease, evicting other readers if necessary. */
   #tryGrow(lease: Lease, bytes: number): boolean {
     if (lease.tryGrow(bytes)) return true;
     if (this.#reader.isIdle()) return false;

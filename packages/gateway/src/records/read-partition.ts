@@ -1,5 +1,6 @@
 /**
- * `GET /topics/T/partitions/P/records?offset=0`: records from an offset on, without a consumer (Redpanda's addition to the API).
+ * `GET /topics/T/partitions/P/records?offset=0`: reads from an offset without a consumer. This is Redpanda's extension of the
+ * API.
  */
 import { fetchBatches, KafkaError, listOffsets, sleepUnlessAborted, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import { wholeIn } from '@jackdaw/http';
@@ -13,10 +14,10 @@ const defaultBytes = 1024 * 1024;
 export const maxAnswerBytes = 4 * 1024 * 1024;
 /** The decoder returns no more of one partition at a time. A larger first batch is fetched whole. */
 const maxFetchBytes = 1024 * 1024;
-/** A fetch, its decompressed and decoded records, and their JSON. */
+/** The memory for one fetch, its decompressed and decoded records, and their JSON. */
 const readCostBytes = 4 * maxFetchBytes;
 export const maxTimeoutMs = 60_000;
-/** Between two looks at the end of the log. */
+/** The interval for polling the log end offset. */
 const pauseMs = 100;
 
 export const partitionReadRoutes: readonly Route[] = [
@@ -71,7 +72,7 @@ async function readFrom(call: Call, cluster: Cluster, place: Place): Promise<Con
       const { records, nextOffset } = await decoder.decode(fetched, { owner: scope.owner, reserve, cluster, expectWanted });
       scope.tryReserveAhead(Math.min(2 * reservedBytes, Math.max(0, readCostBytes - reservedBytes)));
       if (records.length > 0) return within(records, maxBytes);
-      // Markers of transactions, or what compaction has left.
+      // The fetch held only transaction markers or batches emptied by compaction.
       offset = nextOffset;
       scope.release(reservedBytes);
       continue;
@@ -96,7 +97,7 @@ async function waitForRecords(
   return false;
 }
 
-/** As many as fit, and one at least. */
+/** Returns the leading records that fit in `maxBytes`, but at least one. */
 function within(records: readonly ConsumedRecord[], maxBytes: number): ConsumedRecord[] {
   let bytes = 0;
   const fitting = records.findIndex(({ key, value }, i) => {

@@ -1,6 +1,6 @@
 /**
- * Decodes fetched batches without holding up the event loop: in slices, and only some records at a time; the rest is fetched
- * again. A batch that decompresses to more than 1 MiB is decoded in a separate thread.
+ * Decodes fetched batches in time slices and a limited number of records at a time, so that the event loop is not blocked. The
+ * remaining records are fetched again. A batch that decompresses to more than 1 MiB is decoded on a worker thread.
  */
 import { Slices } from '@jackdaw/base';
 import {
@@ -17,35 +17,35 @@ import type { GatewayHost } from '../host.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { bytesOfBase64 } from '../json/json-text.ts';
 
-/** Records with a larger key or value are not returned: they would hold up the event loop. */
+/** A larger key or value is not returned, because converting it would block the event loop. */
 export const maxDataBytes = 2 * 1024 * 1024;
-/** For the key, the value and the headers together. */
+/** The limit for a record's key, value and headers together. */
 export const maxRecordBytes = 4 * 1024 * 1024;
-/** The length fields of a record with the most headers. */
+/** The size of the length fields in a record with the maximum number of headers. */
 const maxFramingBytes = 128 * 1024;
-/** For a record of a large compressed batch as JSON, in which a byte may need an escape sequence of six characters. */
+/** The JSON length limit for a record from a large compressed batch. One byte may need a six-character escape. */
 const maxRecordText = 6 * maxDataBytes;
-/** A header of two bytes becomes an object, so records with more are treated as too large. */
+/** Records with more headers count as too large, because even a two-byte header becomes an object. */
 export const maxRecordHeaders = 10_000;
-/** The objects of one record or header. */
+/** The approximate memory of the objects for one record or header. */
 const objectBytes = 200;
-/** Key and value of a record that is too large. */
+/** A sentinel that replaces the key and value of an oversized record. */
 export const tooLargeData = new Uint8Array(0);
 
-/** Records of a partition that are returned at a time. */
+/** The maximum number of records returned per partition and call. */
 const maxRecords = 1_000;
 const maxBytes = 1024 * 1024;
-/** A larger batch is decompressed in the other thread. */
+/** A batch that decompresses to more than this goes to the worker thread. */
 const maxInflatedBytes = 1024 * 1024;
-/** Between two looks at the clock. */
+/** The number of records decoded between checks of the time slice. */
 const recordsPerLook = 64;
 
 export interface DecodeMemory {
-  /** Whose share of the worker thread is used. */
+  /** The user whose share of the worker thread is charged. */
   readonly owner: string;
-  /** For fetching a large batch, of which the leader has sent only the size. */
+  /** Used to fetch a large batch for which the leader sent only the size. */
   readonly cluster: Cluster;
-  /** Throws if nobody waits for the records any more. */
+  /** Throws if the request has been cancelled. */
   readonly expectWanted: () => void;
   /** Called for the memory that the result keeps alive. Throws if there is none. */
   readonly reserve: (bytes: number) => void;
@@ -102,7 +102,7 @@ export class RecordDecoder {
     return found;
   }
 
-  /** False when there is no room for all of it. */
+  /** Adds a batch's records to `found`. Returns false if they do not all fit. */
   async #readBatch(source: Source, found: Found): Promise<boolean> {
     const { fetched, batch, header, slices, memory } = source;
     const maxDecompressedBytes = Math.max(maxInflatedBytes, Math.min(batch.length, maxDirectBatchBytes));
@@ -207,7 +207,7 @@ type PrintedRecord = Omit<ConsumedRecord, 'key' | 'value' | 'headers'> & {
   readonly headers: readonly { readonly key: string; readonly value: PrintedBytes }[];
 };
 
-/** The way back from `recordData`. */
+/** Parses a record that `recordData` serialized. */
 function recordOf(json: string): ConsumedRecord {
   const { key, value, headers, ...rest } = JSON.parse(json) as PrintedRecord;
   return {

@@ -1,5 +1,5 @@
 /**
- * Records in an answer of the second version: `[{"topic", "key", "value", "partition", "offset"}]`.
+ * Formats records for a v2 response: `[{"topic", "key", "value", "partition", "offset"}]`.
  */
 import { Slices } from '@jackdaw/base';
 import type { ConsumedRecord } from '@jackdaw/client';
@@ -7,16 +7,16 @@ import type { Answer, Call } from '../http/call.ts';
 import { mediaTypeOf } from '../http/media-types.ts';
 import { decodeData, type DataFormat } from './data-formats.ts';
 
-/** Bytes of a response. Escaping and schemas can make the JSON many times larger than the records. */
+/** The response size limit. Escaping and schemas can make the JSON many times larger than the records. */
 const maxRowsBytes = 8 * 1024 * 1024;
 
 export interface Rows {
   readonly answer: Answer;
-  /** How many of the records are in the answer; at least one if there are any. */
+  /** The number of records in the response, which is at least one if there are any. */
   readonly count: number;
 }
 
-/** Throws when a record is not of the format. */
+/** Builds the response. Throws if a record is not in the requested format. */
 export async function rowsOf(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows> {
   for (;;) {
     const rowsOrSize = await fittingRows(call, records, format);

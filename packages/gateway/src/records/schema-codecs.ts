@@ -28,7 +28,7 @@ interface CacheEntry {
 /** The state that all requests share. */
 interface Shared {
   readonly converter: DataConverter;
-  /** By user and lookup, oldest first. */
+  /** Keyed by user and lookup, oldest first. */
   readonly cache: Map<string, CacheEntry>;
 }
 
@@ -54,12 +54,12 @@ export class SchemaCodecs {
     this.#shared = shared;
   }
 
-  /** The instance for one request. */
+  /** Creates the instance for one request. */
   forUser(user: HttpUser): SchemaCodecs {
     return new SchemaCodecs(this.#host, user, this.#shared);
   }
 
-  /** Null: nobody has registered it. Rejects with 40301 if the user may not read it. */
+  /** Returns null if the id is not registered. Rejects with 40301 if the user may not read the schema. */
   withId(id: number): Promise<StoredSchema | null> {
     return this.#cached(`id ${id}`, (user) => this.#host.schemas.schemaOf(id, user));
   }
@@ -73,7 +73,7 @@ export class SchemaCodecs {
     return schema ?? unknownSchema(null);
   }
 
-  /** Null: the subject has none. */
+  /** Returns null if the subject has no schema. */
   async latestOf(subject: string): Promise<StoredSchema | null> {
     const lookup = `latest ${digestOf(subject)}`;
     const schema = await this.#cached(lookup, (user) => this.#host.schemas.latestOf(subject, user));
@@ -82,7 +82,10 @@ export class SchemaCodecs {
     return schema;
   }
 
-  /** From JSON to a whole record, or back. Throws an error of `refuse` when the data does not fit. */
+  /**
+   * Converts between JSON and the schema wire format. If the data does not match the schema, throws the error that the callback
+   * builds.
+   */
   async convert(task: ConversionTask, refuse: (problem: string) => RestError): Promise<Uint8Array> {
     const { converter } = this.#shared;
     const owner = ownerOf(expectDefined(this.#user, 'data is converted through forUser'));
@@ -91,7 +94,7 @@ export class SchemaCodecs {
     throw isOfSchema ? new RestError(restCodes.invalidSchema, `Invalid schema: ${task.schema.id}: ${problem}`) : refuse(problem);
   }
 
-  /** Errors do not stay in the shared cache. */
+  /** Runs a lookup through the cache. Failures are not kept in the shared cache. */
   #cached(lookup: string, find: (user: HttpUser) => Promise<StoredSchema | null>): Promise<StoredSchema | null> {
     const { cache } = this.#shared;
     const key = this.#userKey + lookup;

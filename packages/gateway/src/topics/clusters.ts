@@ -71,7 +71,7 @@ function listOf(call: Call, kind: string, data: readonly object[]): object {
   return { kind: `${kind}List`, metadata: { self: `${baseUrlOf(call)}${path}`, next: null }, data };
 }
 
-/** For long lists, such as ten thousand topics. */
+/** Serializes a long list, such as 10,000 topics, in time slices. */
 async function listInSlices<Item>(
   call: Call,
   kind: string,

@@ -1,5 +1,5 @@
 /**
- * Finds the topic of a path. A user who may not see it is refused by the broker, which writes that to the audit log.
+ * Looks up the topic in a request's path. Unauthorized requests go to the broker, which denies and audits them.
  */
 import { KafkaError } from '@jackdaw/client';
 import type { TopicState } from '@jackdaw/http';
@@ -15,7 +15,7 @@ export async function topicOf(call: Call): Promise<TopicState> {
   return host.cluster().topicByName(name) ?? unknownTopic(name);
 }
 
-/** The number of partitions. Creates the topic if the broker and the user's rights allow it. */
+/** Returns the topic's partition count, auto-creating the topic if the broker's config and the user's ACLs allow it. */
 export async function writablePartitions(call: Call): Promise<number> {
   const { host, may, ask, parameters } = call;
   const { topic: name = '' } = parameters;

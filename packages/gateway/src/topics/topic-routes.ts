@@ -1,5 +1,5 @@
 /**
- * `/topics` and `/brokers` in version 2 of the API, answered from the broker's metadata.
+ * The `/topics` and `/brokers` routes of API v2, served from the broker's metadata.
  */
 import { describeConfigs, KafkaError, listOffsets } from '@jackdaw/client';
 import type { PartitionState } from '@jackdaw/http';
@@ -15,7 +15,7 @@ export const topicRoutes: readonly Route[] = [
   { method: 'GET', path: '/brokers', answer: ({ host }) => ok({ brokers: liveBrokers(host).map(({ brokerId }) => brokerId) }) },
 ];
 
-/** Names of the topics that the user may see, sorted. */
+/** Returns the sorted names of the topics that the user may describe. */
 export async function topicNames(call: Call): Promise<string[]> {
   const { host, may, scope } = call;
   const names: string[] = [];
@@ -41,7 +41,7 @@ async function listPartitions(call: Call): Promise<Answer> {
   return ok(partitionsOf(topic));
 }
 
-/** Empty if the user may see the topic but not its configuration. */
+/** Returns the topic's configs, or none if the user lacks DESCRIBE_CONFIGS. */
 async function configsOf({ ask }: Call, name: string): Promise<Record<string, string | null>> {
   const [described] = await ask((cluster) => describeConfigs(cluster, [{ type: 'topic', name }]));
   if (described?.error instanceof KafkaError && described.error.codeName.endsWith('_AUTHORIZATION_FAILED')) return {};
