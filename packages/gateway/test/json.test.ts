@@ -19,12 +19,12 @@ function compact(bytes: Uint8Array): string | null {
 
 const unlimited = { reserve: () => undefined, release: () => undefined };
 
-test('values keep their digits and lose their spaces', () => {
+test('compaction removes whitespace and preserves all digits', () => {
   const text = '{ "id" : 12345678901234567890, "price": 1.10, "name": "a \\" b\\\\", "list": [ 1 , 2 ] }';
   assert.equal(compact(Buffer.from(text)), '{"id":12345678901234567890,"price":1.10,"name":"a \\" b\\\\","list":[1,2]}');
 });
 
-test('what is JSON, and what is not, is as JSON.parse has it', () => {
+test('the validator accepts exactly what JSON.parse accepts', () => {
   const pieces = [
     '{',
     '}',
@@ -69,7 +69,7 @@ test('what is JSON, and what is not, is as JSON.parse has it', () => {
   assert.equal(compact(Buffer.from(`${'['.repeat(1_001)}${']'.repeat(1_001)}`)), null);
 });
 
-test('a cursor gives the values of an object as they came', () => {
+test('a cursor returns the raw values of an object', () => {
   const cursor = new JsonCursor(Buffer.from(' {"a": [1, {"b": "]"}] , "c":null,"d" : 12 , "e":"x,y"}  '));
   const found = Array.from(cursor.members('the body'), (name) => [name, cursor.value().toString()]);
   assert.deepEqual(found, [
@@ -93,7 +93,7 @@ test('a cursor reads whatever JSON.stringify writes', () => {
   );
 });
 
-test('what is no JSON is refused with a sentence', () => {
+test('invalid JSON is rejected with status 400', () => {
   for (const text of ['', '[]', '{', '{"a"}', '{"a":}', '{"a":1', '{"a":1,}', '{a:1}', '{"a":1}}', '{"a":1 2}']) {
     const read = (): void => {
       const cursor = new JsonCursor(Buffer.from(text));
@@ -106,7 +106,7 @@ test('what is no JSON is refused with a sentence', () => {
   }
 });
 
-test('a stream of objects is cut at the same places however it arrives', () => {
+test('a stream yields the same objects for any chunk size', () => {
   fc.assert(
     fc.property(
       fc.array(fc.dictionary(fc.string(), fc.jsonValue()), { maxLength: 5 }),
@@ -126,7 +126,7 @@ test('a stream of objects is cut at the same places however it arrives', () => {
   );
 });
 
-test('a stream refuses what is no object, what is too large, and an end in the middle', () => {
+test('a stream rejects non-objects, oversized objects and truncated input', () => {
   assert.throws(() => [...new JsonStream(100, unlimited).push(Buffer.from('[{}]'))], { code: 400 });
   assert.throws(() => [...new JsonStream(10, unlimited).push(Buffer.from('{"a":"0123456789"}'))], { code: 413 });
   const kept = new JsonStream(10, unlimited);
@@ -141,7 +141,7 @@ test('a stream refuses what is no object, what is too large, and an end in the m
   assert.throws(() => cut.expectEnd(), { code: 400 });
 });
 
-test('base64 is taken with its padding or without, and nothing else is', () => {
+test('base64 is accepted with or without padding, and invalid base64 is rejected', () => {
   assert.equal(bytesOfBase64('aGk=').toString(), 'hi');
   assert.equal(bytesOfBase64('aGk').toString(), 'hi');
   for (const text of ['aGk*', 'a b', 'a', '====']) assert.throws(() => bytesOfBase64(text), { code: 400 }, text);

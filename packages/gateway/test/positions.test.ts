@@ -6,7 +6,7 @@ import { offsetsIn, positionText } from '../src/events/positions.ts';
 
 const topic = { id: 'b1d5b2a4-6b5e-4c56-9f2e-0123456789ab', name: 'orders', partitions: new Map() };
 
-test('a position goes into a text and comes back', () => {
+test('a stream position survives encoding and decoding', () => {
   const offsets = new Map([
     [0, 12],
     [2, Number.MAX_SAFE_INTEGER],
@@ -17,18 +17,18 @@ test('a position goes into a text and comes back', () => {
   assert.deepEqual(offsetsIn(positionText(topic, new Map()), topic), new Map());
 });
 
-test('a position in an earlier topic of the same name means the start of this one', () => {
+test('a position from an earlier topic of the same name restarts from the beginning', () => {
   const text = positionText({ ...topic, id: 'b1d5b2a4-6b5e-4c56-9f2e-ffffffffffff' }, new Map([[0, 12]]));
   assert.deepEqual(offsetsIn(text, topic), new Map());
 });
 
-test('what is no position is refused', () => {
+test('a malformed position is rejected with status 400', () => {
   for (const text of ['12', 'x.1', '456789ab.-1', '456789ab.1e5', '456789ab.99999999999999999', '456789ab.1 ', '456789ab,1']) {
     assert.throws(() => offsetsIn(text, topic), { code: 400 }, text);
   }
 });
 
-test('a stream begins at an end of the log, or at a time', () => {
+test('a stream can start at earliest, latest or a timestamp', () => {
   assert.equal(startIn('earliest'), 'earliest');
   assert.deepEqual(startIn('2026-01-31T12:00:00Z'), { timestamp: Date.UTC(2026, 0, 31, 12) });
   assert.deepEqual(startIn('1730000000000'), { timestamp: 1_730_000_000_000 });
