@@ -1,5 +1,5 @@
 /**
- * The memory cap that the other tests in this folder rely on is in force, with and without authentication.
+ * Tests that the memory cap used by the other tests in this folder is enforced, with and without authentication.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -20,7 +20,7 @@ export const mebibyte = 1024 * 1024;
 export const skipUnlessLinux = process.platform !== 'linux' && 'needs /proc and ulimit -d';
 
 export interface CappedBrokerOptions {
-  /** Each "key=value". */
+  /** Broker configs, each as "key=value". */
   readonly settings?: readonly string[];
   /** Enables SASL/PLAIN with these users and `admin`. The password of a user is {@link passwordOf} the name. */
   readonly users?: readonly string[];
@@ -97,7 +97,7 @@ export class CappedBroker {
     return connection;
   }
 
-  /** Returns the topic id. */
+  /** Creates a topic and returns its id. */
   async createTopic(name: string, options?: Parameters<typeof createTopic>[2]): Promise<string> {
     return createTopic(await this.open(), name, options);
   }
@@ -177,7 +177,7 @@ function childCpuMsOf(pid: string): number {
   try {
     return cpuMsIn(readFileSync(`/proc/${pid}/stat`, 'latin1'));
   } catch {
-    // It has just ended.
+    // The process has just exited.
     return 0;
   }
 }

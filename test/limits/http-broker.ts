@@ -15,7 +15,7 @@ import { CappedBroker, mebibyte, passwordOf } from './capped-broker.ts';
 export type User = 'alice' | 'mallory';
 type Batch = Parameters<typeof encodeBatch>[0];
 
-/** CPU time of the event loop. Generous, because it includes garbage collection and loading code. */
+/** The limit on event-loop CPU time per stall. It is generous because it includes garbage collection and code loading. */
 const maxStallMs = 1_000;
 const maxGrowthBytes = 300 * mebibyte;
 
@@ -67,7 +67,7 @@ export class HttpBroker {
     return this.api('mallory').ask('POST', `/subjects/${subject}/versions`, { body, type: plainJson });
   }
 
-  /** Returns the schema's id. */
+  /** Registers a schema and returns its id. */
   async register(subject: string, schema: string, schemaType = 'AVRO'): Promise<number> {
     const { status, text, json } = await this.tryRegister(subject, schema, { schemaType });
     assert.equal(status, 200, text.slice(0, 300));
@@ -142,7 +142,7 @@ export class HttpBroker {
     }
   }
 
-  /** Resolves when the broker has worked off what it was sent. */
+  /** Resolves when the broker has finished processing everything that it was sent. */
   async whenIdle(): Promise<void> {
     const deadlineMs = performance.now() + 120_000;
     for (let beforeMs = -Infinity; this.capped.cpuMs - beforeMs > 100; await sleep(1_000)) {
@@ -161,7 +161,7 @@ export function authorizationOf(user: User): string {
   return `Basic ${Buffer.from(`${user}:${passwordOf(user)}`).toString('base64')}`;
 }
 
-/** The head of one of mallory's requests. */
+/** Builds the request line and headers of a request from mallory. */
 export function headOf(requestLine: string, ...headers: readonly string[]): string {
   return [`${requestLine} HTTP/1.1`, 'host: localhost', `authorization: ${authorizationOf('mallory')}`, ...headers, '', ''].join(
     '\r\n',
@@ -183,7 +183,7 @@ export function framed(schemaId: number, ...parts: readonly Uint8Array[]): Buffe
   return Buffer.concat([header, ...parts]);
 }
 
-/** An Avro array of items that take no bytes. */
+/** Encodes an Avro array of `count` zero-length items. */
 export function avroArrayOf(count: number): Buffer {
   const bytes: number[] = [];
   let rest = count * 2;

@@ -1,5 +1,5 @@
 /**
- * Ordinary use near the limits: bursts, readers that fall behind, large records and a full registry. All of it must be served.
+ * Tests that legitimate load near the limits is served: bursts, lagging readers, large records and a full registry.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';

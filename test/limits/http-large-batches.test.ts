@@ -1,4 +1,4 @@
-/** Batches near the largest size that a topic allows can be read in every way, also by many clients at once. */
+/** Tests that batches near a topic's maximum size can be read through every route, even by many clients at once. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { codecGzip } from '@jackdaw/protocol';

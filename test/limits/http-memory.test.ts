@@ -1,6 +1,6 @@
 /**
- * Many requests, streams and consumers, each within its own limits. Together they stay within the HTTP ports' memory, and a
- * second user still gets a share.
+ * Tests that many requests, streams and consumers, each within its own limits, together stay within the HTTP memory budget, and
+ * that a second user still gets a share.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

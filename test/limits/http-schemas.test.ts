@@ -1,5 +1,5 @@
 /**
- * Small schemas and records that expand, or take very long to check. Each fails only its own request.
+ * Tests small schemas and records that expand hugely or are very slow to validate. Each must fail only its own request.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';

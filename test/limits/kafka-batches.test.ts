@@ -1,5 +1,5 @@
 /**
- * Compressed batches that are small on the wire and large in the broker, against a broker with 1 GiB.
+ * Tests a broker with 1 GiB against compressed batches that are small on the wire but huge once decompressed.
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

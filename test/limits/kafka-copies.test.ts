@@ -1,6 +1,6 @@
 /**
- * Work that a broker with 1 GiB does on a client's behalf after the request: scheduled deliveries, dead letters, transaction
- * markers and share state.
+ * Tests the background work that clients can cause on a broker with 1 GiB: scheduled deliveries, dead-letter records,
+ * transaction markers and share state.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';

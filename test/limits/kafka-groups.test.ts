@@ -9,7 +9,7 @@ import { apis, encodeRequestFrame, ErrorCode, isRetriable } from '@jackdaw/proto
 import type { RawConnection } from '../hardening/raw-connection.ts';
 import { CappedBroker, mebibyte, skipUnlessLinux } from './capped-broker.ts';
 
-/** Adds one thing, and returns the error code. */
+/** Adds one item of coordinator state and returns the error code. */
 type Add = (connection: RawConnection, id: string) => Promise<number>;
 
 const options = { skip: skipUnlessLinux };
@@ -65,7 +65,7 @@ async function join(connection: RawConnection, groupId: string, metadata: Uint8A
   return (await connection.request({ ...apis.joinGroup, version: 3, body })).errorCode;
 }
 
-/** Filling the default limit with small things takes minutes. */
+/** A lower limit, because filling the default one with small items takes minutes. */
 const smallLimit = [`jackdaw.coordinator.max.bytes=${8 * mebibyte}`];
 
 const floods: readonly (readonly [what: string, errorCode: number, add: Add, settings?: string[]])[] = [

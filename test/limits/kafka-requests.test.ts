@@ -11,7 +11,7 @@ import { wideBody, wideCases, type Filling, type WideCase } from './wide-request
 
 /** A little below the default of jackdaw.max.request.elements. */
 const largestCount = 199_000;
-/** CPU time of the event loop. Quadratic work on this many elements takes minutes. */
+/** The limit on event-loop CPU time per stall. Quadratic work on this many elements would take minutes. */
 const maxStallMs = 5_000;
 
 const options = { skip: skipUnlessLinux };

@@ -28,7 +28,7 @@ function frameOf<B, D>({ request }: { request: MessageSchema<B, D> }, apiVersion
   return Buffer.concat(encodeRequestFrame({ schema: request, header, body }));
 }
 
-/** Sends the bytes on many connections that never read, and waits until the broker has done what it will with them. */
+/** Sends the bytes on many connections that never read, and waits until the broker is idle again. */
 async function flood(broker: CappedBroker, count: number, bytes: Uint8Array): Promise<RawConnection[]> {
   const connections: RawConnection[] = [];
   for (let i = 0; i < count; i++) connections.push(await broker.open('flood'));

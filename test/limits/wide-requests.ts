@@ -17,9 +17,9 @@ export interface WideCase {
 
 export interface Filling {
   readonly count: number;
-  /** Whether the elements name different things, most of which do not exist, or all the same existing thing. */
+  /** If true, the elements name distinct, mostly nonexistent resources. Otherwise they all name the same existing one. */
   readonly isDistinct: boolean;
-  /** Of the topic, group and transaction that the request refers to. */
+  /** The name of the topic, group and transaction that the request refers to. */
   readonly name: string;
   readonly topicId: string;
 }
@@ -37,7 +37,7 @@ const numbers: ReadonlyMap<string, number> = new Map([
   ['timestamp', -1],
 ]);
 
-/** Each array in the newest version that has it. */
+/** Returns one case per array, using the newest API version that has it. */
 export function wideCases(): WideCase[] {
   const cases = new Map<string, WideCase>();
   for (const api of apiDefinitions.values()) {
@@ -60,9 +60,9 @@ function fieldsOf({ fields }: Struct, version: number): Struct['fields'] {
 
 interface Position extends Filling {
   readonly version: number;
-  /** What is left of the path to the long array; null beside or below it. */
+  /** The remaining path to the long array, or null for fields that are not on that path. */
   readonly path: readonly string[] | null;
-  /** Above 0 in an element that differs from the others. */
+  /** The element's index if elements are distinct, and otherwise 0. */
   readonly index: number;
 }
 

@@ -13,7 +13,7 @@ const copy = { 'mirror.name': 'paused', 'mirror.source.topic': 'payroll' };
 const tokenUrlKey = 'sasl.oauthbearer.token.endpoint.url';
 export const allowedTokenUrl = 'https://login.invalid/token';
 
-/** The configs of a mirror that never connects. */
+/** Returns the configs of a paused mirror, which never connects. */
 function paused({ cluster }: Tenants): Configs {
   return { 'bootstrap.servers': cluster.broker(1).address, 'mirror.state': 'paused' };
 }
@@ -23,7 +23,7 @@ async function withPausedMirror(tenants: Tenants): Promise<void> {
   await tenants.settle();
 }
 
-/** A file with a secret on the brokers' machine. */
+/** Creates a file with a secret on the brokers' machine. */
 function privateFile({ cluster }: Tenants): string {
   const file = join(cluster.directory, 'private');
   writeFileSync(file, 'text-of-a-private-file');

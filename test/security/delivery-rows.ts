@@ -65,7 +65,7 @@ export const deliveryRows: Rows = {
     await create(tenants, blue, { 'dlq.blue.pay': takesDeadLetters });
     await create(tenants, red, { 'red.gone': {}, 'red.pay.retry': retry });
     await assert.rejects(red.produce('red.pay.retry', 'denied', { 'retry-attempt': '9' }), topicDenied);
-    // The other way to become a dead letter: the target disappears after the record was accepted.
+    // A record is also dead-lettered if its target is deleted after it was accepted.
     await red.produce('red.pay.retry', 'undeliverable', {
       '__dlq.errors.topic': 'blue.pay',
       '__dlq.errors.group': 'blue.g',

@@ -20,7 +20,7 @@ import { allow, passwordOf, type Rows, type Tenants } from './tenants.ts';
 
 const v2 = 'application/vnd.kafka.v2+json';
 
-/** A topic of blue with one record, and the ACL that lets red read it. */
+/** Creates a topic owned by blue with one record. Returns an ACL that would let red read it. */
 async function topicOfBlue({ blue, settle }: Tenants, topic: string) {
   assert.equal(await blue.createTopic(topic), 'NONE');
   await blue.produce(topic, '"before"');

@@ -10,7 +10,10 @@ function expectDenied({ status, text }: Reply): void {
   assert.doesNotMatch(text, /hidden/i);
 }
 
-/** A schema of blue under the subject `blue.hidden-<name>-value`, a record that uses it, and the ACL that lets red read it. */
+/**
+ * Registers a schema as blue under `blue.hidden-<name>-value`. Also returns a record that uses it and an ACL that would let red
+ * read it.
+ */
 async function schemaOfBlue({ blue }: Tenants, name: string) {
   const schema = { type: 'record', name, fields: [{ name: 'hidden_field', type: 'int' }] };
   const subject = `blue.hidden-${name}-value`;
@@ -20,7 +23,7 @@ async function schemaOfBlue({ blue }: Tenants, name: string) {
   return { schema, subject, id, guid, record, read: allow('red', 'READ', `TOPIC:blue.hidden-${name}`) };
 }
 
-/** Creates a topic of the user with one record. */
+/** Creates a topic as the user and produces one record to it. */
 async function topicWith(user: User, topic: string, record: Uint8Array): Promise<void> {
   assert.equal(await user.createTopic(topic), 'NONE');
   await user.produce(topic, record);

@@ -1,6 +1,6 @@
 /**
- * A secured cluster with two tenants, red and blue. Each has all rights on the topics and groups with its own prefix. The user
- * ops may describe and alter the cluster's configs, and nothing else.
+ * A secured cluster with two tenants, red and blue. Each has all permissions on the topics and groups with its own prefix. The
+ * user ops may only describe and alter the cluster's configs.
  */
 import assert from 'node:assert/strict';
 import {
@@ -35,7 +35,7 @@ export class User {
     this.console = clients.console;
   }
 
-  /** The name of the error code. */
+  /** Creates a topic and returns the name of the error code. */
   async createTopic(name: string, configs: Configs = {}, validateOnly = false): Promise<string> {
     const topic = { name, partitions: 1, configs: new Map(Object.entries(configs)) };
     const [outcome] = await createTopics(this.kafka, [topic], { validateOnly });
@@ -66,12 +66,12 @@ export class User {
     }
   }
 
-  /** A JSON request to the schema registry or the gateway. */
+  /** Sends a JSON request to the schema registry or the gateway. */
   send(method: string, path: string, body?: unknown): Promise<Reply> {
     return this.http.ask(method, path, body === undefined ? {} : { body: JSON.stringify(body), type: 'application/json' });
   }
 
-  /** Returns the id and GUID of the schema. */
+  /** Registers a schema and returns its id and GUID. */
   async register(subject: string, schema: unknown, more: object = {}): Promise<{ id: number; guid: string }> {
     const { status, text, json } = await this.send('POST', `/subjects/${subject}/versions`, {
       schema: JSON.stringify(schema),
@@ -88,7 +88,7 @@ export interface Tenants {
   readonly ops: User;
   readonly red: User;
   readonly blue: User;
-  /** Both resolve when every broker has applied the change. */
+  /** `grant` and `revoke` resolve once every broker has applied the change. */
   readonly grant: (...acls: readonly Acl[]) => Promise<void>;
   readonly revoke: (...acls: readonly Acl[]) => Promise<void>;
   /** Resolves when every broker has applied all earlier metadata changes. */

@@ -6,7 +6,7 @@ import { Producer, type Cluster, type Delivery, type ProducerOptions, type Produ
 
 export class UserProducers {
   readonly #options: Omit<ProducerOptions, 'idempotent'>;
-  /** They end with their client, which closes its connections. */
+  /** The producers by client. They need no cleanup, because closing the client closes their connections. */
   readonly #idempotent = new WeakMap<Cluster, Producer>();
   readonly #plain = new WeakMap<Cluster, Producer>();
 
@@ -14,7 +14,10 @@ export class UserProducers {
     this.#options = options;
   }
 
-  /** A user who may not write gets no producer id, and that error would not name the topic. So its record is sent without one. */
+  /**
+   * Sends a record. A user without WRITE gets a non-idempotent producer, because InitProducerId would fail with an error that
+   * does not name the topic.
+   */
   send(cluster: Cluster, record: ProducerRecord, { mayWrite }: { readonly mayWrite: boolean }): Promise<Delivery> {
     const producers = mayWrite ? this.#idempotent : this.#plain;
     let producer = producers.get(cluster);

@@ -1,4 +1,4 @@
-/** Event streams of the console: what is told after their end. */
+/** Tests sending to an event stream that has ended. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

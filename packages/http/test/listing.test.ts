@@ -1,4 +1,4 @@
-/** Lists for pages: the same rows as sorting everything would give, whatever is asked for. */
+/** Tests that server-side paging returns the same rows as sorting the whole list. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';

@@ -1,4 +1,4 @@
-/** Responses that do not fit into memory together, with clients that read slowly or not at all. */
+/** Tests responses that do not fit in memory together, with clients that read slowly or not at all. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, get, type IncomingMessage } from 'node:http';

@@ -1,4 +1,4 @@
-/** The order in which the requests of several users get the event loop. */
+/** Tests the order in which several users' requests get event-loop time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RequestTurns } from '../src/request-turns.ts';

@@ -1,4 +1,4 @@
-/** From a request to a route, its body and its errors. */
+/** Tests routing, body parsing and error mapping. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
