@@ -59,7 +59,7 @@ function burstTests(): void {
 }
 
 function turnTests(): void {
-  test('a consumer returns the records of a response that was cut off again', async () => {
+  test('a consumer redelivers the records of an interrupted response', async () => {
     await broker.capped.createTopic('cut');
     for (let i = 0; i < 30; i++) await broker.produce('cut', batchOf([Buffer.alloc(900_000, 'a')]));
     await post('/consumers/g', { name: 'cut', 'auto.offset.reset': 'earliest' });

@@ -54,7 +54,7 @@ describe('large batches over HTTP on a broker with 1 GiB', { skip: skipUnlessLin
     await Promise.all([...times(6, (i) => readAll(i < 4 ? 'plain' : 'zipped')), broker.expectServing()]);
   });
 
-  test('a batch beyond the limit gets an error that does not ask for a retry', async () => {
+  test('a batch beyond the limit gets a non-retriable error', async () => {
     const { status, text } = await broker.api('mallory').ask('GET', '/topics/beyond/partitions/0/records');
     assert.equal(status, 422);
     assert.match(text, /more than 104857600 bytes after decompression.*Kafka client/);

@@ -91,7 +91,7 @@ test('scheduled records with many headers are all delivered', options, async (t)
   });
 });
 
-test('a scheduled record that is too large to copy becomes a dead letter that says so', options, async (t) => {
+test('a scheduled record too large to copy is dead-lettered with an explanation', options, async (t) => {
   const { broker, connection } = await start(t);
   const records = zstdBatch(new Uint8Array(99 * mebibyte), due);
   await expectNoStall(broker, async () => {

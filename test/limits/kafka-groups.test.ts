@@ -125,7 +125,7 @@ for (const [what, expected, add, settings] of floods) {
   });
 }
 
-test('a group keeps nothing of a request but its metadata', options, async (t) => {
+test('a group retains only member metadata, not the whole request buffer', options, async (t) => {
   const broker = await start(t);
   const connection = await broker.open('flood');
   const assignments = [{ memberId: 'nobody', assignment: new Uint8Array(40 * mebibyte) }];
@@ -211,7 +211,7 @@ test('an OffsetFetch that repeats a group cannot make a response of 760 MB', opt
   );
 });
 
-test('a consumer group takes 10,000 members by default, and no more', options, async (t) => {
+test('a consumer group accepts at most 10,000 members by default', options, async (t) => {
   const broker = await start(t);
   const connection = await broker.open('alice');
   for (let i = 0; i <= 10_000; i++) {

@@ -146,7 +146,7 @@ test('every config whose name suggests a secret is sensitive', async () => {
   );
 });
 
-test('errors of config changes repeat neither stored nor submitted secrets', async () => {
+test('config change errors echo neither stored nor submitted secrets', async () => {
   const { kafka } = tenants.admin;
   const names = [...Object.keys(mirrorSecrets), 'listener.name.sasl_ssl.ssl.keystore.key', 'sasl.passwort'];
   const values = ['canary-new', `canary-${'x'.repeat(32_760)}`, '${canary-provider:canary}'];

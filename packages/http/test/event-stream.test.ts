@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { openEventStream } from '../src/event-stream.ts';
 import { newScopes, userNamed } from './scopes.ts';
 
-test('an event after the end is left out', async () => {
+test('an event sent after the end is dropped', async () => {
   const faults: unknown[] = [];
   const server = createServer((request, response) => {
     response.on('error', (error) => faults.push(error));

@@ -20,7 +20,7 @@ function list(topics: readonly Topic[], query: string) {
   return pageOf({ query: new URLSearchParams(query), scope }, topics, columns);
 }
 
-test('a page is a piece of the sorted list', async () => {
+test('a page equals the corresponding slice of the sorted list', async () => {
   const prng = new Prng(17);
   for (let round = 0; round < 200; round++) {
     const topics = Array.from({ length: prng.between(0, 120) }, (_, i) => ({ name: `t${i}`, bytes: prng.below(20) }));
@@ -35,12 +35,12 @@ test('a page is a piece of the sorted list', async () => {
   }
 });
 
-test('a search finds parts of names in any case, and the whole name first', async () => {
+test('a search matches substrings case-insensitively and puts an exact match first', async () => {
   const topics = ['orders-eu', 'Orders', 'payments', 'my-orders'].map((name) => ({ name, bytes: 1 }));
   assert.deepEqual(await list(topics, 'search=orders'), { total: 3, items: ['Orders', 'my-orders', 'orders-eu'] });
 });
 
-test('what cannot be asked for is refused with what can', async () => {
+test('invalid sort and paging parameters are rejected with the valid values', async () => {
   await assert.rejects(list([], 'sort=colour'), /sort=colour: this list is sorted by name, bytes/);
   await assert.rejects(list([], 'sort=constructor'), /sorted by name, bytes/);
   await assert.rejects(list([], 'limit=501'), /limit=501: it must be a whole number from 1 to 500/);

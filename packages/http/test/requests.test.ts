@@ -17,7 +17,7 @@ const routes = [
   { method: 'POST', path: '/topics/:name/records' },
 ] as const;
 
-test('a path leads to its route, with the name decoded', () => {
+test('a path matches its route, and the name parameter is decoded', () => {
   assert.deepEqual(findRoute(routes, 'DELETE', '/topics/a%2Fb%20c'), { route: routes[2], name: 'a/b c' });
   assert.equal(findRoute(routes, 'HEAD', '/topics').route, routes[0]);
   assert.throws(() => findRoute(routes, 'GET', '/topics/'), /nothing at/);
@@ -29,7 +29,7 @@ test('a path leads to its route, with the name decoded', () => {
   assert.throws(() => findRoute(routes, 'GET', '/topics/%E0%A4%A'), { status: 400 });
 });
 
-test('wrong fields are told with their value and what they must be', () => {
+test('the error for an invalid field includes its value and the expected type', () => {
   const fields = fieldsOf({ name: 7, brokers: [1, 'two'], configs: { 'retention.ms': 5 } });
   assert.throws(() => textOf(fields, 'name'), /name is 7; it must be a text/);
   assert.throws(() => textOf(fields, 'other'), /other is missing/);
@@ -38,7 +38,7 @@ test('wrong fields are told with their value and what they must be', () => {
   assert.throws(() => fieldsOf([1]), /the body must be a JSON object/);
 });
 
-test('errors of the cluster keep their names, and get a status that fits', () => {
+test('Kafka errors keep their names and map to suitable HTTP statuses', () => {
   const told = (codeName: number) => problemOf(new KafkaError(codeName));
   assert.equal(told(3)?.status, 404);
   assert.equal(told(29)?.status, 403);
@@ -61,7 +61,7 @@ async function echo(context: TestContext): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 }
 
-test('a body is JSON of at most two megabytes, or there is none', async (context) => {
+test('a body is optional, and must be JSON of at most 2 MiB', async (context) => {
   const url = await echo(context);
   const send = async (body?: string) => {
     const answer = await fetch(url, { method: 'POST', ...(body !== undefined && { body }) });
