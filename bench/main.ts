@@ -16,7 +16,7 @@ import { comparisonWithLast } from './run/last-record.ts';
 import { Progress } from './run/progress.ts';
 import { runRounds } from './run/rounds.ts';
 import { shortWarmUp } from './run/warm-up.ts';
-import type { Work } from './run/work.ts';
+import type { Workload } from './run/workload.ts';
 
 /** The workload scale for `--quick`, which shortens P1 to about ten seconds. */
 const quickScale = 0.15;
@@ -38,7 +38,7 @@ async function main(request: Request): Promise<number> {
   return 0;
 }
 
-async function run(request: Request, chosen: readonly Work[]): Promise<number> {
+async function run(request: Request, chosen: readonly Workload[]): Promise<number> {
   const progress = new Progress();
   if (chosen.length > 0) {
     installJava();
@@ -70,7 +70,7 @@ async function quick(request: Request): Promise<number> {
   return record.failures.length === 0 ? 0 : 1;
 }
 
-function quickWorks(progress: Progress): Work[] {
+function quickWorks(progress: Progress): Workload[] {
   try {
     installJava();
     return works.filter(({ name }) => name === 'produce-1kib');

@@ -94,8 +94,8 @@ for (const [name, run] of Object.entries(phases)) {
   await beginProbe(broker, { isProfiled, everyMs: 2 });
   await run();
   const { turns } = await endProbe(broker, join(values.profile ?? '', name));
-  const figures = [(performance.now() - beganMs) / 1_000, turns.longestMs, turns.longestGarbageMs];
-  console.log(`| ${name} | ${figures.map((figure) => figure.toFixed(1)).join(' | ')} |`);
+  const metrics = [(performance.now() - beganMs) / 1_000, turns.longestMs, turns.longestGarbageMs];
+  console.log(`| ${name} | ${metrics.map((metric) => metric.toFixed(1)).join(' | ')} |`);
   if (turns.longestMs > Number(values['limit-ms'])) process.exitCode = 1;
 }
 await Promise.all([source.close(), target.close()]);

@@ -39,7 +39,7 @@ const batchBytes = 128 * 1_024;
 /** How much the producer sends before it waits for acknowledgements. */
 const mibAtOnce = 16;
 /** The timeout for startup and for replication. Five JVMs start slowly on a busy machine. */
-const patienceMs = 600_000;
+const timeoutMs = 600_000;
 /**
  * The retention size per partition: more than one round's data, but small enough not to fill the disk. Both mirrors copy this
  * config to their targets.
@@ -90,7 +90,7 @@ async function write(source: BenchCluster, copy: Copy, amountMib: number): Promi
 /** Waits until the target has all records. The latest offset is the high watermark, so every in-sync replica has them too. */
 async function whenCopied({ topic, target, worker, written }: Copy): Promise<void> {
   const queries = Array.from({ length: partitions }, (_, partition) => ({ topic, partition, at: 'latest' as const }));
-  const deadlineMs = performance.now() + patienceMs;
+  const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
     worker?.expectAlive();
     const copied = (await listOffsets(await target.admin(), queries)).reduce((sum, { offset }) => sum + offset, 0);
@@ -126,7 +126,7 @@ async function measure(source: BenchCluster, copy: Copy): Promise<Cost> {
 }
 
 /** Starts both mirrors and waits until each has replicated its first records. */
-async function startCopies([source, ofJackdaw, ofKafka]: Clusters, libraries: string): Promise<readonly [Copy, Copy]> {
+async function startCopies([source, jackdawCluster, kafkaCluster]: Clusters, libraries: string): Promise<readonly [Copy, Copy]> {
   const [ownTopic, peerTopic] = ['to-jackdaw', 'to-kafka'];
   await source.createTopics(
     [ownTopic, peerTopic].map((name) => ({ name, partitions, replicationFactor: 1, configs: topicConfigs })),
@@ -134,17 +134,17 @@ async function startCopies([source, ofJackdaw, ofKafka]: Clusters, libraries: st
   const worker = startMirrorMaker({
     libraries,
     source: source.bootstrap,
-    target: ofKafka.bootstrap,
+    target: kafkaCluster.bootstrap,
     topic: peerTopic,
     batchBytes,
   });
   const definition = Object.entries({ 'bootstrap.servers': source.bootstrap, topics: ownTopic });
   const changes = definition.map(([key, value]) => ({ key, value, operation: 'set' as const }));
-  const { error } = await alterConfigs(await ofJackdaw.admin(), { type: 'mirror', name: 'bench' }, changes);
+  const { error } = await alterConfigs(await jackdawCluster.admin(), { type: 'mirror', name: 'bench' }, changes);
   if (error !== undefined) throw error;
   const copies = [
-    { topic: ownTopic, target: ofJackdaw, worker: null, written: 0 },
-    { topic: peerTopic, target: ofKafka, worker, written: 0 },
+    { topic: ownTopic, target: jackdawCluster, worker: null, written: 0 },
+    { topic: peerTopic, target: kafkaCluster, worker, written: 0 },
   ] as const;
   for (const copy of copies) {
     await write(source, copy, 1);
@@ -200,7 +200,7 @@ async function main(): Promise<number> {
   const libraries = await installMirrorMaker();
   console.log(`cores that are busy before the start: ${(await busyCores(500)).toFixed(1)}`);
   const start = (side: Side, nodes: number): Promise<BenchCluster> =>
-    BenchCluster.start({ ...side, startTimeoutMs: patienceMs }, { nodes, settings, hasProbe: false });
+    BenchCluster.start({ ...side, startTimeoutMs: timeoutMs }, { nodes, settings, hasProbe: false });
   const clusters = await Promise.all([start(kafka, 1), start(jackdaw, 3), start(kafka, 3)]);
   const [source] = clusters;
   const [own, peer] = await startCopies(clusters, libraries);

@@ -15,21 +15,21 @@ import { fileURLToPath } from 'node:url';
 import { installNodeRsCrc32c } from '@jackdaw/broker/codecs';
 import { crc32c } from '@jackdaw/protocol';
 
-const answerBytes = 1 << 20;
-const fileAnswers = 512;
-const answers = 4_096;
+const responseBytes = 1 << 20;
+const responsesPerFile = 512;
+const responseCount = 4_096;
 const ways = ['from memory', 'from a file', 'from a file, with its CRC checked'] as const;
 
 const [readerPort] = process.argv.slice(2);
 if (readerPort === undefined) await measureAll();
-else askForAll(Number(readerPort));
+else runClient(Number(readerPort));
 
 async function measureAll(): Promise<void> {
   installNodeRsCrc32c();
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-floor-'));
   try {
     const path = join(directory, 'segment');
-    writeFileSync(path, Buffer.alloc(fileAnswers * answerBytes, 'x'), { flush: true });
+    writeFileSync(path, Buffer.alloc(responsesPerFile * responseBytes, 'x'), { flush: true });
     for (const way of ways) console.log(`${way}: ${(await cpuSecondsPerGb(path, way)).toFixed(2)} CPU-seconds for each GB`);
   } finally {
     rmSync(directory, { recursive: true });
@@ -38,15 +38,15 @@ async function measureAll(): Promise<void> {
 
 async function cpuSecondsPerGb(path: string, way: (typeof ways)[number]): Promise<number> {
   const file = await open(path);
-  const bytes = Buffer.alloc(answerBytes);
+  const bytes = Buffer.alloc(responseBytes);
   let served = 0;
-  const nextAnswer = async (): Promise<Buffer> => {
-    if (way !== 'from memory') await file.read(bytes, 0, answerBytes, (served++ % fileAnswers) * answerBytes);
+  const nextResponse = async (): Promise<Buffer> => {
+    if (way !== 'from memory') await file.read(bytes, 0, responseBytes, (served++ % responsesPerFile) * responseBytes);
     if (way === 'from a file, with its CRC checked') crc32c(bytes);
     return bytes;
   };
   const server = createServer({ noDelay: true }, (socket) => {
-    socket.on('data', () => void nextAnswer().then((answer) => socket.write(answer)));
+    socket.on('data', () => void nextResponse().then((response) => socket.write(response)));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const before = process.cpuUsage();
@@ -54,17 +54,17 @@ async function cpuSecondsPerGb(path: string, way: (typeof ways)[number]): Promis
   const { user, system } = process.cpuUsage(before);
   server.close();
   await file.close();
-  return (user + system) / 1e6 / ((answers * answerBytes) / 1e9);
+  return (user + system) / 1e6 / ((responseCount * responseBytes) / 1e9);
 }
 
-function askForAll(port: number): void {
+function runClient(port: number): void {
   let receivedBytes = 0;
   const callback = (sizeBytes: number): boolean => {
     receivedBytes += sizeBytes;
-    if (receivedBytes === answers * answerBytes) socket.end();
-    else if (receivedBytes % answerBytes === 0) socket.write('?');
+    if (receivedBytes === responseCount * responseBytes) socket.end();
+    else if (receivedBytes % responseBytes === 0) socket.write('?');
     return true;
   };
-  const socket = connect({ host: '127.0.0.1', port, noDelay: true, onread: { buffer: Buffer.alloc(answerBytes), callback } });
+  const socket = connect({ host: '127.0.0.1', port, noDelay: true, onread: { buffer: Buffer.alloc(responseBytes), callback } });
   socket.write('?');
 }

@@ -17,7 +17,7 @@ import { Cluster, createTopics, Producer } from '@jackdaw/client';
 import { freePorts } from '@jackdaw/testing';
 import { BrokerProcess } from './cluster/broker-process.ts';
 import { jackdaw } from './cluster/jackdaw.ts';
-import { makeDirectory } from './cluster/leftovers.ts';
+import { makeDirectory } from './cluster/cleanup.ts';
 import type { NodePlan } from './cluster/side.ts';
 import { busyCores, cpuSeconds, expectProc, memoryMb } from './measure/proc.ts';
 import { BenchError, messageOf } from './run/bench-error.ts';
@@ -42,7 +42,7 @@ const schemas = Number(values.schemas);
 const versionsOfSubject = 10;
 const topic = '_schemas';
 const deadlineMs = 300_000;
-const pauseMs = 20;
+const retryBackoffMs = 20;
 const directory = makeDirectory();
 const ports = await freePorts(12);
 const nodes = [0, 1, 2].map((i): NodePlan => {
@@ -75,13 +75,16 @@ function schemaText(n: number): string {
   return `{"type":"record","name":"Order","namespace":"com.example.shop","fields":[${fields.join(',')}]}`;
 }
 
-async function ask(port: number, path: string, body?: unknown): Promise<string> {
+async function sendRequest(port: number, path: string, body?: unknown): Promise<string> {
   const method = body === undefined ? 'GET' : 'POST';
   const headers = { 'content-type': 'application/json' };
   return await new Promise((resolve, reject) => {
     const sent = request({ host: '127.0.0.1', port, path, method, headers, agent }, (response) => {
       const { statusCode } = response;
-      text(response).then((said) => (statusCode === 200 ? resolve(said) : reject(new BenchError(`${path}: ${said}`))), reject);
+      text(response).then(
+        (responseBody) => (statusCode === 200 ? resolve(responseBody) : reject(new BenchError(`${path}: ${responseBody}`))),
+        reject,
+      );
     });
     sent.on('error', reject).end(JSON.stringify(body));
   });
@@ -98,7 +101,7 @@ async function until<Result>(what: string, attempt: () => Promise<Result>): Prom
       failedAttempts++;
       if (performance.now() > deadline) throw new BenchError(`${what}: not within ${deadlineMs} ms (${messageOf(error)})`);
     }
-    await sleep(pauseMs);
+    await sleep(retryBackoffMs);
   }
 }
 
@@ -121,7 +124,7 @@ async function start({ hasRegistry }: { readonly hasRegistry: boolean }): Promis
   });
   const beganMs = performance.now();
   for (const broker of brokers) broker.start();
-  for (const { nodeId, adminPort } of nodes) await until(`broker ${nodeId}`, () => ask(adminPort ?? 0, '/health/ready'));
+  for (const { nodeId, adminPort } of nodes) await until(`broker ${nodeId}`, () => sendRequest(adminPort ?? 0, '/health/ready'));
   return beganMs;
 }
 
@@ -146,11 +149,13 @@ async function fill(): Promise<void> {
 }
 
 /** Waits until every broker's registry serves the last record of the topic. */
-async function whenAnswering(): Promise<void> {
+async function whenRegistriesReady(): Promise<void> {
   const { subject, id, schema } = versionAt(records - 1);
   const path = `/subjects/${subject}/versions/latest`;
   for (const { nodeId } of nodes) {
-    const found = JSON.parse(await until(`the registry of broker ${nodeId}`, () => ask(registryPortOf(nodeId), path))) as Version;
+    const found = JSON.parse(
+      await until(`the registry of broker ${nodeId}`, () => sendRequest(registryPortOf(nodeId), path)),
+    ) as Version;
     if (found.id !== id || found.schema !== schema) throw new BenchError(`broker ${nodeId} has another ${path}`);
   }
 }
@@ -165,8 +170,8 @@ async function register({ first, count, callers }: Record<'first' | 'count' | 'c
       const path = `/subjects/${versionAt(n % records).subject}/versions`;
       const port = registryPortOf((caller % nodes.length) + 1);
       // Retry as real clients do, because the leader may change on a busy machine.
-      const answer = await until(path, () => ask(port, path, { schema: schemaText(n) }));
-      const { id } = JSON.parse(answer) as Version;
+      const response = await until(path, () => sendRequest(port, path, { schema: schemaText(n) }));
+      const { id } = JSON.parse(response) as Version;
       if (id >= first) ids.add(id);
     }
   };
@@ -203,7 +208,7 @@ try {
   await fill();
   printStart('without a registry: ready', await start({ hasRegistry: false }));
   const beganMs = await start({ hasRegistry: true });
-  await whenAnswering();
+  await whenRegistriesReady();
   printStart('with a registry: all three answer', beganMs);
   const count = Number(values.registrations);
   await measureRegistrations({ first: schemas + 1, count, callers: Number(values.callers) });

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Cluster, Consumer, createTopics, Producer } from '@jackdaw/client';
 import { jackdawProgram } from './cluster/jackdaw.ts';
-import { adopt, keepDirectory, makeDirectory } from './cluster/leftovers.ts';
+import { adopt, keepDirectory, makeDirectory } from './cluster/cleanup.ts';
 import { freePorts } from '@jackdaw/testing';
 
 const { values } = parseArgs({
@@ -116,13 +116,13 @@ async function whenInEveryIsr(cluster: Cluster, broker: number): Promise<void> {
 
 async function cycle(cluster: Cluster): Promise<Map<string, number>> {
   await produce(cluster, 2);
-  const figures = new Map<string, number>();
+  const timings = new Map<string, number>();
   await kill(1);
   const began = performance.now();
-  const note = (what: string): unknown => figures.set(what, Math.round(performance.now() - began));
+  const recordTime = (what: string): unknown => timings.set(what, Math.round(performance.now() - began));
   start(1);
   await whenReady(1);
-  note('ready');
+  recordTime('ready');
   if (brokers === 1) {
     const again = await connect();
     await until('a record', async () => {
@@ -130,17 +130,17 @@ async function cycle(cluster: Cluster): Promise<Map<string, number>> {
       await producer.send({ topic, partition: partitions - 1, value: 'first' });
       await producer.close();
     });
-    note('first record produced');
+    recordTime('first record produced');
     await until('reading', () => readOne(again));
-    note('first record read');
+    recordTime('first record read');
     await produce(again, 1);
-    note('all partitions produced to');
+    recordTime('all partitions produced to');
     await again.close();
   } else {
     await whenInEveryIsr(cluster, 1);
-    note('in every ISR');
+    recordTime('in every ISR');
   }
-  return figures;
+  return timings;
 }
 
 try {
@@ -153,8 +153,8 @@ try {
   await produce(cluster, Math.ceil((Number(values.mib) * 2 ** 20) / valueBytes / partitions));
   console.log(`${values.mib} MiB in ${partitions} partitions on each of ${brokers}: ${Math.round(performance.now() - began)} ms`);
   for (let i = 1; i <= Number(values.cycles); i++) {
-    const figures = await cycle(cluster);
-    console.log(`cycle ${i}: ${[...figures].map(([what, ms]) => `${what} ${ms} ms`).join(', ')}`);
+    const timings = await cycle(cluster);
+    console.log(`cycle ${i}: ${[...timings].map(([what, ms]) => `${what} ${ms} ms`).join(', ')}`);
   }
   await cluster.close();
 } finally {

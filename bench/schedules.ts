@@ -37,9 +37,9 @@ const seconds = countOf('seconds');
 const [topic, target, ordinary] = ['later', 'reminders', 'ordinary'];
 const targetPartitions = 6;
 const dayMs = 86_400_000;
-const patienceMs = 600_000;
+const timeoutMs = 600_000;
 /** Makes the leader run its retention check during every step. The default interval is five minutes. */
-const upkeep = 'log.retention.check.interval.ms=5000';
+const retentionCheckSetting = 'log.retention.check.interval.ms=5000';
 
 function countOf(name: 'pending' | 'due' | 'batch' | 'seconds'): number {
   const count = Number(values[name]);
@@ -54,8 +54,8 @@ expectProc();
 if (values.profile !== undefined) mkdirSync(values.profile, { recursive: true });
 const isProfiled = values.profile !== undefined;
 const cluster = await BenchCluster.start(
-  { ...jackdaw, startTimeoutMs: patienceMs },
-  { nodes: 3, settings: [upkeep], isProfiled },
+  { ...jackdaw, startTimeoutMs: timeoutMs },
+  { nodes: 3, settings: [retentionCheckSetting], isProfiled },
 );
 let expected = 0;
 
@@ -65,14 +65,14 @@ async function step(name: string, work: () => Promise<string>): Promise<void> {
   const pids = children.flatMap(({ pid }) => pid ?? []);
   await Promise.all(children.map((child) => beginProbe(child, { everyMs: 2, isProfiled })));
   const before = cpuSeconds(pids);
-  const said = await work();
+  const summary = await work();
   const after = cpuSeconds(pids);
   const profile = join(values.profile ?? '', name.replaceAll(/\W+/g, '-'));
   const reports = await Promise.all(children.map((child, index) => endProbe(child, `${profile}-${index + 1}`)));
   const cpu = after.user + after.system - before.user - before.system;
   const turnMs = Math.max(...reports.map(({ turns }) => turns.longestMs));
   const garbageMs = Math.max(...reports.map(({ turns }) => turns.longestGarbageMs));
-  console.log(`${name}: ${said}`);
+  console.log(`${name}: ${summary}`);
   console.log(`    CPU ${cpu.toFixed(1)} s, longest turn ${shown(turnMs)} ms, longest collection ${shown(garbageMs)} ms`);
 }
 
@@ -108,13 +108,13 @@ async function writePending(): Promise<string> {
 async function whenDelivered(count: number): Promise<void> {
   expected += count;
   const ends = Array.from({ length: targetPartitions }, (_, partition) => ({ topic: target, partition, at: 'latest' as const }));
-  for (const deadlineMs = performance.now() + patienceMs; performance.now() < deadlineMs; await sleep(20)) {
+  for (const deadlineMs = performance.now() + timeoutMs; performance.now() < deadlineMs; await sleep(20)) {
     for (const broker of cluster.brokers) broker.expectAlive();
     const delivered = (await listOffsets(await cluster.admin(), ends)).reduce((sum, { offset }) => sum + offset, 0);
     if (delivered > expected) throw new BenchError(`${delivered} records were delivered, and ${expected} were due`);
     if (delivered === expected) return;
   }
-  throw new BenchError(`${expected} records were not delivered within ${patienceMs} ms`);
+  throw new BenchError(`${expected} records were not delivered within ${timeoutMs} ms`);
 }
 
 /** Writes records with due times in the last `spreadMs`, and waits until they are delivered. */

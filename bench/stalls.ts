@@ -37,13 +37,13 @@ const topicCount = Number(values.topics ?? (values.quick ? 1_000 : 10_000));
 const brokers = Number(values.brokers);
 const rounds = Number(values.rounds ?? (values.quick ? 1 : 3));
 const limitMs = Number(values['limit-ms'] ?? (values.quick ? 100 : 20));
-const words = values.only.split(',').filter((word) => word !== '');
-const chosen = operations.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)));
+const filters = values.only.split(',').filter((filter) => filter !== '');
+const chosen = operations.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
 const groupsAtOnce = 50;
 /** How long to keep measuring after an operation, to include the background work that it triggers. */
 const settleMs = 500;
 /** The event-loop sampling interval. A turn's duration can be overestimated by this much. */
-const lookMs = 2;
+const sampleIntervalMs = 2;
 
 interface Longest {
   readonly turnMs: number;
@@ -95,7 +95,7 @@ async function measure(stage: Stage, operation: Operation, round: number): Promi
   const watched = stage.cluster.brokers.slice(0, operation.withoutLast === true ? -1 : undefined);
   const children = watched.flatMap(({ nodeId, probed }) => (probed === undefined ? [] : [{ nodeId, child: probed }]));
   await Promise.all(
-    children.map(({ child }) => beginProbe(child, { isProfiled: values.profile !== undefined, everyMs: lookMs })),
+    children.map(({ child }) => beginProbe(child, { isProfiled: values.profile !== undefined, everyMs: sampleIntervalMs })),
   );
   await operation.run(stage);
   await pause(settleMs);

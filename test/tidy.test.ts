@@ -68,7 +68,7 @@ test('each package.json declares exactly the dependencies that it uses, with exa
 
 test('no file is unused', () => expectNone(graph.deadFiles(sourceFiles, textFiles)));
 
-test('no test is marked only or todo', () => expectNone(sourceFiles.flatMap(rules.lonelyTests)));
+test('no test is marked only or todo', () => expectNone(sourceFiles.flatMap(rules.focusedTests)));
 
 test('no marker of unfinished work is left in place of an issue number', () => expectNone(textFiles.flatMap(rules.unfinished)));
 

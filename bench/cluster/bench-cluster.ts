@@ -11,7 +11,7 @@ import { BenchError, messageOf } from '../run/bench-error.ts';
 import { BrokerProcess } from './broker-process.ts';
 import { cpuSeconds } from '../measure/proc.ts';
 import { makeEncryption, type Encryption } from './encryption.ts';
-import { makeDirectory, removeDirectory } from './leftovers.ts';
+import { makeDirectory, removeDirectory } from './cleanup.ts';
 import { freePorts } from '@jackdaw/testing';
 import type { ClusterPlan, NodePlan, Side } from './side.ts';
 
@@ -30,9 +30,9 @@ export interface ClusterShape {
   readonly hasConsole?: boolean;
 }
 
-const pauseMs = 10;
+const pollIntervalMs = 10;
 /** The polling interval during startup. A measured startup time can be too high by this much. */
-const servingPauseMs = 2;
+const startupPollIntervalMs = 2;
 const stopTimeoutMs = 60_000;
 
 export class BenchCluster {
@@ -138,7 +138,7 @@ export class BenchCluster {
   async whenMetadata(
     topics: readonly string[],
     what: string,
-    isWanted: (metadata: ClusterMetadata) => boolean,
+    predicate: (metadata: ClusterMetadata) => boolean,
   ): Promise<ClusterMetadata> {
     const deadline = performance.now() + this.side.startTimeoutMs;
     const admin = await this.admin();
@@ -147,12 +147,12 @@ export class BenchCluster {
       for (const broker of this.brokers) if (!this.#killed.has(broker)) broker.expectAlive();
       try {
         const metadata = await admin.fetchMetadata(topics);
-        if (isWanted(metadata)) return metadata;
+        if (predicate(metadata)) return metadata;
         last = 'not yet';
       } catch (error) {
         last = messageOf(error);
       }
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
     }
     throw new BenchError(`${this.side.title}: ${what}: not within ${this.side.startTimeoutMs} ms (${last})`);
   }
@@ -185,11 +185,11 @@ export class BenchCluster {
   /** Sends the signal to all brokers. Any broker that has not exited within the timeout is killed with SIGKILL. */
   async stopAll(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     await this.#closeAdmin();
-    const patience = setTimeout(() => {
+    const killTimer = setTimeout(() => {
       for (const broker of this.brokers) void broker.stop('SIGKILL');
     }, stopTimeoutMs);
     await Promise.all(this.brokers.map((broker) => broker.stop(signal)));
-    clearTimeout(patience);
+    clearTimeout(killTimer);
   }
 
   async startAll(): Promise<void> {
@@ -260,7 +260,7 @@ async function whenServing({ brokers, bootstrap, encryption, timeoutMs }: Starti
     } catch (error) {
       last = messageOf(error);
     }
-    await new Promise((resolve) => setTimeout(resolve, servingPauseMs));
+    await new Promise((resolve) => setTimeout(resolve, startupPollIntervalMs));
   }
   throw new BenchError(`no cluster of ${brokers.length} at ${bootstrap} within ${timeoutMs} ms: ${last}`);
 }

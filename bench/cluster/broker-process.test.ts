@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { BrokerProcess } from './broker-process.ts';
-import { makeDirectory, removeDirectory } from './leftovers.ts';
+import { makeDirectory, removeDirectory } from './cleanup.ts';
 
 async function withProcess(program: string, check: (process: BrokerProcess, outputFile: string) => Promise<void>): Promise<void> {
   const directory = makeDirectory();

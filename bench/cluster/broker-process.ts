@@ -7,7 +7,7 @@ import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { BenchError } from '../run/bench-error.ts';
-import { adopt } from './leftovers.ts';
+import { adopt } from './cleanup.ts';
 
 export interface LaunchCommand {
   readonly file: string;
@@ -85,8 +85,8 @@ export class BrokerProcess {
   #onEnd(child: ChildProcess, reason: string): void {
     if (this.#child !== child) return;
     this.#child = undefined;
-    const said = readFileSync(this.#outputFile, 'utf8').slice(-outputTailBytes).trim();
-    this.#crash = new BenchError(`broker ${this.nodeId} ended by itself (${reason}); it said: ${said || 'nothing'}`);
+    const outputTail = readFileSync(this.#outputFile, 'utf8').slice(-outputTailBytes).trim();
+    this.#crash = new BenchError(`broker ${this.nodeId} ended by itself (${reason}); it said: ${outputTail || 'nothing'}`);
   }
 }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { installJava, kafkaVersion } from '../../test/peer/java.ts';
 import { kafkaBrokerArguments, kafkaFormatArguments, kafkaProperties } from '../../test/peer/kafka-node.ts';
 import { BenchError } from '../run/bench-error.ts';
-import { adopt } from './leftovers.ts';
+import { adopt } from './cleanup.ts';
 import { nodeSettings, type NodePlan, type Side } from './side.ts';
 
 export const kafka: Side = {
@@ -44,13 +44,13 @@ function propertiesFile({ directory }: NodePlan): string {
 function runFormat(args: readonly string[]): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = adopt(spawn('java', args, { stdio: ['ignore', 'pipe', 'pipe'] }));
-    let said = '';
-    child.stdout?.on('data', (chunk: Buffer) => (said += chunk.toString()));
-    child.stderr?.on('data', (chunk: Buffer) => (said += chunk.toString()));
+    let output = '';
+    child.stdout?.on('data', (chunk: Buffer) => (output += chunk.toString()));
+    child.stderr?.on('data', (chunk: Buffer) => (output += chunk.toString()));
     child.on('error', reject);
     child.on('close', (code) => {
       if (code === 0) resolve();
-      else reject(new BenchError(`Kafka's storage tool ended with ${code}: ${said.trim().slice(-500)}`));
+      else reject(new BenchError(`Kafka's storage tool ended with ${code}: ${output.trim().slice(-500)}`));
     });
   });
 }

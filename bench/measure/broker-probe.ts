@@ -6,7 +6,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
-import type { ProbeAnswer, ProbeQuestion } from './probe-link.ts';
+import type { ProbeResponse, ProbeRequest } from './probe-link.ts';
 import { TurnRecorder, type LongTurn } from './turn-recorder.ts';
 
 const cpuSampleMicros = 500;
@@ -15,26 +15,26 @@ const heapSampleBytes = 64 * 1024;
 let turns: TurnRecorder | undefined;
 let session: Session | undefined;
 
-process.on('message', (question: ProbeQuestion) => {
-  answer(question).then(
-    (said) => process.send?.(said),
-    (error: unknown) => process.send?.({ id: question.id, error: String(error) }),
+process.on('message', (request: ProbeRequest) => {
+  handleRequest(request).then(
+    (response) => process.send?.(response),
+    (error: unknown) => process.send?.({ id: request.id, error: String(error) }),
   );
 });
 // The IPC channel must not keep the broker's process alive.
 process.channel?.unref();
 
-async function answer(question: ProbeQuestion): Promise<ProbeAnswer> {
-  if (question.ask === 'begin') {
-    if (question.isProfiled) await beginProfile();
-    turns = new TurnRecorder(question.everyMs);
-    return { id: question.id };
+async function handleRequest(request: ProbeRequest): Promise<ProbeResponse> {
+  if (request.ask === 'begin') {
+    if (request.isProfiled) await beginProfile();
+    turns = new TurnRecorder(request.everyMs);
+    return { id: request.id };
   }
   const report = await turns?.end();
   if (report === undefined) throw new Error('nothing was begun');
-  const profiles = session === undefined ? [] : await endProfile(session, question.profileName, report.longest);
+  const profiles = session === undefined ? [] : await endProfile(session, request.profileName, report.longest);
   const { heapUsed, external, arrayBuffers } = process.memoryUsage();
-  return { id: question.id, report: { turns: report, heap: { heapUsed, external, arrayBuffers }, profiles } };
+  return { id: request.id, report: { turns: report, heap: { heapUsed, external, arrayBuffers }, profiles } };
 }
 
 async function beginProfile(): Promise<void> {

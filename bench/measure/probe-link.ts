@@ -9,7 +9,7 @@ import type { TurnReport } from './turn-recorder.ts';
 
 export const probeFile = fileURLToPath(new URL('./broker-probe.js', import.meta.url));
 
-export type ProbeQuestion =
+export type ProbeRequest =
   | { readonly id: number; readonly ask: 'begin'; readonly isProfiled: boolean; readonly everyMs: number }
   /** `profileName` is the path for the profile files, without an extension. */
   | { readonly id: number; readonly ask: 'end'; readonly profileName: string };
@@ -22,27 +22,27 @@ export interface ProbeReport {
   readonly profiles: readonly string[];
 }
 
-export interface ProbeAnswer {
+export interface ProbeResponse {
   readonly id: number;
   readonly report?: ProbeReport;
   readonly error?: string;
 }
 
-const answerTimeoutMs = 60_000;
+const responseTimeoutMs = 60_000;
 let nextId = 1;
 
 /** Starts a measurement in the broker. `everyMs` is the event-loop sampling interval. */
 export async function beginProbe(child: ChildProcess, { isProfiled = false, everyMs = 10 } = {}): Promise<void> {
-  await ask(child, { id: nextId++, ask: 'begin', isProfiled, everyMs });
+  await sendRequest(child, { id: nextId++, ask: 'begin', isProfiled, everyMs });
 }
 
 export async function endProbe(child: ChildProcess, profileName: string): Promise<ProbeReport> {
-  const { report } = await ask(child, { id: nextId++, ask: 'end', profileName });
+  const { report } = await sendRequest(child, { id: nextId++, ask: 'end', profileName });
   if (report === undefined) throw new BenchError('a probe has not reported');
   return report;
 }
 
-function ask(child: ChildProcess, question: ProbeQuestion): Promise<ProbeAnswer> {
+function sendRequest(child: ChildProcess, request: ProbeRequest): Promise<ProbeResponse> {
   return new Promise((resolve, reject) => {
     const settle = (): void => {
       clearTimeout(timer);
@@ -53,18 +53,18 @@ function ask(child: ChildProcess, question: ProbeQuestion): Promise<ProbeAnswer>
       settle();
       reject(new BenchError('a broker ended while it was measured'));
     };
-    const onMessage = (answer: ProbeAnswer): void => {
-      if (answer.id !== question.id) return;
+    const onMessage = (response: ProbeResponse): void => {
+      if (response.id !== request.id) return;
       settle();
-      if (answer.error === undefined) resolve(answer);
-      else reject(new BenchError(`the probe in a broker: ${answer.error}`));
+      if (response.error === undefined) resolve(response);
+      else reject(new BenchError(`the probe in a broker: ${response.error}`));
     };
     const timer = setTimeout(() => {
       settle();
-      reject(new BenchError(`the probe in a broker has not answered within ${answerTimeoutMs} ms`));
-    }, answerTimeoutMs);
+      reject(new BenchError(`the probe in a broker has not answered within ${responseTimeoutMs} ms`));
+    }, responseTimeoutMs);
     child.on('message', onMessage);
     child.on('exit', onExit);
-    child.send(question);
+    child.send(request);
   });
 }

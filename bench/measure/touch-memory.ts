@@ -9,7 +9,7 @@ import { freemem } from 'node:os';
 
 /** The fraction of free memory to touch. The rest is headroom against swapping and the OOM killer. */
 const share = 0.6;
-const mostMib = 6 * 1024;
+const maxMib = 6 * 1024;
 const chunkMib = 256;
 
 const program = `
@@ -20,7 +20,7 @@ const program = `
 /** Touches the free memory and returns the elapsed seconds. */
 export async function touchFreeMemory(): Promise<number> {
   const allowedMib = Math.min(freemem(), process.constrainedMemory() || Infinity) / 2 ** 20;
-  const chunks = Math.floor(Math.min(allowedMib * share, mostMib) / chunkMib);
+  const chunks = Math.floor(Math.min(allowedMib * share, maxMib) / chunkMib);
   const began = performance.now();
   const child = spawn(process.execPath, ['--eval', program, String(chunks)], { stdio: 'ignore' });
   // Ignore failures: a child that ran out of memory has still touched what it could allocate.

@@ -21,7 +21,7 @@ export interface TurnReport {
   readonly garbageMs: number;
 }
 
-interface Look {
+interface Sample {
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly cpuMs: number;
@@ -44,14 +44,14 @@ const settleMs = 30;
 /** The number of longest turns to include in the report. */
 const maxLongest = 20;
 /** Samples with less CPU time than this are discarded. */
-const leastCpuMs = 4;
+const minCpuMs = 4;
 
 export class TurnRecorder {
   readonly #everyMs: number;
   readonly #statistics = openSync('/proc/thread-self/schedstat', 'r');
   readonly #text = Buffer.alloc(64);
   readonly #lateMs: number[] = [];
-  readonly #looks: Look[] = [];
+  readonly #samples: Sample[] = [];
   readonly #collections: Collection[] = [];
   readonly #observer: PerformanceObserver;
   readonly #timer: NodeJS.Timeout;
@@ -68,19 +68,19 @@ export class TurnRecorder {
     this.#observer.observe({ entryTypes: ['gc'] });
     this.#lastMs = performance.now();
     this.#lastCpuMs = this.#cpuMs();
-    this.#timer = setInterval(() => this.#look(), everyMs);
+    this.#timer = setInterval(() => this.#takeSample(), everyMs);
     this.#timer.unref();
   }
 
   async end(): Promise<TurnReport> {
-    this.#look();
+    this.#takeSample();
     clearInterval(this.#timer);
     await new Promise((resolve) => setTimeout(resolve, settleMs));
     this.#observer.disconnect();
     closeSync(this.#statistics);
     const late = Float64Array.from(this.#lateMs).toSorted();
     const at = (share: number): number => late[Math.min(late.length - 1, Math.floor(share * late.length))] ?? 0;
-    const turns = this.#looks.map((look) => this.#withoutGarbage(look));
+    const turns = this.#samples.map((sample) => this.#withoutGarbage(sample));
     return {
       lateness: { maxMs: at(1), p99Ms: at(0.99), p50Ms: at(0.5) },
       longestMs: turns.reduce((most, { computingMs }) => Math.max(most, computingMs), 0),
@@ -90,18 +90,18 @@ export class TurnRecorder {
     };
   }
 
-  #look(): void {
+  #takeSample(): void {
     const nowMs = performance.now();
     const cpuMs = this.#cpuMs();
     this.#lateMs.push(Math.max(0, nowMs - this.#lastMs - this.#everyMs));
-    const look = { sinceMs: this.#lastMs, untilMs: nowMs, cpuMs: cpuMs - this.#lastCpuMs };
-    if (look.cpuMs >= leastCpuMs) this.#looks.push(look);
+    const sample = { sinceMs: this.#lastMs, untilMs: nowMs, cpuMs: cpuMs - this.#lastCpuMs };
+    if (sample.cpuMs >= minCpuMs) this.#samples.push(sample);
     this.#lastMs = nowMs;
     this.#lastCpuMs = cpuMs;
   }
 
   /** Splits a sample's CPU time into GC and other work. Assumes that both were preempted to the same degree. */
-  #withoutGarbage({ sinceMs, untilMs, cpuMs }: Look): LongTurn & { readonly garbageMs: number } {
+  #withoutGarbage({ sinceMs, untilMs, cpuMs }: Sample): LongTurn & { readonly garbageMs: number } {
     const collected = this.#collections.filter(({ startMs }) => startMs >= sinceMs && startMs < untilMs);
     const collectedMs = collected.reduce((sum, { durationMs }) => sum + durationMs, 0);
     const garbageMs = cpuMs * Math.min(1, collectedMs / (untilMs - sinceMs));

@@ -17,20 +17,20 @@ export function batchOf(count: number): Uint8Array {
 
 export function batchMicros(): Micro[] {
   const native = nativeCrc32c();
-  return [sum(1, native), sum(16, native), walk(), validate(native)];
+  return [checksum(1, native), checksum(16, native), walk(), validate(native)];
 }
 
-type Sum = (bytes: Uint8Array) => number;
+type Checksum = (bytes: Uint8Array) => number;
 
 /** Returns the native package's CRC function, as the baseline for the broker's wrapper. */
-function nativeCrc32c(): Sum {
+function nativeCrc32c(): Checksum {
   if (!installNodeRsCrc32c())
     throw new BenchError('@node-rs/crc32 has no binary for this platform, so there is no limit for CRC');
   const require = createRequire(new URL('../../../packages/broker/package.json', import.meta.url));
-  return (require('@node-rs/crc32') as { crc32c: Sum }).crc32c;
+  return (require('@node-rs/crc32') as { crc32c: Checksum }).crc32c;
 }
 
-function sum(kib: number, native: Sum): Micro {
+function checksum(kib: number, native: Checksum): Micro {
   const bytes = Buffer.alloc(kib << 10, 'jackdaw ');
   return {
     name: `CRC-32C of ${kib} KiB`,
@@ -65,15 +65,15 @@ function walk(): Micro {
   };
 }
 
-function validate(native: Sum): Micro {
+function validate(native: Checksum): Micro {
   const bytes = batchOf(120);
   const options: ValidateOptions = {
     ...{ maxMessageBytes: 1 << 20, timestampType: 'CreateTime', beforeMaxMs: Infinity, afterMaxMs: Infinity },
     ...{ nowMs: 1_700_000_000_000, compressionType: 'producer', isCompacted: false, codecs: nodeCodecs },
     ...{ maxDecompressedBytes: 100 << 20 },
   };
-  const refused = validateBatches(bytes, options).error;
-  if (refused !== null) throw new BenchError(`the batch to measure is refused: ${JSON.stringify(refused)}`);
+  const error = validateBatches(bytes, options).error;
+  if (error !== null) throw new BenchError(`the batch to measure is refused: ${JSON.stringify(error)}`);
   return {
     name: 'validate: a batch of 120 × 1 KiB',
     bytes: bytes.length,

@@ -5,7 +5,7 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { defaultLogConfig, LogFlusher, NodeFs, OpenSegments, PartitionLog, TailCacheBudget } from '@jackdaw/log';
 import type * as OffsetIndexModule from '../../packages/log/src/segment/offset-index.ts';
-import { makeDirectory, removeDirectory } from '../cluster/leftovers.ts';
+import { makeDirectory, removeDirectory } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
 import { batchOf } from './batches.ts';
 import { internal } from './internals.ts';
@@ -98,21 +98,21 @@ function indexLookups(): Micro {
     plain[i] = i * 10;
   }
   let turn = 0;
-  const wanted = (): number => (turn = (turn + 7_919) % (indexEntries * 10));
+  const targetOffset = (): number => (turn = (turn + 7_919) % (indexEntries * 10));
   return {
     name: `index: a lookup in ${indexEntries}`,
     limit: 'binary search in an Int32Array',
-    run: (calls) => repeat(calls, () => index.lookup(wanted())),
-    runLimit: (calls) => repeat(calls, () => floor(plain, wanted())),
+    run: (calls) => repeat(calls, () => index.lookup(targetOffset())),
+    runLimit: (calls) => repeat(calls, () => floor(plain, targetOffset())),
   };
 }
 
-function floor(values: Int32Array, wanted: number): number {
+function floor(values: Int32Array, targetOffset: number): number {
   let low = 0;
   let high = values.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((values[middle] as number) <= wanted) low = middle + 1;
+    if ((values[middle] as number) <= targetOffset) low = middle + 1;
     else high = middle;
   }
   return low - 1;

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { SideId } from '../cluster/side.ts';
-import type { FigureSpec } from '../run/work.ts';
+import type { MetricSpec } from '../run/workload.ts';
 import type { Machine } from './machine.ts';
 
 export interface SideInfo {
@@ -15,7 +15,7 @@ export interface SideInfo {
   readonly syncs: string;
 }
 
-export interface MeasuredFigure extends FigureSpec {
+export interface MeasuredFigure extends MetricSpec {
   /** One value per round, keyed by side. Sides that were not measured are absent. */
   readonly values: Partial<Record<SideId, readonly number[]>>;
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { summariseCpu, summariseHeap, type CpuProfile, type HeapProfile } from './profile-summary.ts';
 
-const places = {
+const frames = {
   log: { functionName: 'appendLeader', url: 'file:///somewhere/packages/log/dist/src/log-append.js', lineNumber: 9 },
   grpc: { functionName: 'write', url: 'file:///somewhere/node_modules/@grpc/grpc-js/build/src/call.js', lineNumber: 1 },
   native: { functionName: 'writeBuffer', url: '', lineNumber: -1 },
@@ -11,7 +11,7 @@ const places = {
 const v8 = (functionName: string): CpuProfile['nodes'][number]['callFrame'] => ({ functionName, url: '', lineNumber: -1 });
 
 const profile: CpuProfile = {
-  nodes: [v8('(idle)'), v8('(garbage collector)'), places.log, places.grpc, places.native, v8('dispatch')].map(
+  nodes: [v8('(idle)'), v8('(garbage collector)'), frames.log, frames.grpc, frames.native, v8('dispatch')].map(
     (callFrame, i) => ({ id: i + 1, callFrame }),
   ),
   samples: [1, 2, 3, 3, 4, 5, 6],
@@ -44,8 +44,8 @@ test('allocations are attributed to the allocating function', () => {
       ...{ callFrame: v8('(root)'), selfSize: 0 },
       children: [
         {
-          ...{ callFrame: places.grpc, selfSize: 100 },
-          children: [{ callFrame: places.log, selfSize: 300, children: [] }],
+          ...{ callFrame: frames.grpc, selfSize: 100 },
+          children: [{ callFrame: frames.log, selfSize: 300, children: [] }],
         },
       ],
     },

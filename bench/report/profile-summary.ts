@@ -45,7 +45,7 @@ export interface ProfileSummary {
 }
 
 const shownFunctions = { cpu: 20, heap: 8 };
-const leastShown = 0.01;
+const minShownShare = 0.01;
 /** Frames to ignore: idle time, and the inspector's `dispatch`, which is the overhead of starting and stopping a profile. */
 const notBusy: ReadonlySet<string> = new Set(['(idle)', 'dispatch']);
 
@@ -58,9 +58,9 @@ export function profileSummaries(directory: string): string {
     const cpu = summariseCpu(read<CpuProfile>('.cpuprofile'));
     const heap = summariseHeap(read<HeapProfile>('.heapprofile'));
     texts.push(
-      `${window}, all nodes: busy ${(cpu.total / 1e6).toFixed(1)} s; ${placesOf(cpu)}`,
+      `${window}, all nodes: busy ${(cpu.total / 1e6).toFixed(1)} s; ${formatPackageShares(cpu)}`,
       ...linesOf(cpu, shownFunctions.cpu),
-      `${window}, all nodes: ${Math.round(heap.total / 2 ** 20)} MB of objects allocated; ${placesOf(heap)}`,
+      `${window}, all nodes: ${Math.round(heap.total / 2 ** 20)} MB of objects allocated; ${formatPackageShares(heap)}`,
       ...linesOf(heap, shownFunctions.heap),
     );
   }
@@ -68,7 +68,7 @@ export function profileSummaries(directory: string): string {
 }
 
 export function summariseCpu(profiles: readonly CpuProfile[]): ProfileSummary {
-  const spent = new Spending();
+  const spent = new CostTotals();
   for (const profile of profiles) {
     const frames = new Map(profile.nodes.map(({ id, callFrame }) => [id, callFrame]));
     for (const [i, id] of profile.samples.entries()) {
@@ -81,7 +81,7 @@ export function summariseCpu(profiles: readonly CpuProfile[]): ProfileSummary {
 }
 
 export function summariseHeap(profiles: readonly HeapProfile[]): ProfileSummary {
-  const spent = new Spending();
+  const spent = new CostTotals();
   const waiting = profiles.map(({ head }) => head);
   for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
     if (node.callFrame.url !== 'node:inspector') spent.add(node.callFrame, node.selfSize);
@@ -91,8 +91,8 @@ export function summariseHeap(profiles: readonly HeapProfile[]): ProfileSummary 
 }
 
 /** Accumulates CPU time or allocated bytes by package and by function. */
-class Spending {
-  readonly #places = new Map<string, number>();
+class CostTotals {
+  readonly #packages = new Map<string, number>();
   readonly #functions = new Map<string, number>();
   #total = 0;
 
@@ -100,14 +100,14 @@ class Spending {
     if (amount === 0) return;
     const where = `${frame.functionName || '(anonymous)'} ${fileOf(frame)}`.trim();
     this.#total += amount;
-    this.#places.set(placeOf(frame), (this.#places.get(placeOf(frame)) ?? 0) + amount);
+    this.#packages.set(packageOf(frame), (this.#packages.get(packageOf(frame)) ?? 0) + amount);
     this.#functions.set(where, (this.#functions.get(where) ?? 0) + amount);
   }
 
   summary(): ProfileSummary {
     const shares = (sums: ReadonlyMap<string, number>): Share[] =>
       [...sums].map(([name, amount]) => ({ name, share: amount / this.#total })).toSorted((a, b) => b.share - a.share);
-    return { total: this.#total, byPlace: shares(this.#places), byFunction: shares(this.#functions) };
+    return { total: this.#total, byPlace: shares(this.#packages), byFunction: shares(this.#functions) };
   }
 }
 
@@ -121,8 +121,8 @@ function byWindow(names: readonly string[]): Map<string, string[]> {
   return windows;
 }
 
-function placesOf({ byPlace }: ProfileSummary): string {
-  const shown = byPlace.filter(({ share }) => share >= leastShown);
+function formatPackageShares({ byPlace }: ProfileSummary): string {
+  const shown = byPlace.filter(({ share }) => share >= minShownShare);
   return shown.map(({ name, share }) => `${name} ${(share * 100).toFixed(0)} %`).join(', ');
 }
 
@@ -131,7 +131,7 @@ function linesOf({ byFunction }: ProfileSummary, count: number): string[] {
 }
 
 /** Returns the package that a function belongs to, or a category such as the garbage collector if it has none. */
-function placeOf({ functionName, url }: Frame): string {
+function packageOf({ functionName, url }: Frame): string {
   if (functionName.startsWith('(') && url === '') return functionName === '(program)' ? 'system calls and V8' : functionName;
   if (url === '') return 'native functions';
   if (url.startsWith('node:')) return 'node';

@@ -24,10 +24,10 @@ export interface Chart {
 const width = 640;
 const height = 360;
 const plot = { left: 62, right: 22, top: 44, bottom: 74 };
-const wantedTicks = 6;
+const targetTickCount = 6;
 
 /** Each series has a light colour, a dark colour and a dash pattern. The marker shapes differ too. */
-const looks = [
+const seriesStyles = [
   { light: '#0b62c4', dark: '#6cb2ff', dash: '' },
   { light: '#0a7d4f', dark: '#56d39b', dash: '7 4' },
   { light: '#b8500a', dark: '#ffab66', dash: '2 4' },
@@ -80,7 +80,7 @@ function scaleOf({ scale }: Axis, values: readonly number[], [from, to]: readonl
 /** Returns ticks from 0 up to at least the largest value, in steps of 1, 2 or 5 times a power of ten. */
 export function linearTicks(values: readonly number[]): number[] {
   const greatest = Math.max(0, ...values.filter(Number.isFinite)) || 1;
-  const rough = greatest / wantedTicks;
+  const rough = greatest / targetTickCount;
   const power = 10 ** Math.floor(Math.log10(rough));
   const step = ([1, 2, 5, 10].find((factor) => factor * power >= rough) ?? 10) * power;
   const count = Math.ceil(greatest / step - 1e-9);
@@ -120,13 +120,14 @@ function horizontalLine(y: number, text: string): string {
 }
 
 function line({ points }: Series, index: number, { x, y }: { x: Scale; y: Scale }): string {
-  const places = points.map((point) => [x.place(point.x), y.place(point.y)] as const);
-  const path = places.map(([px, py], i) => `${i === 0 ? 'M' : 'L'}${px} ${py}`).join(' ');
-  return `<path class="line s${index % looks.length}" d="${path}"/>${places.map((place) => marker(place, index)).join('')}`;
+  const positions = points.map((point) => [x.place(point.x), y.place(point.y)] as const);
+  const path = positions.map(([px, py], i) => `${i === 0 ? 'M' : 'L'}${px} ${py}`).join(' ');
+  const markers = positions.map((position) => marker(position, index)).join('');
+  return `<path class="line s${index % seriesStyles.length}" d="${path}"/>${markers}`;
 }
 
 function marker([x, y]: readonly [number, number], index: number): string {
-  const kind = index % looks.length;
+  const kind = index % seriesStyles.length;
   if (kind === 0) return `<circle class="mark m0" cx="${x}" cy="${y}" r="4"/>`;
   if (kind === 1) return `<rect class="mark m1" x="${x - 4}" y="${y - 4}" width="8" height="8"/>`;
   return `<path class="mark m2" d="M${x} ${y - 5} L${round(x + 5)} ${y + 4} L${round(x - 5)} ${y + 4} Z"/>`;
@@ -137,15 +138,15 @@ function legend({ name }: Series, index: number, count: number): string {
   const x = round(plot.left + step * index);
   const y = height - 16;
   return (
-    `<path class="line s${index % looks.length}" d="M${x} ${y} L${x + 30} ${y}"/>${marker([x + 15, y], index)}` +
+    `<path class="line s${index % seriesStyles.length}" d="M${x} ${y} L${x + 30} ${y}"/>${marker([x + 15, y], index)}` +
     `<text class="label" x="${x + 38}" y="${y + 4}">${escape(name)}</text>`
   );
 }
 
 function styles(): string {
   const colours = (shade: 'light' | 'dark'): string =>
-    looks.map((look, i) => `.s${i}{stroke:${look[shade]}}.m${i}{fill:${look[shade]}}`).join('');
-  const dashes = looks.map(({ dash }, i) => (dash === '' ? '' : `.s${i}{stroke-dasharray:${dash}}`)).join('');
+    seriesStyles.map((style, i) => `.s${i}{stroke:${style[shade]}}.m${i}{fill:${style[shade]}}`).join('');
+  const dashes = seriesStyles.map(({ dash }, i) => (dash === '' ? '' : `.s${i}{stroke-dasharray:${dash}}`)).join('');
   return (
     'text{font-family:system-ui,sans-serif;font-size:12px;fill:#24292f}.title{font-size:15px;font-weight:600}' +
     '.tick{font-size:11px;fill:#57606a}.grid{stroke:#8c959f;stroke-opacity:.3}.line{fill:none;stroke-width:2.2}' +

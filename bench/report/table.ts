@@ -1,7 +1,7 @@
 /**
  * Renders a run as a Markdown table, with a line for each metric and columns for the sides, ratios, goals and verdicts.
  */
-import type { Goal } from '../run/work.ts';
+import type { Goal } from '../run/workload.ts';
 import type { BenchRecord, MeasuredFigure, MicroResult, SideInfo } from './bench-record.ts';
 import { median, spread, summarise } from './statistics.ts';
 
@@ -74,13 +74,13 @@ export function ratio(figure: MeasuredFigure, side: SideInfo, peer: SideInfo): n
 export function isReached(figure: MeasuredFigure, side: SideInfo, peer: SideInfo | undefined): boolean | undefined {
   const own = figure.values[side.id] ?? [];
   if (figure.goal === undefined || figure.better === 'neither' || own.length === 0) return undefined;
-  const isAsGood = (is: number, wanted: number): boolean => (figure.better === 'more' ? is >= wanted : is <= wanted);
-  const wantedRatio = ratioGoal(figure.goal, side, peer);
+  const isAsGood = (is: number, target: number): boolean => (figure.better === 'more' ? is >= target : is <= target);
+  const targetRatio = ratioGoal(figure.goal, side, peer);
   const reachedRatio = peer === undefined ? undefined : ratio(figure, side, peer);
-  const answers: boolean[] = [];
-  if (figure.goal.value !== undefined) answers.push(isAsGood(median(own), figure.goal.value));
-  if (wantedRatio !== undefined && reachedRatio !== undefined) answers.push(isAsGood(reachedRatio, wantedRatio));
-  return answers.length === 0 ? undefined : answers.every(Boolean);
+  const results: boolean[] = [];
+  if (figure.goal.value !== undefined) results.push(isAsGood(median(own), figure.goal.value));
+  if (targetRatio !== undefined && reachedRatio !== undefined) results.push(isAsGood(reachedRatio, targetRatio));
+  return results.length === 0 ? undefined : results.every(Boolean);
 }
 
 function ratioGoal(goal: Goal, side: SideInfo, peer: SideInfo | undefined): number | undefined {
@@ -88,9 +88,9 @@ function ratioGoal(goal: Goal, side: SideInfo, peer: SideInfo | undefined): numb
 }
 
 function verdicts(figure: MeasuredFigure, pairs: readonly Pair[]): string {
-  const answers = pairs.map(({ side, peer }) => isReached(figure, side, peer));
-  if (answers.every((answer) => answer === undefined)) return '';
-  return answers.map((answer) => (answer === undefined ? '–' : answer ? 'yes' : 'no')).join(', ');
+  const results = pairs.map(({ side, peer }) => isReached(figure, side, peer));
+  if (results.every((result) => result === undefined)) return '';
+  return results.map((result) => (result === undefined ? '–' : result ? 'yes' : 'no')).join(', ');
 }
 
 export function goalText({ goal, better }: MeasuredFigure): string {

@@ -8,7 +8,7 @@ import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { cpuSeconds } from '../measure/proc.ts';
 import { median } from '../report/statistics.ts';
 import { BenchError } from '../run/bench-error.ts';
-import type { Work, WorkContext } from '../run/work.ts';
+import type { Workload, WorkloadContext } from '../run/workload.ts';
 import { openBrowser, shareOfCore, timeToShow, viewFirst } from '../tools/console-tab.ts';
 
 const topics = 10_000;
@@ -22,12 +22,12 @@ const settleMs = 10_000;
 const lingerMs = 18_000;
 const topicName = 'orders-0';
 const groupName = 'billing-0';
-const places = [
+const routes = [
   ...['topics', 'topics?sort=bytes&descending=1', 'topics?search=99', `topics/${topicName}`, `topics/${topicName}/partitions`],
   ...[`topics/${topicName}/configuration`, 'groups', `groups/${groupName}`, 'brokers', 'brokers/1', 'transactions', 'moves', ''],
 ];
 
-export const consolePages: Work = {
+export const consolePages: Workload = {
   name: 'console-pages',
   title: `the console in a browser, with ${topics} topics and ${groups} groups`,
   rows: ['console'],
@@ -67,11 +67,11 @@ export const consolePages: Work = {
       }
       const { page } = await openPage(browser, url);
       const times: number[] = [];
-      for (const place of places) {
-        context.progress(place);
+      for (const route of routes) {
+        context.progress(route);
         const shown: number[] = [];
         for (let round = 0; round < rounds; round++) {
-          shown.push(await timeToShow(page, place));
+          shown.push(await timeToShow(page, route));
           await timeToShow(page, 'access');
         }
         times.push(median(shown));
@@ -96,7 +96,7 @@ export const consolePages: Work = {
   },
 };
 
-async function fill(context: WorkContext, cluster: BenchCluster): Promise<void> {
+async function fill(context: WorkloadContext, cluster: BenchCluster): Promise<void> {
   context.progress(`${topics} topics`);
   const names = Array.from({ length: topics }, (_none, i) => `orders-${i}`);
   await cluster.createTopics(names.map((name) => ({ name, partitions: 1, replicationFactor: 1 })));

@@ -3,7 +3,7 @@
  * records the achieved throughput and acknowledgement latency at each step. The README's charts are drawn from this.
  */
 import { produce } from '../tools/kafka-tools.ts';
-import { everySide, type FigureSpec, type Work } from '../run/work.ts';
+import { everySide, type MetricSpec, type Workload } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic } from './topics.ts';
 
@@ -16,12 +16,12 @@ const keepsUp = 0.85;
 
 export const offeredMb = [1, 2, 5, 10, 20, 40, 80, 160, 320] as const;
 
-export const loadSweep: Work = {
+export const loadSweep: Workload = {
   name: 'load-sweep',
   title: 'producer-perf, 1 KiB records, at a rate that doubles until it is not reached',
   rows: ['load'],
   sides: everySide,
-  figures: offeredMb.flatMap((mb): FigureSpec[] => [
+  figures: offeredMb.flatMap((mb): MetricSpec[] => [
     { row: 'load', key: `load.${mb}.achieved`, label: `${mb} MB/s asked: reached`, unit: 'MB/s', better: 'neither' },
     { row: 'load', key: `load.${mb}.p50`, label: `${mb} MB/s asked: ack p50`, unit: 'ms', better: 'less' },
     { row: 'load', key: `load.${mb}.p99`, label: `${mb} MB/s asked: ack p99`, unit: 'ms', better: 'less' },

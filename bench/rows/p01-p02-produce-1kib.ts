@@ -2,7 +2,7 @@
  * P1 and P2: maximum throughput of producer-perf with 1 KiB records in 128 KiB batches, and the brokers' CPU time per GB.
  */
 import { produce } from '../tools/kafka-tools.ts';
-import { everySide, type Work } from '../run/work.ts';
+import { everySide, type Workload } from '../run/workload.ts';
 import { freshTopic } from './topics.ts';
 import { recordUsage, usageFigures } from './usage-figures.ts';
 
@@ -14,7 +14,7 @@ const records = 1_000_000;
 const warmupRecords = 100_000;
 const what = 'produce 1 KiB';
 
-export const produce1Kib: Work = {
+export const produce1Kib: Workload = {
   name: 'produce-1kib',
   title: 'producer-perf, 1 KiB records, linger 5 ms, batch 128 KiB, 6 partitions, acks=all',
   rows: ['P1', 'P2', 'P11'],

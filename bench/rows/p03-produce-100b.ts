@@ -2,7 +2,7 @@
  * P3: producer-perf with 100-byte records, where per-record overhead dominates.
  */
 import { produce } from '../tools/kafka-tools.ts';
-import { everySide, type Work } from '../run/work.ts';
+import { everySide, type Workload } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic } from './topics.ts';
 import { recordUsage, usageFigures } from './usage-figures.ts';
@@ -11,10 +11,10 @@ const recordBytes = 100;
 const records = 4_000_000;
 const warmupRecords = 400_000;
 /** A shorter run ends while JIT compilation is still using CPU: 1.6 million records gave 25% less throughput than 4 million. */
-const leastRecords = 2_500_000;
+const minRecords = 2_500_000;
 const what = 'produce 100 B';
 
-export const produce100B: Work = {
+export const produce100B: Workload = {
   name: 'produce-100b',
   title: 'producer-perf, 100 B records, linger 5 ms, batch 128 KiB, 6 partitions, acks=all',
   rows: ['P3'],
@@ -34,7 +34,7 @@ export const produce100B: Work = {
   async run(context) {
     const cluster = await context.shared();
     const topic = await freshTopic(cluster, { name: 'p3', partitions: 6 });
-    const count = context.scaled(records, leastRecords);
+    const count = context.scaled(records, minRecords);
     const load = { topic, records: count, recordBytes, properties: largeBatches };
     const { result, usage } = await context.measured(cluster, 'P3', () =>
       produce(cluster, { ...load, warmupRecords }, context.progress),

@@ -2,7 +2,7 @@
  * P4: producer-perf with one record per request, where per-request overhead dominates.
  */
 import { produce } from '../tools/kafka-tools.ts';
-import { everySide, type Work } from '../run/work.ts';
+import { everySide, type Workload } from '../run/workload.ts';
 import { freshTopic } from './topics.ts';
 import { recordUsage, usageFigures } from './usage-figures.ts';
 
@@ -10,7 +10,7 @@ const recordBytes = 100;
 const records = 80_000;
 const what = 'one record a request';
 
-export const singleRecords: Work = {
+export const singleRecords: Workload = {
   name: 'single-records',
   title: 'producer-perf, one record a request (batch.size=1, linger 0), 100 B, 6 partitions, acks=all',
   rows: ['P4'],

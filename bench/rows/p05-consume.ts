@@ -6,7 +6,7 @@ import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { median } from '../report/statistics.ts';
 import { consume, produce } from '../tools/kafka-tools.ts';
 import type { ConsumerSummary } from '../tools/perf-output.ts';
-import { shippedSides, type FigureSpec, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type MetricSpec, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic } from './topics.ts';
 import { recordUsage, usageFigures } from './usage-figures.ts';
@@ -14,7 +14,7 @@ import { recordUsage, usageFigures } from './usage-figures.ts';
 const recordBytes = 1024;
 const records = 1_000_000;
 
-export const consume1Kib: Work = {
+export const consume1Kib: Workload = {
   name: 'consume',
   title: 'consumer-perf, 1 KiB records, 6 partitions, just produced',
   rows: ['P5'],
@@ -27,7 +27,7 @@ export const consume1Kib: Work = {
   },
 };
 
-export const consumeAfterRestart: Work = {
+export const consumeAfterRestart: Workload = {
   name: 'consume-after-restart',
   title: 'the same, after a restart of the brokers',
   rows: ['P5'],
@@ -43,14 +43,14 @@ export const consumeAfterRestart: Work = {
   },
 };
 
-function figuresOf(prefix: string, what: string, cpuRatio: number): FigureSpec[] {
+function figuresOf(prefix: string, what: string, cpuRatio: number): MetricSpec[] {
   return [
     { row: 'P5', key: `${prefix}.mb`, label: what, unit: 'MB/s', better: 'more', goal: { ratio: 1 } },
     ...usageFigures({ row: 'P5', prefix, what, cpuGoal: { ratio: cpuRatio } }),
   ];
 }
 
-async function filledTopic(context: WorkContext, cluster: BenchCluster): Promise<string> {
+async function filledTopic(context: WorkloadContext, cluster: BenchCluster): Promise<string> {
   const topic = await freshTopic(cluster, { name: 'p5', partitions: 6 });
   context.progress('filling the topic');
   const load = { topic, records: context.scaled(records, 20_000), recordBytes, properties: largeBatches };
@@ -63,7 +63,7 @@ async function filledTopic(context: WorkContext, cluster: BenchCluster): Promise
  * compilation.
  */
 async function consumeAll(
-  context: WorkContext,
+  context: WorkloadContext,
   cluster: BenchCluster,
   { prefix, topic, times }: { prefix: string; topic: string; times: number },
 ): Promise<void> {

@@ -3,7 +3,7 @@
  * records/s.
  */
 import { endToEnd, produce } from '../tools/kafka-tools.ts';
-import { everySide, type Work } from '../run/work.ts';
+import { everySide, type Workload } from '../run/workload.ts';
 import { freshTopic } from './topics.ts';
 
 const recordBytes = 100;
@@ -11,9 +11,9 @@ const recordBytes = 100;
 const endToEndRecords = 10_000;
 const rate = 1_000;
 const steadySeconds = 20;
-const leastSteadySeconds = 10;
+const minSteadySeconds = 10;
 
-export const latency: Work = {
+export const latency: Workload = {
   name: 'latency',
   title: 'e2e-latency of 100 B records; producer-perf at 1,000 records/s',
   rows: ['P6'],
@@ -37,7 +37,7 @@ export const latency: Work = {
     context.record('e2e.p99', alone.p99Ms);
     context.record('e2e.p999', alone.p999Ms);
     const topic = await freshTopic(cluster, { name: 'p6-steady', partitions: 6 });
-    const seconds = Math.max(leastSteadySeconds, Math.round(steadySeconds * Math.min(1, context.scale)));
+    const seconds = Math.max(minSteadySeconds, Math.round(steadySeconds * Math.min(1, context.scale)));
     const warmupRecords = 2 * rate;
     const records = seconds * rate + warmupRecords;
     const { result, usage } = await context.measured(cluster, 'P6-steady', () =>

@@ -5,7 +5,7 @@
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { produce } from '../tools/kafka-tools.ts';
 import { producePaced } from '../tools/paced-producer.ts';
-import { shippedSides, type FigureSpec, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type MetricSpec, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic, newTopic, uniqueName } from './topics.ts';
 import { recordUsage, usageFigures } from './usage-figures.ts';
@@ -21,12 +21,12 @@ const kinds = [
   { prefix: 'partitions', what: '1 topic × 1,000' },
 ] as const;
 
-export const manyPartitions: Work = {
+export const manyPartitions: Workload = {
   name: 'many-partitions',
   title: '1,000 partitions × 3 replicas: idle, and with 1 KiB records at 20 MB/s',
   rows: ['P7', 'P11'],
   sides: shippedSides,
-  figures: kinds.flatMap(({ prefix, what }): FigureSpec[] => [
+  figures: kinds.flatMap(({ prefix, what }): MetricSpec[] => [
     { row: 'P7', key: `${prefix}.p50`, label: `${what}: ack p50 at 20 MB/s`, unit: 'ms', better: 'less' },
     {
       row: 'P7',
@@ -53,7 +53,7 @@ export const manyPartitions: Work = {
   },
 };
 
-async function manyTopics(context: WorkContext): Promise<void> {
+async function manyTopics(context: WorkloadContext): Promise<void> {
   const cluster = await context.own({ nodes: 3 });
   context.progress('creating 1,000 topics');
   const base = uniqueName('p7');
@@ -72,7 +72,7 @@ async function manyTopics(context: WorkContext): Promise<void> {
   await context.release(cluster);
 }
 
-async function oneTopic(context: WorkContext): Promise<void> {
+async function oneTopic(context: WorkloadContext): Promise<void> {
   const cluster = await context.own({ nodes: 3 });
   context.progress('creating 1,000 partitions');
   const topic = await freshTopic(cluster, { name: 'p7', partitions });
@@ -88,7 +88,7 @@ async function oneTopic(context: WorkContext): Promise<void> {
   await context.release(cluster);
 }
 
-async function idle(context: WorkContext, cluster: BenchCluster, prefix: string): Promise<void> {
+async function idle(context: WorkloadContext, cluster: BenchCluster, prefix: string): Promise<void> {
   context.progress('idle');
   // Partitions appear in the metadata before their replica directories have been created.
   await cluster.whenQuiet();
@@ -98,7 +98,7 @@ async function idle(context: WorkContext, cluster: BenchCluster, prefix: string)
   context.record(`${prefix}.idleMemory`, usage.residentMb);
 }
 
-function secondsOf({ scale }: WorkContext): number {
+function secondsOf({ scale }: WorkloadContext): number {
   return Math.max(4, Math.round(loadSeconds * Math.min(1, scale)));
 }
 

@@ -7,9 +7,9 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { adopt } from '../cluster/leftovers.ts';
+import { adopt } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
-import { shippedSides, type Goal, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type Goal, type Workload, type WorkloadContext } from '../run/workload.ts';
 
 const program = fileURLToPath(new URL('./p08-in-process.js', import.meta.url));
 const timeoutMs = 60_000;
@@ -23,7 +23,7 @@ const sizes = [
   { nodes: 3, what: '3 nodes', goal: { ratio: 0.1, value: 1 }, inProcess: { value: 0.5 } },
 ] as const satisfies readonly { nodes: number; what: string; goal: Goal; inProcess: Goal }[];
 
-export const startUp: Work = {
+export const startUp: Workload = {
   name: 'start',
   title: 'start from nothing until all brokers are in the metadata',
   rows: ['P8'],
@@ -54,7 +54,7 @@ export const startUp: Work = {
   },
 };
 
-async function inProcess(context: WorkContext, nodes: number): Promise<void> {
+async function inProcess(context: WorkloadContext, nodes: number): Promise<void> {
   const printed = await outputOf(String(nodes));
   const ms = Number(printed.trim());
   if (!Number.isFinite(ms)) throw new BenchError(`a cluster in one process has not started: ${printed.slice(-500)}`);

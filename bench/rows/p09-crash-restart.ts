@@ -4,7 +4,7 @@
  */
 import { Cluster, Producer } from '@jackdaw/client';
 import { produce } from '../tools/kafka-tools.ts';
-import { shippedSides, type Work } from '../run/work.ts';
+import { shippedSides, type Workload } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic } from './topics.ts';
 
@@ -12,7 +12,7 @@ const partitions = 1_000;
 const recordBytes = 1024;
 const records = 1_048_576;
 
-export const crashRestart: Work = {
+export const crashRestart: Workload = {
   name: 'crash-restart',
   title: 'SIGKILL of all three with 1,000 partitions × 3 and 1 GiB on each, until every partition is led again',
   rows: ['P9'],

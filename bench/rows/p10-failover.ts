@@ -9,7 +9,7 @@ import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { percentile } from '../report/statistics.ts';
 import { AckStream } from '../tools/ack-stream.ts';
 import { BenchError } from '../run/bench-error.ts';
-import { shippedSides, type Work } from '../run/work.ts';
+import { shippedSides, type Workload } from '../run/workload.ts';
 import { uniqueName } from './topics.ts';
 
 const cycles = 20;
@@ -19,7 +19,7 @@ const acksBefore = 200;
 const acksAfter = 300;
 const gapTimeoutMs = 120_000;
 
-export const failover: Work = {
+export const failover: Workload = {
   name: 'failover',
   title: 'SIGKILL of a leader and of the active controller under 200 records/s: longest gap between acknowledgements',
   rows: ['P10'],

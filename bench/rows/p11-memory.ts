@@ -4,13 +4,13 @@
  */
 import { memoryMb } from '../measure/proc.ts';
 import { IdleConnections } from '../tools/idle-connections.ts';
-import { shippedSides, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type Workload, type WorkloadContext } from '../run/workload.ts';
 
 const settleMs = 5_000;
 const idleSeconds = 10;
 const connections = 10_000;
 
-export const memory: Work = {
+export const memory: Workload = {
   name: 'memory',
   title: 'three idle nodes; 10,000 idle connections to one of them',
   rows: ['P11'],
@@ -37,7 +37,7 @@ export const memory: Work = {
   },
 };
 
-async function connect(context: WorkContext, to: { address: { host: string; port: number }; pid: number }): Promise<void> {
+async function connect(context: WorkloadContext, to: { address: { host: string; port: number }; pid: number }): Promise<void> {
   const before = memoryMb(to.pid).resident;
   const open = new IdleConnections();
   const count = Math.min(connections, context.scaled(connections, 2_000));

@@ -2,14 +2,14 @@
  * P12: consumer groups. Measures 100 members joining at once, and 50,000 offset commits. Both sides use Jackdaw's client.
  */
 import { commitMany, joinAtOnce } from '../tools/group-members.ts';
-import { shippedSides, type Work } from '../run/work.ts';
+import { shippedSides, type Workload } from '../run/workload.ts';
 import { freshTopic, uniqueName } from './topics.ts';
 
 const members = 100;
 const commits = 50_000;
 const committingGroups = 64;
 
-export const groups: Work = {
+export const groups: Workload = {
   name: 'groups',
   title: '100 members join a group at once; 50,000 commits by 64 groups with one in flight each',
   rows: ['P12'],

@@ -6,7 +6,7 @@
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { IdleConnections } from '../tools/idle-connections.ts';
 import { produce } from '../tools/kafka-tools.ts';
-import { shippedSides, type FigureSpec, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type MetricSpec, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic } from './topics.ts';
 
@@ -23,16 +23,16 @@ const axes = [
   { axis: 'connections', sizes: [1, 1_000] },
 ] as const;
 
-export const growth: Work = {
+export const growth: Workload = {
   name: 'growth',
   title: 'P1 with more and more partitions, segments, connections',
   rows: ['P13'],
   sides: shippedSides,
   figures: axes.flatMap(({ axis, sizes }) =>
-    sizes.flatMap((size, i): FigureSpec[] => {
+    sizes.flatMap((size, i): MetricSpec[] => {
       const rate = { key: `growth.${axis}.${size}`, label: `${size} ${axis}: produce 1 KiB`, unit: 'MB/s' };
       const step = { key: `growth.${axis}.${size}.step`, label: `${size} ${axis}: step`, unit: '×' };
-      const spec: FigureSpec = { row: 'P13', ...rate, better: 'more' };
+      const spec: MetricSpec = { row: 'P13', ...rate, better: 'more' };
       return i === 0 ? [spec] : [spec, { row: 'P13', ...step, better: 'less', goal: { value: worstStep } }];
     }),
   ),
@@ -53,10 +53,10 @@ export const growth: Work = {
 };
 
 const growTo = {
-  async partitions(context: WorkContext, cluster: BenchCluster, partitions: number): Promise<number> {
+  async partitions(context: WorkloadContext, cluster: BenchCluster, partitions: number): Promise<number> {
     return await rateOf(context, cluster, await freshTopic(cluster, { name: 'p13', partitions }));
   },
-  async segments(context: WorkContext, cluster: BenchCluster, segments: number): Promise<number> {
+  async segments(context: WorkloadContext, cluster: BenchCluster, segments: number): Promise<number> {
     const configs = { 'segment.bytes': String(smallestSegmentBytes) };
     const topic = await freshTopic(cluster, { name: 'p13', partitions: partitionsOfSegments, configs });
     const filling = Math.floor(((segments - 1) * partitionsOfSegments * smallestSegmentBytes) / recordBytes);
@@ -64,14 +64,14 @@ const growTo = {
     if (filling > 0) await produce(cluster, { ...load, records: filling }, context.progress);
     return await rateOf(context, cluster, topic);
   },
-  async connections(context: WorkContext, cluster: BenchCluster, count: number): Promise<number> {
+  async connections(context: WorkloadContext, cluster: BenchCluster, count: number): Promise<number> {
     const open = new IdleConnections();
     const addresses = cluster.bootstrap.split(',').map((address) => address.split(':') as [string, string]);
     try {
       for (const [host, port] of addresses) {
         await open.open({ host, port: Number(port) }, Math.ceil(count / addresses.length));
       }
-      open.askEverySecond();
+      open.startPeriodicRequests();
       return await rateOf(context, cluster, await freshTopic(cluster, { name: 'p13', partitions: 6 }));
     } finally {
       open.close();
@@ -79,12 +79,12 @@ const growTo = {
   },
 };
 
-async function warmUp(context: WorkContext, cluster: BenchCluster): Promise<Parameters<typeof produce>[1]> {
+async function warmUp(context: WorkloadContext, cluster: BenchCluster): Promise<Parameters<typeof produce>[1]> {
   const topic = await freshTopic(cluster, { name: 'p13-warm', partitions: 6 });
   return { topic, records: context.scaled(records, 20_000), recordBytes, properties: largeBatches };
 }
 
-async function rateOf(context: WorkContext, cluster: BenchCluster, topic: string): Promise<number> {
+async function rateOf(context: WorkloadContext, cluster: BenchCluster, topic: string): Promise<number> {
   const count = context.scaled(records, 20_000);
   const load = { topic, records: count, recordBytes, properties: largeBatches, warmupRecords: Math.floor(count / 5) };
   return (await produce(cluster, load, context.progress)).mbPerSecond;

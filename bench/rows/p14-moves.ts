@@ -6,7 +6,7 @@ import { alterReassignments, listReassignments, type Cluster, type Reassignment 
 import { produce } from '../tools/kafka-tools.ts';
 import { producePaced, type PacedLoad } from '../tools/paced-producer.ts';
 import { BenchError } from '../run/bench-error.ts';
-import { shippedSides, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic, newTopic, uniqueName } from './topics.ts';
 
@@ -17,9 +17,9 @@ const records = 10_000_000;
 const recordsPerSecond = 1_000;
 const calmSeconds = 20;
 const longestMoveSeconds = 1_200;
-const askEveryMs = 100;
+const pollIntervalMs = 100;
 
-export const moves: Work = {
+export const moves: Workload = {
   name: 'moves',
   title: '1,000 partitions that hold 10 GB get another second replica, beside 1,000 records/s',
   rows: ['P14'],
@@ -42,7 +42,7 @@ export const moves: Work = {
     context.progress('producing');
     const calm = await producePaced({ ...load, seconds: calmSeconds });
     context.progress('moving');
-    const { result } = await context.measured(cluster, 'P14', async () => movedUnderLoad(await cluster.admin(), topic, load));
+    const { result } = await context.measured(cluster, 'P14', async () => reassignUnderLoad(await cluster.admin(), topic, load));
     context.record('moves.seconds', result.seconds);
     context.record('moves.calm', calm.p99Ms);
     context.record('moves.p99', result.p99Ms);
@@ -50,7 +50,7 @@ export const moves: Work = {
   },
 };
 
-async function filled(context: WorkContext): Promise<string> {
+async function filled(context: WorkloadContext): Promise<string> {
   const cluster = await context.shared();
   const name = uniqueName('p14');
   const assignments = Array.from({ length: partitions }, (_, i) => replicasOf(i, 1));
@@ -67,7 +67,7 @@ function replicasOf(partition: number, distance: 1 | 2): number[] {
   return [(partition % 3) + 1, ((partition + distance) % 3) + 1];
 }
 
-async function movedUnderLoad(
+async function reassignUnderLoad(
   admin: Cluster,
   topic: string,
   load: Omit<PacedLoad, 'seconds'>,
@@ -76,12 +76,12 @@ async function movedUnderLoad(
   const producing = producePaced({ ...load, warmupSeconds: 0, seconds: longestMoveSeconds, signal: over.signal });
   const began = performance.now();
   try {
-    const wanted = Array.from({ length: partitions }, (_, partition): Reassignment => {
+    const reassignments = Array.from({ length: partitions }, (_, partition): Reassignment => {
       return { topic, partition, replicas: replicasOf(partition, 2) };
     });
-    const refused = (await alterReassignments(admin, wanted)).find(({ error }) => error !== undefined);
-    if (refused !== undefined) throw new BenchError(`${refused.name} does not move: ${refused.error?.message}`);
-    while ((await listReassignments(admin)).length > 0) await new Promise((resolve) => setTimeout(resolve, askEveryMs));
+    const failed = (await alterReassignments(admin, reassignments)).find(({ error }) => error !== undefined);
+    if (failed !== undefined) throw new BenchError(`${failed.name} does not move: ${failed.error?.message}`);
+    while ((await listReassignments(admin)).length > 0) await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
   } finally {
     over.abort();
   }

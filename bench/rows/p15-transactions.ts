@@ -3,19 +3,19 @@
  * `commitTransaction` both at full load and at a steady 1,000 records/s.
  */
 import { produceInTransactions } from '../tools/transactional-load.ts';
-import { everySide, type FigureSpec, type Work } from '../run/work.ts';
+import { everySide, type MetricSpec, type Workload } from '../run/workload.ts';
 import { freshTopic } from './topics.ts';
 
 const recordBytes = 1024;
 const steadyRate = 1_000;
 const seconds = 30;
-const leastSeconds = 10;
+const minSeconds = 10;
 const warmupSeconds = 10;
 const intervalsMs = [100, 10] as const;
 
 const goal = { ratio: 1 };
 
-function figuresOf(commitEveryMs: number): FigureSpec[] {
+function figuresOf(commitEveryMs: number): MetricSpec[] {
   const key = `transactions.${commitEveryMs}`;
   const name = `commit every ${commitEveryMs} ms`;
   const commit = { row: 'P15', unit: 'ms', better: 'less', goal } as const;
@@ -28,7 +28,7 @@ function figuresOf(commitEveryMs: number): FigureSpec[] {
   ];
 }
 
-export const transactions: Work = {
+export const transactions: Workload = {
   name: 'transactions',
   title: '1 KiB records in transactions, with a commit every 100 ms, then every 10 ms',
   rows: ['P15'],
@@ -37,7 +37,7 @@ export const transactions: Work = {
   isOnWarmCluster: true,
   async run(context) {
     const cluster = await context.shared();
-    const lasting = Math.max(leastSeconds, Math.round(seconds * Math.min(1, context.scale)));
+    const lasting = Math.max(minSeconds, Math.round(seconds * Math.min(1, context.scale)));
     for (const commitEveryMs of intervalsMs) {
       const key = `transactions.${commitEveryMs}`;
       const topic = await freshTopic(cluster, { name: `p15-${commitEveryMs}`, partitions: 6 });

@@ -2,7 +2,7 @@
  * P16: repeats P1 and P5 with TLS on client and inter-broker connections, after the same warm-up as the shared cluster.
  */
 import { fullWarmUp, warmUp } from '../run/warm-up.ts';
-import { everySide, type Work } from '../run/work.ts';
+import { everySide, type Workload } from '../run/workload.ts';
 import { consume, produce } from '../tools/kafka-tools.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic } from './topics.ts';
@@ -14,7 +14,7 @@ const produced = 'TLS: produce 1 KiB';
 const consumed = 'TLS: consume 1 KiB, cached';
 const goal = { ratio: 1 };
 
-export const encrypted: Work = {
+export const encrypted: Workload = {
   name: 'encrypted',
   title: 'producer-perf, then consumer-perf, 1 KiB records, 6 partitions, acks=all, with TLS',
   rows: ['P16'],

@@ -2,7 +2,7 @@
  * P17: single records spread over 1,000 topics. Every append is small, and every partition has separate files to fsync.
  */
 import { produceSteadily } from '../tools/steady-producer.ts';
-import { everySide, type Work } from '../run/work.ts';
+import { everySide, type Workload } from '../run/workload.ts';
 import { newTopic, uniqueName } from './topics.ts';
 
 const partitions = 1_000;
@@ -12,7 +12,7 @@ const warmupSeconds = 5;
 const seconds = 15;
 const what = 'single records to 1,000 topics';
 
-export const smallAppends: Work = {
+export const smallAppends: Workload = {
   name: 'small-appends',
   title: `100 B records to 1,000 topics, ${inFlight} in flight, linger 0, acks=all`,
   rows: ['P17'],

@@ -8,7 +8,7 @@
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { cpuSeconds } from '../measure/proc.ts';
 import { AssignedGroup } from '../tools/assigned-group.ts';
-import { shippedSides, type FigureSpec, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type MetricSpec, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { uniqueName } from './topics.ts';
 
 const members = 1_000;
@@ -19,12 +19,12 @@ const steps = [
   ['kill', 'coordinator killed'],
 ] as const;
 
-export const largeGroup: Work = {
+export const largeGroup: Workload = {
   name: 'large-group',
   title: `a group of ${members} members with group.protocol=consumer: joining, a rolling restart, a killed coordinator`,
   rows: ['P18'],
   sides: shippedSides,
-  figures: steps.flatMap(([key, what]): FigureSpec[] => [
+  figures: steps.flatMap(([key, what]): MetricSpec[] => [
     { row: 'P18', key: `assigned.${key}`, label: `${what}: until stable`, unit: 's', better: 'less', goal: { ratio: 1 } },
     { row: 'P18', key: `assigned.${key}.cpu`, label: `${what}: brokers' CPU`, unit: 's', better: 'less', goal: { ratio: 0.5 } },
   ]),
@@ -60,7 +60,7 @@ async function warmGroupIds(cluster: BenchCluster): Promise<string[]> {
   return [...groupIds.values()];
 }
 
-async function measureSteps(context: WorkContext, cluster: BenchCluster, group: AssignedGroup): Promise<void> {
+async function measureSteps(context: WorkloadContext, cluster: BenchCluster, group: AssignedGroup): Promise<void> {
   const [[, joins], [, restarts], [, kills]] = steps;
   context.progress(joins);
   const joined = await context.measured(cluster, 'P18-join', () => {

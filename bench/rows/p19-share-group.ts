@@ -6,7 +6,7 @@ import { alterConfigs } from '@jackdaw/client';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { median } from '../report/statistics.ts';
 import { produce, shareConsume } from '../tools/kafka-tools.ts';
-import { shippedSides, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { freshTopic, uniqueName } from './topics.ts';
 import { recordUsage, usageFigures } from './usage-figures.ts';
@@ -17,7 +17,7 @@ const warmRuns = 5;
 const measuredRuns = 3;
 const what = 'share group, 1 KiB';
 
-export const shareGroup: Work = {
+export const shareGroup: Workload = {
   name: 'share-group',
   title: 'share-consumer-perf, 1 KiB records, 6 partitions, just produced',
   rows: ['P19'],
@@ -44,7 +44,7 @@ export const shareGroup: Work = {
 
 /** Consumes the whole topic `times` times, each with a new share group. Returns the MB/s of each run. */
 async function readBy(
-  { progress }: WorkContext,
+  { progress }: WorkloadContext,
   cluster: BenchCluster,
   { topic, count, times }: { readonly topic: string; readonly count: number; readonly times: number },
 ): Promise<number[]> {

@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { BenchError } from '../run/bench-error.ts';
-import { bytesPerGb, shippedSides, type Work, type WorkContext } from '../run/work.ts';
+import { bytesPerGb, shippedSides, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { runTool } from '../tools/java-tool.ts';
 import { freshTopic } from './topics.ts';
 
@@ -14,7 +14,7 @@ const groups = 10;
 const recordsPerSecond = 10_000;
 const what = 'ten groups follow 10 MB/s';
 
-export const tailReaders: Work = {
+export const tailReaders: Workload = {
   name: 'tail-readers',
   title: `${groups} groups read the newest records of a topic that gets 10 MB/s of 1 KiB records, 6 partitions`,
   rows: ['P20'],
@@ -45,7 +45,7 @@ export const tailReaders: Work = {
 };
 
 async function follow(
-  context: WorkContext,
+  context: WorkloadContext,
   cluster: BenchCluster,
   consumers: number,
 ): Promise<{ bytes: number; seconds: number; p99Ms: number; cpuSeconds: number }> {

@@ -5,7 +5,7 @@
 import type { ClusterMetadata } from '@jackdaw/client';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { memoryMb } from '../measure/proc.ts';
-import { shippedSides, type FigureSpec, type Work, type WorkContext } from '../run/work.ts';
+import { shippedSides, type MetricSpec, type Workload, type WorkloadContext } from '../run/workload.ts';
 import { newTopic } from './topics.ts';
 
 const counts = [1_000, 10_000] as const;
@@ -17,12 +17,12 @@ const steps = {
   failover: 'a broker killed, until all have leaders',
 } as const;
 
-export const manyTopics: Work = {
+export const manyTopics: Workload = {
   name: 'many-topics',
   title: '1,000 and 10,000 topics × 3 replicas: create, describe, stop, start, fail over',
   rows: ['P21'],
   sides: shippedSides,
-  figures: counts.flatMap((count): FigureSpec[] => {
+  figures: counts.flatMap((count): MetricSpec[] => {
     const common = { row: 'P21', better: 'less', goal: { ratio: 1 } } as const;
     const what = `${count.toLocaleString('en-US')} topics`;
     return [
@@ -36,11 +36,11 @@ export const manyTopics: Work = {
     ];
   }),
   async run(context) {
-    for (const count of counts) await live(context, await context.own({ nodes: 3, hasProbe: false }), count);
+    for (const count of counts) await measureLifecycle(context, await context.own({ nodes: 3, hasProbe: false }), count);
   },
 };
 
-async function live(context: WorkContext, cluster: BenchCluster, count: number): Promise<void> {
+async function measureLifecycle(context: WorkloadContext, cluster: BenchCluster, count: number): Promise<void> {
   const names = Array.from({ length: count }, (_, i) => `p21-${i}`);
   const timed = async (step: keyof typeof steps, work: () => Promise<unknown>): Promise<void> => {
     context.progress(`${count} topics: ${step}`);
@@ -56,23 +56,23 @@ async function live(context: WorkContext, cluster: BenchCluster, count: number):
   await timed('stop', () => cluster.stopAll('SIGTERM'));
   await timed('start', async () => {
     await cluster.startAll();
-    await cluster.whenMetadata(names, 'every topic led', isLedWithout(null));
+    await cluster.whenMetadata(names, 'every topic led', allHaveLeaderOtherThan(null));
   });
   await cluster.whenInSync(names);
   await cluster.whenQuiet();
   const victim = busiestLeader(await (await cluster.admin()).fetchMetadata(names));
   await timed('failover', async () => {
     await cluster.kill(victim);
-    await cluster.whenMetadata(names, 'every topic led by another broker', isLedWithout(victim));
+    await cluster.whenMetadata(names, 'every topic led by another broker', allHaveLeaderOtherThan(victim));
   });
 }
 
-function isLedWithout(nodeId: number | null): (metadata: ClusterMetadata) => boolean {
+function allHaveLeaderOtherThan(nodeId: number | null): (metadata: ClusterMetadata) => boolean {
   return ({ topics }) =>
     topics.every(({ partitions: [first] }) => first !== undefined && first.leaderId >= 0 && first.leaderId !== nodeId);
 }
 
 function busiestLeader({ topics, brokers }: ClusterMetadata): number {
-  const led = (nodeId: number): number => topics.filter(({ partitions }) => partitions[0]?.leaderId === nodeId).length;
-  return brokers.map(({ nodeId }) => nodeId).reduce((most, nodeId) => (led(nodeId) > led(most) ? nodeId : most));
+  const leaderCount = (nodeId: number): number => topics.filter(({ partitions }) => partitions[0]?.leaderId === nodeId).length;
+  return brokers.map(({ nodeId }) => nodeId).reduce((most, nodeId) => (leaderCount(nodeId) > leaderCount(most) ? nodeId : most));
 }

@@ -3,11 +3,11 @@
  * offsets.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { shippedSides, type Work } from '../run/work.ts';
+import { shippedSides, type Workload } from '../run/workload.ts';
 import { consume, produce } from '../tools/kafka-tools.ts';
 import { freshTopic } from './topics.ts';
 
-export const idle: Work = {
+export const idle: Workload = {
   name: 'idle',
   title: 'three brokers with a topic and a group, and no client',
   rows: ['P22'],

@@ -6,7 +6,7 @@
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 import { produce } from '../tools/kafka-tools.ts';
 import type { ProducerSummary } from '../tools/perf-output.ts';
-import type { FigureSpec, Work, WorkContext } from '../run/work.ts';
+import type { MetricSpec, Workload, WorkloadContext } from '../run/workload.ts';
 import { largeBatches } from './p01-p02-produce-1kib.ts';
 import { uniqueName } from './topics.ts';
 
@@ -18,12 +18,12 @@ const loads = {
   single: { recordBytes: 100, records: 120_000, properties: ['linger.ms=0', 'batch.size=1'] },
 } as const;
 
-export const severalBrokers: Work = {
+export const severalBrokers: Workload = {
   name: 'several-brokers',
   title: 'one and two brokers on this machine, topics of one replica: P1 and P4',
   rows: ['cores'],
   sides: ['jackdaw', 'page-cache'],
-  figures: brokerCounts.flatMap((count): FigureSpec[] => {
+  figures: brokerCounts.flatMap((count): MetricSpec[] => {
     const brokers = count === 1 ? '1 broker' : `${count} brokers`;
     const base = { row: 'cores', better: 'more' } as const;
     return [
@@ -54,7 +54,7 @@ export const severalBrokers: Work = {
 };
 
 async function load(
-  context: WorkContext,
+  context: WorkloadContext,
   cluster: BenchCluster,
   { kind, share = 1 }: { readonly kind: keyof typeof loads; readonly share?: number },
 ): Promise<ProducerSummary> {

@@ -1,7 +1,7 @@
 /**
  * Lists all workloads in execution order, starting with those that use the shared warm cluster.
  */
-import type { RowId, Work } from '../run/work.ts';
+import type { RowId, Workload } from '../run/workload.ts';
 import { consolePages } from './console.ts';
 import { loadSweep } from './load-sweep.ts';
 import { produce1Kib } from './p01-p02-produce-1kib.ts';
@@ -27,7 +27,7 @@ import { manyTopics } from './p21-many-topics.ts';
 import { idle } from './p22-idle.ts';
 import { severalBrokers } from './several-brokers.ts';
 
-export const works: readonly Work[] = [
+export const works: readonly Workload[] = [
   produce1Kib,
   produce100B,
   singleRecords,
@@ -84,7 +84,7 @@ export const rowIds: readonly RowId[] = [
 ];
 
 /** Returns the workloads that match a row id or a workload name. The result is empty for an unknown argument. */
-export function worksFor(word: string): Work[] {
-  const row = rowIds.find((id) => id.toLowerCase() === word.toLowerCase());
-  return works.filter((work) => work.name === word || (row !== undefined && work.rows.includes(row)));
+export function worksFor(selector: string): Workload[] {
+  const row = rowIds.find((id) => id.toLowerCase() === selector.toLowerCase());
+  return works.filter((work) => work.name === selector || (row !== undefined && work.rows.includes(row)));
 }

@@ -5,7 +5,7 @@ import type { NewTopic } from '@jackdaw/client';
 import type { BenchCluster } from '../cluster/bench-cluster.ts';
 
 /** Removes a deleted topic's files quickly, to free disk space for the next topic. */
-const soonGone = { 'file.delete.delay.ms': '1000' };
+const fastDeleteConfig = { 'file.delete.delay.ms': '1000' };
 
 let created = 0;
 
@@ -29,5 +29,10 @@ export function newTopic(
   shape: { readonly name: string; readonly partitions: number; readonly configs?: Readonly<Record<string, string>> },
 ): NewTopic {
   const { name, partitions, configs = {} } = shape;
-  return { name, partitions, replicationFactor: Math.min(3, cluster.brokers.length), configs: { ...soonGone, ...configs } };
+  return {
+    name,
+    partitions,
+    replicationFactor: Math.min(3, cluster.brokers.length),
+    configs: { ...fastDeleteConfig, ...configs },
+  };
 }

@@ -2,7 +2,7 @@
  * The resource metrics common to all workloads: CPU time per GB, memory, event-loop delay and garbage collection.
  */
 import type { Usage } from '../measure/window.ts';
-import { bytesPerGb, type FigureSpec, type Goal, type RowId, type WorkContext } from '../run/work.ts';
+import { bytesPerGb, type MetricSpec, type Goal, type RowId, type WorkloadContext } from '../run/workload.ts';
 
 export interface UsageFigures {
   readonly row: RowId;
@@ -17,8 +17,8 @@ export interface UsageFigures {
   readonly loopGoal?: Goal;
 }
 
-export function usageFigures({ row, cpuRow = row, memoryRow = row, prefix, what, ...goals }: UsageFigures): FigureSpec[] {
-  const goal = (wanted: Goal | undefined): { goal?: Goal } => (wanted === undefined ? {} : { goal: wanted });
+export function usageFigures({ row, cpuRow = row, memoryRow = row, prefix, what, ...goals }: UsageFigures): MetricSpec[] {
+  const goal = (target: Goal | undefined): { goal?: Goal } => (target === undefined ? {} : { goal: target });
   const base = { better: 'less' as const };
   return [
     { row: cpuRow, key: `${prefix}.cpu`, label: `${what}: brokers' CPU`, unit: 's/GB', ...base, ...goal(goals.cpuGoal) },
@@ -33,7 +33,11 @@ export function usageFigures({ row, cpuRow = row, memoryRow = row, prefix, what,
   ];
 }
 
-export function recordUsage(context: WorkContext, prefix: string, used: { readonly usage: Usage; readonly bytes: number }): void {
+export function recordUsage(
+  context: WorkloadContext,
+  prefix: string,
+  used: { readonly usage: Usage; readonly bytes: number },
+): void {
   const { usage, bytes } = used;
   context.record(`${prefix}.cpu`, usage.cpuSeconds / (bytes / bytesPerGb));
   context.record(`${prefix}.kernel`, (100 * usage.systemSeconds) / Math.max(usage.cpuSeconds, 0.01));

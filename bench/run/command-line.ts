@@ -10,7 +10,7 @@ import type { Side } from '../cluster/side.ts';
 import { rowIds, works, worksFor } from '../rows/table.ts';
 import { BenchError } from './bench-error.ts';
 import { fullWarmUp, shortWarmUp, type WarmUpPlan } from './warm-up.ts';
-import { isMeasuredOn, type Work } from './work.ts';
+import { isMeasuredOn, type Workload } from './workload.ts';
 
 export const usage = `Jackdaw beside Apache Kafka, on this machine, by the same clients.
 
@@ -39,7 +39,7 @@ const outputDirectory = join(root, 'tmp', 'bench');
 
 export interface Request {
   readonly mode: 'run' | 'quick' | 'list' | 'report' | 'help';
-  readonly works: readonly Work[];
+  readonly works: readonly Workload[];
   readonly hasMicro: boolean;
   readonly sides: readonly Side[];
   readonly rounds: number;
@@ -56,10 +56,10 @@ export function readCommandLine(argv: readonly string[]): Request {
   const { values, positionals } = parse(argv);
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-').slice(0, 19);
   const isReport = positionals.length === 1 && positionals[0] === 'report';
-  const words = isReport ? [] : positionals;
-  const hasMicro = words.includes('micro');
-  const chosen = new Set(words.filter((word) => word !== 'micro').flatMap(worksOf));
-  const isAll = words.length === 0 && !isReport;
+  const selectors = isReport ? [] : positionals;
+  const hasMicro = selectors.includes('micro');
+  const chosen = new Set(selectors.filter((arg) => arg !== 'micro').flatMap(worksOf));
+  const isAll = selectors.length === 0 && !isReport;
   const sides = sidesOf(values.sides, values.peer);
   for (const work of chosen) expectSideOf(work, sides);
   return {
@@ -73,7 +73,7 @@ export function readCommandLine(argv: readonly string[]): Request {
     out: values.out ?? join(outputDirectory, `${stamp}.json`),
     isRecorded: values.record,
     warmUp: values.cold ? shortWarmUp : fullWarmUp,
-    command: `npm run bench --${argv.map((word) => ` ${word}`).join('')}`,
+    command: `npm run bench --${argv.map((arg) => ` ${arg}`).join('')}`,
   };
 }
 
@@ -81,8 +81,8 @@ function parse(argv: readonly string[]) {
   // --profile takes an optional value, which parseArgs does not support.
   const at = argv.indexOf('--profile');
   const next = at < 0 ? undefined : argv[at + 1];
-  const hasPlace = next !== undefined && next.includes('/');
-  const args = hasPlace ? argv.toSpliced(at + 1, 1, '--profile-dir', next) : [...argv];
+  const hasDirectory = next !== undefined && next.includes('/');
+  const args = hasDirectory ? argv.toSpliced(at + 1, 1, '--profile-dir', next) : [...argv];
   try {
     return parseArgs({
       args,
@@ -107,14 +107,14 @@ function parse(argv: readonly string[]) {
   }
 }
 
-function worksOf(word: string): Work[] {
-  const found = worksFor(word);
+function worksOf(arg: string): Workload[] {
+  const found = worksFor(arg);
   if (found.length === 0)
-    throw new BenchError(`there is no row "${word}"`, `there are ${rowIds.join(', ')} and micro; --list shows them`);
+    throw new BenchError(`there is no row "${arg}"`, `there are ${rowIds.join(', ')} and micro; --list shows them`);
   return found;
 }
 
-function expectSideOf(work: Work, chosen: readonly Side[]): void {
+function expectSideOf(work: Workload, chosen: readonly Side[]): void {
   if (chosen.some((side) => isMeasuredOn(work, side))) return;
   const { name, sides } = work;
   throw new BenchError(`${name} is not measured on ${chosen.map(({ id }) => id).join(', ')}`, `it has ${sides.join(', ')}`);
@@ -148,7 +148,7 @@ function positive(name: string, text: string): number {
   return value;
 }
 
-function profileDirectoryOf(isOn: boolean, place: string | undefined, stamp: string): string | undefined {
-  if (place !== undefined) return place;
+function profileDirectoryOf(isOn: boolean, directory: string | undefined, stamp: string): string | undefined {
+  if (directory !== undefined) return directory;
   return isOn ? join(outputDirectory, `profiles-${stamp}`) : undefined;
 }

@@ -12,11 +12,11 @@ import type { Progress } from './progress.ts';
 import { runTurn } from './turn.ts';
 import { runWarmRounds } from './warm-rounds.ts';
 import type { WarmUpPlan } from './warm-up.ts';
-import type { Work } from './work.ts';
+import type { Workload } from './workload.ts';
 
 export interface RunOptions {
   readonly sides: readonly Side[];
-  readonly works: readonly Work[];
+  readonly works: readonly Workload[];
   readonly rounds: number;
   readonly scale: number;
   readonly profileDirectory: string | undefined;
@@ -29,7 +29,7 @@ export interface RunOptions {
 }
 
 /** How long to sample the machine's background load. */
-const listenMs = 1_500;
+const loadSampleMs = 1_500;
 
 /** The measurements collected so far. */
 interface Tally {
@@ -50,16 +50,16 @@ export async function runRounds(options: RunOptions): Promise<BenchRecord> {
     ...{ startedAt: new Date().toISOString(), tree: commitOfTree(), rounds: works.length === 0 ? 0 : options.rounds },
     ...{ values: new Map(), failures: [], otherBusyCores: [], warmUps: {} },
   };
-  if (tally.rounds === 0) tally.otherBusyCores.push(await busyCores(listenMs));
+  if (tally.rounds === 0) tally.otherBusyCores.push(await busyCores(loadSampleMs));
   await runWarm(options, tally);
   const onOwnClusters = works.filter(({ isOnWarmCluster }) => isOnWarmCluster !== true);
   for (let round = 1; round <= tally.rounds && onOwnClusters.length > 0; round++) {
     for (const side of sides) {
       const title = `round ${round} of ${tally.rounds}, ${side.title}`;
-      tally.otherBusyCores.push(await busyCores(listenMs));
+      tally.otherBusyCores.push(await busyCores(loadSampleMs));
       await runTurn({
         ...{ side, works: onOwnClusters, title, progress, scale: options.scale, profileDirectory: options.profileDirectory },
-        record: (key, value) => note(tally, { key, side: side.id, round, value }),
+        record: (key, value) => addValue(tally, { key, side: side.id, round, value }),
         onFailure: (work, message) => {
           progress.line(`${title}: ${work.name} failed: ${message}`);
           tally.failures.push({ side: side.id, round, work: work.name, message });
@@ -78,14 +78,14 @@ async function runWarm(options: RunOptions, tally: Tally): Promise<void> {
   if (works.length === 0 || tally.rounds === 0) return;
   await runWarmRounds({
     ...{ sides, works, rounds: tally.rounds, scale, profileDirectory, progress, plan },
-    record: (key, at) => note(tally, { key, ...at }),
+    record: (key, at) => addValue(tally, { key, ...at }),
     onWarm: (side, result) => (tally.warmUps[side] = result),
     onFailure: (work, { side, round, message }) => {
       progress.line(`round ${round}, ${side.title}: ${work.name} failed: ${message}`);
       tally.failures.push({ side: side.id, round, work: work.name, message });
     },
     onWorkDone: () => options.onProgress(recordOf(options, tally)),
-    beforeRound: async () => void tally.otherBusyCores.push(await busyCores(listenMs)),
+    beforeRound: async () => void tally.otherBusyCores.push(await busyCores(loadSampleMs)),
   });
 }
 
@@ -109,7 +109,10 @@ function recordOf({ sides, works, ...options }: RunOptions, tally: Tally): Bench
   };
 }
 
-function note({ values }: Tally, { key, side, round, value }: { key: string; side: SideId; round: number; value: number }): void {
+function addValue(
+  { values }: Tally,
+  { key, side, round, value }: { key: string; side: SideId; round: number; value: number },
+): void {
   const bySide = values.get(key) ?? new Map<SideId, Map<number, number[]>>();
   values.set(key, bySide);
   const byRound = bySide.get(side) ?? new Map<number, number[]>();

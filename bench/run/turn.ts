@@ -9,7 +9,7 @@ import { touchFreeMemory } from '../measure/touch-memory.ts';
 import { measured } from '../measure/window.ts';
 import { messageOf } from './bench-error.ts';
 import type { Progress } from './progress.ts';
-import { isMeasuredOn, type Work, type WorkContext } from './work.ts';
+import { isMeasuredOn, type Workload, type WorkloadContext } from './workload.ts';
 
 export interface TurnSettings {
   readonly scale: number;
@@ -19,12 +19,12 @@ export interface TurnSettings {
 
 export interface TurnOptions extends TurnSettings {
   readonly side: Side;
-  readonly works: readonly Work[];
+  readonly works: readonly Workload[];
   /** The prefix for progress messages, such as "round 1 of 3, Kafka". */
   readonly title: string;
   readonly progress: Progress;
   readonly record: (key: string, value: number) => void;
-  readonly onFailure: (work: Work, message: string) => void;
+  readonly onFailure: (work: Workload, message: string) => void;
   /** Called after each workload, even if it failed. */
   readonly onWorkDone: () => void;
 }
@@ -57,12 +57,12 @@ export async function runTurn(options: TurnOptions): Promise<void> {
   }
 }
 
-export interface ContextParts extends Pick<WorkContext, 'side' | 'record' | 'shared' | 'own'> {
+export interface ContextParts extends Pick<WorkloadContext, 'side' | 'record' | 'shared' | 'own'> {
   readonly progress: Progress;
-  readonly release?: WorkContext['release'];
+  readonly release?: WorkloadContext['release'];
 }
 
-export function contextOf({ scale, profileDirectory }: TurnSettings, parts: ContextParts): WorkContext {
+export function contextOf({ scale, profileDirectory }: TurnSettings, parts: ContextParts): WorkloadContext {
   const { side, record, shared, own, progress } = parts;
   return {
     ...{ side, scale, record, shared, own },

@@ -11,17 +11,17 @@ import { messageOf } from './bench-error.ts';
 import type { Progress } from './progress.ts';
 import { contextOf, type TurnSettings } from './turn.ts';
 import { warmUp, type WarmUpPlan } from './warm-up.ts';
-import { isMeasuredOn, type Work } from './work.ts';
+import { isMeasuredOn, type Workload } from './workload.ts';
 
 export interface WarmRoundsOptions extends TurnSettings {
   readonly sides: readonly Side[];
-  readonly works: readonly Work[];
+  readonly works: readonly Workload[];
   readonly rounds: number;
   readonly plan: WarmUpPlan;
   readonly progress: Progress;
   readonly record: (key: string, at: { readonly side: SideId; readonly round: number; readonly value: number }) => void;
   readonly onWarm: (side: SideId, result: WarmUp) => void;
-  readonly onFailure: (work: Work, at: { readonly side: Side; readonly round: number; readonly message: string }) => void;
+  readonly onFailure: (work: Workload, at: { readonly side: Side; readonly round: number; readonly message: string }) => void;
   /** Called after each workload on each side, even if it failed. */
   readonly onWorkDone: () => void;
   /** Called before each round, to sample the machine's background load. */
@@ -51,7 +51,7 @@ export async function runWarmRounds(options: WarmRoundsOptions): Promise<void> {
 async function runOne(
   options: WarmRoundsOptions,
   clusters: WarmClusters,
-  { side, work, round }: { side: Side; work: Work; round: number },
+  { side, work, round }: { side: Side; work: Workload; round: number },
 ): Promise<void> {
   const { progress, record, onFailure } = options;
   try {

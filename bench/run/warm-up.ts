@@ -12,17 +12,17 @@ import { consume, produce } from '../tools/kafka-tools.ts';
 export interface WarmUpPlan {
   readonly runRecords: number;
   /** The minimum number of warm-up runs. */
-  readonly leastRuns: number;
+  readonly minRuns: number;
   /** The maximum number of warm-up runs. A cluster that is still not steady is measured anyway, and flagged in the report. */
-  readonly mostRuns: number;
+  readonly maxRuns: number;
   /** How many times to consume the last run's records, which warms up the fetch path. */
   readonly reads: number;
 }
 
 /** The full warm-up, with 1 GB per run. */
-export const fullWarmUp: WarmUpPlan = { runRecords: 1_000_000, leastRuns: 6, mostRuns: 9, reads: 10 };
+export const fullWarmUp: WarmUpPlan = { runRecords: 1_000_000, minRuns: 6, maxRuns: 9, reads: 10 };
 /** A minimal warm-up for quick checks against earlier Jackdaw results. It is too short for a comparison with Kafka. */
-export const shortWarmUp: WarmUpPlan = { runRecords: 22_500, leastRuns: 2, mostRuns: 2, reads: 0 };
+export const shortWarmUp: WarmUpPlan = { runRecords: 22_500, minRuns: 2, maxRuns: 2, reads: 0 };
 
 const recordBytes = 1024;
 const steadyRuns = 3;
@@ -37,7 +37,7 @@ export function isSteady(rates: readonly number[]): boolean {
 
 export async function warmUp(cluster: BenchCluster, plan: WarmUpPlan, progress: (text: string) => void): Promise<WarmUp> {
   const rates: number[] = [];
-  const needsMore = (): boolean => rates.length < plan.leastRuns || (rates.length < plan.mostRuns && !isSteady(rates));
+  const needsMore = (): boolean => rates.length < plan.minRuns || (rates.length < plan.maxRuns && !isSteady(rates));
   while (needsMore()) {
     const title = `warming up, run ${rates.length + 1}`;
     const topic = await freshTopic(cluster, { name: 'warm', partitions: 6 });

@@ -53,7 +53,7 @@ const pages = [
   ...['/groups', '/groups?limit=500&sort=lag', '/groups/billing-7', '/transactions', '/moves', '/users', '/quotas'],
 ];
 
-const asked: readonly (readonly [name: string, ask: (stage: Stage) => Promise<unknown>])[] = [
+const requests: readonly (readonly [name: string, ask: (stage: Stage) => Promise<unknown>])[] = [
   ['Metadata of all topics', ({ client }) => client.fetchMetadata(null)],
   ['DescribeTopicPartitions of all topics', ({ client, topics }) => describeTopics(client, topics)],
   [
@@ -98,7 +98,7 @@ export const operations: readonly Operation[] = [
   { name: 'nothing, for 10 s', run: () => pause(10_000) },
   { name: 'GET /metrics', run: ({ cluster }) => get(cluster, 'metrics') },
   ...pages.map((path): Operation => ({ name: `console ${path}`, run: ({ cluster }) => get(cluster, `api/v1${path}`) })),
-  ...asked.map(([name, run]): Operation => ({ name, run })),
+  ...requests.map(([name, run]): Operation => ({ name, run })),
   { name: 'a fetch session on all partitions', run: readAll },
   {
     name: `a rebalance of ${members} members`,
@@ -122,8 +122,8 @@ function topicResource(name: string): { type: 'topic'; name: string } {
   return { type: 'topic', name };
 }
 
-async function onAll(client: Cluster, ask: (brokerId: number) => Promise<unknown>): Promise<void> {
-  await Promise.all([...client.brokers.keys()].map(ask));
+async function onAll(client: Cluster, send: (brokerId: number) => Promise<unknown>): Promise<void> {
+  await Promise.all([...client.brokers.keys()].map(send));
 }
 
 async function get({ consoleUrl }: BenchCluster, path: string): Promise<string> {
@@ -137,10 +137,10 @@ async function get({ consoleUrl }: BenchCluster, path: string): Promise<string> 
 async function readAll({ client }: Stage): Promise<void> {
   const { topics } = await client.fetchMetadata(null);
   await onAll(client, (id) => {
-    const led = topics.filter(({ partitions }) => partitions.some(({ leaderId }) => leaderId === id));
+    const leaderTopics = topics.filter(({ partitions }) => partitions.some(({ leaderId }) => leaderId === id));
     return client.callNode(id, apis.fetch, {
       ...{ maxWaitMs: 100, minBytes: 1, maxBytes: 1_000_000, sessionId: 0, sessionEpoch: 0 },
-      topics: led.map(({ name, topicId }) => ({
+      topics: leaderTopics.map(({ name, topicId }) => ({
         ...{ topic: name, topicId },
         partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }],
       })),

@@ -6,7 +6,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { javaArguments } from '../../test/peer/java.ts';
-import { adopt } from '../cluster/leftovers.ts';
+import { adopt } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
 
 const recordsPerSecond = 200;
@@ -16,13 +16,13 @@ export class AckStream {
   readonly #child: ChildProcess;
   /** The acknowledgement times in milliseconds, on the client's wall clock. */
   readonly #acks: number[] = [];
-  #said = '';
+  #stderrTail = '';
 
   constructor(bootstrap: string, topic: string) {
     const args = ['--bootstrap-server', bootstrap, '--topic', topic, '--throughput', String(recordsPerSecond), '--acks', '-1'];
     const javaArgs = javaArguments('tool', 'org.apache.kafka.tools.VerifiableProducer', args);
     this.#child = adopt(spawn('java', javaArgs, { stdio: ['ignore', 'pipe', 'pipe'] }));
-    this.#child.stderr?.on('data', (chunk: Buffer) => (this.#said = (this.#said + chunk.toString()).slice(-500)));
+    this.#child.stderr?.on('data', (chunk: Buffer) => (this.#stderrTail = (this.#stderrTail + chunk.toString()).slice(-500)));
     if (this.#child.stdout !== null) createInterface({ input: this.#child.stdout }).on('line', (line) => this.#onLine(line));
   }
 
@@ -34,7 +34,7 @@ export class AckStream {
   async whenAcked(sinceMs: number, count: number, timeoutMs: number): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     while (this.#acks.filter((atMs) => atMs >= sinceMs).length < count) {
-      if (this.#child.exitCode !== null) throw new BenchError(`verifiable-producer ended: ${this.#said}`);
+      if (this.#child.exitCode !== null) throw new BenchError(`verifiable-producer ended: ${this.#stderrTail}`);
       if (performance.now() > deadline) throw new BenchError(`not ${count} acknowledgements within ${timeoutMs} ms`);
       await new Promise((resolve) => setTimeout(resolve, pollMs));
     }

@@ -18,14 +18,14 @@ export interface GroupShape {
 }
 
 const stableTimeoutMs = 180_000;
-const lookEveryMs = 10;
+const pollIntervalMs = 10;
 /** The number of connections to open concurrently. It is below the broker's default listen backlog. */
 const openAtOnce = 40;
-const retryPauseMs = 100;
+const retryBackoffMs = 100;
 const requestTimeoutMs = 30_000;
 const rebalanceTimeoutMs = 300_000;
 /** The errors after which a member rejoins the group. */
-const expelled: ReadonlySet<string> = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER_ID']);
+const rejoinErrors: ReadonlySet<string> = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER_ID']);
 
 export class AssignedGroup {
   readonly #cluster: Cluster;
@@ -74,7 +74,7 @@ export class AssignedGroup {
         return found;
       } catch (error) {
         if (performance.now() - began > stableTimeoutMs) throw error;
-        await new Promise((resolve) => setTimeout(resolve, retryPauseMs));
+        await new Promise((resolve) => setTimeout(resolve, retryBackoffMs));
       }
     }
   }
@@ -88,12 +88,12 @@ export class AssignedGroup {
   async restartAll(atOnce: number): Promise<void> {
     const waiting = this.#members.keys();
     const restartInTurn = async (): Promise<void> => {
-      for (const place of waiting) {
-        const before = this.#members[place] as Member;
+      for (const index of waiting) {
+        const before = this.#members[index] as Member;
         await before.leave();
         this.#cluster.closeLane(before.memberId);
         const next = this.#newMember();
-        this.#members[place] = next;
+        this.#members[index] = next;
         this.#start(next);
         await next.whenJoined;
         this.#expectNoFailure();
@@ -111,7 +111,7 @@ export class AssignedGroup {
     while (!this.#isStable(sinceMs)) {
       this.#expectNoFailure();
       if (performance.now() - began > stableTimeoutMs) throw new BenchError(`no stable group within ${stableTimeoutMs} ms`);
-      await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
+      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
     }
   }
 
@@ -138,17 +138,17 @@ export class AssignedGroup {
     member.run().catch((error: unknown) => (this.#failure ??= error));
   }
 
-  async #send(memberId: string, fields: Said): Promise<Answer> {
-    const asked = this.coordinator();
+  async #send(memberId: string, fields: HeartbeatFields): Promise<HeartbeatResponse> {
+    const lookup = this.coordinator();
     const request = { groupId: this.#shape.groupId, memberId, ...fields };
     try {
       const options = { lane: memberId, timeoutMs: requestTimeoutMs };
-      const answer = await this.#cluster.callNode(await asked, apis.consumerGroupHeartbeat, request, options);
-      if (answer.errorCode !== 0) throw new KafkaError(answer.errorCode, answer.errorMessage);
-      return answer;
+      const response = await this.#cluster.callNode(await lookup, apis.consumerGroupHeartbeat, request, options);
+      if (response.errorCode !== 0) throw new KafkaError(response.errorCode, response.errorMessage);
+      return response;
     } catch (error) {
       // The first member to see the failure clears the cached coordinator, which triggers a new lookup.
-      if (isRetriable(error) && this.#coordinator === asked) this.#coordinator = undefined;
+      if (isRetriable(error) && this.#coordinator === lookup) this.#coordinator = undefined;
       throw error;
     }
   }
@@ -156,14 +156,14 @@ export class AssignedGroup {
 
 type Partitions = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
 
-interface Said {
+interface HeartbeatFields {
   readonly memberEpoch: number;
   readonly rebalanceTimeoutMs?: number;
   readonly subscribedTopicNames?: readonly string[];
   readonly topicPartitions?: Partitions | null;
 }
 
-interface Answer {
+interface HeartbeatResponse {
   readonly memberEpoch: number;
   readonly heartbeatIntervalMs: number;
   readonly assignment: { readonly topicPartitions: Partitions } | null;
@@ -175,20 +175,20 @@ class Member {
   readonly whenJoined: Promise<void>;
   epoch = 0;
   heardAtMs = 0;
-  readonly #send: (memberId: string, fields: Said) => Promise<Answer>;
+  readonly #send: (memberId: string, fields: HeartbeatFields) => Promise<HeartbeatResponse>;
   readonly #topic: string;
   #owned: Partitions = [];
   /**
    * Whether the next heartbeat must include all fields, because the last one may have been lost or the coordinator has changed.
    */
-  #tellsAll = true;
-  #tellsOwned = false;
+  #needsFullHeartbeat = true;
+  #needsToReportOwned = false;
   #isLeaving = false;
   #running: Promise<void> = Promise.resolve();
   #onJoined: () => void = () => {};
   #wake: () => void = () => {};
 
-  constructor(send: (memberId: string, fields: Said) => Promise<Answer>, topic: string) {
+  constructor(send: (memberId: string, fields: HeartbeatFields) => Promise<HeartbeatResponse>, topic: string) {
     this.#send = send;
     this.#topic = topic;
     this.whenJoined = new Promise((resolve) => (this.#onJoined = resolve));
@@ -227,24 +227,25 @@ class Member {
 
   /** Sends one heartbeat and returns the delay before the next. */
   async #beat(): Promise<number> {
-    const isWhole = this.#tellsAll;
-    const owned = isWhole || this.#tellsOwned ? this.#owned : null;
-    this.#tellsAll = false;
-    this.#tellsOwned = false;
+    const isWhole = this.#needsFullHeartbeat;
+    const owned = isWhole || this.#needsToReportOwned ? this.#owned : null;
+    this.#needsFullHeartbeat = false;
+    this.#needsToReportOwned = false;
     try {
       const subscription = isWhole ? { rebalanceTimeoutMs, subscribedTopicNames: [this.#topic] } : {};
-      const answer = await this.#send(this.memberId, { memberEpoch: this.epoch, topicPartitions: owned, ...subscription });
-      this.epoch = answer.memberEpoch;
+      const response = await this.#send(this.memberId, { memberEpoch: this.epoch, topicPartitions: owned, ...subscription });
+      this.epoch = response.memberEpoch;
       this.heardAtMs = performance.now();
       this.#onJoined();
-      if (answer.assignment === null || isSame(answer.assignment.topicPartitions, this.#owned)) return answer.heartbeatIntervalMs;
-      this.#owned = answer.assignment.topicPartitions;
-      this.#tellsOwned = true;
+      if (response.assignment === null || isSame(response.assignment.topicPartitions, this.#owned))
+        return response.heartbeatIntervalMs;
+      this.#owned = response.assignment.topicPartitions;
+      this.#needsToReportOwned = true;
       return 0;
     } catch (error) {
-      this.#tellsAll = true;
-      if (isRetriable(error)) return retryPauseMs;
-      if (!(error instanceof KafkaError && expelled.has(error.codeName))) throw error;
+      this.#needsFullHeartbeat = true;
+      if (isRetriable(error)) return retryBackoffMs;
+      if (!(error instanceof KafkaError && rejoinErrors.has(error.codeName))) throw error;
       this.epoch = 0;
       this.#owned = [];
       return 0;
@@ -253,7 +254,7 @@ class Member {
 }
 
 function isSame(a: Partitions, b: Partitions): boolean {
-  const placesOf = (list: Partitions): string[] =>
+  const partitionKeys = (list: Partitions): string[] =>
     list.flatMap(({ topicId, partitions }) => partitions.map((partition) => `${topicId}/${partition}`));
-  return placesOf(a).toSorted().join() === placesOf(b).toSorted().join();
+  return partitionKeys(a).toSorted().join() === partitionKeys(b).toSorted().join();
 }

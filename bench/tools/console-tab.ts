@@ -46,11 +46,11 @@ export async function viewFirst(browser: Browser, url: string): Promise<FirstVie
 }
 
 /** Navigates to a console page as a click would, and returns the milliseconds until its data is displayed. */
-export async function timeToShow(page: Page, place: string): Promise<number> {
+export async function timeToShow(page: Page, route: string): Promise<number> {
   return await page.evaluate<number>(`new Promise((resolve) => {
     const began = performance.now();
     const look = () => (${isComplete} ? resolve(performance.now() - began) : requestAnimationFrame(look));
-    location.hash = ${JSON.stringify(`#/${place}`)};
+    location.hash = ${JSON.stringify(`#/${route}`)};
     addEventListener('hashchange', () => requestAnimationFrame(look), { once: true });
   })`);
 }

@@ -7,7 +7,7 @@ const openAtOnce = 100;
 
 export class IdleConnections {
   readonly #open: Connection[] = [];
-  #asking: NodeJS.Timeout | undefined;
+  #requestTimer: NodeJS.Timeout | undefined;
   #turn = 0;
 
   /** Opens `count` additional connections. */
@@ -24,9 +24,9 @@ export class IdleConnections {
   }
 
   /** Makes each connection send one ApiVersions request per second, evenly staggered. */
-  askEverySecond(): void {
+  startPeriodicRequests(): void {
     const ticksPerSecond = 50;
-    this.#asking = setInterval(() => {
+    this.#requestTimer = setInterval(() => {
       for (let i = 0; i < this.#open.length / ticksPerSecond; i++) {
         const connection = this.#open[this.#turn++ % this.#open.length];
         connection?.call(apis.apiVersions, { clientSoftwareName: 'bench', clientSoftwareVersion: '1' }).catch(() => undefined);
@@ -35,7 +35,7 @@ export class IdleConnections {
   }
 
   close(): void {
-    clearInterval(this.#asking);
+    clearInterval(this.#requestTimer);
     for (const connection of this.#open) connection.close();
     this.#open.length = 0;
   }

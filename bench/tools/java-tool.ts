@@ -4,7 +4,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { javaArguments } from '../../test/peer/java.ts';
-import { adopt } from '../cluster/leftovers.ts';
+import { adopt } from '../cluster/cleanup.ts';
 import { BenchError } from '../run/bench-error.ts';
 
 export interface ToolRun {
@@ -40,9 +40,9 @@ export function runTool({ className, args, timeoutMs, onLine }: ToolRun): Promis
     child.on('error', reject);
     child.on('close', (code) => {
       clearTimeout(timer);
-      const said = errors.trim() || lines.slice(-3).join('\n');
-      if (isLate) reject(new BenchError(`${className} was not done after ${timeoutMs} ms: ${said}`));
-      else if (code !== 0) reject(new BenchError(`${className} ended with ${code ?? 'a signal'}: ${said}`));
+      const outputTail = errors.trim() || lines.slice(-3).join('\n');
+      if (isLate) reject(new BenchError(`${className} was not done after ${timeoutMs} ms: ${outputTail}`));
+      else if (code !== 0) reject(new BenchError(`${className} ended with ${code ?? 'a signal'}: ${outputTail}`));
       else resolve(lines.join('\n'));
     });
   });

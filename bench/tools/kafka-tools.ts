@@ -16,7 +16,7 @@ import {
 const toolTimeoutMs = 300_000;
 const reportEveryMs = 1_000;
 
-function placeOf({ bootstrap, encryption }: BenchCluster, topic: string): string[] {
+function connectionArgs({ bootstrap, encryption }: BenchCluster, topic: string): string[] {
   const security = encryption === null ? [] : ['--command-config', encryption.toolConfig];
   return ['--bootstrap-server', bootstrap, ...security, '--topic', topic];
 }
@@ -37,7 +37,7 @@ export type Progress = (text: string) => void;
 
 export async function produce(cluster: BenchCluster, load: ProduceLoad, progress: Progress): Promise<ProducerSummary> {
   const args = [
-    ...placeOf(cluster, load.topic),
+    ...connectionArgs(cluster, load.topic),
     ...['--num-records', String(load.records), '--record-size', String(load.recordBytes)],
     ...['--throughput', String(load.rate ?? -1), '--reporting-interval', String(reportEveryMs)],
     ...(load.warmupRecords === undefined ? [] : ['--warmup-records', String(load.warmupRecords)]),
@@ -54,7 +54,7 @@ export async function consume(
   cluster: BenchCluster,
   load: { readonly topic: string; readonly records: number },
 ): Promise<ConsumerSummary> {
-  const args = [...placeOf(cluster, load.topic), ...['--num-records', String(load.records), '--timeout', '60000']];
+  const args = [...connectionArgs(cluster, load.topic), ...['--num-records', String(load.records), '--timeout', '60000']];
   return readConsumerSummary(await runTool({ className: 'ConsumerPerformance', args, timeoutMs: toolTimeoutMs }));
 }
 
@@ -63,7 +63,7 @@ export async function shareConsume(
   cluster: BenchCluster,
   { topic, records, group }: { readonly topic: string; readonly records: number; readonly group: string },
 ): Promise<ConsumerSummary> {
-  const args = [...placeOf(cluster, topic), ...['--num-records', String(records), '--group', group, '--timeout', '60000']];
+  const args = [...connectionArgs(cluster, topic), ...['--num-records', String(records), '--group', group, '--timeout', '60000']];
   return readShareConsumerSummary(await runTool({ className: 'ShareConsumerPerformance', args, timeoutMs: toolTimeoutMs }));
 }
 
@@ -72,7 +72,7 @@ export async function endToEnd(
   load: { readonly topic: string; readonly records: number; readonly recordBytes: number },
 ): Promise<EndToEndSummary> {
   const args = [
-    ...placeOf(cluster, load.topic),
+    ...connectionArgs(cluster, load.topic),
     ...['--num-records', String(load.records), '--producer-acks', 'all', '--record-size', String(load.recordBytes)],
   ];
   return readEndToEndSummary(await runTool({ className: 'EndToEndLatency', args, timeoutMs: toolTimeoutMs }));

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { mavenLibraries } from '../../test/clients/matrix/clients/java.ts';
 import { performanceFlags } from '../../test/peer/java.ts';
 import { BrokerProcess } from '../cluster/broker-process.ts';
-import { makeDirectory } from '../cluster/leftovers.ts';
+import { makeDirectory } from '../cluster/cleanup.ts';
 
 export const mirrorMakerVersion = '4.3.1';
 

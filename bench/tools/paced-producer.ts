@@ -29,7 +29,7 @@ export interface PacedResult {
 const tickMs = 5;
 const bufferBytes = 256 << 20;
 /** How long to keep sending after the planned end if the producer has fallen behind. */
-const patienceMs = 30_000;
+const maxOverrunMs = 30_000;
 
 export async function producePaced(load: PacedLoad): Promise<PacedResult> {
   const cluster = await Cluster.connect({ bootstrapServers: load.bootstrap });
@@ -74,7 +74,7 @@ async function sendAll(producer: Producer, { topics, recordBytes, ...load }: Pac
     };
     producer.send({ topic: topics[i % topics.length] as string, partition: 0, value }).then(onAcked, () => acks.failures++);
   };
-  for (let sent = 0; sent < total && performance.now() < until + patienceMs && load.signal?.aborted !== true;) {
+  for (let sent = 0; sent < total && performance.now() < until + maxOverrunMs && load.signal?.aborted !== true;) {
     const due = Math.min(total, Math.floor(((performance.now() - began) / 1000) * load.recordsPerSecond));
     while (sent < due) sendOne(sent++);
     await new Promise((resolve) => setTimeout(resolve, tickMs));

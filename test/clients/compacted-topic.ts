@@ -13,7 +13,7 @@ export const smallFetchBytes = 70;
 const written = 60;
 const keys = 5;
 /** An upper bound on the records left after compaction: one per key, plus those in the active segment. */
-export const mostLeft = 2 * keys;
+export const maxRemainingRecords = 2 * keys;
 const configs = {
   'cleanup.policy': 'compact',
   'min.cleanable.dirty.ratio': '0',
@@ -38,7 +38,7 @@ export async function createCompacted(cluster: TestCluster, topic: string): Prom
     const producer = new Producer(client, { lingerMs: 0 });
     for (let i = 0; i < written; i++) await producer.send({ topic, partition: 0, key: `k${i % keys}`, value: `v${i}` });
     await producer.close();
-    await cluster.waitFor('the compaction', async () => (await countOf(client, topic)) <= mostLeft);
+    await cluster.waitFor('the compaction', async () => (await countOf(client, topic)) <= maxRemainingRecords);
   } finally {
     await client.close();
   }

@@ -23,10 +23,10 @@ export class GroupRecord {
     this.#assigned.set(member, partitions);
     if (generation === undefined) return;
     for (const partition of partitions) {
-      const place = `partition ${partition} in generation ${generation}`;
-      const owner = this.#owners.get(place) ?? member;
-      if (owner !== member) this.violations.push(`${place} belongs to ${owner} and ${member}`);
-      this.#owners.set(place, member);
+      const key = `partition ${partition} in generation ${generation}`;
+      const owner = this.#owners.get(key) ?? member;
+      if (owner !== member) this.violations.push(`${key} belongs to ${owner} and ${member}`);
+      this.#owners.set(key, member);
     }
   }
 

@@ -10,7 +10,14 @@ import { nodeCodecs } from '@jackdaw/broker';
 import { codecLz4, codecSnappy, codecZstd, type CodecId } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import * as kafkajs from 'kafkajs';
-import { createCompacted, lastValue, mostLeft, newestValues, quickCleaner, smallFetchBytes } from './compacted-topic.ts';
+import {
+  createCompacted,
+  lastValue,
+  maxRemainingRecords,
+  newestValues,
+  quickCleaner,
+  smallFetchBytes,
+} from './compacted-topic.ts';
 import { GroupRecord } from './group-record.ts';
 
 const { CompressionCodecs, CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = kafkajs.default;
@@ -132,7 +139,7 @@ test('B15: a consumer skips the gaps in a compacted topic, even with small fetch
   await createCompacted(cluster, 'compacted');
   const isAtEnd = (read: readonly ReadMessage[]): boolean => read.at(-1)?.value?.toString() === lastValue;
   const messages = await readUntil('compacted', isAtEnd, smallFetchBytes);
-  assert.ok(messages.length <= mostLeft);
+  assert.ok(messages.length <= maxRemainingRecords);
   assert.deepEqual(new Map(messages.map(({ key, value }) => [key?.toString(), value?.toString()])), newestValues);
 });
 

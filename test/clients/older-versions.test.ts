@@ -42,9 +42,9 @@ async function oldOffsets(timestamp: number): Promise<number[] | undefined> {
   const partitions = [{ partitionIndex: 0, timestamp }];
   const body = { replicaId: -1, topics: [{ name: topic, partitions }] };
   const { topics } = await connection.request({ request: listOffsetsRequest, response: listOffsetsResponse, version: 0, body });
-  const answer = topics[0]?.partitions[0];
-  assert.equal(answer?.errorCode, ErrorCode.NONE);
-  return answer?.oldStyleOffsets;
+  const result = topics[0]?.partitions[0];
+  assert.equal(result?.errorCode, ErrorCode.NONE);
+  return result?.oldStyleOffsets;
 }
 
 async function committed(groupId: string, version: number): Promise<{ committedOffset: number; errorCode: number } | undefined> {
@@ -70,8 +70,8 @@ test('offsets committed with OffsetCommit v0 and v1 can be fetched again', async
     const commit = async (): Promise<number | undefined> => {
       const topics = [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: 2, committedMetadata: '' }] }];
       const body = { groupId, memberId: '', topics };
-      const answer = await connection.request({ request: offsetCommitRequest, response: offsetCommitResponse, version, body });
-      return answer.topics[0]?.partitions[0]?.errorCode;
+      const result = await connection.request({ request: offsetCommitRequest, response: offsetCommitResponse, version, body });
+      return result.topics[0]?.partitions[0]?.errorCode;
     };
     await cluster.waitFor('the coordinator takes the commit', async () => (await commit()) === ErrorCode.NONE);
     assert.equal((await committed(groupId, version))?.committedOffset, 2);

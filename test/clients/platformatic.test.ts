@@ -21,7 +21,14 @@ import {
   stringSerializers,
 } from '@platformatic/kafka';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { createCompacted, lastValue, mostLeft, newestValues, quickCleaner, smallFetchBytes } from './compacted-topic.ts';
+import {
+  createCompacted,
+  lastValue,
+  maxRemainingRecords,
+  newestValues,
+  quickCleaner,
+  smallFetchBytes,
+} from './compacted-topic.ts';
 import { GroupRecord } from './group-record.ts';
 
 type Text = Message<string, string, string, string>;
@@ -50,8 +57,8 @@ test('topics are created, extended, emptied and deleted', async () => {
   const name = 'admin-topics';
   const [created] = await admin.createTopics({ topics: [name], partitions: 2, replicas: 3 });
   assert.deepEqual([created?.name, created?.partitions, created?.replicas], [name, 2, 3]);
-  await assert.rejects(admin.createTopics({ topics: [name], partitions: 2, replicas: 3 }), saying('TOPIC_ALREADY_EXISTS'));
-  await assert.rejects(admin.createTopics({ topics: ['too-wide'], replicas: 4 }), saying('INVALID_REPLICATION_FACTOR'));
+  await assert.rejects(admin.createTopics({ topics: [name], partitions: 2, replicas: 3 }), hasErrorCode('TOPIC_ALREADY_EXISTS'));
+  await assert.rejects(admin.createTopics({ topics: ['too-wide'], replicas: 4 }), hasErrorCode('INVALID_REPLICATION_FACTOR'));
   await admin.createPartitions({ topics: [{ name, count: 5 }] });
   await cluster.waitFor('five partitions', async () => {
     const metadata = await admin.metadata({ topics: [name], forceUpdate: true });
@@ -74,7 +81,7 @@ test('topics are created, extended, emptied and deleted', async () => {
 test('B15: a consumer skips the gaps in a compacted topic, even with small fetches', async () => {
   await createCompacted(cluster, 'compacted');
   const messages = await readUntil('compacted', (read) => read.at(-1)?.value === lastValue, smallFetchBytes);
-  assert.ok(messages.length <= mostLeft);
+  assert.ok(messages.length <= maxRemainingRecords);
   assert.deepEqual(new Map(messages.map(({ key, value }) => [key, value])), newestValues);
 });
 
@@ -92,7 +99,7 @@ test('configs are described, and altered both fully and incrementally', async ()
   await admin.incrementalAlterConfigs({ resources: [{ ...resource, configs: [{ ...set, value: '12345' }] }] });
   await cluster.waitFor('the altered config', async () => (await retention()) === '12345');
   const soon = { ...resource, configs: [{ ...set, value: 'soon' }] };
-  await assert.rejects(admin.incrementalAlterConfigs({ resources: [soon] }), saying('INVALID_CONFIG'));
+  await assert.rejects(admin.incrementalAlterConfigs({ resources: [soon] }), hasErrorCode('INVALID_CONFIG'));
   await admin.alterConfigs({ resources: [{ ...resource, configs: [{ name: 'retention.ms', value: '54321' }] }] });
   await cluster.waitFor('the replaced configs', async () => (await retention()) === '54321');
 });
@@ -140,7 +147,7 @@ test('a 900 KiB record is accepted, and one above the limit fails with MESSAGE_T
   const value = 'abcdefgh'.repeat((900 * 1024) / 8);
   await producer.send({ messages: [{ topic: 'big', value }] });
   const tooLarge = { topic: 'big', value: 'z'.repeat(1100 * 1024) };
-  await assert.rejects(producer.send({ messages: [tooLarge] }), saying('MESSAGE_TOO_LARGE'));
+  await assert.rejects(producer.send({ messages: [tooLarge] }), hasErrorCode('MESSAGE_TOO_LARGE'));
   await producer.close();
   assert.equal((await readAll('big', 1))[0]?.value, value);
 });
@@ -373,11 +380,11 @@ async function startMember({ topic, group, name }: MemberOptions): Promise<TextC
 }
 
 /** Matches a broker error code nested anywhere in the error that the client throws. */
-function saying(code: string): (error: unknown) => boolean {
+function hasErrorCode(code: string): (error: unknown) => boolean {
   return (error) => {
     if (!(error instanceof Error)) return false;
     if ('apiId' in error && error.apiId === code) return true;
     const inner: unknown[] = 'errors' in error && Array.isArray(error.errors) ? error.errors : [];
-    return [...inner, error.cause].some((one) => saying(code)(one));
+    return [...inner, error.cause].some((one) => hasErrorCode(code)(one));
   };
 }

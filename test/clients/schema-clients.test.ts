@@ -10,7 +10,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { MissingProgramError } from '../peer/missing-program.ts';
-import { ask, registryConfig, registryUrl } from '../schema-registry/registry-client.ts';
+import { requestRegistry, registryConfig, registryUrl } from '../schema-registry/registry-client.ts';
 import { evolvingSchemas, readWithNewSchema } from './evolving-schemas.ts';
 import type { Command } from './matrix/client.ts';
 import { installFranzRegistry } from './matrix/clients/go.ts';
@@ -58,7 +58,10 @@ for (const { name, title, installed } of clients) {
         await run(driver, ['read', registryUrl(cluster, 3), topic, format, ...records], schemas),
         readWithNewSchema,
       );
-      assert.deepEqual((await ask(cluster, ['GET', `/subjects/${topic}-value/versions`], { broker: 2 })).body, [1, 2]);
+      assert.deepEqual(
+        (await requestRegistry(cluster, ['GET', `/subjects/${topic}-value/versions`], { broker: 2 })).body,
+        [1, 2],
+      );
     });
   }
 }

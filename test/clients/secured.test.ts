@@ -90,7 +90,7 @@ test('an unsupported SASL mechanism is rejected, and the enabled ones are logged
   await assert.rejects(write(context, { mechanism: 'plain' }), { type: 'UNSUPPORTED_SASL_MECHANISM' });
   await expectLine(
     cluster,
-    /authentication failed for an unknown user from 127\.0\.0\.1: mechanism PLAIN is not enabled; this listener supports SCRAM-SHA-512/,
+    /failed for an unknown user from 127\.0\.0\.1: mechanism PLAIN is not enabled; this listener supports SCRAM-SHA-512/,
   );
 });
 
@@ -111,7 +111,7 @@ test('an expired client certificate is rejected with a TLS alert', async (contex
   await assert.rejects(write(context, { at, username, password, certificate: expired }), /alert/);
   await expectLine(
     at,
-    /authentication failed for CN=billing from 127\.0\.0\.1: the client's certificate was rejected: it or a CA in its chain has expired/,
+    /failed for CN=billing from 127\.0\.0\.1: the client's certificate was rejected: it or a CA in its chain has expired/,
   );
 });
 

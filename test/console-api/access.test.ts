@@ -43,7 +43,7 @@ test('without a login, the console reveals only that a login is required', async
   const { isLoginRequired, principal, rights } = await api.get<Session>('/session');
   assert.deepEqual([isLoginRequired, principal, rights.describeCluster], [true, null, false]);
   for (const path of ['/overview', '/topics', '/events', '/topics/orders/messages']) {
-    assert.equal(await api.refusal('GET', path), '401 LOGIN_REQUIRED', path);
+    assert.equal(await api.errorOf('GET', path), '401 LOGIN_REQUIRED', path);
   }
   assert.equal(await api.logIn('anna', 'wrong'), 401);
   assert.equal(await api.logIn('nobody', 'wrong'), 401);
@@ -52,11 +52,11 @@ test('without a login, the console reveals only that a login is required', async
 
 test('the session cookie is HttpOnly and SameSite=Strict, and logout ends the session', async () => {
   const api = await loggedIn('anna');
-  const { headers } = await api.ask('/api/v1/session', { method: 'POST', body: { user: 'anna', password: 'anna-secret' } });
+  const { headers } = await api.request('/api/v1/session', { method: 'POST', body: { user: 'anna', password: 'anna-secret' } });
   assert.match(String(headers['set-cookie']), /HttpOnly; SameSite=Strict/);
   assert.equal((await api.get<Session>('/session')).principal, 'User:anna');
   await api.send('DELETE', '/session');
-  assert.equal(await api.refusal('GET', '/topics'), '401 LOGIN_REQUIRED');
+  assert.equal(await api.errorOf('GET', '/topics'), '401 LOGIN_REQUIRED');
 });
 
 test('ACLs limit what a user sees, both in cached data and in broker requests', async () => {
@@ -69,13 +69,13 @@ test('ACLs limit what a user sees, both in cached data and in broker requests', 
     (await api.get<PartitionMap>('/partitions')).topics.map(({ name }) => name),
     ['orders'],
   );
-  assert.equal(await api.refusal('GET', '/topics/salaries'), '404 UNKNOWN_TOPIC_OR_PARTITION');
+  assert.equal(await api.errorOf('GET', '/topics/salaries'), '404 UNKNOWN_TOPIC_OR_PARTITION');
   assert.equal((await api.get<MessagePage>('/topics/orders/messages')).messages.length, 2);
-  assert.equal(await api.refusal('GET', '/overview'), '403 CLUSTER_AUTHORIZATION_FAILED');
-  assert.equal(await api.refusal('POST', '/topics/orders/messages', { value: { text: 'x' } }), '403 TOPIC_AUTHORIZATION_FAILED');
-  assert.equal(await api.refusal('DELETE', '/topics/orders', { name: 'orders' }), '403 TOPIC_AUTHORIZATION_FAILED');
-  assert.match(await api.refusal('POST', '/topics', { name: 'mine' }), /^403 /);
-  assert.match(await api.refusal('GET', '/acls'), /^403 /);
+  assert.equal(await api.errorOf('GET', '/overview'), '403 CLUSTER_AUTHORIZATION_FAILED');
+  assert.equal(await api.errorOf('POST', '/topics/orders/messages', { value: { text: 'x' } }), '403 TOPIC_AUTHORIZATION_FAILED');
+  assert.equal(await api.errorOf('DELETE', '/topics/orders', { name: 'orders' }), '403 TOPIC_AUTHORIZATION_FAILED');
+  assert.match(await api.errorOf('POST', '/topics', { name: 'mine' }), /^403 /);
+  assert.match(await api.errorOf('GET', '/acls'), /^403 /);
 });
 
 test('listing and changing mirrors requires authorization', async () => {
@@ -84,10 +84,10 @@ test('listing and changing mirrors requires authorization', async () => {
   assert.equal((await alterConfigs(await cluster.client(), { type: 'mirror', name: 'old' }, changes)).error, undefined);
   const anna = await loggedIn('anna');
   for (const name of ['old', 'none']) {
-    assert.equal(await anna.refusal('PUT', `/mirrors/${name}`, { isPaused: false }), '403 CLUSTER_AUTHORIZATION_FAILED');
-    assert.equal(await anna.refusal('POST', `/mirrors/${name}/promote`, {}), '403 CLUSTER_AUTHORIZATION_FAILED');
+    assert.equal(await anna.errorOf('PUT', `/mirrors/${name}`, { isPaused: false }), '403 CLUSTER_AUTHORIZATION_FAILED');
+    assert.equal(await anna.errorOf('POST', `/mirrors/${name}/promote`, {}), '403 CLUSTER_AUTHORIZATION_FAILED');
   }
-  assert.equal(await anna.refusal('GET', '/mirrors'), '403 CLUSTER_AUTHORIZATION_FAILED');
+  assert.equal(await anna.errorOf('GET', '/mirrors'), '403 CLUSTER_AUTHORIZATION_FAILED');
   const boss = await loggedIn('boss');
   await cluster.waitFor('the mirror', async () => (await boss.get<Mirrors>('/mirrors')).mirrors[0]?.isPaused === true);
   assert.deepEqual(await boss.send('PUT', '/mirrors/old', { isPaused: true }), { name: 'old', isPaused: true });
@@ -108,7 +108,7 @@ test('an administrator creates and deletes users, ACLs and quotas through any br
   const listed = async (): Promise<AclRow[]> => (await api.get<{ acls: AclRow[] }>('/acls')).acls;
   await cluster.waitFor('the right', async () => (await listed()).some(({ principal }) => principal === 'User:carl'));
   await api.send('DELETE', '/acls', acl);
-  assert.equal(await api.refusal('POST', '/acls', { ...acl, permission: 'maybe' }), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('POST', '/acls', { ...acl, permission: 'maybe' }), '400 BAD_REQUEST');
 
   const entity = { user: 'carl' };
   await api.send('POST', '/quotas', { entity, quotas: { producer_byte_rate: 1_000 } });
@@ -117,7 +117,7 @@ test('an administrator creates and deletes users, ACLs and quotas through any br
   await api.send('DELETE', '/quotas', { entity });
   await cluster.waitFor('no quota', async () => (await quotas()).length === 0);
   await api.send('DELETE', '/users', { name: 'carl' });
-  await cluster.waitFor('no carl', async () => (await api.refusal('DELETE', '/users', { name: 'carl' })) === '404 NOT_FOUND');
+  await cluster.waitFor('no carl', async () => (await api.errorOf('DELETE', '/users', { name: 'carl' })) === '404 NOT_FOUND');
 });
 
 test('changing a password or deleting a user ends their sessions and event streams on every broker', async () => {
@@ -126,8 +126,8 @@ test('changing a password or deleting a user ends their sessions and event strea
   const doras = [await loggedIn('dora', 1), await loggedIn('dora', 3)];
   const stream = await doras[0]?.events('/events');
   const ended = async (): Promise<boolean> => {
-    const refusals = await Promise.all(doras.map((api) => api.refusal('GET', '/topics')));
-    return refusals.every((refusal) => refusal === '401 LOGIN_REQUIRED');
+    const errors = await Promise.all(doras.map((api) => api.errorOf('GET', '/topics')));
+    return errors.every((error) => error === '401 LOGIN_REQUIRED');
   };
   await boss.send('POST', '/users', { name: 'dora', password: 'new-secret' });
   await cluster.waitFor('the end of the sessions', ended);

@@ -4,7 +4,7 @@
 import { request } from 'node:http';
 import type { TestCluster } from '@jackdaw/testing';
 
-export interface ApiAnswer<Body> {
+export interface ApiResponse<Body> {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly text: string;
@@ -30,7 +30,7 @@ export class ApiClient {
   }
 
   /** Sends a request to any path on the admin port. */
-  ask<Body>(path: string, { method = 'GET', body, headers = {} }: ApiRequest = {}): Promise<ApiAnswer<Body>> {
+  request<Body>(path: string, { method = 'GET', body, headers = {} }: ApiRequest = {}): Promise<ApiResponse<Body>> {
     const write = method === 'GET' || method === 'HEAD' ? {} : { 'x-jackdaw-console': '1' };
     const cookie = this.cookie === '' ? {} : { cookie: this.cookie };
     const sentText = typeof body === 'string' ? body : JSON.stringify(body);
@@ -51,8 +51,8 @@ export class ApiClient {
         response.on('end', () => {
           const text = Buffer.concat(chunks).toString();
           const isJson = String(response.headers['content-type']).startsWith('application/json') && text !== '';
-          const answer = isJson ? (JSON.parse(text) as Body) : (undefined as Body);
-          resolve({ status: response.statusCode ?? 0, headers: response.headers, text, body: answer });
+          const responseBody = isJson ? (JSON.parse(text) as Body) : (undefined as Body);
+          resolve({ status: response.statusCode ?? 0, headers: response.headers, text, body: responseBody });
         });
       });
       sent.on('error', reject);
@@ -62,21 +62,21 @@ export class ApiClient {
 
   /** Sends a GET request that must succeed, and returns its body. */
   async get<Body>(path: string): Promise<Body> {
-    return expectOk(path, await this.ask<Body>(`/api/v1${path}`));
+    return expectOk(path, await this.request<Body>(`/api/v1${path}`));
   }
 
   async send<Body>(method: string, path: string, body?: unknown): Promise<Body> {
-    return expectOk(path, await this.ask<Body>(`/api/v1${path}`, { method, body }));
+    return expectOk(path, await this.request<Body>(`/api/v1${path}`, { method, body }));
   }
 
   /** Sends a request that is expected to fail, and returns its status and error code, such as `403 READ_ONLY`. */
-  async refusal(method: string, path: string, body?: unknown): Promise<string> {
-    const { status, body: answer } = await this.ask<{ error?: { code: string } }>(`/api/v1${path}`, { method, body });
-    return `${status} ${answer.error?.code}`;
+  async errorOf(method: string, path: string, body?: unknown): Promise<string> {
+    const { status, body: responseBody } = await this.request<{ error?: { code: string } }>(`/api/v1${path}`, { method, body });
+    return `${status} ${responseBody.error?.code}`;
   }
 
   async logIn(user: string, password: string): Promise<number> {
-    const { status, headers } = await this.ask('/api/v1/session', { method: 'POST', body: { user, password } });
+    const { status, headers } = await this.request('/api/v1/session', { method: 'POST', body: { user, password } });
     this.cookie = headers['set-cookie']?.[0]?.split(';', 1)[0] ?? '';
     return status;
   }
@@ -124,7 +124,7 @@ export class EventReader {
   }
 }
 
-function expectOk<Body>(path: string, { status, text, body }: ApiAnswer<Body>): Body {
+function expectOk<Body>(path: string, { status, text, body }: ApiResponse<Body>): Body {
   if (status !== 200) throw new Error(`${path}: ${status} ${text}`);
   return body;
 }

@@ -27,12 +27,12 @@ test('a config entry shows its value, source and default, and is changed increme
     const entry = keyIn(await api.get<Entries>('/topics/orders/config'), 'retention.ms');
     return entry?.value === '1000' && entry.source === 'topic' && entry.defaultValue === '604800000';
   });
-  assert.equal(await api.refusal('PATCH', '/topics/orders/config', { set: { 'retention.ms': 'long' } }), '400 INVALID_CONFIG');
-  assert.equal(await api.refusal('PATCH', '/topics/orders/config', {}), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('PATCH', '/topics/orders/config', { set: { 'retention.ms': 'long' } }), '400 INVALID_CONFIG');
+  assert.equal(await api.errorOf('PATCH', '/topics/orders/config', {}), '400 BAD_REQUEST');
   await api.send('PATCH', '/topics/orders/config', { reset: ['retention.ms'] });
   const broker = await api.get<Entries>('/brokers/3/config');
   assert.deepEqual([keyIn(broker, 'node.id')?.value, keyIn(broker, 'node.id')?.source], ['3', 'file']);
-  assert.equal(await api.refusal('GET', '/brokers/9/config'), '404 NOT_FOUND');
+  assert.equal(await api.errorOf('GET', '/brokers/9/config'), '404 NOT_FOUND');
 });
 
 test('a partition is reassigned to another broker', async () => {
@@ -44,18 +44,18 @@ test('a partition is reassigned to another broker', async () => {
     return now[0]?.replicas.join() === String(target);
   });
   await cluster.waitFor('nothing that moves', async () => (await api.get<Moves>('/moves')).moves.length === 0);
-  assert.equal(await api.refusal('DELETE', '/moves'), '404 NOT_FOUND');
-  assert.equal(await api.refusal('POST', '/moves', { topic: 'orders', to: [1, 1] }), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('DELETE', '/moves'), '404 NOT_FOUND');
+  assert.equal(await api.errorOf('POST', '/moves', { topic: 'orders', to: [1, 1] }), '400 BAD_REQUEST');
 });
 
 test('the balancer can be paused, and draining a broker requires enough other brokers', async () => {
   await api.send('PUT', '/balance', { isPaused: true });
   await cluster.waitFor('the pause', async () => (await api.get<Moves>('/moves')).isPaused);
-  assert.equal(await api.refusal('POST', '/brokers/2/drain'), '409 NOT_ENOUGH_BROKERS');
+  assert.equal(await api.errorOf('POST', '/brokers/2/drain'), '409 NOT_ENOUGH_BROKERS');
   await api.send('DELETE', '/topics/wide', { name: 'wide' });
   await cluster.waitFor(
     'a broker that is drained',
-    async () => !(await api.refusal('POST', '/brokers/2/drain')).startsWith('409'),
+    async () => !(await api.errorOf('POST', '/brokers/2/drain')).startsWith('409'),
   );
   const stateOf = async (): Promise<string | undefined> =>
     (await api.get<{ brokers: BrokerRow[] }>('/brokers')).brokers.find(({ id }) => id === 2)?.state;
@@ -92,6 +92,6 @@ test('an open transaction is listed with its partitions and can be aborted', asy
     return items[0]?.state === 'Ongoing' && items[0].partitions[0]?.topic === 'orders';
   });
   assert.deepEqual(await api.send('POST', '/transactions/job-1/abort'), { id: 'job-1', wasOpen: true });
-  assert.equal(await api.refusal('POST', '/transactions/job-2/abort'), '404 TRANSACTIONAL_ID_NOT_FOUND');
+  assert.equal(await api.errorOf('POST', '/transactions/job-2/abort'), '404 TRANSACTIONAL_ID_NOT_FOUND');
   await producer.close().catch(() => undefined);
 });

@@ -64,9 +64,9 @@ test('a killed broker appears in the partition map and in the timeline with all 
     events.of<TimelineEvent>('timeline').some(({ kind }) => kind === 'isr-restored'),
   );
   events.close();
-  const told = (await api.get<{ events: TimelineEvent[] }>('/timeline')).events;
-  const gone = told.find(({ kind }) => kind === 'broker-fenced');
-  const story = told.filter((event) => event.story === gone?.story).map(({ kind }) => kind);
+  const timeline = (await api.get<{ events: TimelineEvent[] }>('/timeline')).events;
+  const gone = timeline.find(({ kind }) => kind === 'broker-fenced');
+  const story = timeline.filter((event) => event.story === gone?.story).map(({ kind }) => kind);
   for (const kind of ['leaders-moved', 'isr-shrunk', 'broker-unfenced', 'isr-restored'] as const)
     assert.ok(story.includes(kind), kind);
 });
@@ -74,16 +74,16 @@ test('a killed broker appears in the partition map and in the timeline with all 
 test('a topic is created, gets more partitions, and is deleted after confirming its name', async () => {
   const dry = await api.send('POST', '/topics?dryRun=1', { name: 'invoices', partitions: 2, replicationFactor: 3 });
   assert.deepEqual(dry, { name: 'invoices', partitions: 2, replicationFactor: 3 });
-  assert.equal(await api.refusal('GET', '/topics/invoices'), '404 UNKNOWN_TOPIC_OR_PARTITION');
+  assert.equal(await api.errorOf('GET', '/topics/invoices'), '404 UNKNOWN_TOPIC_OR_PARTITION');
   await api.send('POST', '/topics', { name: 'invoices', partitions: 2, configs: { 'retention.ms': '3600000' } });
-  assert.equal(await api.refusal('POST', '/topics', { name: 'invoices' }), '409 TOPIC_ALREADY_EXISTS');
-  assert.equal(await api.refusal('POST', '/topics', { name: 'no/name' }), '400 INVALID_TOPIC_EXCEPTION');
+  assert.equal(await api.errorOf('POST', '/topics', { name: 'invoices' }), '409 TOPIC_ALREADY_EXISTS');
+  assert.equal(await api.errorOf('POST', '/topics', { name: 'no/name' }), '400 INVALID_TOPIC_EXCEPTION');
   await api.send('POST', '/topics/invoices/partitions', { count: 3 });
   await cluster.waitFor('three partitions', async () => (await api.get<TopicDetail>('/topics/invoices')).partitions === 3);
   assert.equal((await api.get<TopicDetail>('/topics/invoices')).retention, '1 hour');
-  assert.equal(await api.refusal('DELETE', '/topics/invoices', { name: 'invoice' }), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('DELETE', '/topics/invoices', { name: 'invoice' }), '400 BAD_REQUEST');
   await api.send('DELETE', '/topics/invoices', { name: 'invoices' });
-  await cluster.waitFor('no topic', async () => (await api.refusal('GET', '/topics/invoices')).startsWith('404'));
+  await cluster.waitFor('no topic', async () => (await api.errorOf('GET', '/topics/invoices')).startsWith('404'));
 });
 
 test('a restarted broker shows the same timeline as the others, including config and quota changes', async () => {
@@ -93,7 +93,7 @@ test('a restarted broker shows the same timeline as the others, including config
     const { brokers } = await api.get<Overview>('/overview');
     return brokers.some(({ id, state }) => id === 2 && state === 'offline');
   });
-  assert.equal(await api.refusal('GET', '/brokers/2/config'), '503 BROKER_NOT_AVAILABLE');
+  assert.equal(await api.errorOf('GET', '/brokers/2/config'), '503 BROKER_NOT_AVAILABLE');
   await api.send('POST', '/quotas', { entity: { user: 'anna' }, quotas: { producer_byte_rate: 1_000 } });
   await cluster.broker(2).start();
   const textsOf = async (id: number): Promise<string[]> => {

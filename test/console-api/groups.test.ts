@@ -42,8 +42,8 @@ test('offsets can be reset to every kind of target, and a dry run changes nothin
   assert.deepEqual(await preview('+500'), [40, 100]);
   assert.deepEqual(await preview('-15'), [40, 25]);
   assert.deepEqual(await preview('@2000-01-01'), [40, 0]);
-  assert.equal(await api.refusal('POST', '/groups/billing/offsets', { to: 'somewhere' }), '400 BAD_REQUEST');
-  assert.equal(await api.refusal('POST', '/groups/new/offsets', { to: 'end' }), '404 NOT_FOUND');
+  assert.equal(await api.errorOf('POST', '/groups/billing/offsets', { to: 'somewhere' }), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('POST', '/groups/new/offsets', { to: 'end' }), '404 NOT_FOUND');
   await api.send('POST', '/groups/new/offsets', { topic: 'orders', to: 'end' });
   assert.equal((await api.get<GroupDetail>('/groups/new')).lag, 0);
   const { changes } = await api.send<{ changes: OffsetChange[] }>('POST', '/groups/billing/offsets', { to: 'end' });
@@ -66,11 +66,11 @@ test('a group with members shows their assignments and cannot be reset or delete
   const { memberList, state, rights } = await api.get<GroupDetail>('/groups/live');
   assert.deepEqual([state, memberList.length, memberList[0]?.partitions.length], ['Stable', 1, 3]);
   assert.deepEqual(rights, ['read', 'delete']);
-  assert.equal(await api.refusal('POST', '/groups/live/offsets', { to: 'start' }), '409 NON_EMPTY_GROUP');
-  assert.equal(await api.refusal('DELETE', '/groups/live', { name: 'live' }), '409 NON_EMPTY_GROUP');
+  assert.equal(await api.errorOf('POST', '/groups/live/offsets', { to: 'start' }), '409 NON_EMPTY_GROUP');
+  assert.equal(await api.errorOf('DELETE', '/groups/live', { name: 'live' }), '409 NON_EMPTY_GROUP');
   await consumer.close();
   await api.send('DELETE', '/groups/live', { name: 'live' });
-  assert.equal(await api.refusal('GET', '/groups/live'), '404 GROUP_ID_NOT_FOUND');
+  assert.equal(await api.errorOf('GET', '/groups/live'), '404 GROUP_ID_NOT_FOUND');
 });
 
 test('partitions without a committed offset count toward lag in the list, the details and the metrics', async () => {
@@ -94,7 +94,7 @@ test('partitions without a committed offset count toward lag in the list, the de
     `^kafka_consumergroup_lag\\{consumergroup="${groupId}",topic="orders",partition="\\d"\\} 100$`,
     'gm',
   );
-  const metrics = await Promise.all([1, 2, 3].map((id) => ApiClient.of(cluster, id).ask('/metrics')));
+  const metrics = await Promise.all([1, 2, 3].map((id) => ApiClient.of(cluster, id).request('/metrics')));
   assert.equal(metrics.flatMap(({ text }) => text.match(lagSeries) ?? []).length, 3);
 
   // The consumer stops with only one partition committed, so no assignment covers the other two.
@@ -123,7 +123,7 @@ test('a share group shows its lag, and its start offset can be reset', async () 
   assert.deepEqual([row?.isShare, row?.lag, row?.topics], [true, 0, 1]);
   const { type, memberList } = await api.get<GroupDetail>(`/groups/${groupId}`);
   assert.deepEqual([type, memberList[0]?.partitions.length], ['share', 3]);
-  assert.equal(await api.refusal('POST', `/groups/${groupId}/offsets`, { to: 'start' }), '409 NON_EMPTY_GROUP');
+  assert.equal(await api.errorOf('POST', `/groups/${groupId}/offsets`, { to: 'start' }), '409 NON_EMPTY_GROUP');
   await worker.close();
   await api.send('POST', `/groups/${groupId}/offsets`, { to: 'start' });
   const { lag, offsets } = await api.get<GroupDetail>(`/groups/${groupId}`);

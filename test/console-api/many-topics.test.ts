@@ -34,7 +34,7 @@ test(`paging through ${topics} topics sends no Kafka requests`, async () => {
 /** Returns the total number of Kafka requests that the broker has handled. */
 async function requestsOf(api: ApiClient): Promise<number> {
   // The metrics text is cached for one second.
-  const { text } = await api.ask('/metrics');
+  const { text } = await api.request('/metrics');
   const lines = text.split('\n').filter((line) => line.startsWith('kafka_network_requestmetrics_requests_total'));
   return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
 }

@@ -64,9 +64,9 @@ test('reading can start at an offset or a timestamp', async () => {
   assert.deepEqual(await at('partition=2&from=100'), [402, 406, 410]);
   assert.deepEqual(await at('from=@2026-01-31T12:05:00Z'), [300, 301, 302]);
   assert.deepEqual(await at(`from=@${firstTime + 998_000}`), [998, 999]);
-  assert.equal(await api.refusal('GET', '/topics/orders/messages?from=yesterday'), '400 BAD_REQUEST');
-  assert.equal(await api.refusal('GET', '/topics/orders/messages?partition=9'), '404 NOT_FOUND');
-  assert.equal(await api.refusal('GET', '/topics/orders/messages?cursor=x'), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('GET', '/topics/orders/messages?from=yesterday'), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('GET', '/topics/orders/messages?partition=9'), '404 NOT_FOUND');
+  assert.equal(await api.errorOf('GET', '/topics/orders/messages?cursor=x'), '400 BAD_REQUEST');
 });
 
 test('filters match text or a JSON path, and report the number of scanned records', async () => {
@@ -78,7 +78,7 @@ test('filters match text or a JSON path, and report the number of scanned record
   assert.equal((await readAll('from=start&where=order.country=DE&limit=30')).ids.length, 100);
   const item = await api.get<MessagePage>('/topics/orders/messages?where=order.items.0.id=42');
   assert.deepEqual(item.messages.map(idOf), [21]);
-  assert.equal(await api.refusal('GET', '/topics/orders/messages?where=country'), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('GET', '/topics/orders/messages?where=country'), '400 BAD_REQUEST');
 });
 
 test('large batches are searched concurrently in both directions', async () => {
@@ -120,19 +120,19 @@ test('a record is produced with key, headers and partition, and binary data is p
   assert.equal(messages[1]?.value, null);
   assert.deepEqual([messages[2]?.value?.size, messages[2]?.value?.isCut], [80_000, true]);
   for (const body of [{}, { value: 'text' }, { value: { base64: '!' } }, { value: null, partition: 7 }]) {
-    assert.equal(await api.refusal('POST', '/topics/binary/messages', body), '400 BAD_REQUEST', JSON.stringify(body));
+    assert.equal(await api.errorOf('POST', '/topics/binary/messages', body), '400 BAD_REQUEST', JSON.stringify(body));
   }
-  assert.equal(await api.refusal('POST', '/topics/nothing/messages', { value: null }), '404 UNKNOWN_TOPIC_OR_PARTITION');
+  assert.equal(await api.errorOf('POST', '/topics/nothing/messages', { value: null }), '404 UNKNOWN_TOPIC_OR_PARTITION');
 });
 
 test('a download has complete records in the JSON format of the CLI', async () => {
-  const { text, headers } = await api.ask('/api/v1/topics/binary/download');
+  const { text, headers } = await api.request('/api/v1/topics/binary/download');
   const lines = text.trimEnd().split('\n');
   assert.equal(headers['content-disposition'], 'attachment; filename="binary.ndjson"');
   assert.equal(lines.length, 3);
   assert.deepEqual((JSON.parse(lines[0] ?? '') as { value: unknown }).value, { base64: 'AP8B' });
   assert.equal((JSON.parse(lines[2] ?? '') as { value: string }).value.length, 40_000);
-  const one = await api.ask('/api/v1/topics/orders/download?partition=1&from=5&limit=1');
+  const one = await api.request('/api/v1/topics/orders/download?partition=1&from=5&limit=1');
   assert.equal((JSON.parse(one.text) as { offset: number }).offset, 5);
 });
 

@@ -41,7 +41,7 @@ test('a mirror shows its topics and their lag, and can be paused, resumed and pr
 
   await api.send('PUT', '/mirrors/old', { isPaused: true });
   await target.waitFor('the pause', async () => (await api.get<Mirrors>('/mirrors')).mirrors[0]?.isPaused === true);
-  assert.equal(await api.refusal('POST', '/mirrors/old/promote', { topics: ['orders'] }), '409 MIRROR_PAUSED');
+  assert.equal(await api.errorOf('POST', '/mirrors/old/promote', { topics: ['orders'] }), '409 MIRROR_PAUSED');
   await api.send('PUT', '/mirrors/old', { isPaused: false });
   await target.waitFor('the end of the pause', async () => (await api.get<Mirrors>('/mirrors')).mirrors[0]?.isPaused === false);
 
@@ -51,8 +51,8 @@ test('a mirror shows its topics and their lag, and can be paused, resumed and pr
   assert.deepEqual(await api.send('POST', '/mirrors/old/promote', { isNow: true }), { topics: ['payments'] });
   await target.waitFor('the other one', async () => (await topicOf('payments')) === undefined);
 
-  assert.equal(await api.refusal('POST', '/mirrors/old/promote', {}), '404 NOT_FOUND');
-  assert.equal(await api.refusal('PUT', '/mirrors/none', { isPaused: true }), '404 NOT_FOUND');
-  assert.equal(await api.refusal('PUT', '/mirrors/old', {}), '400 BAD_REQUEST');
-  assert.equal(await api.refusal('POST', '/mirrors/old/promote', { topics: 'orders' }), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('POST', '/mirrors/old/promote', {}), '404 NOT_FOUND');
+  assert.equal(await api.errorOf('PUT', '/mirrors/none', { isPaused: true }), '404 NOT_FOUND');
+  assert.equal(await api.errorOf('PUT', '/mirrors/old', {}), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('POST', '/mirrors/old/promote', { topics: 'orders' }), '400 BAD_REQUEST');
 });

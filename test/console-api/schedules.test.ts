@@ -48,16 +48,16 @@ test('a pending record can be delivered or dropped, and a record that is not pen
   const path = '/topics/decided/waiting';
   const waiting = async (): Promise<WaitingRecord[]> => (await api.get<{ records: WaitingRecord[] }>(path)).records;
   const [dropped, delivered] = (await waiting()).map(({ partition, offset }) => ({ partition, offset }));
-  assert.equal(await api.refusal('POST', path, { action: 'delete', ...dropped }), '400 BAD_REQUEST');
+  assert.equal(await api.errorOf('POST', path, { action: 'delete', ...dropped }), '400 BAD_REQUEST');
   assert.deepEqual(await api.send('POST', path, { action: 'drop', ...dropped }), dropped);
   await api.send('POST', path, { action: 'deliver', ...delivered });
   assert.deepEqual(await cluster.values('orders', { count: 1 }), ['delivered']);
   assert.deepEqual(await waiting(), []);
-  assert.match(await api.refusal('POST', path, { action: 'deliver', ...dropped }), /^4\d\d INVALID_RECORD_STATE$/);
+  assert.match(await api.errorOf('POST', path, { action: 'deliver', ...dropped }), /^4\d\d INVALID_RECORD_STATE$/);
 });
 
 test('listing pending records of an ordinary topic is rejected', async () => {
   assert.equal((await api.get<TopicDetail>('/topics/orders')).isSchedule, false);
-  assert.equal(await api.refusal('GET', '/topics/orders/waiting'), '400 INVALID_REQUEST');
-  assert.equal(await api.refusal('GET', '/topics/nowhere/waiting'), '404 UNKNOWN_TOPIC_OR_PARTITION');
+  assert.equal(await api.errorOf('GET', '/topics/orders/waiting'), '400 INVALID_REQUEST');
+  assert.equal(await api.errorOf('GET', '/topics/nowhere/waiting'), '404 UNKNOWN_TOPIC_OR_PARTITION');
 });

@@ -22,9 +22,9 @@ test('a new version is checked, and registered when it is compatible', async () 
   assert.equal((await api.get<Session>('/session')).hasSchemas, true);
   assert.deepEqual(await api.send('POST', '/subjects/orders-value/versions', { text: order(id) }), { id: 1 });
   const check = (text: string) => api.send<SchemaCheck>('POST', '/subjects/orders-value/check', { text });
-  const refused = await check(order(id, { name: 'note', type: 'string' }));
-  assert.equal(refused.isCompatible, false);
-  assert.match(refused.problems.join(), /note/);
+  const incompatible = await check(order(id, { name: 'note', type: 'string' }));
+  assert.equal(incompatible.isCompatible, false);
+  assert.match(incompatible.problems.join(), /note/);
   const next = order(id, { name: 'note', type: 'string', default: '' });
   assert.deepEqual(await check(next), { isCompatible: true, problems: [] });
   await api.send('POST', '/subjects/orders-value/versions', { text: next });
@@ -34,8 +34,8 @@ test('a new version is checked, and registered when it is compatible', async () 
   });
   const { compatibility, versions } = await api.get<SubjectDetail>('/subjects/orders-value');
   assert.deepEqual([compatibility, versions.map(({ version }) => version)], ['BACKWARD', [2, 1]]);
-  assert.equal(await api.refusal('GET', '/subjects/none'), '404 SCHEMA_REGISTRY_40401');
-  assert.match(await api.refusal('POST', '/subjects/orders-value/versions', { text: '{' }), /^422 SCHEMA_REGISTRY_42201/);
+  assert.equal(await api.errorOf('GET', '/subjects/none'), '404 SCHEMA_REGISTRY_40401');
+  assert.match(await api.errorOf('POST', '/subjects/orders-value/versions', { text: '{' }), /^422 SCHEMA_REGISTRY_42201/);
 });
 
 test('records with a known schema are decoded, and others are shown raw', async () => {

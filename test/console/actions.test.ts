@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { browserTest, withPage } from './browser-test.ts';
 
 browserTest('the server searches, sorts and pages the topics', async () => {
-  await withPage({ place: 'topics' }, async (page, server) => {
+  await withPage({ route: 'topics' }, async (page, server) => {
     await page.getByText('1–50 of 5,000 topics').waitFor();
     await page.getByRole('button', { name: 'Next', exact: true }).click();
     await page.getByText('51–100 of 5,000 topics').waitFor();
@@ -13,12 +13,12 @@ browserTest('the server searches, sorts and pages the topics', async () => {
     await page.getByText('1–50 of 500 topics').waitFor();
     await page.getByRole('button', { name: 'Records', exact: true }).click();
     await page.getByRole('columnheader', { name: 'Records', exact: true }).and(page.locator('[aria-sort=descending]')).waitFor();
-    assert.ok(server.asked.some((line) => line.includes('search=clicks') && line.includes('sort=records')));
+    assert.ok(server.requests.some((line) => line.includes('search=clicks') && line.includes('sort=records')));
   });
 });
 
 browserTest('a topic is created, configured, and deleted by typing its name', async () => {
-  await withPage({ topics: 3, place: 'topics' }, async (page, server) => {
+  await withPage({ topics: 3, route: 'topics' }, async (page, server) => {
     await page.getByRole('button', { name: 'Create topic', exact: true }).click();
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('orders');
     await page.getByRole('button', { name: 'Create', exact: true }).click();
@@ -46,7 +46,7 @@ browserTest('a topic is created, configured, and deleted by typing its name', as
 });
 
 browserTest('a filter searches the whole topic, and large numbers keep their precision', async () => {
-  await withPage({ topics: 3, place: 'topics/orders?from=start&partition=0' }, async (page) => {
+  await withPage({ topics: 3, route: 'topics/orders?from=start&partition=0' }, async (page) => {
     await page.getByRole('searchbox', { name: 'Contains', exact: true }).fill('"id":9001,');
     await page.getByText('1 found in 10,000 records, which is all').waitFor();
     await page.locator('.message-line').click();
@@ -57,7 +57,7 @@ browserTest('a filter searches the whole topic, and large numbers keep their pre
 });
 
 browserTest('a long search can be stopped and resumed', async () => {
-  await withPage({ topics: 3, place: 'topics/orders?from=start&partition=0' }, async (page) => {
+  await withPage({ topics: 3, route: 'topics/orders?from=start&partition=0' }, async (page) => {
     // Leave the request for the second part of the search hanging.
     await page.route(/cursor=/, () => undefined);
     await page.getByRole('searchbox', { name: 'Contains', exact: true }).fill('"id":9001,');
@@ -72,7 +72,7 @@ browserTest('a long search can be stopped and resumed', async () => {
 browserTest('older timeline events are loaded on request', async () => {
   await withPage({ topics: 3 }, async (page, server) => {
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
-    for (let index = 0; index < 20; index++) server.cluster.tell('topic-created', { text: `topic t-${index} created` });
+    for (let index = 0; index < 20; index++) server.cluster.addEvent('topic-created', { text: `topic t-${index} created` });
     await page.getByText('topic t-19 created').waitFor();
     assert.equal(await page.getByText('topic t-0 created').count(), 0);
     await page.getByRole('button', { name: 'Older events', exact: true }).click();
@@ -81,7 +81,7 @@ browserTest('older timeline events are loaded on request', async () => {
 });
 
 browserTest('a paused live tail buffers new records', async () => {
-  await withPage({ topics: 3, place: 'topics/orders?live=1' }, async (page) => {
+  await withPage({ topics: 3, route: 'topics/orders?live=1' }, async (page) => {
     await page.locator('.message-line').nth(3).waitFor();
     await page.getByRole('button', { name: 'Hold', exact: true }).click();
     const newest = await page.locator('.message-line .place').first().innerText();
@@ -101,16 +101,16 @@ browserTest('a paused live tail buffers new records', async () => {
 });
 
 browserTest('offsets can only be reset after a preview', async () => {
-  await withPage({ topics: 3, place: 'groups/warehouse-reader-20' }, async (page, server) => {
+  await withPage({ topics: 3, route: 'groups/warehouse-reader-20' }, async (page, server) => {
     await page.getByRole('button', { name: 'Move offsets', exact: true }).click();
     const move = page.getByRole('button', { name: /^Move/ }).last();
     assert.equal(await move.isDisabled(), true);
     await page.getByRole('button', { name: 'Preview', exact: true }).click();
     await page.getByText('2,000,000 again').first().waitFor();
-    assert.ok(server.asked.every((line) => !line.startsWith('POST') || line.includes('dryRun=1')));
+    assert.ok(server.requests.every((line) => !line.startsWith('POST') || line.includes('dryRun=1')));
     await page.getByRole('button', { name: 'Move 3 offsets', exact: true }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.ok(server.asked.includes('POST /groups/warehouse-reader-20/offsets'));
+    assert.ok(server.requests.includes('POST /groups/warehouse-reader-20/offsets'));
   });
 });
 
@@ -130,7 +130,7 @@ browserTest('a secured cluster shows the login page first, and again when the se
 });
 
 browserTest('a read-only console shows no actions', async () => {
-  await withPage({ topics: 3, session: { isReadOnly: true }, place: 'topics/orders' }, async (page) => {
+  await withPage({ topics: 3, session: { isReadOnly: true }, route: 'topics/orders' }, async (page) => {
     await page.locator('.message-line').first().waitFor();
     await page.getByText('Read-only').waitFor();
     assert.equal(await page.getByRole('button', { name: /Delete|Add partitions/ }).count(), 0);
@@ -146,7 +146,7 @@ browserTest('unauthorized actions are hidden', async () => {
     describeConfigs: true,
     alterConfigs: false,
   };
-  await withPage({ topics: 3, session: { rights }, place: 'topics' }, async (page) => {
+  await withPage({ topics: 3, session: { rights }, route: 'topics' }, async (page) => {
     await page.getByRole('link', { name: 'orders', exact: true }).waitFor();
     assert.equal(await page.getByRole('button', { name: 'Create topic', exact: true }).count(), 0);
     await page.getByRole('link', { name: 'Moves', exact: true }).click();
@@ -156,14 +156,14 @@ browserTest('unauthorized actions are hidden', async () => {
 });
 
 browserTest('an exact config name ranks above partial matches', async () => {
-  await withPage({ topics: 3, place: 'topics/orders/configuration' }, async (page) => {
+  await withPage({ topics: 3, route: 'topics/orders/configuration' }, async (page) => {
     await page.getByRole('searchbox', { name: 'Search keys', exact: true }).fill('retention.ms');
     await page.waitForFunction(() => document.querySelector('.config-key code')?.textContent === 'retention.ms');
   });
 });
 
 browserTest('a reassignment that reduces the replica count shows a warning first', async () => {
-  await withPage({ topics: 3, place: 'moves' }, async (page) => {
+  await withPage({ topics: 3, route: 'moves' }, async (page) => {
     await page.getByRole('button', { name: 'Move partitions', exact: true }).click();
     await page.getByRole('textbox', { name: 'Topic', exact: true }).fill('orders');
     await page.getByRole('textbox', { name: 'To the brokers', exact: true }).fill('1');
@@ -174,7 +174,7 @@ browserTest('a reassignment that reduces the replica count shows a warning first
 });
 
 browserTest('a replica on a stopped broker is shown as offline, not lagging', async () => {
-  await withPage({ topics: 3, place: 'topics/orders/partitions' }, async (page, server) => {
+  await withPage({ topics: 3, route: 'topics/orders/partitions' }, async (page, server) => {
     await page.getByTitle('broker 2: in sync').first().waitFor();
     server.kill(2);
     await page.getByTitle('broker 2: offline').first().waitFor();
@@ -183,7 +183,7 @@ browserTest('a replica on a stopped broker is shown as offline, not lagging', as
 });
 
 browserTest('promoting a mirrored topic requires confirmation', async () => {
-  await withPage({ topics: 3, place: 'mirrors' }, async (page) => {
+  await withPage({ topics: 3, route: 'mirrors' }, async (page) => {
     await page.getByText('1,200', { exact: true }).waitFor();
     await page
       .getByRole('row', { name: /copied-0/ })
@@ -196,7 +196,7 @@ browserTest('promoting a mirrored topic requires confirmation', async () => {
 });
 
 browserTest('a scheduled record can be delivered or cancelled after confirmation', async () => {
-  await withPage({ topics: 3, place: 'topics/orders/waiting' }, async (page) => {
+  await withPage({ topics: 3, route: 'topics/orders/waiting' }, async (page) => {
     for (const [button, action] of [
       ['Deliver now', 'Deliver'],
       ['Drop', 'Drop'],

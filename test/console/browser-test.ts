@@ -24,14 +24,14 @@ export function sharedBrowser(): Promise<Browser> {
 
 export interface PageOptions extends MockOptions {
   /** The route to open, which is the part of the URL after `#/`. */
-  readonly place?: string;
+  readonly route?: string;
   readonly context?: BrowserContextOptions;
 }
 
 /** Runs `use` with a new page. Fails if the page has an error, a blocked script or a request to another host. */
 export async function withPage(options: PageOptions, use: (page: Page, server: MockServer) => Promise<void>): Promise<void> {
   const server = await new MockServer(options).start();
-  const { page, faults } = await openPage(await sharedBrowser(), `${server.url}#/${options.place ?? ''}`, options.context);
+  const { page, faults } = await openPage(await sharedBrowser(), `${server.url}#/${options.route ?? ''}`, options.context);
   try {
     await use(page, server);
     assert.deepEqual(faults, []);

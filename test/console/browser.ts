@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 
-const places = [process.env['CHROMIUM_PATH'], '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
-const path = places.find((place) => place !== undefined && existsSync(place));
+const candidatePaths = [process.env['CHROMIUM_PATH'], '/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
+const path = candidatePaths.find((candidate) => candidate !== undefined && existsSync(candidate));
 
 /** The value for a test's `skip` option: the reason if no browser is installed, and otherwise false. */
 export const noBrowser = path === undefined ? 'there is no Chromium here: apt-get install chromium, or set CHROMIUM_PATH' : false;

@@ -11,7 +11,7 @@ import { openPage } from './browser.ts';
 import { MockServer } from './mock/server.ts';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-const places = [
+const routes = [
   ...[
     '',
     'topics',
@@ -52,22 +52,22 @@ browserTest('the partition map shows and labels 10,000 partitions', async () => 
   });
 });
 
-for (const place of places) {
+for (const place of routes) {
   browserTest(`#/${place} is accessible, escapes untrusted text, and fits a phone screen`, async () => {
-    await withPage({ place, context: { viewport: { width: 380, height: 800 } } }, async (page, server) => {
+    await withPage({ route: place, context: { viewport: { width: 380, height: 800 } } }, async (page, server) => {
       await page.getByRole('heading').first().waitFor();
       await page.waitForFunction(() => document.querySelector('.skeleton') === null);
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, 'it scrolls sideways');
       assert.equal(await page.evaluate(() => 'hasRun' in window), false);
       assert.deepEqual(await seriousFaults(page), []);
-      assert.ok(server.asked.length > 2);
+      assert.ok(server.requests.length > 2);
     });
   });
 }
 
 browserTest('a hidden tab stops polling and resumes when it becomes visible', async () => {
-  await withPage({ topics: 9, place: 'topics/orders?live=1' }, async (page, server) => {
-    const look = (isHidden: boolean): Promise<void> =>
+  await withPage({ topics: 9, route: 'topics/orders?live=1' }, async (page, server) => {
+    const setHidden = (isHidden: boolean): Promise<void> =>
       page.evaluate((hidden) => {
         Object.defineProperty(document, 'hidden', { configurable: true, value: hidden });
         document.dispatchEvent(new Event('visibilitychange'));
@@ -75,14 +75,14 @@ browserTest('a hidden tab stops polling and resumes when it becomes visible', as
     await page.clock.install();
     await page.reload();
     await page.locator('.message-line').first().waitFor();
-    await look(true);
+    await setHidden(true);
     await server.whenLeft();
-    const asked = server.asked.length;
+    const asked = server.requests.length;
     await page.clock.runFor(60_000);
-    assert.deepEqual(server.asked.slice(asked), []);
-    await look(false);
+    assert.deepEqual(server.requests.slice(asked), []);
+    await setHidden(false);
     await page.waitForFunction(() => document.querySelectorAll('.message-line').length > 5);
-    assert.ok(server.asked.slice(asked).some((line) => line.startsWith('GET /events')));
+    assert.ok(server.requests.slice(asked).some((line) => line.startsWith('GET /events')));
   });
 });
 
@@ -96,7 +96,7 @@ browserTest('the dark theme has sufficient contrast', async () => {
 });
 
 browserTest('the console works under a proxy path prefix', async () => {
-  await withPage({ prefix: '/kafka/', place: 'topics' }, async (page) => {
+  await withPage({ prefix: '/kafka/', route: 'topics' }, async (page) => {
     await page.getByRole('link', { name: 'audit.invoices.0023', exact: true }).click();
     await page.getByRole('heading', { name: 'Topics / audit.invoices.0023', exact: true }).waitFor();
     await page.locator('.message-line').first().waitFor();
@@ -122,7 +122,7 @@ browserTest('a lost connection shows a notice with other brokers, and the page r
 
 for (const place of ['groups', 'topics']) {
   browserTest(`#/${place} shows the lag on a phone without scrolling`, async () => {
-    await withPage({ place, context: { viewport: { width: 400, height: 800 } } }, async (page) => {
+    await withPage({ route: place, context: { viewport: { width: 400, height: 800 } } }, async (page) => {
       await page.locator('tbody tr').first().waitFor();
       const lag = page.getByRole('columnheader', { name: /^Lag/ });
       const { x = 0, width = 0 } = (await lag.boundingBox()) ?? {};
@@ -133,7 +133,7 @@ for (const place of ['groups', 'topics']) {
 }
 
 browserTest('a group page shows the assignment of each member, also on a phone', async () => {
-  await withPage({ place: 'groups/billing-reader-7', context: { viewport: { width: 400, height: 800 } } }, async (page) => {
+  await withPage({ route: 'groups/billing-reader-7', context: { viewport: { width: 400, height: 800 } } }, async (page) => {
     const members = page.getByRole('table', { name: 'Members', exact: true });
     await members
       .getByText(/^ ?orders \d/)
@@ -143,7 +143,7 @@ browserTest('a group page shows the assignment of each member, also on a phone',
 });
 
 browserTest('a share group page shows unfinished records and no partition owners', async () => {
-  await withPage({ place: 'groups/search-reader-9' }, async (page) => {
+  await withPage({ route: 'groups/search-reader-9' }, async (page) => {
     await page.getByText('share group', { exact: true }).waitFor();
     await page.getByRole('columnheader', { name: 'Start', exact: true }).waitFor();
     assert.equal(await page.getByRole('columnheader', { name: 'Read by', exact: true }).count(), 0);
@@ -151,7 +151,7 @@ browserTest('a share group page shows unfinished records and no partition owners
 });
 
 browserTest('a share group page shows record locks, their expiry and dead letters', async () => {
-  await withPage({ place: 'groups/search-reader-9' }, async (page) => {
+  await withPage({ route: 'groups/search-reader-9' }, async (page) => {
     const locks = page.getByRole('table', { name: 'Records with workers', exact: true });
     await locks.getByText('1,999,980–1,999,982').waitFor();
     await locks.getByText(/^in \d\d s$/).waitFor();
@@ -163,7 +163,7 @@ browserTest('a share group page shows record locks, their expiry and dead letter
 });
 
 browserTest('a subject page shows a diff and checks compatibility before registering', async () => {
-  await withPage({ place: 'schemas' }, async (page, server) => {
+  await withPage({ route: 'schemas' }, async (page, server) => {
     await page.getByRole('link', { name: 'orders-value', exact: true }).click();
     const schema = page.getByLabel('Schema', { exact: true });
     await schema.locator('.removed').getByText('"name": "amount"').waitFor();
@@ -175,7 +175,7 @@ browserTest('a subject page shows a diff and checks compatibility before registe
     await page.getByRole('button', { name: 'Check', exact: true }).click();
     await page.getByText('the reader needs colour, which has no default').waitFor();
     await text.fill(field(',"default":""'));
-    assert.equal(server.asked.filter((one) => one.startsWith('POST') && one.endsWith('/versions')).length, 0);
+    assert.equal(server.requests.filter((one) => one.startsWith('POST') && one.endsWith('/versions')).length, 0);
     await page.getByRole('button', { name: 'Check', exact: true }).click();
     await page.getByText('Compatible', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Register', exact: true }).click();

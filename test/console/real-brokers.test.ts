@@ -86,8 +86,8 @@ async function queueSteps(context: TestContext, page: Page, cluster: TestCluster
     assert.ok(task !== undefined, 'the worker has a task');
     await page.goto(page.url().replace(/#.*/, '#/groups/menders'));
     const locks = page.getByRole('table', { name: 'Records with workers', exact: true });
-    const place = `orders-${task.partition} 0`;
-    await locks.getByRole('link', { name: place, exact: true }).waitFor();
+    const linkText = `orders-${task.partition} 0`;
+    await locks.getByRole('link', { name: linkText, exact: true }).waitFor();
     await locks.getByText(worker.memberId).first().waitFor();
     await locks.getByText(/^in \d+ s$/).waitFor();
     assert.deepEqual(await worker.acknowledge([task]), []);
@@ -102,8 +102,8 @@ async function schemaSteps(context: TestContext, page: Page, cluster: TestCluste
     const schema = { type: 'record', name: 'Refund', fields: [{ name: 'cents', type: 'long' }] };
     const url = `http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects/refunds-value/versions`;
     const headers = { 'content-type': 'application/json' };
-    const answer = await fetch(url, { method: 'POST', headers, body: JSON.stringify({ schema: JSON.stringify(schema) }) });
-    assert.equal(answer.status, 200, await answer.text());
+    const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify({ schema: JSON.stringify(schema) }) });
+    assert.equal(response.status, 200, await response.text());
     await cluster.createTopic('refunds');
     // Schema id 1, followed by the Avro encoding of 300.
     await cluster.produce('refunds', [{ value: Buffer.from([0, 0, 0, 0, 1, 0xd8, 0x04]) }]);

@@ -35,7 +35,7 @@ test('records are written, found and downloaded', { skip: noBrowser }, async (co
 
 async function findRecords(context: TestContext, page: Page, cluster: TestCluster): Promise<void> {
   const lines = page.locator('.message-line');
-  const placeOf = (index: number): Promise<string> => lines.nth(index).locator('.place').innerText();
+  const positionOf = (index: number): Promise<string> => lines.nth(index).locator('.place').innerText();
 
   await context.test('messages are paged from the newest and from the oldest', async () => {
     await page.getByText('50 messages').waitFor();
@@ -43,7 +43,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     await page.getByText('100 messages').waitFor();
     await page.getByLabel('From').selectOption('start');
     await page.getByText('50 messages').waitFor();
-    assert.match(await placeOf(0), /:0$/);
+    assert.match(await positionOf(0), /:0$/);
   });
 
   await context.test('one partition is read from an offset and from a timestamp', async () => {
@@ -51,11 +51,11 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     await page.getByLabel('From').selectOption('offset');
     await page.getByRole('searchbox', { name: 'Offset', exact: true }).fill('55');
     await page.getByText('5 messages').waitFor();
-    assert.equal(await placeOf(0), '1:55');
+    assert.equal(await positionOf(0), '1:55');
     await page.getByLabel('From').selectOption('time');
     await page.getByLabel('Since').fill('2026-03-01T12:00:00');
     await page.getByText('30 messages').waitFor();
-    assert.equal(await placeOf(0), '1:30');
+    assert.equal(await positionOf(0), '1:30');
   });
 
   await context.test('messages are filtered by a JSON field and by read_committed', async () => {

@@ -41,6 +41,6 @@ test('the table of supported APIs matches what the broker advertises', () => {
   const rows = document.split('\n').filter((line) => /^\| \d/.test(line));
   const expected = servedRows();
   assert.ok(expected.length > 20);
-  const facts = rows.map((row) => /^(?:\|[^|]*){4}\|/.exec(row)?.[0] ?? row);
-  assert.deepEqual(facts, expected);
+  const documented = rows.map((row) => /^(?:\|[^|]*){4}\|/.exec(row)?.[0] ?? row);
+  assert.deepEqual(documented, expected);
 });

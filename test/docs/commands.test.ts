@@ -33,7 +33,7 @@ function longCall({ text }: Command): Call | undefined {
   const [, name = '', args = ''] = /^(?:\w+=\S+ )?npm run (\w+)(?: -- (.*))?$/.exec(text) ?? [];
   const program = longPrograms.get(name);
   if (program === undefined || program.short?.test(args) === true) return undefined;
-  return { name, args: args.split(' ').filter((word) => word !== '' && word !== '--help'), program };
+  return { name, args: args.split(' ').filter((arg) => arg !== '' && arg !== '--help'), program };
 }
 
 const isElsewhere = ({ text }: Command): boolean => elsewhere.some(({ command }) => command.test(text));
@@ -63,7 +63,7 @@ test('long-running programs accept the documented options and are run by CI', ()
     const call = longCall(command);
     if (call === undefined) continue;
     const { name, args, program } = call;
-    assert.doesNotThrow(() => program.read(args), `${command.place}: ${command.text}`);
+    assert.doesNotThrow(() => program.read(args), `${command.location}: ${command.text}`);
     const file = scripts[name]?.replace('node ', '') ?? name;
     assert.ok(textOfStep(program.step)?.includes(file), `"${program.step}" does not start ${file}`);
   }
@@ -73,13 +73,13 @@ for (const { path, commands } of all) {
   const own = commands.filter(isHere);
   if (own.length === 0) continue;
   test(`${path}: ${own.length} commands succeed in sequence`, async (context) => {
-    const reader = await Reader.sitsDown();
-    context.after(() => reader.leaves());
+    const reader = await Reader.create();
+    context.after(() => reader.close());
     const needsCluster = !fromNothing.includes(path) && own.some(({ text }) => /^(jackdaw|curl) /.test(text));
     if (needsCluster) await reader.startCluster({ hasUsers: !withoutUsers.includes(path) });
     for (const command of own) {
       await reader.follow(command).catch((error: unknown) => {
-        throw new Error(`${command.place}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+        throw new Error(`${command.location}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
       });
     }
   });

@@ -147,7 +147,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
 ];
 
 /** Limits that are described in prose or as the minimum of two values. The code's own tests cover them. */
-const inWords: readonly RegExp[] = [
+const describedInProse: readonly RegExp[] = [
   /^batches of an idempotent producer/,
   /^voters$/,
   /^members of a group$/,
@@ -194,7 +194,7 @@ function valueOf(constant: string): number {
 test('configurable limits match the defaults of their keys', () => {
   const wrong = rows.flatMap(({ limit, value, key }) => {
     const found = topicConfigKeys.get(key) ?? brokerConfigKeys.get(key);
-    if (key === '' || inWords.some((pattern) => pattern.test(limit))) return [];
+    if (key === '' || describedInProse.some((pattern) => pattern.test(limit))) return [];
     if (found === undefined) return [`${limit}: no key ${key}`];
     const expected = value === 'no limit' ? 2 ** 31 - 1 : numberOf(value);
     return defaultOf(found) === expected ? [] : [`${limit}: the page says ${value}, the default is ${found.defaultValue}`];
@@ -205,7 +205,7 @@ test('configurable limits match the defaults of their keys', () => {
 
 test('fixed limits match their constants', () => {
   const wrong = rows.flatMap(({ limit, value, key }) => {
-    if (key !== '' || inWords.some((pattern) => pattern.test(limit))) return [];
+    if (key !== '' || describedInProse.some((pattern) => pattern.test(limit))) return [];
     const constant = constants.find(([pattern]) => pattern.test(limit))?.[1];
     if (constant === undefined) return [`${limit}: name its constant in this test`];
     return valueOf(constant) === numberOf(value) ? [] : [`${limit}: the page says ${value}, ${constant} is ${valueOf(constant)}`];

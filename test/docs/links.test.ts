@@ -58,15 +58,15 @@ test('every page in docs/ is in the README table, and all other pages are linked
 });
 
 test('every source path in the manual exists', () => {
-  const places = pages
+  const references = pages
     .filter(({ path }) => path !== 'CHANGELOG.md')
     .flatMap(({ path, text }) => {
       const named = text.matchAll(/`((?:packages|test|bench|deploy|scripts|protos)\/[\w./-]+\.\w+)`/g);
       return [...named].map(([, place = '']) => ({ path, place }));
     });
-  assert.ok(places.length > 20);
+  assert.ok(references.length > 20);
   assert.deepEqual(
-    places.filter(({ place }) => !existsSync(root + place)).map(({ path, place }) => `${path}: ${place}`),
+    references.filter(({ place }) => !existsSync(root + place)).map(({ path, place }) => `${path}: ${place}`),
     [],
   );
 });

@@ -33,7 +33,7 @@ export interface Block {
 
 export interface Command {
   /** The command's location, such as `docs/cli.md:12`. */
-  readonly place: string;
+  readonly location: string;
   /** The command, with continuation lines joined and its comment removed. */
   readonly text: string;
   /** The output that the page shows for the command, or null if it shows none. */
@@ -57,7 +57,7 @@ export function commandsOf(block: Block): Command[] {
   for (const [index, line] of block.text.split('\n').entries()) {
     const text = open + withoutComment(line);
     open = text.endsWith('\\') ? `${text.slice(0, -1).trimEnd()} ` : '';
-    if (open === '' && text !== '') commands.push({ place: `${block.page}:${block.line + index}`, text, shown: null });
+    if (open === '' && text !== '') commands.push({ location: `${block.page}:${block.line + index}`, text, shown: null });
   }
   return commands;
 }
@@ -69,7 +69,7 @@ function commandsWithOutput(block: Block): Command[] {
     const rest = lines.slice(index + 1);
     const end = rest.findIndex((next) => next.startsWith('$ '));
     const shown = rest.slice(0, end < 0 ? rest.length : end).join('\n');
-    return [{ place: `${block.page}:${block.line + index}`, text: withoutComment(line.slice(2)), shown }];
+    return [{ location: `${block.page}:${block.line + index}`, text: withoutComment(line.slice(2)), shown }];
   });
 }
 

@@ -35,7 +35,7 @@ before(async () => {
   await cluster.waitFor('a request that waits', async () => {
     for (const { broker } of cluster.brokers) {
       const response = await fetch(`http://127.0.0.1:${broker?.adminPort}/metrics`);
-      for (const line of (await response.text()).split('\n')) note(line);
+      for (const line of (await response.text()).split('\n')) addMetricLine(line);
     }
     return ['jackdaw_waiting_requests', 'jackdaw_registry_subjects'].every((name) => served.has(name));
   });
@@ -76,7 +76,7 @@ async function fetchAsShareMember(): Promise<void> {
   assert.equal(errorCode, 0);
 }
 
-function note(line: string): void {
+function addMetricLine(line: string): void {
   const [, full = '', labels = ''] = /^([a-z_]+)(?:\{(.*)\})? \S+$/.exec(line) ?? [];
   if (full === '') return;
   const name = full.replace(/(_seconds)_(bucket|sum|count)$/, '$1');
@@ -90,15 +90,16 @@ const isSecondName = (name: string): boolean => name.endsWith('persec') && serve
 
 test('the documented metrics and labels are exactly those that brokers expose', () => {
   assert.ok(served.size > 80, `only ${served.size} metrics`);
-  const factOf = ([name, labels]: readonly [string, Iterable<string>]): string => [name, ...[...labels].toSorted()].join(' ');
-  const facts = [...served].filter(([name]) => !isSecondName(name)).map(factOf);
-  assert.deepEqual([...described].map(factOf).toSorted(), facts.toSorted());
+  const signatureOf = ([name, labels]: readonly [string, Iterable<string>]): string =>
+    [name, ...[...labels].toSorted()].join(' ');
+  const signatures = [...served].filter(([name]) => !isSecondName(name)).map(signatureOf);
+  assert.deepEqual([...described].map(signatureOf).toSorted(), signatures.toSorted());
 });
 
 test('alerts and queries use only metrics that exist', () => {
-  const asked = [...page.matchAll(/\b((?:kafka|jackdaw)_[a-z_]+)\b/g)].map(([, name = '']) => name.replace(/_bucket$/, ''));
+  const queried = [...page.matchAll(/\b((?:kafka|jackdaw)_[a-z_]+)\b/g)].map(([, name = '']) => name.replace(/_bucket$/, ''));
   assert.deepEqual(
-    [...new Set(asked)].filter((name) => !described.has(name) && name !== 'jackdaw_'),
+    [...new Set(queried)].filter((name) => !described.has(name) && name !== 'jackdaw_'),
     [],
   );
 });

@@ -36,7 +36,7 @@ export class Reader {
     for (const [name, text] of files(port)) writeFileSync(join(directory, name), text);
   }
 
-  static async sitsDown(): Promise<Reader> {
+  static async create(): Promise<Reader> {
     return new Reader(await consecutivePorts(portCount));
   }
 
@@ -52,26 +52,26 @@ export class Reader {
     const kind = endless.find(({ command }) => command.test(text));
     if (kind === undefined) {
       if (shown === null) await this.type(text);
-      else expectShown(text, shown, await this.#terminal.run(this.#ownWords(text)));
+      else expectShown(text, shown, await this.#terminal.run(this.#applyReplacements(text)));
       return;
     }
-    const running = await this.#terminal.watch(this.#ownWords(text), kind.prints);
+    const running = await this.#terminal.watch(this.#applyReplacements(text), kind.prints);
     if (kind.stays !== true) expectDone(text, await this.#terminal.interrupt(running));
   }
 
   async type(text: string): Promise<void> {
     if (text.includes(segment)) this.#provideSegment();
-    expectDone(text, await this.#terminal.run(this.#ownWords(text)));
+    expectDone(text, await this.#terminal.run(this.#applyReplacements(text)));
   }
 
-  async leaves(): Promise<void> {
+  async close(): Promise<void> {
     await this.#terminal.close();
     const { directory } = this.#terminal;
     if (existsSync(join(directory, 'cluster/dev.json'))) await this.#terminal.run('jackdaw dev down');
     rmSync(directory, { recursive: true, force: true });
   }
 
-  #ownWords(text: string): string {
+  #applyReplacements(text: string): string {
     return replacements(this.#port).reduce((changed, [theirs, ours]) => changed.replaceAll(theirs, ours), text);
   }
 

@@ -8,8 +8,8 @@ import { delimiter, join } from 'node:path';
 import { root } from './manual.ts';
 
 /** The timeout per command, sized for a busy machine. Each normally takes less than a second. */
-const patienceMs = 40_000;
-const lookMs = 20;
+const timeoutMs = 40_000;
+const pollIntervalMs = 20;
 /** How long a command without output must keep running to count as working. */
 const silentMs = 500;
 
@@ -43,7 +43,7 @@ export class Terminal {
   /** Runs a command to completion. */
   async run(text: string): Promise<Finished> {
     const running = this.#start(text);
-    const timer = setTimeout(() => signal(running, 'SIGKILL'), patienceMs);
+    const timer = setTimeout(() => signal(running, 'SIGKILL'), timeoutMs);
     await running.closed;
     clearTimeout(timer);
     return finished(running);
@@ -55,9 +55,9 @@ export class Terminal {
     const beganMs = performance.now();
     const works = (): boolean => prints?.test(running.output()) ?? performance.now() - beganMs > silentMs;
     while (!works()) {
-      const hasEnded = running.child.exitCode !== null || performance.now() - beganMs > patienceMs;
+      const hasEnded = running.child.exitCode !== null || performance.now() - beganMs > timeoutMs;
       if (hasEnded) throw new Error(`${text}: it does not work, and printed\n${running.output()}`);
-      await new Promise((resolve) => setTimeout(resolve, lookMs));
+      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
     }
     return running;
   }
@@ -65,7 +65,7 @@ export class Terminal {
   /** Interrupts a command as Ctrl-C would, and waits for it to exit. */
   async interrupt(running: Running): Promise<Finished> {
     signal(running, 'SIGINT');
-    const timer = setTimeout(() => signal(running, 'SIGKILL'), patienceMs);
+    const timer = setTimeout(() => signal(running, 'SIGKILL'), timeoutMs);
     await running.closed;
     clearTimeout(timer);
     return finished(running);

@@ -203,12 +203,12 @@ export class FaultCluster {
 
   /** Waits until the cluster metadata lists every broker. */
   async waitForBrokers(timeoutMs = startTimeoutMs): Promise<void> {
-    const ask = async (): Promise<true | undefined> => {
+    const check = async (): Promise<true | undefined> => {
       this.#expectNoCrash();
       const metadata = await (await this.client()).fetchMetadata([]);
       return metadata.brokers.length === this.brokers.length ? true : undefined;
     };
-    await waitFor('all brokers are registered', ask, timeoutMs);
+    await waitFor('all brokers are registered', check, timeoutMs);
   }
 
   async createTopic(name: string, options: { partitions: number; configs?: Readonly<Record<string, string>> }): Promise<void> {
@@ -229,14 +229,14 @@ export class FaultCluster {
   async waitForIsrFull(topic: string, timeoutMs = startTimeoutMs): Promise<void> {
     await this.waitForBrokers(timeoutMs);
     let missing = '';
-    const ask = async (): Promise<true | undefined> => {
+    const check = async (): Promise<true | undefined> => {
       this.#expectNoCrash();
       const views = await Promise.all(this.nodeIds.map((nodeId) => this.#viewOf(nodeId, topic)));
       missing = views.find((view) => view.includes('missing')) ?? (new Set(views).size > 1 ? 'the brokers do not agree' : '');
       return missing === '' ? true : undefined;
     };
     try {
-      await waitFor(`the ISR of ${topic} is full`, ask, timeoutMs);
+      await waitFor(`the ISR of ${topic} is full`, check, timeoutMs);
     } catch (error) {
       throw new Error(`${error instanceof Error ? error.message : String(error)} (${missing})`, { cause: error });
     }
@@ -257,20 +257,20 @@ export class FaultCluster {
   }
 
   async leaderOf(topic: string, partition: number): Promise<number> {
-    const ask = async (): Promise<number | undefined> => {
+    const check = async (): Promise<number | undefined> => {
       const leaderId = (await this.partitions(topic)).find((one) => one.partition === partition)?.leaderId ?? -1;
       return leaderId >= 0 ? leaderId : undefined;
     };
-    return waitFor(`${topic}-${partition} has a leader`, ask, startTimeoutMs);
+    return waitFor(`${topic}-${partition} has a leader`, check, startTimeoutMs);
   }
 
   /** Returns the id of the active controller, which is the leader of the metadata quorum. */
   async controllerId(): Promise<number> {
-    const ask = async (): Promise<number | undefined> => {
+    const check = async (): Promise<number | undefined> => {
       const { leaderId } = await describeQuorum(await this.client());
       return this.nodeIds.includes(leaderId) ? leaderId : undefined;
     };
-    return waitFor('the quorum has a leader', ask, startTimeoutMs);
+    return waitFor('the quorum has a leader', check, startTimeoutMs);
   }
 
   async stopAll(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {

@@ -17,7 +17,7 @@ const held = new Set<Socket>();
 
 const header = { apiKey: 18, apiVersion: 3, correlationId: 1, clientId: 'idle' };
 const body = { clientSoftwareName: 'idle', clientSoftwareVersion: '1' };
-const question = Buffer.concat(encodeRequestFrame({ schema: apiVersionsRequest, header, body }));
+const requestFrame = Buffer.concat(encodeRequestFrame({ schema: apiVersionsRequest, header, body }));
 
 process.on('disconnect', () => process.exit(0));
 process.on('message', () => process.send?.({ held: held.size }));
@@ -34,6 +34,6 @@ async function openOne(): Promise<void> {
   held.add(socket);
   socket.on('error', () => undefined);
   socket.on('close', () => held.delete(socket));
-  socket.write(question);
+  socket.write(requestFrame);
   await Promise.race([once(socket, 'data'), once(socket, 'close')]).catch(() => undefined);
 }

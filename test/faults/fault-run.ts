@@ -37,7 +37,7 @@ export interface FaultRun {
 
 export interface Judgement {
   /** Descriptions of all failures. Empty if the run passed. */
-  readonly complaints: readonly string[];
+  readonly failures: readonly string[];
   /** The number of guarantee violations in the history. A run can also fail for other reasons. */
   readonly violations: number;
   readonly counts: Counts;
@@ -55,7 +55,7 @@ export async function runFaults(options: FaultRunOptions, breakThings: (run: Fau
   const partitions = options.partitions ?? 6;
   const cluster = await FaultCluster.start(options.cluster);
   const recorder = new Recorder();
-  const complaints: string[] = [];
+  const failures: string[] = [];
   try {
     const configs = options.cluster?.topicConfigs ?? { 'min.insync.replicas': '2' };
     await cluster.createTopic(topic, { partitions, configs });
@@ -63,7 +63,7 @@ export async function runFaults(options: FaultRunOptions, breakThings: (run: Fau
     const bootstrap = (): string[] => cluster.bootstrap;
     const workload = new Workload({ bootstrap, login: cluster.login, topic, partitions, recorder, seed, senderPauseMs });
     const run = { cluster, workload, recorder, topic, partitions };
-    await attempt(complaints, async () => {
+    await attempt(failures, async () => {
       await workload.start();
       await steadyLoad(run);
       await breakThings(run);
@@ -72,17 +72,17 @@ export async function runFaults(options: FaultRunOptions, breakThings: (run: Fau
     await workload.close();
     // SIGKILL is deliberate: acknowledged records must survive without a clean shutdown.
     await cluster.stopAll('SIGKILL');
-    if (complaints.length === 0) complaints.push(...compareReplicas(cluster.brokers, topic, partitions));
-    complaints.push(...cluster.crashes.map(({ name, reason }) => `${name} ended by itself: ${reason}`));
+    if (failures.length === 0) failures.push(...compareReplicas(cluster.brokers, topic, partitions));
+    failures.push(...cluster.crashes.map(({ name, reason }) => `${name} ended by itself: ${reason}`));
     const verdict = checkHistory(recorder);
-    complaints.push(...describeVerdict(verdict));
-    if (complaints.length > 0 || options.keepsFiles === true) {
+    failures.push(...describeVerdict(verdict));
+    if (failures.length > 0 || options.keepsFiles === true) {
       const kept = await keepEvidence(cluster, recorder);
-      if (complaints.length > 0) complaints.push(kept);
+      if (failures.length > 0) failures.push(kept);
       else console.log(kept);
     } else cluster.removeFiles();
     const { violations, counts } = verdict;
-    return { complaints, violations: violations.length, counts, broken: brokenPromises(violations) };
+    return { failures, violations: violations.length, counts, broken: brokenPromises(violations) };
   } finally {
     await cluster.stopAll('SIGKILL');
   }
@@ -116,11 +116,11 @@ async function settle(run: FaultRun): Promise<void> {
   await waitFor('equal replicas', isEqual, filesTimeoutMs).catch(() => undefined);
 }
 
-async function attempt(complaints: string[], work: () => Promise<void>): Promise<void> {
+async function attempt(failures: string[], work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (error) {
-    complaints.push(error instanceof Error ? error.message : String(error));
+    failures.push(error instanceof Error ? error.message : String(error));
   }
 }
 

@@ -44,12 +44,12 @@ export class Members {
 
   /** Waits until all members have an assignment in the same generation. */
   async settle(): Promise<void> {
-    const ask = async (): Promise<true | undefined> => {
+    const check = async (): Promise<true | undefined> => {
       const isComplete = this.#consumers.every(({ assignment }) => assignment.length > 0);
       const generations = new Set(this.#consumers.map(({ generationId }) => generationId));
       return isComplete && generations.size === 1 ? true : undefined;
     };
-    await waitFor('the group has its members', ask, joinWithinMs);
+    await waitFor('the group has its members', check, joinWithinMs);
     this.#settled = this.#identities();
   }
 

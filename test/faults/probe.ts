@@ -17,7 +17,7 @@ const readyTimeoutMs = 30_000;
 const recordBytes = 1_000;
 const pauseMs = 5;
 /** The number of intervals that a measurement is split into, so that one hiccup of the machine cannot decide it. */
-const stretches = 5;
+const intervalCount = 5;
 
 export interface Latencies {
   readonly produceP50Ms: number;
@@ -34,12 +34,12 @@ export async function createProbeTopic(cluster: FaultCluster): Promise<void> {
   const error = created[0]?.error;
   if (error !== undefined && error.code !== ErrorCode.TOPIC_ALREADY_EXISTS) throw error;
   for (const nodeId of cluster.nodeIds) {
-    const ask = async (): Promise<true | undefined> => {
+    const check = async (): Promise<true | undefined> => {
       const probe = await Probe.open(cluster, nodeId);
-      const { error: refusal } = await probe.write('first').finally(() => probe.close());
-      return refusal === ErrorCode.NONE ? true : undefined;
+      const { error: errorCode } = await probe.write('first').finally(() => probe.close());
+      return errorCode === ErrorCode.NONE ? true : undefined;
     };
-    await waitFor(`broker ${nodeId} serves ${topic}`, ask, readyTimeoutMs);
+    await waitFor(`broker ${nodeId} serves ${topic}`, check, readyTimeoutMs);
   }
 }
 
@@ -99,12 +99,12 @@ export class Probe {
   }
 
   /** Like `measure`, but returns the median of each metric over several intervals, which filters out brief hiccups. */
-  async measureInStretches(durationMs: number): Promise<Latencies> {
+  async measureInIntervals(durationMs: number): Promise<Latencies> {
     const measured: Latencies[] = [];
-    while (measured.length < stretches) measured.push(await this.measure(durationMs / stretches));
-    const median = (figure: keyof Latencies): number =>
+    while (measured.length < intervalCount) measured.push(await this.measure(durationMs / intervalCount));
+    const median = (metric: keyof Latencies): number =>
       percentile(
-        measured.map((one) => one[figure]),
+        measured.map((one) => one[metric]),
         0.5,
       );
     return {

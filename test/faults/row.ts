@@ -47,13 +47,13 @@ export interface PreparedRow {
    */
   readonly cluster?: Pick<ClusterOptions, 'settings' | 'login' | 'launch' | 'network' | 'topicConfigs' | 'placeData'>;
   /** Injects the fault, and returns a handle for healing it. */
-  readonly strike: (run: FaultRun, prng: Prng) => Promise<Struck>;
+  readonly inject: (run: FaultRun, prng: Prng) => Promise<ActiveFaultHandle>;
   /** The range from which the fault's duration is drawn. Defaults to 0. Cannot be combined with `whileStruck`. */
   readonly holdMs?: readonly [number, number];
   /** Runs checks while the fault is active, instead of waiting for `holdMs`. Throws if one fails. */
-  readonly whileStruck?: (run: FaultRun, struck: Struck) => Promise<Figures | undefined>;
+  readonly whileActive?: (run: FaultRun, struck: ActiveFaultHandle) => Promise<Metrics | undefined>;
   /** Runs row-specific checks once the fault is healed, the ISR is full and the load is steady. Throws if one fails. */
-  readonly afterwards?: (run: FaultRun, struck: Struck) => Promise<Figures | undefined>;
+  readonly afterwards?: (run: FaultRun, struck: ActiveFaultHandle) => Promise<Metrics | undefined>;
   /** How long the ISR may take to become full after healing. Defaults to 60,000 ms. */
   readonly recoveryMs?: number;
   /** A schedule has at most one active fault per scope. A row without a scope is never scheduled. */
@@ -63,7 +63,7 @@ export interface PreparedRow {
 }
 
 /** An active fault. */
-export interface Struck {
+export interface ActiveFaultHandle {
   /** A description for the progress output, such as "broker 2, leader of faults-3". */
   readonly text: string;
   /** The brokers that cannot serve while the fault is active. */
@@ -72,7 +72,7 @@ export interface Struck {
 }
 
 /** Measurements by name. Names that end in Ms are in milliseconds. Every row reports `gapMs`, `fullMs` and `failed`. */
-export type Figures = Readonly<Record<string, number>>;
+export type Metrics = Readonly<Record<string, number>>;
 
 /** An upper bound on a statistic of one metric over all cycles. */
 export interface Limit {

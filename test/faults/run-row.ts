@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '@jackdaw/base';
 import { runFaults, steadyLoad, waitForIsrFull, type FaultRun, type Judgement } from './fault-run.ts';
 import { percentile } from './recorder.ts';
-import type { FaultRow, Figures, Limit, PreparedRow, RowOptions, Struck } from './row.ts';
+import type { FaultRow, Metrics, Limit, PreparedRow, RowOptions, ActiveFaultHandle } from './row.ts';
 import type { Side } from './sides/side.ts';
 
 export interface RunRowOptions {
@@ -50,8 +50,8 @@ export async function runRow(row: FaultRow, options: RunRowOptions): Promise<Row
     return await runPrepared(row, prepared, options);
   } catch (error) {
     // The row could not be set up. Report that, and continue with the other rows.
-    const complaint = error instanceof Error ? error.message : String(error);
-    return { row, verdict: 'FAILED', complaints: [complaint], cycles: 0, figures: new Map() };
+    const failure = error instanceof Error ? error.message : String(error);
+    return { row, verdict: 'FAILED', complaints: [failure], cycles: 0, figures: new Map() };
   } finally {
     await prepared?.tearDown?.();
   }
@@ -81,10 +81,10 @@ async function runPrepared(row: FaultRow, prepared: PreparedRow, options: RunRow
       }
     },
   );
-  if (options.expectsLoss) judgement.complaints.forEach((complaint) => options.print(`${row.name}: as expected: ${complaint}`));
+  if (options.expectsLoss) judgement.failures.forEach((failure) => options.print(`${row.name}: as expected: ${failure}`));
   // The limits are Jackdaw's goals. For other brokers, the metrics are only reported.
   const limits = options.side.name === 'jackdaw' ? (row.limits ?? []) : [];
-  const complaints = [...complaintsOf(judgement, options.expectsLoss), ...overLimits(limits, figures, options.slack)];
+  const complaints = [...failuresOf(judgement, options.expectsLoss), ...overLimits(limits, figures, options.slack)];
   const asExpected = options.expectsLoss ? 'broken' : 'kept';
   const verdict = complaints.length === 0 ? asExpected : 'FAILED';
   return { row, verdict, complaints, cycles, figures, counts: judgement.counts, broken: judgement.broken };
@@ -94,14 +94,14 @@ export async function oneCycle(
   run: FaultRun,
   row: PreparedRow,
   prng: Prng,
-): Promise<{ readonly text: string; readonly figures: Figures }> {
+): Promise<{ readonly text: string; readonly figures: Metrics }> {
   const { recorder, workload } = run;
   const [holdLow, holdHigh] = row.holdMs ?? [0, 0];
   const failedBefore = recorder.failed;
   const meter = recorder.startMeter(workload.keys);
-  const struck = await row.strike(run, prng);
+  const struck = await row.inject(run, prng);
   const seen = await watched(run, row, struck);
-  if (row.whileStruck === undefined) await sleep(prng.between(holdLow, holdHigh));
+  if (row.whileActive === undefined) await sleep(prng.between(holdLow, holdHigh));
   await struck.heal();
   const healedMs = performance.now();
   const recoveryMs = row.recoveryMs ?? defaultRecoveryMs;
@@ -121,7 +121,11 @@ export async function oneCycle(
  * Runs the row's checks while the fault is active. If they fail, the fault is still healed, to release its processes and
  * connections.
  */
-async function watched(run: FaultRun, { whileStruck }: PreparedRow, struck: Struck): Promise<Figures | undefined> {
+async function watched(
+  run: FaultRun,
+  { whileActive: whileStruck }: PreparedRow,
+  struck: ActiveFaultHandle,
+): Promise<Metrics | undefined> {
   try {
     return await whileStruck?.(run, struck);
   } catch (error) {
@@ -131,9 +135,9 @@ async function watched(run: FaultRun, { whileStruck }: PreparedRow, struck: Stru
 }
 
 /** Returns the run's failures. If losses are expected, a broker that exits on its own also counts as a loss. */
-function complaintsOf({ complaints, violations }: Judgement, expectsLoss: boolean): readonly string[] {
+function failuresOf({ failures: complaints, violations }: Judgement, expectsLoss: boolean): readonly string[] {
   if (!expectsLoss) return complaints;
-  const hasEnded = complaints.some((complaint) => complaint.includes('ended by itself'));
+  const hasEnded = complaints.some((failure) => failure.includes('ended by itself'));
   return violations > 0 || hasEnded ? [] : ['losses were expected, and there were none: this proves nothing', ...complaints];
 }
 

@@ -11,7 +11,7 @@ import { Prng } from '@jackdaw/base';
 import type { ClusterOptions } from './cluster.ts';
 import { runFaults, steadyLoad, waitForIsrFull, type FaultRun } from './fault-run.ts';
 import type { NetworkKind } from './network/network.ts';
-import type { FaultRow, PreparedRow, Struck } from './row.ts';
+import type { FaultRow, PreparedRow, ActiveFaultHandle } from './row.ts';
 import { whyNot, type RowOutcome, type RunRowOptions } from './run-row.ts';
 
 const periodMs = 30_000;
@@ -22,7 +22,7 @@ const rowShare = 0.35;
 const networkKinds: readonly NetworkKind[] = ['loopback', 'namespaces', 'links'];
 /** The target maximum of records per run, because the whole history is kept in memory until it is checked. */
 const maxRecords = 400_000;
-const leastSenderPauseMs = 20;
+const minSenderPauseMs = 20;
 /** The average number of records that the producers send in one round. */
 const recordsPerRound = 17.5;
 
@@ -33,7 +33,7 @@ interface ScheduledRow {
 
 interface ActiveFault {
   readonly name: string;
-  readonly struck: Struck;
+  readonly struck: ActiveFaultHandle;
 }
 
 export async function runSchedule(
@@ -61,7 +61,7 @@ async function runMixed(
   const { row: rowOptions, side, durationMs, partitions, print } = options;
   const { seed, brokers } = rowOptions;
   const cluster = { ...clusterOf(scheduled, options.settings), brokers, side };
-  const senderPauseMs = Math.max(leastSenderPauseMs, (durationMs / maxRecords) * recordsPerRound);
+  const senderPauseMs = Math.max(minSenderPauseMs, (durationMs / maxRecords) * recordsPerRound);
   const figures = new Map<string, number[]>();
   let actions = 0;
   print(`schedule of ${scheduled.map(({ row }) => row.name).join(', ')}`);
@@ -75,7 +75,7 @@ async function runMixed(
     await mixer.healAll();
     actions = mixer.actions;
   });
-  const { complaints, counts, broken } = judgement;
+  const { failures: complaints, counts, broken } = judgement;
   const verdict = complaints.length === 0 ? 'kept' : 'FAILED';
   return { row: scheduleRow, verdict, complaints, cycles: actions, figures, counts, broken };
 }
@@ -87,7 +87,7 @@ const scheduleRow: FaultRow = {
   expected: 'nothing acknowledged is lost, moved, changed, repeated or reordered; whole again in every quiet period',
   statements: [],
   cycles: 1,
-  prepare: () => ({ strike: () => Promise.reject(new Error('a schedule is not a row')) }),
+  prepare: () => ({ inject: () => Promise.reject(new Error('a schedule is not a row')) }),
 };
 
 class Mixer {
@@ -141,7 +141,7 @@ class Mixer {
     const scope = prepared.scope as string;
     this.#actions++;
     if (this.#active.has(scope)) return this.#heal(scope);
-    const struck = await prepared.strike(this.#run, this.#prng);
+    const struck = await prepared.inject(this.#run, this.#prng);
     this.#active.set(scope, { name: row.name, struck });
     this.#print(`  ${row.name}: ${struck.text}`);
   }

@@ -45,13 +45,13 @@ interface SenderPlan {
   readonly deliveryTimeoutMs: number;
 }
 
-const patienceMs = 60_000;
+const longDeliveryTimeoutMs = 60_000;
 
 const senders: readonly SenderPlan[] = [
-  { name: 'idempotent-1', isIdempotent: true, deliveryTimeoutMs: patienceMs },
-  { name: 'idempotent-2', isIdempotent: true, deliveryTimeoutMs: patienceMs },
+  { name: 'idempotent-1', isIdempotent: true, deliveryTimeoutMs: longDeliveryTimeoutMs },
+  { name: 'idempotent-2', isIdempotent: true, deliveryTimeoutMs: longDeliveryTimeoutMs },
   { name: 'idempotent-hasty', isIdempotent: true, deliveryTimeoutMs: 3_000 },
-  { name: 'plain-1', isIdempotent: false, deliveryTimeoutMs: patienceMs },
+  { name: 'plain-1', isIdempotent: false, deliveryTimeoutMs: longDeliveryTimeoutMs },
   { name: 'plain-hasty', isIdempotent: false, deliveryTimeoutMs: 3_000 },
 ];
 const readers: readonly string[] = ['reader-1', 'reader-2'];
@@ -59,7 +59,7 @@ const readers: readonly string[] = ['reader-1', 'reader-2'];
 const maxOutstanding = 200;
 const observerPauseMs = 250;
 /** The errors which guarantee that the record was not written. */
-const refusals: ReadonlySet<number> = new Set([
+const definiteErrors: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.INVALID_RECORD,
   ErrorCode.INVALID_TOPIC_EXCEPTION,
@@ -180,9 +180,9 @@ export class Workload {
       const { offset } = await producer.send({ topic, partition, value });
       recorder.addAcknowledgement(value, { key, offset, sentMs });
     } catch (error) {
-      const type = error instanceof KafkaError && refusals.has(error.code) ? 'fail' : 'info';
+      const type = error instanceof KafkaError && definiteErrors.has(error.code) ? 'fail' : 'info';
       recorder.add({ op: 'send', type, value, error: messageOf(error) });
-      if (deliveryTimeoutMs >= patienceMs) recorder.failed++;
+      if (deliveryTimeoutMs >= longDeliveryTimeoutMs) recorder.failed++;
     }
   }
 

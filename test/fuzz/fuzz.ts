@@ -14,7 +14,7 @@ import { targets } from './targets/table.ts';
 
 const options = readOptions(process.argv.slice(2));
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 async function fuzz(thread: FuzzThread, name: string): Promise<FuzzResult> {
   const result = await thread.fuzz({
@@ -24,15 +24,15 @@ async function fuzz(thread: FuzzThread, name: string): Promise<FuzzResult> {
     maxSeconds: Number(options.seconds),
     saveCorpus: options['save-corpus'],
     onProgress: (progress) => {
-      if (!options.quiet) say(lineOf(name, progress));
+      if (!options.quiet) print(lineOf(name, progress));
     },
-    onFinding: (finding) => say(textOf(finding)),
+    onFinding: (finding) => print(textOf(finding)),
   });
   const { executions, seconds, branches } = result.progress;
   if (options.record) {
     record({ target: name, executions, seconds, branches, findings: result.findings.length, seed: Number(options.seed) });
   }
-  say(`${lineOf(name, result.progress)}  done${result.stored === null ? '' : `, ${result.stored} inputs stored`}`);
+  print(`${lineOf(name, result.progress)}  done${result.stored === null ? '' : `, ${result.stored} inputs stored`}`);
   return result;
 }
 
@@ -72,16 +72,16 @@ async function work(): Promise<void> {
 }
 
 if (options.list) {
-  for (const { name, what } of targets) say(`${name.padEnd(26)} ${what}`);
+  for (const { name, what } of targets) print(`${name.padEnd(26)} ${what}`);
 } else if (options.ledger) {
-  say(ledgerTable());
+  print(ledgerTable());
 } else {
   const count = queue.length;
   await Promise.all(Array.from({ length: Number(options.jobs) }, work));
   const total = (of: (progress: Progress) => number): number => results.reduce((sum, { progress }) => sum + of(progress), 0);
   const findings = results.reduce((sum, result) => sum + result.findings.length, 0);
   const seconds = (performance.now() - beganMs) / 1_000;
-  say(
+  print(
     `TOTAL ${count} targets, seed ${options.seed}: ${total((p) => p.executions)} executions (and ${total((p) => p.reruns)} ` +
       `repeated ones) in ${seconds.toFixed(0)} s, ${total((p) => p.branches)} branches taken, ${findings} findings`,
   );

@@ -9,8 +9,8 @@
 const packages = new URL('../../../packages/', import.meta.url);
 
 /** Imports the compiled form of `packages/<package>/src/<path>.ts`, given as `<package>/<path>`. */
-export async function internal<Module>(place: string): Promise<Module> {
-  const slash = place.indexOf('/');
-  const url = new URL(`${place.slice(0, slash)}/dist/src/${place.slice(slash + 1)}.js`, packages);
+export async function internal<Module>(modulePath: string): Promise<Module> {
+  const slash = modulePath.indexOf('/');
+  const url = new URL(`${modulePath.slice(0, slash)}/dist/src/${modulePath.slice(slash + 1)}.js`, packages);
   return (await import(url.href)) as Module;
 }

@@ -26,8 +26,8 @@ export function readOptions(args: readonly string[]) {
 function chosenTargets(text: string): readonly string[] {
   const names = targets.map(({ name }) => name);
   if (text === 'all') return names;
-  const words = text.split(',');
-  const chosen = names.filter((name) => words.some((word) => name === word || name.startsWith(`${word}-`)));
+  const selectors = text.split(',');
+  const chosen = names.filter((name) => selectors.some((selector) => name === selector || name.startsWith(`${selector}-`)));
   if (chosen.length > 0) return chosen;
   throw new Error(`no target ${text}; there are: ${names.join(', ')}`);
 }

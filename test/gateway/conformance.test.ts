@@ -32,13 +32,13 @@ test('405 has an Allow header', async () => {
     [admin, '/api/v1/topics/orders/messages', 'GET, HEAD, POST'],
     [admin, '/metrics', 'GET, HEAD'],
   ] as const) {
-    const { status, headers } = await http.ask('PATCH', path);
+    const { status, headers } = await http.request('PATCH', path);
     assert.deepEqual([status, headers.allow], [405, allow], path);
   }
 });
 
 test('a compressed body gets 415 with Accept-Encoding', async () => {
-  const { data } = (await api.ask('GET', '/v3/clusters')).json as { data: { cluster_id: string }[] };
+  const { data } = (await api.request('GET', '/v3/clusters')).json as { data: { cluster_id: string }[] };
   const compressed = { body: gzipSync('{}'), type: plainJson, headers: { 'content-encoding': 'gzip' } };
   for (const [http, path] of [
     [api, '/topics/orders'],
@@ -47,7 +47,7 @@ test('a compressed body gets 415 with Accept-Encoding', async () => {
     [api, '/subjects/s/versions'],
     [admin, '/api/v1/topics'],
   ] as const) {
-    const { status, headers } = await http.ask('POST', path, compressed);
+    const { status, headers } = await http.request('POST', path, compressed);
     assert.deepEqual([status, headers['accept-encoding']], [415, 'identity'], path);
   }
 });
@@ -60,10 +60,10 @@ test('an absolute request target is served, and its host is checked instead of t
     [admin, '/api/v1/topics'],
     [admin, '/health/live'],
   ] as const) {
-    assert.equal((await http.ask('GET', `HTTP://localhost:1${path}`)).status, 200, path);
+    assert.equal((await http.request('GET', `HTTP://localhost:1${path}`)).status, 200, path);
   }
-  assert.equal((await api.ask('GET', 'http://other.example.com/topics')).status, 421);
-  assert.equal((await admin.ask('GET', 'http://other.example.com/api/v1/topics')).status, 421);
+  assert.equal((await api.request('GET', 'http://other.example.com/topics')).status, 421);
+  assert.equal((await admin.request('GET', 'http://other.example.com/api/v1/topics')).status, 421);
 });
 
 test('HEAD on a stream ends at once, and pipelined requests are answered in order', async () => {

@@ -24,7 +24,7 @@ interface Row {
 }
 
 async function post(path: string, body: object = {}): Promise<unknown> {
-  const { status, json, text } = await http.ask('POST', path, { body: JSON.stringify(body), type: restJson });
+  const { status, json, text } = await http.request('POST', path, { body: JSON.stringify(body), type: restJson });
   assert.ok(status === 200 || status === 204, `${path}: ${status} ${text}`);
   return json;
 }
@@ -41,7 +41,7 @@ async function make(group: string, options: object = {}): Promise<string> {
 async function read(base: string, count: number, query = ''): Promise<Row[]> {
   const rows: Row[] = [];
   await cluster.waitFor(`${count} records`, async () => {
-    const { status, json, text } = await http.ask('GET', `${base}/records?timeout=1000${query}`, { accept: jsonRecords });
+    const { status, json, text } = await http.request('GET', `${base}/records?timeout=1000${query}`, { accept: jsonRecords });
     assert.equal(status, 200, text);
     rows.push(...(json as Row[]));
     return rows.length >= count;
@@ -51,22 +51,22 @@ async function read(base: string, count: number, query = ''): Promise<Row[]> {
 
 test('a consumer subscribes, reads and commits, and the next one resumes from the commit', async () => {
   const first = await make('billing');
-  assert.equal(await http.refusal('POST', '/consumers/billing', { body: '{"name":"a"}', type: restJson }), '409 40902');
+  assert.equal(await http.errorOf('POST', '/consumers/billing', { body: '{"name":"a"}', type: restJson }), '409 40902');
   await post(`${first}/subscription`, { topics: ['orders'] });
-  assert.deepEqual((await http.ask('GET', `${first}/subscription`)).json, { topics: ['orders'] });
+  assert.deepEqual((await http.request('GET', `${first}/subscription`)).json, { topics: ['orders'] });
   const rows = await read(first, 4);
   assert.deepEqual(
     rows.map(({ value }) => Number(value)).toSorted((a, b) => a - b),
     [1, 2, 3, 4],
   );
   await post(`${first}/offsets`);
-  const committed = (await http.ask('GET', `${first}/offsets`)).json as { offsets: { offset: number }[] };
+  const committed = (await http.request('GET', `${first}/offsets`)).json as { offsets: { offset: number }[] };
   assert.equal(
     committed.offsets.reduce((sum, { offset }) => sum + offset, 0),
     4,
   );
-  assert.equal((await http.ask('DELETE', first)).status, 204);
-  assert.equal(await http.refusal('GET', `${first}/records`), '404 40403');
+  assert.equal((await http.request('DELETE', first)).status, 204);
+  assert.equal(await http.errorOf('GET', `${first}/records`), '404 40403');
   await cluster.produce('orders', ['5']);
   const second = await make('billing');
   await post(`${second}/subscription`, { topics: ['orders'] });
@@ -74,16 +74,16 @@ test('a consumer subscribes, reads and commits, and the next one resumes from th
     (await read(second, 1)).map(({ value }) => value),
     [5],
   );
-  await http.ask('DELETE', second);
+  await http.request('DELETE', second);
 });
 
 test('max_bytes limits a response, and the next response has the remaining records', async () => {
   await cluster.produce('odd', ['"aaaa"', '"bbbb"', '"cccc"']);
   const base = await make('small');
   await post(`${base}/assignments`, { partitions: [{ topic: 'odd', partition: 0 }] });
-  assert.deepEqual((await http.ask('GET', `${base}/assignments`)).json, { partitions: [{ topic: 'odd', partition: 0 }] });
+  assert.deepEqual((await http.request('GET', `${base}/assignments`)).json, { partitions: [{ topic: 'odd', partition: 0 }] });
   const values = async (query: string): Promise<unknown[]> => {
-    const { json } = await http.ask('GET', `${base}/records?timeout=2000${query}`);
+    const { json } = await http.request('GET', `${base}/records?timeout=2000${query}`);
     return (json as Row[]).map(({ value }) => value);
   };
   assert.deepEqual(await values('&max_bytes=13'), ['aaaa', 'bbbb']);
@@ -93,9 +93,9 @@ test('max_bytes limits a response, and the next response has the remaining recor
   await post(`${base}/positions/beginning`, { partitions: [{ topic: 'odd', partition: 0 }] });
   assert.deepEqual(await values(''), ['aaaa', 'bbbb', 'cccc']);
   await post(`${base}/offsets`, { offsets: [{ topic: 'odd', partition: 0, offset: 1 }] });
-  const { json } = await http.ask('GET', `${base}/offsets`);
+  const { json } = await http.request('GET', `${base}/offsets`);
   assert.deepEqual(json, { offsets: [{ topic: 'odd', partition: 0, offset: 2, metadata: '' }] });
-  await http.ask('DELETE', base);
+  await http.request('DELETE', base);
 });
 
 test('a pattern subscription finds matching topics, and an invalid pattern is rejected', async () => {
@@ -103,21 +103,21 @@ test('a pattern subscription finds matching topics, and an invalid pattern is re
   await post(`${base}/subscription`, { topic_pattern: 'o(dd|ther).*' });
   await read(base, 3);
   const bad = { body: '{"topic_pattern":"("}', type: restJson };
-  assert.equal(await http.refusal('POST', `${base}/subscription`, bad), '400 400');
-  await http.ask('DELETE', base);
+  assert.equal(await http.errorOf('POST', `${base}/subscription`, bad), '400 400');
+  await http.request('DELETE', base);
 });
 
 test('invalid consumer operations are rejected with an error code', async () => {
   const base = await make('refused');
   const send = (path: string, body: object): Promise<string> =>
-    http.refusal('POST', path, { body: JSON.stringify(body), type: restJson });
-  assert.equal(await http.refusal('GET', `${base}/records`), '409 40903');
-  assert.equal(await http.refusal('GET', `${base}/records`, { accept: 'application/vnd.kafka.binary.v2+json' }), '406 40601');
+    http.errorOf('POST', path, { body: JSON.stringify(body), type: restJson });
+  assert.equal(await http.errorOf('GET', `${base}/records`), '409 40903');
+  assert.equal(await http.errorOf('GET', `${base}/records`, { accept: 'application/vnd.kafka.binary.v2+json' }), '406 40601');
   assert.equal(await send(`${base}/positions`, { offsets: [{ topic: 'odd', partition: 0, offset: 1 }] }), '409 40903');
   assert.equal(await send('/consumers/refused', { format: 'xml' }), '422 42204');
   assert.equal(await send('/consumers/refused', { 'auto.offset.reset': 'sometimes' }), '422 42204');
   await post(`${base}/subscription`, { topics: ['odd'] });
   assert.equal(await send(`${base}/assignments`, { partitions: [{ topic: 'odd', partition: 0 }] }), '409 40903');
-  assert.equal(await HttpClient.of(cluster, 2).refusal('GET', `${base}/records`), '404 40403');
-  await http.ask('DELETE', base);
+  assert.equal(await HttpClient.of(cluster, 2).errorOf('GET', `${base}/records`), '404 40403');
+  await http.request('DELETE', base);
 });

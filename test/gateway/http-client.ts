@@ -14,7 +14,7 @@ export interface Reply {
   readonly headers: IncomingMessage['headers'];
 }
 
-export interface Question {
+export interface RequestOptions {
   readonly body?: string | Buffer;
   readonly type?: string;
   readonly accept?: string;
@@ -40,8 +40,8 @@ export class HttpClient {
     return new HttpClient(cluster.broker(brokerId).broker?.registryPort ?? 0, login);
   }
 
-  async ask(method: string, path: string, question: Question = {}): Promise<Reply> {
-    const response = await this.open(method, path, question);
+  async request(method: string, path: string, options: RequestOptions = {}): Promise<Reply> {
+    const response = await this.open(method, path, options);
     const chunks: Buffer[] = [];
     for await (const chunk of response as AsyncIterable<Buffer>) chunks.push(chunk);
     const text = Buffer.concat(chunks).toString();
@@ -49,7 +49,7 @@ export class HttpClient {
   }
 
   /** Sends a request, and resolves as soon as the response headers arrive. */
-  open(method: string, path: string, { body, type, accept, headers }: Question = {}): Promise<IncomingMessage> {
+  open(method: string, path: string, { body, type, accept, headers }: RequestOptions = {}): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const sent = request({
         ...{ host: '127.0.0.1', port: this.#port, method, path, agent: false },
@@ -67,8 +67,8 @@ export class HttpClient {
   }
 
   /** Sends a request that is expected to fail, and returns its status and error code, such as "404 40401". */
-  async refusal(method: string, path: string, question: Question = {}): Promise<string> {
-    const { status, json } = await this.ask(method, path, question);
+  async errorOf(method: string, path: string, options: RequestOptions = {}): Promise<string> {
+    const { status, json } = await this.request(method, path, options);
     return `${status} ${(json as { error_code?: number } | undefined)?.error_code ?? ''}`;
   }
 

@@ -27,7 +27,7 @@ before(async () => {
   });
   admin = await cluster.client();
   await cluster.produce('orders', ['1', '2']);
-  const { data } = (await (await newUser('first')).ask('GET', '/v3/clusters')).json as { data: { cluster_id: string }[] };
+  const { data } = (await (await newUser('first')).request('GET', '/v3/clusters')).json as { data: { cluster_id: string }[] };
   streamPath = `/v3/clusters/${data[0]?.cluster_id}/topics/orders/records`;
 });
 after(() => cluster.stop());
@@ -43,7 +43,7 @@ async function newUser(name: string): Promise<HttpClient> {
   await createAcls(admin, [aclOf(name, 'TOPIC'), aclOf(name, 'GROUP')]);
   await setPassword(admin, name, { password: 'secret', mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });
   const http = HttpClient.of(cluster, 1, `${name}:secret`);
-  await cluster.waitFor('the password is known', async () => (await http.ask('GET', '/topics')).status === 200);
+  await cluster.waitFor('the password is known', async () => (await http.request('GET', '/topics')).status === 200);
   return http;
 }
 
@@ -75,12 +75,12 @@ function adminClient(headers = {}): HttpClient {
 
 function whenGauge(name: string, value: number): Promise<unknown> {
   const line = `\njackdaw_gateway_${name} ${value}\n`;
-  return cluster.waitFor(line, async () => (await adminClient().ask('GET', '/metrics')).text.includes(line));
+  return cluster.waitFor(line, async () => (await adminClient().request('GET', '/metrics')).text.includes(line));
 }
 
 async function newConsumer(http: HttpClient, group: string, name: string): Promise<string> {
   const body = JSON.stringify({ name, format: 'json', 'auto.offset.reset': 'earliest' });
-  const { status, text } = await http.ask('POST', `/consumers/${group}`, { body, type: plainJson });
+  const { status, text } = await http.request('POST', `/consumers/${group}`, { body, type: plainJson });
   assert.equal(status, 200, text);
   return `/consumers/${group}/instances/${name}`;
 }
@@ -88,7 +88,7 @@ async function newConsumer(http: HttpClient, group: string, name: string): Promi
 async function assignedConsumer(http: HttpClient, group: string): Promise<string> {
   const path = await newConsumer(http, group, 'c');
   const body = '{"partitions":[{"topic":"orders","partition":0}]}';
-  assert.equal((await http.ask('POST', `${path}/assignments`, { body, type: plainJson })).status, 204);
+  assert.equal((await http.request('POST', `${path}/assignments`, { body, type: plainJson })).status, 204);
   return path;
 }
 
@@ -121,7 +121,7 @@ for (const { name, code, revoke } of revocations) {
     await newUser(name);
     const writing = send(context, `${headOf(name, `POST ${streamPath}`, 'transfer-encoding: chunked\r\n')}2\r\n{}\r\n`);
     const reading = send(context, headOf(name, 'GET /topics/orders/events'));
-    const login = await adminClient().ask('POST', '/api/v1/session', {
+    const login = await adminClient().request('POST', '/api/v1/session', {
       body: JSON.stringify({ user: name, password: 'secret' }),
     });
     const cookie = login.headers['set-cookie']?.[0]?.split(';', 1)[0];
@@ -139,10 +139,10 @@ for (const { name, code, revoke } of revocations) {
 test('a consumer returns no prefetched records without the topic ACL, and is deleted without the group ACL', async () => {
   const http = await newUser('demoted');
   const path = await assignedConsumer(http, 'demoted');
-  assert.equal((await http.ask('GET', `${path}/records?max_bytes=1&timeout=20000`)).status, 200);
+  assert.equal((await http.request('GET', `${path}/records?max_bytes=1&timeout=20000`)).status, 200);
   await deleteAcls(admin, [aclOf('demoted', 'TOPIC')]);
-  await cluster.waitFor('the ACL is gone', async () => (await http.ask('GET', '/topics')).text === '[]');
-  assert.equal(await http.refusal('GET', `${path}/records?timeout=20000`), '403 40301');
+  await cluster.waitFor('the ACL is gone', async () => (await http.request('GET', '/topics')).text === '[]');
+  assert.equal(await http.errorOf('GET', `${path}/records?timeout=20000`), '403 40301');
   await deleteAcls(admin, [aclOf('demoted', 'GROUP')]);
   await whenGauge('consumers', 0);
 });
@@ -150,19 +150,22 @@ test('a consumer returns no prefetched records without the topic ACL, and is del
 test('deleting a consumer ends its pending read', async (context) => {
   const http = await newUser('deleting');
   const path = await assignedConsumer(http, 'deleting');
-  await http.ask('POST', `${path}/positions/end`, { body: '{"partitions":[{"topic":"orders","partition":0}]}', type: plainJson });
+  await http.request('POST', `${path}/positions/end`, {
+    body: '{"partitions":[{"topic":"orders","partition":0}]}',
+    type: plainJson,
+  });
   const reading = send(context, headOf('deleting', `GET ${path}/records?timeout=60000`));
-  await http.ask('GET', `${path}/offsets`);
-  assert.equal((await http.ask('DELETE', path)).status, 204);
+  await http.request('GET', `${path}/offsets`);
+  assert.equal((await http.request('DELETE', path)).status, 204);
   await whenReceived(reading, /"error_code":40403/);
 });
 
 test('HEAD on a consumer’s records does not consume them', async () => {
   const http = await newUser('peeking');
   const path = await assignedConsumer(http, 'peeking');
-  assert.equal((await http.ask('HEAD', `${path}/records?timeout=20000`)).status, 200);
-  assert.match((await http.ask('GET', `${path}/records?timeout=20000`)).text, /"value":1,/);
-  await http.ask('DELETE', path);
+  assert.equal((await http.request('HEAD', `${path}/records?timeout=20000`)).status, 200);
+  assert.match((await http.request('GET', `${path}/records?timeout=20000`)).text, /"value":1,/);
+  await http.request('DELETE', path);
 });
 
 test('one user may have all consumers and event streams, and a second user still gets one of each', async (context) => {
@@ -174,12 +177,12 @@ test('one user may have all consumers and event streams, and a second user still
     ['POST', '/consumers/greedy'],
     ['GET', '/topics/orders/events'],
   ] as const) {
-    const { status, headers, text } = await greedy.ask(method, path);
+    const { status, headers, text } = await greedy.request(method, path);
     assert.deepEqual([status, headers['retry-after']], [503, '1']);
     assert.match(text, /the most it allows, and User:greedy has [12]00/);
   }
   await newConsumer(modest, 'modest', 'c');
-  assert.equal(await greedy.refusal('GET', '/consumers/greedy/instances/c99/subscription'), '404 40403');
+  assert.equal(await greedy.errorOf('GET', '/consumers/greedy/instances/c99/subscription'), '404 40403');
   await whenReceived(send(context, headOf('modest', 'GET /topics/orders/events')), /event: position/);
   await cluster.waitFor('one stream has ended', () =>
     Promise.resolve(streams.some(({ received }) => received.includes('"error_code":503'))),

@@ -20,11 +20,11 @@ interface Produced {
 
 test('JSON numbers are stored without losing digits, and null is a tombstone', async () => {
   const records = '[{"key": {"id": 1}, "value": {"id": 12345678901234567890, "price": 1.10}}, {"key": {"id":1}, "value": null}]';
-  const reply = await http.ask('POST', '/topics/orders', { body: `{"records": ${records}}`, type: jsonRecords });
+  const reply = await http.request('POST', '/topics/orders', { body: `{"records": ${records}}`, type: jsonRecords });
   assert.equal(reply.status, 200, reply.text);
   const { offsets } = reply.json as Produced;
   assert.deepEqual(
-    offsets.map((place) => place.error_code),
+    offsets.map((offset) => offset.error_code),
     [null, null],
   );
   assert.equal(new Set(offsets.map(({ partition }) => partition)).size, 1, 'equal keys are in one partition');
@@ -38,7 +38,7 @@ test('JSON numbers are stored without losing digits, and null is a tombstone', a
   );
   const { partition } = offsets[0] ?? { partition: 0 };
   const path = `/topics/orders/partitions/${partition}/records?offset=0&timeout=1000&max_bytes=10000`;
-  const { text, headers } = await http.ask('GET', path, { accept: jsonRecords });
+  const { text, headers } = await http.request('GET', path, { accept: jsonRecords });
   assert.equal(headers['content-type'], jsonRecords);
   assert.ok(text.includes('"value":{"id":12345678901234567890,"price":1.10}'), text);
   assert.ok(text.includes('"value":null'), text);
@@ -47,29 +47,29 @@ test('JSON numbers are stored without losing digits, and null is a tombstone', a
 test('binary records are base64-encoded and go to the partition in the path', async () => {
   const value = Buffer.from([0, 255, 1]).toString('base64');
   const body = JSON.stringify({ records: [{ value }] });
-  const { json } = await http.ask('POST', '/topics/odd/partitions/0', { body, type: binaryRecords });
+  const { json } = await http.request('POST', '/topics/odd/partitions/0', { body, type: binaryRecords });
   assert.deepEqual((json as Produced).offsets, [{ partition: 0, offset: 0, error_code: null, error: null }]);
-  const read = await http.ask('GET', '/topics/odd/partitions/0/records?offset=0', { accept: binaryRecords });
+  const read = await http.request('GET', '/topics/odd/partitions/0/records?offset=0', { accept: binaryRecords });
   assert.deepEqual(read.json, [{ topic: 'odd', key: null, value, partition: 0, offset: 0 }]);
-  assert.equal(await http.refusal('GET', '/topics/odd/partitions/0/records?offset=0', { accept: jsonRecords }), '422 42203');
+  assert.equal(await http.errorOf('GET', '/topics/odd/partitions/0/records?offset=0', { accept: jsonRecords }), '422 42203');
 });
 
 test('topics, partitions and brokers are described', async () => {
-  assert.deepEqual((await http.ask('GET', '/topics')).json, ['odd', 'orders']);
-  assert.deepEqual((await http.ask('GET', '/brokers/')).json, { brokers: [1, 2, 3] });
-  const { json } = await http.ask('GET', '/topics/orders');
+  assert.deepEqual((await http.request('GET', '/topics')).json, ['odd', 'orders']);
+  assert.deepEqual((await http.request('GET', '/brokers/')).json, { brokers: [1, 2, 3] });
+  const { json } = await http.request('GET', '/topics/orders');
   const { name, configs, partitions } = json as { name: string; configs: Record<string, string>; partitions: object[] };
   assert.deepEqual([name, configs['cleanup.policy'], partitions.length], ['orders', 'delete', 3]);
-  assert.deepEqual((await http.ask('GET', '/topics/orders/partitions/2')).json, partitions[2]);
-  assert.deepEqual((await http.ask('GET', '/topics/odd/partitions/0/offsets')).json, { beginning_offset: 0, end_offset: 1 });
+  assert.deepEqual((await http.request('GET', '/topics/orders/partitions/2')).json, partitions[2]);
+  assert.deepEqual((await http.request('GET', '/topics/odd/partitions/0/offsets')).json, { beginning_offset: 0, end_offset: 1 });
 });
 
 test('invalid requests are rejected with the error codes of the REST Proxy', async () => {
-  const send = (path: string, body: string, type = jsonRecords): Promise<string> => http.refusal('POST', path, { body, type });
+  const send = (path: string, body: string, type = jsonRecords): Promise<string> => http.errorOf('POST', path, { body, type });
   const good = '{"records":[{"value":1}]}';
   assert.equal(await send('/topics/none', good), '404 40401');
-  assert.equal(await http.refusal('GET', '/topics/none'), '404 40401');
-  assert.equal(await http.refusal('GET', '/topics/none/partitions/0/records?offset=0'), '404 40401');
+  assert.equal(await http.errorOf('GET', '/topics/none'), '404 40401');
+  assert.equal(await http.errorOf('GET', '/topics/none/partitions/0/records?offset=0'), '404 40401');
   assert.equal(await send('/topics/orders/partitions/3', good), '404 40402');
   assert.equal(await send('/topics/orders', '{"records":[{"value":1,"partition":3}]}'), '404 40402');
   assert.equal(await send('/topics/orders', '{"records":[]}'), '422 42206');
@@ -80,7 +80,7 @@ test('invalid requests are rejected with the error codes of the REST Proxy', asy
   assert.equal(await send('/topics/orders', '{"records":[{"value":"*"}]}', binaryRecords), '400 400');
   assert.equal(await send('/topics/orders', good, 'application/x-www-form-urlencoded'), '415 415');
   assert.equal(await send('/topics/orders', ' '.repeat(8 * 1024 * 1024 + 1)), '413 413');
-  assert.equal(await http.refusal('PUT', '/topics/orders'), '405 405');
-  assert.equal(await http.refusal('GET', '/topics/orders/more'), '404 404');
-  assert.equal(await http.refusal('GET', '/topics/%ff'), '400 400');
+  assert.equal(await http.errorOf('PUT', '/topics/orders'), '405 405');
+  assert.equal(await http.errorOf('GET', '/topics/orders/more'), '404 404');
+  assert.equal(await http.errorOf('GET', '/topics/%ff'), '400 400');
 });

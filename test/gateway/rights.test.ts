@@ -32,40 +32,40 @@ before(async () => {
   for (const { error } of await createAcls(client, acls)) assert.equal(error, undefined);
   await cluster.produce('orders', ['1', '2']);
   anna = HttpClient.of(cluster, 1, 'anna:secret');
-  await cluster.waitFor('the password is known', async () => (await anna.ask('GET', '/topics')).status === 200);
+  await cluster.waitFor('the password is known', async () => (await anna.request('GET', '/topics')).status === 200);
 });
 after(() => cluster.stop());
 
 test('unauthenticated requests are rejected with 401', async () => {
   for (const http of [HttpClient.of(cluster), HttpClient.of(cluster, 1, 'anna:wrong')]) {
-    assert.equal(await http.refusal('GET', '/topics'), '401 401');
-    assert.equal(await http.refusal('POST', '/topics/letters', record), '401 401');
-    assert.equal(await http.refusal('GET', '/topics/orders/events'), '401 401');
+    assert.equal(await http.errorOf('GET', '/topics'), '401 401');
+    assert.equal(await http.errorOf('POST', '/topics/letters', record), '401 401');
+    assert.equal(await http.errorOf('GET', '/topics/orders/events'), '401 401');
   }
 });
 
 test('a caller can list, read and write the topics that its ACLs allow', async () => {
-  assert.deepEqual((await anna.ask('GET', '/topics')).json, ['letters', 'orders']);
-  assert.equal((await anna.ask('POST', '/topics/letters', record)).status, 200);
-  assert.equal((await anna.ask('GET', '/topics/orders/partitions/0/records?offset=0')).status, 200);
+  assert.deepEqual((await anna.request('GET', '/topics')).json, ['letters', 'orders']);
+  assert.equal((await anna.request('POST', '/topics/letters', record)).status, 200);
+  assert.equal((await anna.request('GET', '/topics/orders/partitions/0/records?offset=0')).status, 200);
 });
 
 test('unauthorized requests are rejected with 403 and Kafka’s error, also when repeated', async () => {
-  const { json } = await anna.ask('GET', '/v3/clusters');
+  const { json } = await anna.request('GET', '/v3/clusters');
   const { data } = json as { data: readonly { cluster_id: string }[] };
   const streamed = { body: '{"value":{"type":"JSON","data":1}}', type: plainJson };
   for (let i = 0; i < 2; i++) {
     for (const topic of ['orders', 'salaries']) {
-      assert.equal(await anna.refusal('POST', `/topics/${topic}`, record), '403 40301', topic);
+      assert.equal(await anna.errorOf('POST', `/topics/${topic}`, record), '403 40301', topic);
       const path = `/v3/clusters/${data[0]?.cluster_id}/topics/${topic}/records`;
-      assert.equal(await anna.refusal('POST', path, streamed), '403 40301', topic);
+      assert.equal(await anna.errorOf('POST', path, streamed), '403 40301', topic);
     }
     for (const topic of ['letters', 'salaries', 'none']) {
-      assert.equal(await anna.refusal('GET', `/topics/${topic}/partitions/0/records?offset=0`), '403 40301', topic);
-      assert.equal(await anna.refusal('GET', `/topics/${topic}/events`), '403 40301', topic);
+      assert.equal(await anna.errorOf('GET', `/topics/${topic}/partitions/0/records?offset=0`), '403 40301', topic);
+      assert.equal(await anna.errorOf('GET', `/topics/${topic}/events`), '403 40301', topic);
     }
   }
-  const { text } = await anna.ask('POST', '/topics/orders', record);
+  const { text } = await anna.request('POST', '/topics/orders', record);
   assert.match(text, /authoriz/i);
   assert.match(cluster.logs(), /anna/);
 });
@@ -81,9 +81,9 @@ test('resuming an event stream requires read permission', async () => {
     assert.equal(data.value, 2);
     break;
   }
-  assert.equal(await HttpClient.of(cluster, 2).refusal('GET', path), '401 401');
+  assert.equal(await HttpClient.of(cluster, 2).errorOf('GET', path), '401 401');
   const other = `/topics/salaries/events?last-event-id=${first?.id}`;
-  assert.equal(await HttpClient.of(cluster, 2, 'anna:secret').refusal('GET', other), '403 40301');
+  assert.equal(await HttpClient.of(cluster, 2, 'anna:secret').errorOf('GET', other), '403 40301');
 });
 
 test('a caller that exceeds the produce quota of its user is throttled', async () => {
@@ -98,7 +98,7 @@ test('a caller that exceeds the produce quota of its user is throttled', async (
   assert.equal((await alterQuotas(client, { user: 'anna' }, { producer_byte_rate: 10_000 })).error, undefined);
   const body = JSON.stringify({ records: [{ value: 'x'.repeat(20_000) }] });
   await cluster.waitFor('throttling', async () => {
-    assert.equal((await anna.ask('POST', '/topics/letters', { body, type: jsonRecords })).status, 200);
+    assert.equal((await anna.request('POST', '/topics/letters', { body, type: jsonRecords })).status, 200);
     return await isThrottled();
   });
   assert.equal((await alterQuotas(client, { user: 'anna' }, { producer_byte_rate: null })).error, undefined);
@@ -106,15 +106,15 @@ test('a caller that exceeds the produce quota of its user is throttled', async (
 
 test('a consumer belongs to its user and requires the group ACL', async () => {
   const type = 'application/vnd.kafka.v2+json';
-  const make = (group: string) => anna.ask('POST', `/consumers/${group}`, { body: '{"name":"a"}', type });
+  const make = (group: string) => anna.request('POST', `/consumers/${group}`, { body: '{"name":"a"}', type });
   assert.equal((await make('mine')).status, 200);
   const base = '/consumers/mine/instances/a';
-  assert.equal(await anna.refusal('POST', `${base}/subscription`, { body: '{"topics":["salaries"]}', type }), '403 40301');
-  assert.equal((await anna.ask('POST', `${base}/subscription`, { body: '{"topics":["orders"]}', type })).status, 204);
-  assert.equal((await anna.ask('GET', `${base}/records`)).status, 200);
-  assert.equal(await anna.refusal('POST', '/consumers/theirs', { body: '{"name":"a"}', type }), '403 40301');
+  assert.equal(await anna.errorOf('POST', `${base}/subscription`, { body: '{"topics":["salaries"]}', type }), '403 40301');
+  assert.equal((await anna.request('POST', `${base}/subscription`, { body: '{"topics":["orders"]}', type })).status, 204);
+  assert.equal((await anna.request('GET', `${base}/records`)).status, 200);
+  assert.equal(await anna.errorOf('POST', '/consumers/theirs', { body: '{"name":"a"}', type }), '403 40301');
   await setPassword(await cluster.client(), 'anna', { password: 'new', mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });
   const again = HttpClient.of(cluster, 1, 'anna:new');
-  await cluster.waitFor('the new password is known', async () => (await again.ask('GET', '/topics')).status === 200);
-  assert.equal(await again.refusal('GET', `${base}/records`), '404 40403');
+  await cluster.waitFor('the new password is known', async () => (await again.request('GET', '/topics')).status === 200);
+  assert.equal(await again.errorOf('GET', `${base}/records`), '404 40403');
 });

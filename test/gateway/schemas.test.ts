@@ -32,7 +32,7 @@ after(() => cluster.stop());
 for (const [format, { schema, value, wrong }] of Object.entries(values)) {
   test(`${format}: the first request registers the schema, and later ones use its id`, async () => {
     const type = typeOf(format);
-    const send = (path: string, body: string) => http.ask('POST', path, { body, type });
+    const send = (path: string, body: string) => http.request('POST', path, { body, type });
     const first = await send(`/topics/${format}`, `{"value_schema":${JSON.stringify(schema)},"records":[{"value":${value}}]}`);
     assert.equal(first.status, 200, first.text);
     const { value_schema_id: id } = first.json as { value_schema_id: number };
@@ -41,12 +41,12 @@ for (const [format, { schema, value, wrong }] of Object.entries(values)) {
     const stored = (await cluster.messages(format, { count: 3 }))[0]?.value ?? new Uint8Array(0);
     assert.deepEqual([stored[0], Buffer.from(stored).readInt32BE(1)], [0, id]);
     const path = `/topics/${format}/partitions/0/records?offset=0`;
-    const { text } = await http.ask('GET', path, { accept: type });
+    const { text } = await http.request('GET', path, { accept: type });
     assert.equal(text.split(`"value":${value}`).length, 3, text);
     assert.ok(text.includes('"value":null'));
-    const refused = await send(`/topics/${format}`, `{"value_schema_id":${id},"records":[{"value":${wrong}}]}`);
-    assert.equal((refused.json as { error_code: number }).error_code, 42203, refused.text);
-    assert.match(refused.text, /id/);
+    const rejected = await send(`/topics/${format}`, `{"value_schema_id":${id},"records":[{"value":${wrong}}]}`);
+    assert.equal((rejected.json as { error_code: number }).error_code, 42203, rejected.text);
+    assert.match(rejected.text, /id/);
     for await (const event of HttpClient.of(cluster, 2).events(`/topics/${format}/events?from=earliest`)) {
       assert.deepEqual(event.data.value, JSON.parse(value));
       break;
@@ -55,11 +55,11 @@ for (const [format, { schema, value, wrong }] of Object.entries(values)) {
 }
 
 test('a record with a missing, unknown or invalid schema is rejected', async () => {
-  const refusal = (body: string): Promise<string> => http.refusal('POST', '/topics/avro', { body, type: typeOf('avro') });
-  assert.equal(await refusal('{"records":[{"value":1}]}'), '422 42202');
-  assert.equal(await refusal('{"value_schema_id":1,"records":[{"key":1,"value":1}]}'), '422 42201');
-  assert.equal(await refusal('{"value_schema_id":999,"records":[{"value":1}]}'), '422 42205');
-  assert.match(await refusal('{"value_schema":"{}","records":[{"value":1}]}'), /^422 422/);
+  const errorOf = (body: string): Promise<string> => http.errorOf('POST', '/topics/avro', { body, type: typeOf('avro') });
+  assert.equal(await errorOf('{"records":[{"value":1}]}'), '422 42202');
+  assert.equal(await errorOf('{"value_schema_id":1,"records":[{"key":1,"value":1}]}'), '422 42201');
+  assert.equal(await errorOf('{"value_schema_id":999,"records":[{"value":1}]}'), '422 42205');
+  assert.match(await errorOf('{"value_schema":"{}","records":[{"value":1}]}'), /^422 422/);
 });
 
 test('large records are converted off the event loop, with the same result', async () => {
@@ -67,20 +67,20 @@ test('large records are converted off the event loop, with the same result', asy
   const list = Array.from({ length: 80_000 }, (_, i) => first + BigInt(i)).join(',');
   const schema = JSON.stringify('{"type":"array","items":"long"}');
   const body = `{"value_schema":${schema},"records":[{"value":[${list}]}]}`;
-  const sent = await http.ask('POST', '/topics/lists', { body, type: typeOf('avro') });
+  const sent = await http.request('POST', '/topics/lists', { body, type: typeOf('avro') });
   assert.equal(sent.status, 200, sent.text.slice(0, 500));
-  const { text } = await http.ask('GET', '/topics/lists/partitions/0/records?offset=0', { accept: typeOf('avro') });
+  const { text } = await http.request('GET', '/topics/lists/partitions/0/records?offset=0', { accept: typeOf('avro') });
   assert.ok(text.includes('[9007199254740993,9007199254740994,'), text.slice(0, 200));
   const wrong = body.replace('9007199254740994', '"x"');
-  const refused = await http.ask('POST', '/topics/lists', { body: wrong, type: typeOf('avro') });
-  assert.match(refused.text, /42203/);
+  const rejected = await http.request('POST', '/topics/lists', { body: wrong, type: typeOf('avro') });
+  assert.match(rejected.text, /42203/);
 });
 
 test('a produce stream resolves schemas by id, by text and by subject', async () => {
-  const clusters = (await http.ask('GET', '/v3/clusters')).json as { data: readonly { cluster_id: string }[] };
+  const clusters = (await http.request('GET', '/v3/clusters')).json as { data: readonly { cluster_id: string }[] };
   const path = `/v3/clusters/${clusters.data[0]?.cluster_id}/topics/v3/records`;
   const send = async (value: object): Promise<Record<string, unknown>> => {
-    const { json, text } = await http.ask('POST', path, { body: JSON.stringify({ value }), type: plainJson });
+    const { json, text } = await http.request('POST', path, { body: JSON.stringify({ value }), type: plainJson });
     assert.ok(json !== undefined, text);
     return json as Record<string, unknown>;
   };
@@ -88,9 +88,9 @@ test('a produce stream resolves schemas by id, by text and by subject', async ()
   assert.equal((await send({ data }))['error_code'], 42207);
   const first = (await send({ type: 'AVRO', schema: avro, data }))['value'] as { schema_id: number; subject: string };
   assert.equal(first.subject, 'v3-value');
-  const answers = [await send({ schema_id: first.schema_id, data }), await send({ subject: 'v3-value', data })];
+  const responses = [await send({ schema_id: first.schema_id, data }), await send({ subject: 'v3-value', data })];
   assert.deepEqual(
-    answers.map(({ error_code: code, value }) => [code, (value as { type: string }).type]),
+    responses.map(({ error_code: code, value }) => [code, (value as { type: string }).type]),
     [
       [200, 'AVRO'],
       [200, 'AVRO'],
@@ -99,11 +99,11 @@ test('a produce stream resolves schemas by id, by text and by subject', async ()
 });
 
 test('a consumer reads Avro', async () => {
-  const ask = (path: string, body: object) => http.ask('POST', path, { body: JSON.stringify(body), type: restJson });
-  const { status, text } = await ask('/consumers/g', { name: 'a', format: 'avro', 'auto.offset.reset': 'earliest' });
+  const post = (path: string, body: object) => http.request('POST', path, { body: JSON.stringify(body), type: restJson });
+  const { status, text } = await post('/consumers/g', { name: 'a', format: 'avro', 'auto.offset.reset': 'earliest' });
   assert.equal(status, 200, text);
-  await ask('/consumers/g/instances/a/assignments', { partitions: [{ topic: 'avro', partition: 0 }] });
-  const { json } = await http.ask('GET', '/consumers/g/instances/a/records?timeout=5000', { accept: typeOf('avro') });
+  await post('/consumers/g/instances/a/assignments', { partitions: [{ topic: 'avro', partition: 0 }] });
+  const { json } = await http.request('GET', '/consumers/g/instances/a/records?timeout=5000', { accept: typeOf('avro') });
   assert.deepEqual((json as { value: object }[]).at(-1)?.value ?? null, null);
-  await http.ask('DELETE', '/consumers/g/instances/a');
+  await http.request('DELETE', '/consumers/g/instances/a');
 });

@@ -17,12 +17,12 @@ before(async () => {
 after(() => cluster.stop());
 
 async function recordsPath(topic: string): Promise<string> {
-  const { json } = await HttpClient.of(cluster).ask('GET', '/v3/clusters');
+  const { json } = await HttpClient.of(cluster).request('GET', '/v3/clusters');
   const { data } = json as { data: readonly { cluster_id: string }[] };
   return `/v3/clusters/${data[0]?.cluster_id}/topics/${topic}/records`;
 }
 
-interface Answer {
+interface ProduceResult {
   readonly error_code: number;
   readonly message?: string;
   readonly offset?: number;
@@ -33,27 +33,27 @@ test('each record of a produce stream gets its response before the next is sent'
   const port = cluster.broker(2).broker?.registryPort ?? 0;
   const path = await recordsPath('letters');
   const sent = request({ host: '127.0.0.1', port, path, method: 'POST', headers: { 'content-type': plainJson } });
-  const answers: Answer[] = [];
+  const results: ProduceResult[] = [];
   sent.flushHeaders();
   const response = await new Promise<AsyncIterable<string>>((resolve, reject) => {
     sent.on('error', reject).on('response', (found) => resolve(found.setEncoding('utf8')));
   });
   const lines = response[Symbol.asyncIterator]();
-  const ask = async (record: string): Promise<void> => {
+  const sendRecord = async (record: string): Promise<void> => {
     sent.write(record);
     const { value } = (await lines.next()) as { value: string };
-    answers.push(JSON.parse(value) as Answer);
+    results.push(JSON.parse(value) as ProduceResult);
   };
-  await ask('{"key":{"type":"STRING","data":"a"},"value":{"type":"JSON","data":{"n":9007199254740993}}}');
-  await ask('{"value":{"type":"NOTHING","data":1}}\n');
-  await ask(
+  await sendRecord('{"key":{"type":"STRING","data":"a"},"value":{"type":"JSON","data":{"n":9007199254740993}}}');
+  await sendRecord('{"value":{"type":"NOTHING","data":1}}\n');
+  await sendRecord(
     '{"value":{"type":"BINARY","data":"AP8="},"headers":[{"name":"h","value":"/w=="}],"timestamp":"2026-01-31T12:00:00Z"}',
   );
-  await ask('{"value":{"type":"JSON","data":null}} ');
+  await sendRecord('{"value":{"type":"JSON","data":null}} ');
   sent.end();
   assert.equal((await lines.next()).done, true);
   assert.deepEqual(
-    answers.map(({ error_code: code, offset }) => [code, offset]),
+    results.map(({ error_code: code, offset }) => [code, offset]),
     [
       [200, 0],
       [400, undefined],
@@ -69,17 +69,17 @@ test('each record of a produce stream gets its response before the next is sent'
 
 test('a thousand records in one request get their responses in order', async () => {
   const body = Array.from({ length: 1_000 }, (_, i) => `{"partition_id":0,"value":{"type":"JSON","data":${i}}}`).join('');
-  const { status, text } = await HttpClient.of(cluster).ask('POST', await recordsPath('odd'), { body, type: plainJson });
+  const { status, text } = await HttpClient.of(cluster).request('POST', await recordsPath('odd'), { body, type: plainJson });
   const offsets = text
     .trim()
     .split('\r\n')
-    .map((line) => (JSON.parse(line) as Answer).offset);
+    .map((line) => (JSON.parse(line) as ProduceResult).offset);
   assert.deepEqual([status, offsets], [200, Array.from({ length: 1_000 }, (_, i) => i)]);
 });
 
 test('a produce stream with a wrong cluster id or an empty body is rejected', async () => {
   const http = HttpClient.of(cluster);
-  const send = async (path: string, body: string): Promise<string> => http.refusal('POST', path, { body, type: plainJson });
+  const send = async (path: string, body: string): Promise<string> => http.errorOf('POST', path, { body, type: plainJson });
   assert.equal(await send('/v3/clusters/other/topics/letters/records', '{}'), '404 404');
   assert.equal(await send(await recordsPath('letters'), ''), '422 42206');
 });
@@ -152,6 +152,6 @@ test('an event stream starts at the requested position and uses the requested fo
   });
   const http = HttpClient.of(cluster);
   for (const query of ['from=never', 'format=avr', 'partition=6', 'last-event-id=5', 'isolation=all']) {
-    assert.match(await http.refusal('GET', `/topics/letters/events?${query}`), /^4\d\d 4\d+/, query);
+    assert.match(await http.errorOf('GET', `/topics/letters/events?${query}`), /^4\d\d 4\d+/, query);
   }
 });

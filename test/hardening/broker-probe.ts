@@ -36,7 +36,7 @@ async function connectionTo(port: number | RawConnection): Promise<RawConnection
 }
 
 /** Whether the broker leads all these partitions yet. As in Kafka, a topic appears in the metadata slightly before that. */
-async function areLed(connection: RawConnection, topic: string, partitions: readonly { partitionIndex: number }[]) {
+async function hasLeadership(connection: RawConnection, topic: string, partitions: readonly { partitionIndex: number }[]) {
   for (const { partitionIndex } of partitions) {
     const { errorCode } = await fetch(connection, { topic, partition: partitionIndex, offset: 0, maxWaitMs: 0 });
     if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return false;
@@ -66,7 +66,7 @@ export async function createTopic(
     for (;;) {
       const topics = (await metadata(connection, [name])).topics;
       const found = topics[0];
-      if (found?.errorCode === 0 && (await areLed(connection, name, found.partitions))) return found.topicId;
+      if (found?.errorCode === 0 && (await hasLeadership(connection, name, found.partitions))) return found.topicId;
       assert.ok(performance.now() < deadline, `topic ${name} has no leader`);
     }
   } finally {
@@ -93,13 +93,13 @@ export async function produce(
   connection: RawConnection,
   { topic, partition = 0, records, acks = -1, version = 9 }: ProduceOptions,
 ) {
-  const answer = await connection.request({
+  const response = await connection.request({
     request: produceRequest,
     response: produceResponse,
     version,
     body: { acks, timeoutMs: 10_000, topicData: [{ name: topic, partitionData: [{ index: partition, records }] }] },
   });
-  const outcome = answer.responses[0]?.partitionResponses[0];
+  const outcome = response.responses[0]?.partitionResponses[0];
   assert.ok(outcome !== undefined, 'a partition in the answer');
   return outcome;
 }
@@ -117,7 +117,7 @@ export async function fetch(
   connection: RawConnection,
   { topic, partition = 0, offset, minBytes = 1, maxBytes = 1_048_576, maxWaitMs = 500 }: FetchOptions,
 ) {
-  const answer = await connection.request({
+  const response = await connection.request({
     request: fetchRequest,
     response: fetchResponse,
     version: 12,
@@ -139,8 +139,8 @@ export async function fetch(
       forgottenTopicsData: [],
     },
   });
-  const outcome = answer.responses[0]?.partitions[0];
-  assert.ok(outcome !== undefined, `a partition in the answer; error ${answer.errorCode}`);
+  const outcome = response.responses[0]?.partitions[0];
+  assert.ok(outcome !== undefined, `a partition in the answer; error ${response.errorCode}`);
   return outcome;
 }
 

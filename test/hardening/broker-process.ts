@@ -133,7 +133,7 @@ export class BrokerProcess {
     for (;;) {
       if (this.#isEnded) throw new Error(`the broker ended instead of serving:\n${this.#output}`);
       if (performance.now() > deadline) throw new Error(`the broker did not serve in time:\n${this.#output}`);
-      if (await isKept(this.port)) return;
+      if (await isResponding(this.port)) return;
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
   }
@@ -172,7 +172,7 @@ function memoryCap(maxBytes: number | undefined): string[] {
 }
 
 /** Whether the broker responds to a request on this port. While starting, it closes new connections. */
-async function isKept(port: number): Promise<boolean> {
+async function isResponding(port: number): Promise<boolean> {
   let connection: RawConnection | null = null;
   try {
     connection = await RawConnection.open(port);

@@ -36,7 +36,7 @@ async function onDisk(mebibytes: number, body: (broker: BrokerProcess, mount: Mo
 }
 
 /** Produces until the disk is full. Returns the number of acknowledged records and the error code. */
-async function writeUntilRefused(connection: RawConnection): Promise<{ acknowledged: number; refusal: number }> {
+async function writeUntilRejected(connection: RawConnection): Promise<{ acknowledged: number; refusal: number }> {
   for (let acknowledged = 0; acknowledged < 10_000; acknowledged++) {
     const outcome = await produce(connection, { topic: 'steady', records: batchOf(`${acknowledged} ${'x'.repeat(50_000)}`) });
     if (outcome.errorCode !== ErrorCode.NONE) return { acknowledged, refusal: outcome.errorCode };
@@ -61,7 +61,7 @@ test(
   async () => {
     await onDisk(48, async (broker, mount) => {
       const connection = await RawConnection.open(broker.port);
-      const { acknowledged } = await writeUntilRefusedWithin(connection, mount);
+      const { acknowledged } = await fillDiskAndWrite(connection, mount);
       assert.ok(acknowledged >= 5, `${acknowledged} acknowledged`);
       for (let i = 0; i < 20; i++) {
         const outcome = await produce(connection, { topic: 'steady', records: batchOf('y'.repeat(50_000)) });
@@ -75,7 +75,7 @@ test(
       assert.equal((await metadata(connection, ['steady'])).topics[0]?.errorCode, ErrorCode.NONE);
 
       mount.free();
-      await goesOn(broker);
+      await waitForRecovery(broker);
       const values = (await readAll(connection)).slice(0, acknowledged);
       assert.deepEqual(
         values.map((value) => Number.parseInt(value, 10)),
@@ -91,21 +91,18 @@ test(
 );
 
 /** Produces ten records, fills the disk, and then produces until a write fails. */
-async function writeUntilRefusedWithin(
-  connection: RawConnection,
-  mount: Mount,
-): Promise<{ acknowledged: number; refusal: number }> {
+async function fillDiskAndWrite(connection: RawConnection, mount: Mount): Promise<{ acknowledged: number; refusal: number }> {
   for (let i = 0; i < 10; i++) {
     const outcome = await produce(connection, { topic: 'steady', records: batchOf(`${i} ${'x'.repeat(50_000)}`) });
     assert.equal(outcome.errorCode, ErrorCode.NONE);
   }
   mount.fill();
-  const rest = await writeUntilRefused(connection);
+  const rest = await writeUntilRejected(connection);
   return { acknowledged: rest.acknowledged + 10, refusal: rest.refusal };
 }
 
 /** Waits until the broker accepts records again without a restart. */
-async function goesOn(broker: BrokerProcess): Promise<void> {
+async function waitForRecovery(broker: BrokerProcess): Promise<void> {
   const deadline = performance.now() + 30_000;
   for (;;) {
     try {
@@ -142,7 +139,7 @@ test(
         const second = await RawConnection.open(again.port);
         assert.deepEqual((await readAll(second)).slice(0, 5), ['0', '1', '2', '3', '4']);
         second.close();
-        await goesOn(again);
+        await waitForRecovery(again);
       } finally {
         await again.stop();
       }

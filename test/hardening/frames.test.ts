@@ -57,8 +57,8 @@ test('F4: a request that arrives byte by byte gets a response', async () => {
   }
   const frame = await connection.nextFrame();
   assert.ok(frame !== null);
-  const answer = connection.decode(frame, { response: apiVersionsResponse, version: 3, correlationId: 5 });
-  assert.equal(answer.errorCode, ErrorCode.NONE);
+  const response = connection.decode(frame, { response: apiVersionsResponse, version: 3, correlationId: 5 });
+  assert.equal(response.errorCode, ErrorCode.NONE);
 });
 
 test('F4: 1,000 connections that announce 2 GiB, and 500 that announce 100 MiB, use at most 50 MiB', async () => {
@@ -149,9 +149,9 @@ test('F7: ApiVersions with an unknown version gets a version 0 response with the
   connection.send(frameOf(headerBytes({ apiKey: ApiKey.ApiVersions, apiVersion: 99, correlationId: 77 }, true)));
   const frame = await connection.nextFrame();
   assert.ok(frame !== null);
-  const answer = connection.decode(frame, { response: apiVersionsResponse, version: 0, correlationId: 77 });
-  assert.equal(answer.errorCode, ErrorCode.UNSUPPORTED_VERSION);
-  assert.ok(answer.apiKeys.some(({ apiKey }) => apiKey === ApiKey.ApiVersions));
+  const response = connection.decode(frame, { response: apiVersionsResponse, version: 0, correlationId: 77 });
+  assert.equal(response.errorCode, ErrorCode.UNSUPPORTED_VERSION);
+  assert.ok(response.apiKeys.some(({ apiKey }) => apiKey === ApiKey.ApiVersions));
   const request = { request: apiVersionsRequest, response: apiVersionsResponse, version: 3, body: apiVersionsBody };
   assert.equal((await connection.request(request)).errorCode, ErrorCode.NONE);
 });
@@ -159,8 +159,8 @@ test('F7: ApiVersions with an unknown version gets a version 0 response with the
 test('ApiVersions with an invalid client software name fails with INVALID_REQUEST', async () => {
   const connection = await broker.open();
   const body = { clientSoftwareName: ' \u001b[2J', clientSoftwareVersion: '1' };
-  const answer = await connection.request({ request: apiVersionsRequest, response: apiVersionsResponse, version: 3, body });
-  assert.equal(answer.errorCode, ErrorCode.INVALID_REQUEST);
+  const response = await connection.request({ request: apiVersionsRequest, response: apiVersionsResponse, version: 3, body });
+  assert.equal(response.errorCode, ErrorCode.INVALID_REQUEST);
 });
 
 test('HTTP and TLS on a plaintext Kafka port close the connection', async () => {
@@ -227,8 +227,14 @@ test('client ids with control characters or named __proto__ are accepted, and on
   for (const clientId of ['__proto__', 'constructor', 'line\nbreak\u001b[2J\u0000', 'é'.repeat(1_000), '']) {
     const connection = await broker.open();
     const body = { topics: [], allowAutoTopicCreation: false };
-    const answer = await connection.request({ request: metadataRequest, response: metadataResponse, version: 9, body, clientId });
-    assert.equal(answer.brokers.length, 1);
+    const response = await connection.request({
+      request: metadataRequest,
+      response: metadataResponse,
+      version: 9,
+      body,
+      clientId,
+    });
+    assert.equal(response.brokers.length, 1);
   }
   // A client id has a two-byte length, so one of a megabyte cannot be encoded and makes the request malformed.
   const connection = await broker.open();

@@ -72,7 +72,7 @@ const fuzzedTopics = ['fuzz-a', 'fuzz-b', 'fuzz-c'];
 const probeEveryRequests = 1_000;
 const cleanEveryProbes = 4;
 /** The timeout of a probe. After a fuzzed UnregisterBroker, the broker leads no partitions until it has registered again. */
-const probePatienceMs = 10_000;
+const probeTimeoutMs = 10_000;
 /** A connection is abandoned after this much silence, plus a few round-trip times measured on another connection. */
 const quietMs = 80;
 const quietRoundTrips = 4;
@@ -197,13 +197,13 @@ class FuzzRun {
         connection.send(this.#mutated());
         this.#counts.requests++;
       }
-      await this.#readAnswers(connection, expected);
+      await this.#readResponses(connection, expected);
     } finally {
       connection.close();
     }
   }
 
-  async #readAnswers(connection: RawConnection, expected: Map<number, { apiKey: number; version: number }>): Promise<void> {
+  async #readResponses(connection: RawConnection, expected: Map<number, { apiKey: number; version: number }>): Promise<void> {
     for (;;) {
       let frame: Buffer | null;
       try {
@@ -230,10 +230,10 @@ class FuzzRun {
     try {
       const reader = new Reader(frame);
       readResponseHeader(reader, apiKey, version);
-      const answer = decodeBody(definition.response, version, reader);
+      const response = decodeBody(definition.response, version, reader);
       this.#counts.answered++;
       this.#answeredByApi.set(definition.name, (this.#answeredByApi.get(definition.name) ?? 0) + 1);
-      this.#generator.learn(answer);
+      this.#generator.learn(response);
     } catch (error) {
       this.#onFinding(
         `undecodable answer: ${definition.name} v${version}: ${error instanceof Error ? error.message : String(error)}`,
@@ -278,7 +278,7 @@ class FuzzRun {
   /** Checks that a fresh connection gets correct responses. */
   async #probe(): Promise<void> {
     try {
-      await waitFor('right answers', () => expectServing(this.#broker.port, steadyTopic).then(() => true), probePatienceMs);
+      await waitFor('right answers', () => expectServing(this.#broker.port, steadyTopic).then(() => true), probeTimeoutMs);
     } catch (error) {
       const { requests } = this.#counts;
       throw new Error(`not served after ${requests} requests, seed ${this.#options.seed}:\n${this.#broker.output.slice(-4000)}`, {
@@ -297,14 +297,14 @@ class FuzzRun {
     const connection = await RawConnection.open(port);
     try {
       const known = (await metadata(connection, null)).topics.flatMap(({ name }) => (name === null ? [] : [name]));
-      const strangers = known.filter(
+      const extraTopics = known.filter(
         (name) => name !== steadyTopic && !fuzzedTopics.includes(name) && !name.startsWith('__consumer'),
       );
       await connection.request({
         request: deleteTopicsRequest,
         response: deleteTopicsResponse,
         version: 6,
-        body: { topics: strangers.map((name) => ({ name, topicId: zeroUuid })), timeoutMs: 10_000 },
+        body: { topics: extraTopics.map((name) => ({ name, topicId: zeroUuid })), timeoutMs: 10_000 },
       });
     } finally {
       connection.close();
@@ -319,14 +319,14 @@ class FuzzRun {
 
   async #servedVersions(): Promise<{ apiKey: number; first: number; last: number }[]> {
     const connection = await RawConnection.open(this.#broker.port);
-    const answer = await connection.request({
+    const response = await connection.request({
       request: apiVersionsRequest,
       response: apiVersionsResponse,
       version: 3,
       body: { clientSoftwareName: 'fuzz', clientSoftwareVersion: '1' },
     });
     connection.close();
-    return answer.apiKeys.flatMap(({ apiKey, minVersion, maxVersion }) => {
+    return response.apiKeys.flatMap(({ apiKey, minVersion, maxVersion }) => {
       const definition = apiDefinitions.get(apiKey);
       return definition === undefined ? [] : [{ apiKey, first: Math.max(minVersion, definition.minVersion), last: maxVersion }];
     });

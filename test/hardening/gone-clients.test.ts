@@ -64,12 +64,12 @@ async function join(client: RawConnection, groupId: string, memberId = ''): Prom
   let joinedAs = '';
   await until(`${groupId} has a member`, async () => {
     // The first FindCoordinator request creates the offsets topic.
-    const question = { request: findCoordinatorRequest, response: findCoordinatorResponse, version: 3 } as const;
-    await client.request({ ...question, body: { key: groupId, keyType: 0 } });
+    const findCoordinator = { request: findCoordinatorRequest, response: findCoordinatorResponse, version: 3 } as const;
+    await client.request({ ...findCoordinator, body: { key: groupId, keyType: 0 } });
     const body = member(groupId, memberId);
-    const answer = await client.request({ request: joinGroupRequest, response: joinGroupResponse, version: 2, body });
-    joinedAs = answer.memberId;
-    return answer.errorCode === 0;
+    const response = await client.request({ request: joinGroupRequest, response: joinGroupResponse, version: 2, body });
+    joinedAs = response.memberId;
+    return response.errorCode === 0;
   });
   return joinedAs;
 }
@@ -126,9 +126,9 @@ test('a ShareFetch in a session opened by another connection is cancelled on dis
 
 test('DescribeShareGroupOffsets for an unknown partition returns immediately', async () => {
   const client = await broker.open();
-  const answer = await client.request({
+  const response = await client.request({
     ...{ request: describeShareGroupOffsetsRequest, response: describeShareGroupOffsetsResponse, version: 1, timeoutMs: 10_000 },
     body: { groups: [{ groupId: 'queue', topics: [{ topicName: 'steady', partitions: [7] }] }] },
   });
-  assert.equal(answer.groups[0]?.topics[0]?.partitions[0]?.startOffset, -1);
+  assert.equal(response.groups[0]?.topics[0]?.partitions[0]?.startOffset, -1);
 });

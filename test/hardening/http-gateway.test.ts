@@ -51,23 +51,23 @@ test('pathological JSON bodies are handled quickly and do not block other client
     list('1e9', 300_000),
   ];
   for (const value of values) {
-    const answer = http.ask('POST', '/topics/small', { body: `{"records":[{"value":${value}}]}`, type: jsonRecords });
+    const response = http.request('POST', '/topics/small', { body: `{"records":[{"value":${value}}]}`, type: jsonRecords });
     await broker.expectServing();
-    assert.ok([200, 400].includes((await answer).status));
+    assert.ok([200, 400].includes((await response).status));
   }
   const many = `{"records":${list('{}', 20_000)}}`;
-  assert.equal(await http.refusal('POST', '/topics/small', { body: many, type: jsonRecords }), '413 413');
-  const nothing = await http.ask('POST', '/topics/small', { body: `{"records":${list('{}', 10_000)}}`, type: jsonRecords });
+  assert.equal(await http.errorOf('POST', '/topics/small', { body: many, type: jsonRecords }), '413 413');
+  const nothing = await http.request('POST', '/topics/small', { body: `{"records":${list('{}', 10_000)}}`, type: jsonRecords });
   assert.equal(nothing.status, 200);
   const large = `{"records":[{"value":"${'x'.repeat(3 * mebibyte)}"}]}`;
-  assert.equal(await http.refusal('POST', '/topics/small', { body: large, type: jsonRecords }), '413 413');
+  assert.equal(await http.errorOf('POST', '/topics/small', { body: large, type: jsonRecords }), '413 413');
 });
 
 test('clients that disconnect mid-request leak no file descriptors', async () => {
-  await http.ask('GET', '/topics');
+  await http.request('GET', '/topics');
   await broker.expectServing();
   const before = openFiles();
-  const { json } = await http.ask('GET', '/v3/clusters');
+  const { json } = await http.request('GET', '/v3/clusters');
   const { data } = json as { data: readonly { cluster_id: string }[] };
   const stream = `POST /v3/clusters/${data[0]?.cluster_id}/topics/small/records HTTP/1.1\r\nhost: localhost\r\n`;
   const beginnings = [

@@ -6,7 +6,7 @@ import { liveBroker } from './live-broker.ts';
 
 const broker = liveBroker({ settings: ['max.connections=600'] });
 const mebibyte = 1_048_576;
-const question = { request: apiVersionsRequest, response: apiVersionsResponse, version: 0, body: {} };
+const apiVersions = { request: apiVersionsRequest, response: apiVersionsResponse, version: 0, body: {} };
 
 async function open(count: number): Promise<void> {
   // Open no more connections at once than the listen backlog holds (socket.listen.backlog.size).
@@ -14,7 +14,7 @@ async function open(count: number): Promise<void> {
     await Promise.all(
       Array.from({ length: Math.min(40, left) }, async () => {
         const connection = await broker.open();
-        assert.equal((await connection.request(question)).errorCode, 0);
+        assert.equal((await connection.request(apiVersions)).errorCode, 0);
       }),
     );
   }

@@ -99,18 +99,18 @@ test('B9: a broker keeps serving from one disk after the other fails', { skip: w
 
 async function move(port: number, path: string): Promise<void> {
   const connection = await RawConnection.open(port);
-  const answer = await connection.request({
+  const response = await connection.request({
     request: alterReplicaLogDirsRequest,
     response: alterReplicaLogDirsResponse,
     version: 2,
     body: { dirs: [{ path, topics: [{ name: 'orders', partitions: [0] }] }] },
   });
   connection.close();
-  assert.equal(answer.results[0]?.partitions[0]?.errorCode, ErrorCode.NONE);
+  assert.equal(response.results[0]?.partitions[0]?.errorCode, ErrorCode.NONE);
 }
 
 /** Returns the log directories that hold the partition, ignoring copies that are marked for deletion. */
-function placesOf({ one, two }: TwoDisks): string[] {
+function directoriesOf({ one, two }: TwoDisks): string[] {
   return [one, two].filter((directory) => readdirSync(directory).includes('orders-0'));
 }
 
@@ -139,16 +139,16 @@ test('F13: SIGKILL during a move leaves one log with all acknowledged records', 
     await createTopic(broker.port, 'orders');
     const ends = new Set<string>();
     for (let round = 0; round < 12; round++) {
-      const [from = ''] = placesOf(disks);
+      const [from = ''] = directoriesOf(disks);
       const writing = writeOn(broker, acknowledged, round);
       await move(broker.port, from === disks.one ? disks.two : disks.one);
       await new Promise((resolve) => setTimeout(resolve, 60 * round));
       await broker.kill();
       await writing;
       broker = await disks.start();
-      const places = placesOf(disks);
-      assert.equal(places.length, 1, `round ${round}: ${places.join()}`);
-      ends.add(places[0] === from ? 'stayed' : 'moved');
+      const directories = directoriesOf(disks);
+      assert.equal(directories.length, 1, `round ${round}: ${directories.join()}`);
+      ends.add(directories[0] === from ? 'stayed' : 'moved');
       const found = new Map<string, number>();
       for (const value of await readAll(broker.port, 0)) found.set(value, (found.get(value) ?? 0) + 1);
       const wrong = acknowledged.filter((value) => found.get(value) !== 1);

@@ -16,12 +16,12 @@ export interface Mount {
   unmount(): void;
 }
 
-let answer: string | false | undefined;
+let skipReason: string | false | undefined;
 
 /** Returns the reason to skip tests that need a mount, or false if mounting works. */
 export function whyNoMounts(): string | false {
-  answer ??= tryMount();
-  return answer;
+  skipReason ??= tryMount();
+  return skipReason;
 }
 
 function tryMount(): string | false {

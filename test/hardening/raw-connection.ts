@@ -16,7 +16,7 @@ import {
 } from '@jackdaw/protocol';
 
 /** The default timeout for a response or a close. It is generous because the machine may be busy. */
-export const patienceMs = 20_000;
+export const defaultTimeoutMs = 20_000;
 
 export interface RawRequest<B, D, R> {
   readonly request: MessageSchema<B, D>;
@@ -88,7 +88,7 @@ export class RawConnection {
   }
 
   /** Returns the next response frame without its length prefix, or null if the connection closes first. */
-  async nextFrame(timeoutMs = patienceMs): Promise<Buffer | null> {
+  async nextFrame(timeoutMs = defaultTimeoutMs): Promise<Buffer | null> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       const frame = this.#takeFrame();
@@ -99,7 +99,7 @@ export class RawConnection {
   }
 
   /** Waits until the connection closes, discarding any responses. */
-  async whenEnded(timeoutMs = patienceMs): Promise<void> {
+  async whenEnded(timeoutMs = defaultTimeoutMs): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     while (!this.#isEnded) {
       this.#received = [];
@@ -123,8 +123,8 @@ export class RawConnection {
     { response, version, correlationId }: { response: MessageSchema<R>; version: number; correlationId: number },
   ): R {
     const reader = new Reader(frame);
-    const answered = readResponseHeader(reader, response.key ?? -1, version);
-    if (answered !== correlationId) throw new Error(`the answer is to request ${answered}, not ${correlationId}`);
+    const receivedId = readResponseHeader(reader, response.key ?? -1, version);
+    if (receivedId !== correlationId) throw new Error(`the answer is to request ${receivedId}, not ${correlationId}`);
     return decodeBody(response, version, reader);
   }
 

@@ -91,13 +91,13 @@ export class RequestGenerator {
   }
 
   /** Collects the ids in a response, so that later requests can use them. */
-  learn(answer: unknown): void {
-    if (Array.isArray(answer)) {
-      for (const element of answer.slice(0, maxRemembered)) this.learn(element);
+  learn(response: unknown): void {
+    if (Array.isArray(response)) {
+      for (const element of response.slice(0, maxRemembered)) this.learn(element);
       return;
     }
-    if (typeof answer !== 'object' || answer === null || answer instanceof Uint8Array) return;
-    for (const [name, value] of Object.entries(answer)) {
+    if (typeof response !== 'object' || response === null || response instanceof Uint8Array) return;
+    for (const [name, value] of Object.entries(response)) {
       if (name === 'memberId' && typeof value === 'string' && value !== '') remember(this.knowledge.memberIds, value);
       else if (name === 'producerId' && typeof value === 'number') remember(this.knowledge.producerIds, value);
       else if (name === 'sessionId' && typeof value === 'number') remember(this.knowledge.sessionIds, value);

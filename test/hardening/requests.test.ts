@@ -51,8 +51,8 @@ async function creationError(topic: Partial<NewTopic>, options: { validateOnly?:
   const connection = await broker.open();
   const whole = { name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [], ...topic };
   const body = { topics: [whole], timeoutMs: 10_000, validateOnly: options.validateOnly ?? false };
-  const answer = await connection.request({ request: createTopicsRequest, response: createTopicsResponse, version: 7, body });
-  return errorName(answer.topics[0]?.errorCode ?? -99);
+  const response = await connection.request({ request: createTopicsRequest, response: createTopicsResponse, version: 7, body });
+  return errorName(response.topics[0]?.errorCode ?? -99);
 }
 
 const invalidNames = [
@@ -144,9 +144,9 @@ test('a topic that is named twice in one request is INVALID_REQUEST', async () =
   const connection = await broker.open();
   const topic = { name: 'twice', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
   const body = { topics: [topic, topic], timeoutMs: 10_000, validateOnly: false };
-  const answer = await connection.request({ request: createTopicsRequest, response: createTopicsResponse, version: 7, body });
+  const response = await connection.request({ request: createTopicsRequest, response: createTopicsResponse, version: 7, body });
   assert.deepEqual(
-    answer.topics.map(({ errorCode }) => errorName(errorCode)),
+    response.topics.map(({ errorCode }) => errorName(errorCode)),
     ['INVALID_REQUEST'],
   );
 });
@@ -162,8 +162,8 @@ test('the partition count cannot be reduced, or raised to 10 million', async () 
     ['nowhere', 5, 'UNKNOWN_TOPIC_OR_PARTITION'],
   ] as const) {
     const body = { topics: [{ name, count, assignments: null }], timeoutMs: 5_000, validateOnly: false };
-    const answer = await connection.request({ ...request, body });
-    assert.match(errorName(answer.results[0]?.errorCode ?? -99), new RegExp(`^(${expected})$`), `${name}: ${count}`);
+    const response = await connection.request({ ...request, body });
+    assert.match(errorName(response.results[0]?.errorCode ?? -99), new RegExp(`^(${expected})$`), `${name}: ${count}`);
   }
   assert.equal((await metadata(connection, ['victim'])).topics[0]?.partitions.length, 1);
 });
@@ -208,8 +208,11 @@ test('a config change with an unknown resource type, operation or resource is re
     const configs = [
       { name: resource.resourceType === brokerResource ? 'log.cleaner.threads' : 'retention.ms', configOperation, value: '1' },
     ];
-    const answer = await connection.request({ ...request, body: { resources: [{ ...resource, configs }], validateOnly: false } });
-    assert.equal(errorName(answer.responses[0]?.errorCode ?? -99), expected, JSON.stringify(resource));
+    const response = await connection.request({
+      ...request,
+      body: { resources: [{ ...resource, configs }], validateOnly: false },
+    });
+    assert.equal(errorName(response.responses[0]?.errorCode ?? -99), expected, JSON.stringify(resource));
   }
   await broker.expectServing();
 });
@@ -269,8 +272,8 @@ test('invalid fetch offsets are OFFSET_OUT_OF_RANGE, and negative fetch limits a
     assert.equal(errorName(outcome.errorCode), 'OFFSET_OUT_OF_RANGE', String(offset));
   }
   const body = { maxWaitMs: -5, minBytes: -1, maxBytes: -1, isolationLevel: 77, topics: [] };
-  const answer = await connection.request({ request: fetchRequest, response: fetchResponse, version: 12, body });
-  assert.equal(answer.errorCode, ErrorCode.NONE);
+  const response = await connection.request({ request: fetchRequest, response: fetchResponse, version: 12, body });
+  assert.equal(response.errorCode, ErrorCode.NONE);
 });
 
 test('a fetch with maxBytes 0 still returns the first batch, so that the consumer makes progress', async () => {
@@ -306,8 +309,8 @@ test('a topic id in Metadata v10 is INVALID_REQUEST, because that version cannot
   const connection = await broker.open();
   for (const version of [10, 11]) {
     const body = { topics: [{ topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', name: 'victim' }], allowAutoTopicCreation: false };
-    const answer = await connection.request({ request: metadataRequest, response: metadataResponse, version, body });
-    assert.equal(errorName(answer.topics[0]?.errorCode ?? -99), 'INVALID_REQUEST');
+    const response = await connection.request({ request: metadataRequest, response: metadataResponse, version, body });
+    assert.equal(errorName(response.topics[0]?.errorCode ?? -99), 'INVALID_REQUEST');
   }
 });
 
@@ -337,13 +340,13 @@ async function coordinatorReady(connection: RawConnection): Promise<void> {
   const deadline = performance.now() + 20_000;
   for (;;) {
     const body = { keyType: 0, coordinatorKeys: ['any'] };
-    const answer = await connection.request({
+    const response = await connection.request({
       request: findCoordinatorRequest,
       response: findCoordinatorResponse,
       version: 4,
       body,
     });
-    if (answer.coordinators[0]?.errorCode === ErrorCode.NONE) return;
+    if (response.coordinators[0]?.errorCode === ErrorCode.NONE) return;
     assert.ok(performance.now() < deadline, 'a coordinator');
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
@@ -368,8 +371,8 @@ test('empty group ids, extreme timeouts and invalid generations get the right er
     [{ groupId: '\u0000\n\u001b[31m' }, 'NONE'],
   ] as const) {
     const own = await broker.open();
-    const answer = await retryWhileLoading(() => own.request({ ...join, body: { ...member, ...change } }));
-    assert.equal(errorName(answer.errorCode), expected, JSON.stringify(change));
+    const response = await retryWhileLoading(() => own.request({ ...join, body: { ...member, ...change } }));
+    assert.equal(errorName(response.errorCode), expected, JSON.stringify(change));
   }
   const commit = { request: offsetCommitRequest, response: offsetCommitResponse, version: 8 };
   const topics = [
@@ -381,30 +384,30 @@ test('empty group ids, extreme timeouts and invalid generations get the right er
     [{ groupId: '__proto__', memberId: 'stranger', generationIdOrMemberEpoch: 1 }, 'UNKNOWN_MEMBER_ID'],
     [{ groupId: 'fresh', memberId: 'stranger', generationIdOrMemberEpoch: 5 }, 'ILLEGAL_GENERATION'],
   ] as const) {
-    const answer = await retryWhileLoading(() =>
+    const response = await retryWhileLoading(() =>
       connection.request({ ...commit, body: { topics, generationIdOrMemberEpoch: -1, ...change } }),
     );
-    assert.equal(errorName(answer.topics[0]?.partitions[0]?.errorCode ?? -99), expected, JSON.stringify(change));
+    assert.equal(errorName(response.topics[0]?.partitions[0]?.errorCode ?? -99), expected, JSON.stringify(change));
   }
   const long = [
     { name: 'victim', partitions: [{ partitionIndex: 0, committedOffset: 5, committedMetadata: 'x'.repeat(5_000) }] },
   ];
   const body = { groupId: 'plain', memberId: '', generationIdOrMemberEpoch: -1, topics: long };
-  const answer = await retryWhileLoading(() => connection.request({ ...commit, body }));
-  assert.equal(errorName(answer.topics[0]?.partitions[0]?.errorCode ?? -99), 'OFFSET_METADATA_TOO_LARGE');
+  const response = await retryWhileLoading(() => connection.request({ ...commit, body }));
+  assert.equal(errorName(response.topics[0]?.partitions[0]?.errorCode ?? -99), 'OFFSET_METADATA_TOO_LARGE');
   await broker.expectServing();
 });
 
-async function retryWhileLoading<T>(ask: () => Promise<T>): Promise<T> {
+async function retryWhileLoading<T>(send: () => Promise<T>): Promise<T> {
   const deadline = performance.now() + 10_000;
   for (;;) {
-    const answer = await ask();
-    const text = JSON.stringify(answer);
+    const response = await send();
+    const text = JSON.stringify(response);
     const isLoading = [
       ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
       ErrorCode.NOT_COORDINATOR,
       ErrorCode.COORDINATOR_NOT_AVAILABLE,
     ].some((code) => text.includes(`"errorCode":${code}`));
-    if (!isLoading || performance.now() > deadline) return answer;
+    if (!isLoading || performance.now() > deadline) return response;
   }
 }

@@ -18,7 +18,7 @@ const directory = mkdtempSync(join(tmpdir(), 'jackdaw-start-'));
 after(() => rmSync(directory, { recursive: true, force: true }));
 let directories = 0;
 
-async function place(change: Partial<ProcessOptions> = {}): Promise<ProcessOptions> {
+async function newOptions(change: Partial<ProcessOptions> = {}): Promise<ProcessOptions> {
   const [port = 0, controllerPort = 0] = await freePorts(2);
   return { port, controllerPort, dataDir: join(directory, String(++directories)), ...change };
 }
@@ -36,7 +36,7 @@ async function failedStart(options: ProcessOptions): Promise<Ended> {
 
 /** Starts a broker once, so that its directory is formatted. */
 async function formatted(change: Partial<ProcessOptions> = {}): Promise<ProcessOptions> {
-  const options = await place(change);
+  const options = await newOptions(change);
   const broker = await BrokerProcess.start(options);
   const ended = await broker.stop();
   assert.equal(ended.code, 0, ended.output);
@@ -69,7 +69,7 @@ test('B16: a cluster.id that contradicts the metadata is rejected with the path 
   const damaged = `${id.slice(0, -1)}${id.endsWith('x') ? 'y' : 'x'}`;
   writeFileSync(file, before.replace(id, damaged));
   const { output } = await failedStart(options);
-  for (const word of [file, id, damaged]) assert.ok(output.includes(word), `${word} in:\n${output}`);
+  for (const expected of [file, id, damaged]) assert.ok(output.includes(expected), `${expected} in:\n${output}`);
   assert.match(output, /^hint: .*empty directory/m);
 });
 
@@ -81,11 +81,11 @@ test('an unparsable meta.properties is rejected with its path', async () => {
 });
 
 test('a second process on the same directory is rejected, and the first keeps serving', async () => {
-  const options = await place();
+  const options = await newOptions();
   const first = await BrokerProcess.start(options);
   try {
     await createTopic(first.port, 'steady');
-    const { output } = await failedStart(await place({ dataDir: options.dataDir }));
+    const { output } = await failedStart(await newOptions({ dataDir: options.dataDir }));
     assert.ok(output.includes(options.dataDir), output);
     assert.match(output, new RegExp(`in use|locked|process ${first.pid}`));
     await expectServing(first.port, 'steady');
@@ -95,7 +95,7 @@ test('a second process on the same directory is rejected, and the first keeps se
 });
 
 test('a directory locked by a killed process can be reused', async () => {
-  const options = await place();
+  const options = await newOptions();
   await (await BrokerProcess.start(options)).kill();
   const second = await BrokerProcess.start(options);
   assert.equal((await second.stop()).code, 0);
@@ -105,7 +105,7 @@ const ports = { Kafka: 'port', gRPC: 'controllerPort', admin: 'admin' } as const
 for (const [name, which] of Object.entries(ports)) {
   test(`a ${name} port that is in use fails startup with the port number`, async () => {
     const server = createServer();
-    const options = await place();
+    const options = await newOptions();
     const [free = 0] = await freePorts(1);
     const taken = which === 'admin' ? free : options[which];
     await once(server.listen(taken, '127.0.0.1'), 'listening');
@@ -136,7 +136,7 @@ test('a data directory that is a file, or under one, is rejected with its path',
   const file = join(directory, 'a-file');
   writeFileSync(file, 'x');
   for (const dataDir of [file, join(file, 'data')]) {
-    const { output } = await failedStart(await place({ dataDir }));
+    const { output } = await failedStart(await newOptions({ dataDir }));
     assert.ok(output.includes(dataDir), output);
   }
 });
@@ -146,7 +146,7 @@ test('a read-only disk fails startup with its path', { skip: whyNoMounts() }, as
   try {
     mount.remount('ro');
     const dataDir = join(mount.path, 'data');
-    const { output } = await failedStart(await place({ dataDir }));
+    const { output } = await failedStart(await newOptions({ dataDir }));
     assert.ok(output.includes(mount.path), output);
   } finally {
     mount.unmount();
@@ -169,7 +169,7 @@ test('a full disk fails startup with its path', { skip: whyNoMounts() }, async (
   const mount = mountTmpfs(1);
   try {
     mount.fill();
-    const { output } = await failedStart(await place({ dataDir: join(mount.path, 'data') }));
+    const { output } = await failedStart(await newOptions({ dataDir: join(mount.path, 'data') }));
     assert.ok(output.includes(mount.path), output);
   } finally {
     mount.unmount();
@@ -178,8 +178,8 @@ test('a full disk fails startup with its path', { skip: whyNoMounts() }, async (
 
 test('all config errors are reported together, with their keys and values', async () => {
   const settings = ['num.partitions=many', 'log.retention.hour=1', 'listeners=WHAT'];
-  const { output, code } = await failedStart(await place({ settings }));
+  const { output, code } = await failedStart(await newOptions({ settings }));
   assert.equal(code, 2);
-  for (const word of ['num.partitions', 'many', 'log.retention.hour', 'log.retention.hours'])
-    assert.ok(output.includes(word), `${word} in:\n${output}`);
+  for (const expected of ['num.partitions', 'many', 'log.retention.hour', 'log.retention.hours'])
+    assert.ok(output.includes(expected), `${expected} in:\n${output}`);
 });

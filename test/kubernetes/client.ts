@@ -22,7 +22,7 @@ const drainMs = 30_000;
 
 async function main(bootstrapServer: string, topic: string): Promise<void> {
   const errors: string[] = [];
-  const note = (error: unknown): void => void errors.push(String(error));
+  const recordError = (error: unknown): void => void errors.push(String(error));
   const cluster = await Cluster.connect({ bootstrapServers: bootstrapServer });
   const producer = new Producer(cluster, { deliveryTimeoutMs: 60_000 });
   const consumer = new GroupConsumer(cluster, { groupId: 'kubernetes', topics: [topic], autoOffsetReset: 'earliest' });
@@ -36,14 +36,14 @@ async function main(bootstrapServer: string, topic: string): Promise<void> {
   const producing = (async () => {
     while (!isOver) {
       const startMs = performance.now();
-      await producer.send({ topic, value: String(sent) }).then(() => sent++, note);
+      await producer.send({ topic, value: String(sent) }).then(() => sent++, recordError);
       longestWaitMs = Math.max(longestWaitMs, performance.now() - startMs);
       await sleep(pauseMs);
     }
   })();
   let endMs = Number.POSITIVE_INFINITY;
   while (performance.now() < endMs && !(isOver && seen.size >= sent)) {
-    const records = await consumer.poll(200).catch((error: unknown) => (note(error), []));
+    const records = await consumer.poll(200).catch((error: unknown) => (recordError(error), []));
     for (const { value } of records) seen.add(String(value));
     received += records.length;
     if (isOver && endMs === Number.POSITIVE_INFINITY) endMs = performance.now() + drainMs;

@@ -68,7 +68,7 @@ export class Machines {
     const env = Object.fromEntries(
       container.env.map(({ name, value, valueFrom }) => [name, valueFrom === undefined ? (value ?? '') : podName]),
     );
-    const words = [...container.command, ...(container.args ?? [])].map((word) => local(word));
+    const words = [...container.command, ...(container.args ?? [])].map((arg) => local(arg));
     const file = 'sh';
     const args = ['-c', `mount --bind ${this.#hosts} /etc/hosts && exec "$@"`, 'sh', ...words];
     const home = { PATH: `${this.#bin}:${process.env['PATH'] ?? ''}`, XDG_CONFIG_HOME: join(root, 'etc') };

@@ -23,7 +23,7 @@ import { StatefulSet } from './stateful-set.ts';
 const root = resolve(import.meta.dirname, '../../..');
 const skipped = 77;
 const topic = 'orders';
-const refusalMs = 60_000;
+const rejectionTimeoutMs = 60_000;
 const common = [`topics[0].name=${topic}`, 'topics[0].partitions=6'];
 
 class Rehearsal {
@@ -51,13 +51,13 @@ class Rehearsal {
   }
 
   /** Checks that the pre-upgrade hook rejects an upgrade. Retries until the new brokers have been assigned replicas. */
-  async expectRefusal(expected: RegExp, ...values: readonly string[]): Promise<void> {
+  async expectRejected(expected: RegExp, ...values: readonly string[]): Promise<void> {
     const next = render(join(root, 'deploy/helm/jackdaw'), [...common, ...values]);
-    const refusal = async (): Promise<string | undefined> => {
+    const checkRejected = async (): Promise<string | undefined> => {
       const { status, output } = this.#job(next, 'pre-upgrade', this.#expectRelease());
       return status !== 0 && expected.test(output) ? output : undefined;
     };
-    const output = await waitFor('the upgrade to be refused', refusal, refusalMs);
+    const output = await waitFor('the upgrade to be refused', checkRejected, rejectionTimeoutMs);
     console.log(`refused: ${output.trim().split('\n')[0]}`);
   }
 
@@ -124,7 +124,7 @@ try {
   const report = rehearsal.startClient();
   await rehearsal.upgrade('rolling restart', 'config.num\\.partitions=3');
   await rehearsal.upgrade('three to five brokers', 'config.num\\.partitions=3', 'replicaCount=5');
-  await rehearsal.expectRefusal(/These brokers still have replicas: 3 4/, 'config.num\\.partitions=3');
+  await rehearsal.expectRejected(/These brokers still have replicas: 3 4/, 'config.num\\.partitions=3');
   await rehearsal.upgrade('five to three brokers', 'config.num\\.partitions=3', 'scaleDown.drain=true');
   check(await report());
 } finally {

@@ -64,7 +64,7 @@ export class StatefulSet {
     for (const probe of [startupProbe, readinessProbe]) {
       await waitFor(
         `${release.name}-${ordinal}: ${probe.httpGet.path}`,
-        () => this.#ask(ordinal, probe, release),
+        () => this.#probe(ordinal, probe, release),
         readyTimeoutMs,
       );
     }
@@ -73,7 +73,7 @@ export class StatefulSet {
     this.#machines.publish(release, this.#pods.values());
   }
 
-  async #ask(
+  async #probe(
     ordinal: number,
     { httpGet, periodSeconds = 10, timeoutSeconds = 1 }: Probe,
     release: Release,

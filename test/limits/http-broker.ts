@@ -47,7 +47,7 @@ export class HttpBroker {
 
   async consoleCookie(user: User): Promise<string> {
     const body = JSON.stringify({ user, password: passwordOf(user) });
-    const { headers } = await new HttpClient(this.adminPort, { 'x-jackdaw-console': '1' }).ask('POST', '/api/v1/session', {
+    const { headers } = await new HttpClient(this.adminPort, { 'x-jackdaw-console': '1' }).request('POST', '/api/v1/session', {
       body,
     });
     return headers['set-cookie']?.[0]?.split(';', 1)[0] ?? assert.fail('no session');
@@ -58,13 +58,13 @@ export class HttpBroker {
   }
 
   async streamPath(topic: string): Promise<string> {
-    const { data } = (await this.api('alice').ask('GET', '/v3/clusters')).json as { data: { cluster_id: string }[] };
+    const { data } = (await this.api('alice').request('GET', '/v3/clusters')).json as { data: { cluster_id: string }[] };
     return `/v3/clusters/${data[0]?.cluster_id}/topics/${topic}/records`;
   }
 
   tryRegister(subject: string, schema: string, more: object = {}): Promise<Reply> {
     const body = JSON.stringify({ schema, ...more });
-    return this.api('mallory').ask('POST', `/subjects/${subject}/versions`, { body, type: plainJson });
+    return this.api('mallory').request('POST', `/subjects/${subject}/versions`, { body, type: plainJson });
   }
 
   /** Registers a schema and returns its id. */
@@ -110,14 +110,14 @@ export class HttpBroker {
     const api = this.api('alice');
     const body = JSON.stringify({ records: [{ value: 'x'.repeat(200_000) }] });
     const replies = [
-      await api.ask('POST', '/topics/alice', { body, type: jsonRecords }),
-      await api.ask('GET', '/topics/alice/partitions/0/records'),
-      await api.ask('POST', '/subjects/alice-value', {
+      await api.request('POST', '/topics/alice', { body, type: jsonRecords }),
+      await api.request('GET', '/topics/alice/partitions/0/records'),
+      await api.request('POST', '/subjects/alice-value', {
         body: `{"schema":"\\"string\\""}${' '.repeat(200_000)}`,
         type: plainJson,
       }),
-      await (await this.console('alice')).ask('GET', '/api/v1/topics/alice/messages?limit=1'),
-      await new HttpClient(this.adminPort).ask('GET', '/health/live'),
+      await (await this.console('alice')).request('GET', '/api/v1/topics/alice/messages?limit=1'),
+      await new HttpClient(this.adminPort).request('GET', '/health/live'),
     ];
     for (const { status, text } of replies) assert.equal(status, 200, text.slice(0, 300));
   }

@@ -9,9 +9,9 @@ import { batchOf, headOf, HttpBroker, times } from './http-broker.ts';
 
 let broker: HttpBroker;
 
-const get = (path: string): Promise<Reply> => broker.api('mallory').ask('GET', path);
+const get = (path: string): Promise<Reply> => broker.api('mallory').request('GET', path);
 const post = (path: string, body: object, type = plainJson): Promise<Reply> =>
-  broker.api('mallory').ask('POST', path, { body: JSON.stringify(body), type });
+  broker.api('mallory').request('POST', path, { body: JSON.stringify(body), type });
 
 async function expectAllServed(count: number, ask: () => Promise<Reply>): Promise<void> {
   for (const { status, text } of await Promise.all(times(count, ask))) assert.equal(status, 200, text.slice(0, 300));
@@ -81,7 +81,7 @@ function turnTests(): void {
     context.after(() => broker.closeSockets());
     const head = headOf(`GET /v3/clusters/${clusterId}/topics/wide/partitions`);
     await Promise.all(times(600, () => broker.send(broker.apiPort, head)));
-    assert.equal((await broker.api('alice').ask('GET', '/topics/wide/partitions')).status, 200);
+    assert.equal((await broker.api('alice').request('GET', '/topics/wide/partitions')).status, 200);
     await broker.whenIdle();
     await broker.capped.expectServing('alice');
   });
@@ -96,7 +96,7 @@ function turnTests(): void {
       await Promise.race(burst);
       const before = served;
       const body = JSON.stringify({ records: [{ value: 1 }] });
-      assert.equal((await broker.api('alice').ask('POST', '/topics/alice', { body, type: jsonRecords })).status, 200);
+      assert.equal((await broker.api('alice').request('POST', '/topics/alice', { body, type: jsonRecords })).status, 200);
       const meanwhile = served - before;
       await Promise.all(burst);
       assert.ok(before + meanwhile < 200, `${before} listings were served before alice's request, and ${meanwhile} during it`);

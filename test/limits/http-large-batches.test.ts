@@ -32,19 +32,19 @@ describe('large batches over HTTP on a broker with 1 GiB', { skip: skipUnlessLin
 
   test('a consumer reads an uncompressed batch of 99 MB', async () => {
     const api = broker.api('mallory');
-    const post = (path: string, body: object) => api.ask('POST', path, { body: JSON.stringify(body), type: plainJson });
+    const post = (path: string, body: object) => api.request('POST', path, { body: JSON.stringify(body), type: plainJson });
     await post('/consumers/g', { name: 'c', 'auto.offset.reset': 'earliest' });
     await post('/consumers/g/instances/c/assignments', { partitions: [{ topic: 'plain', partition: 0 }] });
-    assert.equal(firstOffsetOf(await api.ask('GET', '/consumers/g/instances/c/records?timeout=30000')), 0);
-    await api.ask('DELETE', '/consumers/g/instances/c');
+    assert.equal(firstOffsetOf(await api.request('GET', '/consumers/g/instances/c/records?timeout=30000')), 0);
+    await api.request('DELETE', '/consumers/g/instances/c');
   });
 
   test('18 reads, streams and console pages of 99 MB batches take turns', async () => {
     const pages = await broker.console('mallory');
     const readAll = async (topic: string): Promise<void> => {
       const [read, page, offsets] = await Promise.all([
-        broker.api('mallory').ask('GET', `/topics/${topic}/partitions/0/records?offset=100`),
-        pages.ask('GET', `/api/v1/topics/${topic}/messages?limit=1`),
+        broker.api('mallory').request('GET', `/topics/${topic}/partitions/0/records?offset=100`),
+        pages.request('GET', `/api/v1/topics/${topic}/messages?limit=1`),
         firstEvents(topic),
       ]);
       assert.equal(firstOffsetOf(read), 100, read.text.slice(0, 300));
@@ -55,7 +55,7 @@ describe('large batches over HTTP on a broker with 1 GiB', { skip: skipUnlessLin
   });
 
   test('a batch beyond the limit gets a non-retriable error', async () => {
-    const { status, text } = await broker.api('mallory').ask('GET', '/topics/beyond/partitions/0/records');
+    const { status, text } = await broker.api('mallory').request('GET', '/topics/beyond/partitions/0/records');
     assert.equal(status, 422);
     assert.match(text, /more than 104857600 bytes after decompression.*Kafka client/);
   });

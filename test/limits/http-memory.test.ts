@@ -50,7 +50,7 @@ function bodyTests(): void {
       );
       assert.match(await Promise.any(responses), /^HTTP\/1.1 503 .*retry-after: 1.*33554432 bytes of memory/s);
       await broker.whenIdle();
-      assert.equal((await alice.ask('GET', '/api/v1/topics')).status, 200);
+      assert.equal((await alice.request('GET', '/api/v1/topics')).status, 200);
       // Alice's next login comes from the same address, and is not authenticated yet either.
       broker.closeSockets();
       await broker.whenIdle();
@@ -69,7 +69,7 @@ function bodyTests(): void {
     const api = broker.api('mallory');
     const stream = await broker.streamPath('small');
     const expectError = async (path: string, body: string, error: RegExp): Promise<void> =>
-      assert.match((await api.ask('POST', path, { body, type: plainJson })).text, error);
+      assert.match((await api.request('POST', path, { body, type: plainJson })).text, error);
     await broker.expectBounded(context, async () => {
       await expectError('/topics/small', `{${'"a":1,'.repeat(1_300_000)}"a":1}`, /more than 100 fields/);
       await expectError('/topics/small', `{"records":[{${'"key":1,'.repeat(1_000_000)}"key":1}]}`, /more than 100 fields/);
@@ -83,7 +83,7 @@ function burstTests(): void {
   test('16 concurrent requests of 10,000 records wait while a second user writes', async () => {
     const post = (user: User, count: number) => {
       const body = JSON.stringify({ records: times(count, (value) => ({ value })) });
-      return broker.api(user).ask('POST', '/topics/small', { body, type: jsonRecords });
+      return broker.api(user).request('POST', '/topics/small', { body, type: jsonRecords });
     };
     const state = { isDone: false };
     const burst = Promise.all(times(16, () => post('mallory', 10_000))).finally(() => (state.isDone = true));
@@ -95,7 +95,7 @@ function burstTests(): void {
     const body = JSON.stringify({ records: times(10_000, () => ({ value: 1 })) });
     await broker.expectBounded(context, async () => {
       const replies = await Promise.all(
-        times(200, () => broker.api('mallory').ask('POST', '/topics/small', { body, type: jsonRecords })),
+        times(200, () => broker.api('mallory').request('POST', '/topics/small', { body, type: jsonRecords })),
       );
       assert.deepEqual(
         replies.filter(({ status, headers }) => status !== 200 && headers['retry-after'] !== '1'),
@@ -139,7 +139,7 @@ function readerTests(): void {
 
   test('100 consumers that fetch ahead more than fits each get every record once', async (context) => {
     const api = broker.api('mallory');
-    const post = (path: string, body: object) => api.ask('POST', path, { body: JSON.stringify(body), type: plainJson });
+    const post = (path: string, body: object) => api.request('POST', path, { body: JSON.stringify(body), type: plainJson });
     await broker.expectBounded(context, async () => {
       for (let i = 0; i < 100; i++) {
         await post('/consumers/g', { name: `c${i}`, 'auto.offset.reset': 'earliest', 'auto.commit.enable': false });
@@ -147,7 +147,7 @@ function readerTests(): void {
       }
       for (let offset = 0; offset < 3; offset++) {
         for (let i = 0; i < 100; i++) {
-          const { json: rows, text } = await api.ask('GET', `/consumers/g/instances/c${i}/records?max_bytes=1&timeout=30000`);
+          const { json: rows, text } = await api.request('GET', `/consumers/g/instances/c${i}/records?max_bytes=1&timeout=30000`);
           assert.equal((rows as { offset: number }[])[0]?.offset, offset, text.slice(0, 300));
         }
       }
@@ -161,7 +161,7 @@ function decompressionTests(): void {
     const value = Buffer.from(`\u20ac${'a'.repeat(12 * mebibyte - 1_000)}`);
     for (let i = 0; i < 2; i++) await broker.produce('largest', batchOf([value], codecGzip));
     await broker.expectBounded(context, async () => {
-      const { text } = await (await broker.console('mallory')).ask('GET', '/api/v1/topics/largest/download');
+      const { text } = await (await broker.console('mallory')).request('GET', '/api/v1/topics/largest/download');
       assert.equal(text.match(/"value":"\u20aca/g)?.length, 2);
     });
   });
@@ -178,12 +178,12 @@ function decompressionTests(): void {
     }
     const pages = await broker.console('mallory');
     await broker.expectBounded(context, async () => {
-      const read = await broker.api('mallory').ask('GET', '/topics/inflating/partitions/0/records');
+      const read = await broker.api('mallory').request('GET', '/topics/inflating/partitions/0/records');
       assert.match(read.text, /the record of inflating-0 at offset 0 has more than 2097152 bytes/);
       for (const query of ['', '?contains=%C3%A4', '?where=a%3D1']) {
-        assert.equal((await pages.ask('GET', `/api/v1/topics/inflating/messages${query}`)).status, 200);
+        assert.equal((await pages.request('GET', `/api/v1/topics/inflating/messages${query}`)).status, 200);
       }
-      const { text } = await pages.ask('GET', '/api/v1/topics/inflating/download');
+      const { text } = await pages.request('GET', '/api/v1/topics/inflating/download');
       assert.equal(text.match(/"error":"the record has more than/g)?.length, 3);
     });
   });

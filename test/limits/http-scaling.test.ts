@@ -19,7 +19,7 @@ const repetitions = 5;
 
 type Prepare = (size: number) => Promise<() => Promise<Reply>> | (() => Promise<Reply>);
 
-const post = (path: string, body: string, type = plainJson) => broker.api('mallory').ask('POST', path, { body, type });
+const post = (path: string, body: string, type = plainJson) => broker.api('mallory').request('POST', path, { body, type });
 const order = (id: number): object => ({ id, name: `customer ${id}` });
 const orderFields = [
   { name: 'id', type: 'int' },
@@ -91,7 +91,7 @@ const surfaces: readonly (readonly [name: string, usualSize: number, prepare: Pr
       const topic = await topicWith([
         framed(id, avroArrayOf(size).subarray(0, -1), Buffer.alloc(3 * size, '\x02\x02a'), Buffer.of(0)),
       ]);
-      return () => broker.api('mallory').ask('GET', `/topics/${topic}/partitions/0/records`, { accept: jsonRecords });
+      return () => broker.api('mallory').request('GET', `/topics/${topic}/partitions/0/records`, { accept: jsonRecords });
     },
   ],
   [
@@ -100,7 +100,7 @@ const surfaces: readonly (readonly [name: string, usualSize: number, prepare: Pr
     async (size) => {
       const topic = await topicWith(times(size, (i) => Buffer.from(JSON.stringify(order(i)))));
       const pages = await broker.console('mallory');
-      return () => pages.ask('GET', `/api/v1/topics/${topic}/download`);
+      return () => pages.request('GET', `/api/v1/topics/${topic}/download`);
     },
   ],
   [

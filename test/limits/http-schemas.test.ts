@@ -133,7 +133,7 @@ const unregistrable: readonly (readonly [name: string, type: string, schema: str
 
 function write(user: User, schemaId: number, values: readonly unknown[]): Promise<Reply> {
   const body = JSON.stringify({ value_schema_id: schemaId, records: values.map((value) => ({ value })) });
-  return broker.api(user).ask('POST', '/topics/written', { body, type: 'application/vnd.kafka.jsonschema.v2+json' });
+  return broker.api(user).request('POST', '/topics/written', { body, type: 'application/vnd.kafka.jsonschema.v2+json' });
 }
 
 function expansionTests(): void {
@@ -145,7 +145,7 @@ function expansionTests(): void {
       assert.deepEqual(await broker.produce(topic, batchOf([framed(schemaId, data), Buffer.from('"next"')], codecGzip)), [0]);
       await broker.expectBounded(context, async () => {
         const api = broker.api('mallory');
-        const read = await api.ask('GET', `/topics/${topic}/partitions/0/records`, {
+        const read = await api.request('GET', `/topics/${topic}/partitions/0/records`, {
           accept: 'application/vnd.kafka.avro.v2+json',
         });
         assert.match(read.text.slice(0, 2_000), error);
@@ -153,7 +153,7 @@ function expansionTests(): void {
           if (event.offset === 1) break;
           assert.match((event as { value_error?: string }).value_error ?? '', error);
         }
-        const page = await (await broker.console('mallory')).ask('GET', `/api/v1/topics/${topic}/messages`);
+        const page = await (await broker.console('mallory')).request('GET', `/api/v1/topics/${topic}/messages`);
         assert.equal(page.status, 200);
         assert.ok(page.text.length < mebibyte);
       });
@@ -212,8 +212,8 @@ function referenceTests(): void {
   test('a list of large schemas must be read in pages', async (context) => {
     for (let i = 0; i < 30; i++) await broker.register(`listed-${i}`, JSON.stringify({ title: `${i}`.padEnd(900_000) }), 'JSON');
     await broker.expectBounded(context, async () => {
-      assert.match((await broker.api('mallory').ask('GET', '/schemas')).text.slice(0, 300), /offset and limit/);
-      assert.equal((await broker.api('mallory').ask('GET', '/schemas?subjectPrefix=listed&limit=10')).status, 200);
+      assert.match((await broker.api('mallory').request('GET', '/schemas')).text.slice(0, 300), /offset and limit/);
+      assert.equal((await broker.api('mallory').request('GET', '/schemas?subjectPrefix=listed&limit=10')).status, 200);
     });
   });
 }

@@ -13,7 +13,7 @@ import {
   Producer,
   TransactionalProducer,
 } from '@jackdaw/client';
-import { endOf, isCopied, mirror, openAgain, recordsOf, twoClusters, until } from './two-clusters.ts';
+import { endOf, isCopied, mirror, promote, recordsOf, twoClusters, until } from './two-clusters.ts';
 
 test('a topic is mirrored with its offsets, transactions and groups, and clients continue after promotion', async (context) => {
   const { source, target, from, to } = await twoClusters(context);
@@ -47,7 +47,7 @@ test('a topic is mirrored with its offsets, transactions and groups, and clients
   );
 
   await source.produce('orders', ['after that']);
-  await openAgain(to, 'orders', 'finishing');
+  await promote(to, 'orders', 'finishing');
   const before = await recordsOf(from, 'orders');
   await target.produce('orders', ['here']);
   const after = await recordsOf(to, 'orders');
@@ -64,7 +64,7 @@ test('a group whose first commit comes while a target broker is down does not bl
   await until('the copy', isCopied(from, to, 'orders'));
   await target.broker(3).stop();
   await commitOffsets(from, 'readers', { offsets: [{ topic: 'orders', partition: 0, offset: 0, metadata: 'begun' }] });
-  await openAgain(to, 'orders', 'finishing');
+  await promote(to, 'orders', 'finishing');
   const [committed] = await fetchOffsets(to, 'readers');
   assert.equal(committed?.metadata, 'begun');
 });
@@ -78,7 +78,7 @@ test('a forced promotion aborts a transaction that is still open', async (contex
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await until('the copy', isCopied(from, to, 'orders'));
   await source.stop();
-  await openAgain(to, 'orders', 'promoting');
+  await promote(to, 'orders', 'promoting');
   await target.produce('orders', ['here']);
   assert.deepEqual(
     (await recordsOf(to, 'orders')).map((record) => record.split(' ')[2]),
@@ -94,7 +94,7 @@ test('a promotion waits for the marker of a transaction that is about to end', a
   await transactional.send({ topic: 'orders', value: Buffer.from('late') });
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await until('the copy', isCopied(from, to, 'orders'));
-  const opened = openAgain(to, 'orders', 'finishing');
+  const opened = promote(to, 'orders', 'finishing');
   // Wait for three fetches, during which the promotion must not complete.
   await sleep(1_500);
   await transactional.commit();
@@ -148,7 +148,7 @@ test('promoted topics have all records even if brokers are killed during promoti
   }
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   for (const topic of topics) await until(`the copy of ${topic}`, isCopied(from, to, topic));
-  const opening = Promise.all(topics.map((topic) => openAgain(to, topic, 'finishing')));
+  const opening = Promise.all(topics.map((topic) => promote(to, topic, 'finishing')));
   // The broker with the lowest id performs the promotion, and any broker may lead one of the topics.
   for (const id of [1, 2]) {
     await target.broker(id).kill();

@@ -12,7 +12,7 @@ import {
   TransactionalProducer,
 } from '@jackdaw/client';
 import { asKafka11 } from './older-source.ts';
-import { endOf, isCopied, mirror, openAgain, recordsOf, twoClusters, until } from './two-clusters.ts';
+import { endOf, isCopied, mirror, promote, recordsOf, twoClusters, until } from './two-clusters.ts';
 
 test('records, transactions, configs and groups are mirrored from Kafka 1.1', async (context) => {
   const { source, from, to } = await twoClusters(context);
@@ -30,7 +30,7 @@ test('records, transactions, configs and groups are mirrored from Kafka 1.1', as
   await until('the copy', isCopied(from, to, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
   assert.deepEqual(await recordsOf(to, 'orders', 'read_uncommitted'), await recordsOf(from, 'orders', 'read_uncommitted'));
-  await openAgain(to, 'orders', 'finishing');
+  await promote(to, 'orders', 'finishing');
   const offsets = await fetchOffsets(to, 'readers');
   assert.deepEqual(
     offsets.map(({ topic, offset }) => [topic, offset]),

@@ -18,7 +18,7 @@ const newestVersions = new Map<number, number>([
   [ApiKey.DescribeConfigs, 1],
 ]);
 
-interface Asked {
+interface RequestHeader {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly correlationId: number;
@@ -35,20 +35,25 @@ export async function asKafka11(context: TestContext, address: string): Promise<
       socket.on('close', () => [client, broker].map((one) => one.destroy()));
     }
     const port = client.localPort ?? 0;
-    const questions = new Map<number, Asked>();
+    const inFlight = new Map<number, RequestHeader>();
     onFrames(client, (frame) => {
-      const asked = { apiKey: frame.readInt16BE(4), apiVersion: frame.readInt16BE(6), correlationId: frame.readInt32BE(8) };
-      const newest = newestVersions.get(asked.apiKey) ?? -1;
-      questions.set(asked.correlationId, asked);
-      if (asked.apiVersion <= newest) broker.write(frame);
-      else if (asked.apiKey === ApiKey.ApiVersions) client.write(refusal(asked.correlationId, newest));
+      const requestHeader = {
+        apiKey: frame.readInt16BE(4),
+        apiVersion: frame.readInt16BE(6),
+        correlationId: frame.readInt32BE(8),
+      };
+      const newest = newestVersions.get(requestHeader.apiKey) ?? -1;
+      inFlight.set(requestHeader.correlationId, requestHeader);
+      if (requestHeader.apiVersion <= newest) broker.write(frame);
+      else if (requestHeader.apiKey === ApiKey.ApiVersions)
+        client.write(unsupportedVersionResponse(requestHeader.correlationId, newest));
       // Kafka closes the connection on a request that it does not support.
       else client.destroy();
     });
     onFrames(broker, (frame) => {
-      const asked = questions.get(frame.readInt32BE(4));
-      questions.delete(frame.readInt32BE(4));
-      client.write(asked === undefined ? frame : asOlder(frame, asked, port));
+      const requestHeader = inFlight.get(frame.readInt32BE(4));
+      inFlight.delete(frame.readInt32BE(4));
+      client.write(requestHeader === undefined ? frame : asOlder(frame, requestHeader, port));
     });
   });
   server.listen(0, '127.0.0.1');
@@ -74,7 +79,7 @@ function onFrames(socket: Socket, take: (frame: Buffer) => void): void {
   });
 }
 
-function refusal(correlationId: number, newest: number): Buffer {
+function unsupportedVersionResponse(correlationId: number, newest: number): Buffer {
   const header = { apiKey: ApiKey.ApiVersions, apiVersion: 0, correlationId };
   const apiKeys = [{ apiKey: ApiKey.ApiVersions, minVersion: 0, maxVersion: newest }];
   const body = { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys };
@@ -82,7 +87,7 @@ function refusal(correlationId: number, newest: number): Buffer {
 }
 
 /** Rewrites a response so that clients keep connecting to the proxy and see no newer API versions. */
-function asOlder(frame: Buffer, header: Asked, port: number): Buffer {
+function asOlder(frame: Buffer, header: RequestHeader, port: number): Buffer {
   const reader = new Reader(frame.subarray(4));
   readResponseHeader(reader, header.apiKey, header.apiVersion);
   if (header.apiKey === ApiKey.Metadata) {

@@ -15,7 +15,7 @@ import {
   type Cluster,
 } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
-import { endOf, isCopied, mirror, openAgain, recordsOf, twoClusters, until } from './two-clusters.ts';
+import { endOf, isCopied, mirror, promote, recordsOf, twoClusters, until } from './two-clusters.ts';
 
 const problemOf = async (cluster: Cluster): Promise<string> => (await mirroredPartitions(cluster))[0]?.problem ?? '';
 
@@ -29,7 +29,7 @@ test('partitions added at the source are created and mirrored', async (context) 
   const producer = new Producer(from);
   await Promise.all([1, 2].map((partition) => producer.send({ topic: 'orders', partition, value: Buffer.from('new') })));
   for (const partition of [1, 2]) await until(`partition ${partition}`, async () => (await endOf(to, 'orders', partition)) === 1);
-  await openAgain(to, 'orders', 'finishing');
+  await promote(to, 'orders', 'finishing');
   assert.equal((await to.fetchMetadata(['orders'])).topics[0]?.partitions.length, 3);
 });
 
@@ -106,8 +106,8 @@ test('a mirror with topics cannot be removed, and a topic cannot name an unknown
   await until('the copy', isCopied(from, to, 'orders'));
   const keys = ['bootstrap.servers', 'refresh.interval.ms', 'topics'];
   const changes = keys.map((key) => ({ key, value: null, operation: 'delete' as const }));
-  const refused = await alterConfigs(to, { type: 'mirror', name: 'old' }, changes);
-  assert.match(refused.error?.message ?? '', /still copying topic orders/);
+  const result = await alterConfigs(to, { type: 'mirror', name: 'old' }, changes);
+  assert.match(result.error?.message ?? '', /still copying topic orders/);
   const [created] = await createTopics(to, [{ name: 'other', partitions: 1, configs: { 'mirror.name': 'none' } }]);
   assert.match(created?.error?.message ?? '', /no mirror none/);
 });
@@ -126,7 +126,7 @@ test('a topic that cannot be created does not block others, and groups get their
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'refresh.interval.ms': '3600000' });
   await until('the copy', isCopied(from, to, 'orders'));
   await commit(3);
-  await openAgain(to, 'orders', 'finishing');
+  await promote(to, 'orders', 'finishing');
   assert.deepEqual(
     (await fetchOffsets(to, 'readers')).map(({ topic, offset }) => [topic, offset]),
     [['orders', 3]],

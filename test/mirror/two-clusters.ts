@@ -59,7 +59,7 @@ export async function recordsOf(
   return records;
 }
 
-export async function openAgain(to: Cluster, topic: string, state: 'finishing' | 'promoting'): Promise<void> {
+export async function promote(to: Cluster, topic: string, state: 'finishing' | 'promoting'): Promise<void> {
   await alterConfigs(to, { type: 'topic', name: topic }, [{ key: 'mirror.topic.state', value: state, operation: 'set' }]);
   await until('an open topic', async () => {
     const [configs] = await describeConfigs(to, [{ type: 'topic', name: topic }], { keys: ['mirror.name'] });

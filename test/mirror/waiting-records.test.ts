@@ -15,7 +15,7 @@ import {
 } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
-import { endOf, isCopied, mirror, openAgain, until } from './two-clusters.ts';
+import { endOf, isCopied, mirror, promote, until } from './two-clusters.ts';
 
 async function twoBrokers(context: TestContext, sourceConfig: Record<string, string> = {}) {
   const [source, target] = await Promise.all([startCluster({ config: sourceConfig }), startCluster()]);
@@ -58,9 +58,9 @@ test('a mirrored schedule or retry topic starts delivering its pending records o
   assert.deepEqual(await listScheduledRecords(to, { limit: 10 }), []);
   assert.equal(await endOf(to, 'orders'), 1);
 
-  await openAgain(to, 'later', 'finishing');
+  await promote(to, 'later', 'finishing');
   assert.deepEqual(await target.values('orders', { count: 2 }), ['own', 'scheduled']);
-  await openAgain(to, 'retry', 'finishing');
+  await promote(to, 'retry', 'finishing');
   assert.deepEqual(await target.values('orders', { count: 3 }), ['own', 'scheduled', 'retried']);
   assert.deepEqual(
     (await listScheduledRecords(to, { limit: 10 })).map(({ topic }) => topic),
@@ -78,7 +78,7 @@ test('pending records of a delayed topic are mirrored, and stay pending after pr
   const latest = [{ topic: 'delayed', partition: 0, at: 'latest' as const }];
   await until('the copy', async () => (await listOffsets(to, latest, { withDelayed: true }))[0]?.offset === 1);
   await source.produce('delayed', ['two']);
-  await openAgain(to, 'delayed', 'finishing');
+  await promote(to, 'delayed', 'finishing');
   assert.equal(await endOf(to, 'delayed'), 0);
   await alterConfigs(to, { type: 'topic', name: 'delayed' }, [
     { key: 'jackdaw.delivery.delay.ms', value: '1', operation: 'set' },

@@ -53,8 +53,8 @@ test('a mutant that the simulator cannot detect names the test that does', () =>
 });
 
 test('seeds that meet the needs of a mutant run first, or else those that maximize coverage', () => {
-  const run = (seed: number, ...places: string[]) => {
-    return { seed, failure: null, hash: '', cpuMs: 1, sometimes: places.map((name) => [name, 1] as const) };
+  const run = (seed: number, ...reached: string[]) => {
+    return { seed, failure: null, hash: '', cpuMs: 1, sometimes: reached.map((name) => [name, 1] as const) };
   };
   const plan = (maxRecords: number, ...kinds: string[]) => {
     const faults = kinds.map((kind) => ({ kind }));
@@ -94,7 +94,7 @@ test('a hunk that matches nowhere or more than once is rejected', () => {
 test('a full name selects one mutant, and a substring selects several', () => {
   const named = (name: string) => ({ name, bug: '', seen: '', breaks: [], needs: [], outside: '', test: '', files: [] });
   const catalogue = [named('vote'), named('vote-twice'), named('torn')];
-  const names = (words: string[]) => choose(catalogue, words).map(({ name }) => name);
+  const names = (selectors: string[]) => choose(catalogue, selectors).map(({ name }) => name);
   assert.deepEqual(names(['vote']), ['vote']);
   assert.deepEqual(names(['twice', 'torn']), ['vote-twice', 'torn']);
   assert.deepEqual(names([]), ['vote', 'vote-twice', 'torn']);

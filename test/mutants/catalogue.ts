@@ -20,14 +20,17 @@ export function readCatalogue(): Mutant[] {
 }
 
 /** Selects mutants by exact name, or else by substring. Returns all of them if no selector is given. */
-export function choose(catalogue: readonly Mutant[], words: readonly string[]): Mutant[] {
+export function choose(catalogue: readonly Mutant[], selectors: readonly string[]): Mutant[] {
   const chosen = catalogue.filter(({ name }) => {
-    return words.length === 0 || words.some((word) => name === word || (!isName(catalogue, word) && name.includes(word)));
+    return (
+      selectors.length === 0 ||
+      selectors.some((selector) => name === selector || (!isName(catalogue, selector) && name.includes(selector)))
+    );
   });
-  if (chosen.length === 0) throw new MutantError(`no mutant is called ${words.join(' or ')}`);
+  if (chosen.length === 0) throw new MutantError(`no mutant is called ${selectors.join(' or ')}`);
   return chosen;
 }
 
-function isName(catalogue: readonly Mutant[], word: string): boolean {
-  return catalogue.some(({ name }) => name === word);
+function isName(catalogue: readonly Mutant[], selector: string): boolean {
+  return catalogue.some(({ name }) => name === selector);
 }

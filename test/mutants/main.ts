@@ -22,7 +22,7 @@ const trees = new Set<ScratchTree>();
 async function main(options: Options): Promise<number> {
   const chosen = choose(readCatalogue(), options.only);
   if (options.isListing) {
-    for (const { name, breaks, bug } of chosen) say(`${name.padEnd(38)} ${breaks.join(', ').padEnd(14)} ${bug}`);
+    for (const { name, breaks, bug } of chosen) print(`${name.padEnd(38)} ${breaks.join(', ').padEnd(14)} ${bug}`);
     return 0;
   }
   const { json } = options;
@@ -37,16 +37,16 @@ async function main(options: Options): Promise<number> {
   await pristine.build(projectsFor(options, mutants));
   const hunter = hunterFor(options);
   const startedMs = performance.now();
-  say(`without a mutant, by ${options.hunter} …`);
+  print(`without a mutant, by ${options.hunter} …`);
   await hunter.expectPass(pristine, mutants);
-  say(`passed in ${((performance.now() - startedMs) / 1_000).toFixed(1)} s; ${mutants.length} mutants follow`);
+  print(`passed in ${((performance.now() - startedMs) / 1_000).toFixed(1)} s; ${mutants.length} mutants follow`);
   const onOutcome = (outcomes: readonly Outcome[]): void => {
     if (json !== undefined) writeFileSync(json, jsonOf([...before, ...outcomes]));
   };
   const outcomes = [...former, ...(await huntAll({ pristine, mutants, hunter, options, onOutcome }))];
-  say(`\n${tableOf(outcomes)}\n\n${summaryOf(outcomes)}`);
-  const wanted = options.hunter === 'build' ? 'alive' : 'killed';
-  return outcomes.length === chosen.length && outcomes.every(({ verdict }) => verdict.kind === wanted) ? 0 : 1;
+  print(`\n${tableOf(outcomes)}\n\n${summaryOf(outcomes)}`);
+  const expectedKind = options.hunter === 'build' ? 'alive' : 'killed';
+  return outcomes.length === chosen.length && outcomes.every(({ verdict }) => verdict.kind === expectedKind) ? 0 : 1;
 }
 
 function projectsFor({ hunter }: Options, mutants: readonly Mutant[]): string[] {
@@ -60,7 +60,7 @@ function hunterFor({ hunter, seeds, tries, firstSeed, baselineSeeds, baselineFil
   switch (hunter) {
     case 'simulator': {
       const onUnsound = (mutant: Mutant, seed: number): void =>
-        say(`seed ${seed} fails without ${mutant.name}, too: it does not count`);
+        print(`seed ${seed} fails without ${mutant.name}, too: it does not count`);
       const simulation = new SimulationHunter({ seeds, maxTries: tries, firstSeed, baselineSeeds, baselineFile, onUnsound });
       const tests = testHunter();
       return {
@@ -76,7 +76,7 @@ function hunterFor({ hunter, seeds, tries, firstSeed, baselineSeeds, baselineFil
 }
 
 function testHunter(): TestHunter {
-  return new TestHunter((path) => say(`${path} fails without any mutant: it takes no part`));
+  return new TestHunter((path) => print(`${path} fails without any mutant: it takes no part`));
 }
 
 interface Hunt {
@@ -102,7 +102,7 @@ async function huntAll({ pristine, mutants, hunter, options, onOutcome }: Hunt):
       const outcome = { mutant, verdict, seconds: (performance.now() - startedMs) / 1_000 };
       outcomes.set(mutant, outcome);
       onOutcome([...outcomes.values()]);
-      say(`${String(outcomes.size).padStart(3)}/${mutants.length} ${lineOf(outcome)}`);
+      print(`${String(outcomes.size).padStart(3)}/${mutants.length} ${lineOf(outcome)}`);
     }
   };
   await Promise.all(Array.from({ length: Math.min(options.jobs, mutants.length) }, work));
@@ -134,7 +134,7 @@ function cleanUp(): void {
   for (const tree of trees) tree.remove();
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 

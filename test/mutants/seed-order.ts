@@ -16,16 +16,16 @@ export interface Candidates {
 }
 
 export function orderOf({ plans, guides, needs }: Candidates): number[] {
-  const places = new Map(guides.map(({ seed, sometimes }) => [seed, new Set(sometimes.map(([name]) => name))]));
-  const neededPlaces = needs.filter((need) => !isAboutPlan(need));
+  const reachedPaths = new Map(guides.map(({ seed, sometimes }) => [seed, new Set(sometimes.map(([name]) => name))]));
+  const neededPaths = needs.filter((need) => !isAboutPlan(need));
   const fits = new Map<number, number>();
   for (const [seed, plan] of plans) {
-    const reached = neededPlaces.filter((name) => places.get(seed)?.has(name)).length;
+    const reached = neededPaths.filter((name) => reachedPaths.get(seed)?.has(name)).length;
     fits.set(seed, fitOf(plan, needs) + reached);
   }
   const fit = (seed: number): number => fits.get(seed) ?? 0;
   if (needs.length === 0) {
-    const rank = new Map(coveringSeeds(places).map((seed, at) => [seed, at]));
+    const rank = new Map(coveringSeeds(reachedPaths).map((seed, at) => [seed, at]));
     return [...plans.keys()].toSorted((a, b) => (rank.get(a) ?? Infinity) - (rank.get(b) ?? Infinity) || a - b);
   }
   const cost = (seed: number): number => {
@@ -36,15 +36,15 @@ export function orderOf({ plans, guides, needs }: Candidates): number[] {
 }
 
 /** Greedy set cover: each next seed reaches the most paths not covered yet, with rarer paths weighted higher. */
-function coveringSeeds(places: ReadonlyMap<number, ReadonlySet<string>>): number[] {
+function coveringSeeds(reachedPaths: ReadonlyMap<number, ReadonlySet<string>>): number[] {
   const frequency = new Map<string, number>();
-  for (const names of places.values()) for (const name of names) frequency.set(name, (frequency.get(name) ?? 0) + 1);
+  for (const names of reachedPaths.values()) for (const name of names) frequency.set(name, (frequency.get(name) ?? 0) + 1);
   const missing = new Set(frequency.keys());
   const covering: number[] = [];
   while (missing.size > 0) {
     let best: number | null = null;
     let most = 0;
-    for (const [seed, names] of places) {
+    for (const [seed, names] of reachedPaths) {
       let gain = 0;
       for (const name of names) if (missing.has(name)) gain += 1 / Math.sqrt(frequency.get(name) ?? 1);
       if (gain > most) {
@@ -54,7 +54,7 @@ function coveringSeeds(places: ReadonlyMap<number, ReadonlySet<string>>): number
     }
     if (best === null) return covering;
     covering.push(best);
-    for (const name of places.get(best) ?? []) missing.delete(name);
+    for (const name of reachedPaths.get(best) ?? []) missing.delete(name);
   }
   return covering;
 }

@@ -55,9 +55,9 @@ function runInChild(tree: ScratchTree, { seeds, onRun, seedLimitMs }: SeedsToRun
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   });
   own(child);
-  let lastWords = '';
+  let stderrTail = '';
   let done = 0;
-  let goesOn = true;
+  let shouldContinue = true;
   return new Promise((resolve) => {
     let since = measure(child);
     let hasHung = false;
@@ -69,24 +69,24 @@ function runInChild(tree: ScratchTree, { seeds, onRun, seedLimitMs }: SeedsToRun
       child.kill('SIGKILL');
     }, pollMs);
     child.stderr?.setEncoding('utf8').on('data', (words: string) => {
-      lastWords = (lastWords + words).slice(-2_000);
+      stderrTail = (stderrTail + words).slice(-2_000);
     });
     child.on('message', (run: SeedRun) => {
-      if (!goesOn) return;
+      if (!shouldContinue) return;
       done++;
       since = measure(child);
-      goesOn = onRun(run);
-      if (!goesOn || done === seeds.length) child.kill('SIGKILL');
+      shouldContinue = onRun(run);
+      if (!shouldContinue || done === seeds.length) child.kill('SIGKILL');
     });
     child.on('close', () => {
       clearInterval(timer);
       const seed = seeds[done];
-      if (goesOn && seed !== undefined) {
+      if (shouldContinue && seed !== undefined) {
         done++;
-        const failure = { check: hasHung ? 'hangs' : 'crashes', detail: lastWords };
-        goesOn = onRun({ seed, failure, hash: '', cpuMs: 0, sometimes: [] });
+        const failure = { check: hasHung ? 'hangs' : 'crashes', detail: stderrTail };
+        shouldContinue = onRun({ seed, failure, hash: '', cpuMs: 0, sometimes: [] });
       }
-      resolve(goesOn ? done : null);
+      resolve(shouldContinue ? done : null);
     });
     child.send({ seeds });
   });

@@ -74,9 +74,9 @@ function fetchJars(directory: string, version: string): void {
   const { status, error, stdout, stderr } = spawnSync('mvn', args, { encoding: 'utf8', timeout: fetchTimeoutMs });
   if (status !== 0) {
     rmSync(partial, { recursive: true, force: true });
-    const said = `${stdout}${stderr}`.trim().split('\n').at(-1) ?? '';
+    const lastLine = `${stdout}${stderr}`.trim().split('\n').at(-1) ?? '';
     const hint = `install Maven, or let CLIENTS_KAFKA_LIBS name a directory with the jars of Kafka ${version}`;
-    throw new MissingProgramError(`Maven cannot fetch Kafka ${version}: ${error?.message ?? said}`, hint);
+    throw new MissingProgramError(`Maven cannot fetch Kafka ${version}: ${error?.message ?? lastLine}`, hint);
   }
   // Keep only one slf4j binding, so that the brokers print nothing beyond the JVM's own output.
   const others = readdirSync(partial).filter((name) => /^(log4j-slf4j|slf4j-(log4j|reload4j))/.test(name));

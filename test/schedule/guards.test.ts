@@ -33,9 +33,9 @@ async function cluster(context: TestContext, config: Record<string, string> = {}
   return jackdaw;
 }
 
-async function whyDead(jackdaw: Awaited<ReturnType<typeof cluster>>): Promise<string> {
-  const [letter] = await jackdaw.messages('dlq.later', { count: 1 });
-  return text(letter?.headers.find(({ key }) => key === '__dlq.errors.message')?.value);
+async function deadLetterReason(jackdaw: Awaited<ReturnType<typeof cluster>>): Promise<string> {
+  const [deadLetter] = await jackdaw.messages('dlq.later', { count: 1 });
+  return text(deadLetter?.headers.find(({ key }) => key === '__dlq.errors.message')?.value);
 }
 
 test('a record is dead-lettered if its producer has lost write permission on the target', async (context) => {
@@ -49,7 +49,7 @@ test('a record is dead-lettered if its producer has lost write permission on the
     { ...target, principal: 'User:ANONYMOUS', host: '*', operation: 'WRITE', permission: 'DENY' },
   ]);
   assert.equal(outcome?.error, undefined);
-  assert.match(await whyDead(jackdaw), /^cannot deliver to orders: User:ANONYMOUS is not authorized to write to it$/);
+  assert.match(await deadLetterReason(jackdaw), /^cannot deliver to orders: User:ANONYMOUS is not authorized to write to it$/);
   await assert.rejects(
     jackdaw.produce('later', [{ value: 'v', headers: later('1s') }]),
     /TOPIC_AUTHORIZATION_FAILED|is not authorized to write/,
@@ -69,7 +69,7 @@ test('the principal of the producer is hidden from consumers and cannot be forge
   const target = { resourceType: 'TOPIC', patternType: 'LITERAL', resourceName: 'orders' } as const;
   await createAcls(client, [{ ...target, principal: 'User:admin', host: '*', operation: 'WRITE', permission: 'ALLOW' }]);
   await alterScheduledRecords(client, { action: 'deliver', topic: 'later', records: stored === undefined ? [] : [stored] });
-  assert.match(await whyDead(jackdaw), /User:ANONYMOUS is not authorized to write to it$/);
+  assert.match(await deadLetterReason(jackdaw), /User:ANONYMOUS is not authorized to write to it$/);
 });
 
 test('schema validation on the target topic also applies to scheduled records', async (context) => {
@@ -78,7 +78,7 @@ test('schema validation on the target topic also applies to scheduled records', 
   await alterConfigs(await jackdaw.client(), { type: 'topic', name: 'orders' }, changes);
   await jackdaw.produce('later', [{ value: 'no schema', headers: later('200ms') }]);
   assert.match(
-    await whyDead(jackdaw),
+    await deadLetterReason(jackdaw),
     /^orders rejected the record: INVALID_RECORD, the value does not begin with a zero byte and a schema id$/,
   );
   assert.deepEqual(await jackdaw.values('orders'), []);
@@ -116,7 +116,7 @@ test('a record that is too large or whose target was deleted is dead-lettered', 
     { value: large, headers: later('1ms') },
     { value: 'x'.repeat(5_000), headers: later('1ms') },
   ]);
-  assert.match(await whyDead(jackdaw), /^orders rejected the record: MESSAGE_TOO_LARGE, .+/);
+  assert.match(await deadLetterReason(jackdaw), /^orders rejected the record: MESSAGE_TOO_LARGE, .+/);
   assert.deepEqual(await jackdaw.values('dlq.later'), [large]);
   assert.deepEqual(await jackdaw.values('orders', { count: 2 }), ['small', 'x'.repeat(5_000)]);
   await jackdaw.produce('later', [{ value: 'orphan', headers: later('700ms') }]);

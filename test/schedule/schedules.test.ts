@@ -96,9 +96,9 @@ test('a record is retried after each delay, and then dead-lettered', async (cont
     // The consumer fails again and writes the record back unchanged.
     await jackdaw.produce('orders.retry', [{ key: 'k', value: 'payment', headers: [...(returned?.headers ?? [])] }]);
   }
-  const [letter] = await jackdaw.messages('dlq.orders', { count: 1 });
-  const why = Object.fromEntries(letter?.headers.map(({ key, value }) => [key, text(value)]) ?? []);
-  assert.equal(text(letter?.value), 'payment');
+  const [deadLetter] = await jackdaw.messages('dlq.orders', { count: 1 });
+  const why = Object.fromEntries(deadLetter?.headers.map(({ key, value }) => [key, text(value)]) ?? []);
+  assert.equal(text(deadLetter?.value), 'payment');
   assert.equal(why['__dlq.errors.topic'], 'orders.retry');
   assert.equal(why['__dlq.errors.delivery.count'], '3');
   assert.match(why['__dlq.errors.message'] ?? '', /exhausted the retries in jackdaw.retry.delays/);

@@ -20,7 +20,7 @@ async function cluster(context: TestContext, brokers: 1 | 3 = 1, config: Record<
   return jackdaw;
 }
 
-async function waiting(client: Cluster, topic = 'later'): Promise<ScheduledRecord[]> {
+async function listPending(client: Cluster, topic = 'later'): Promise<ScheduledRecord[]> {
   return listScheduledRecords(client, { topic, limit: 100 });
 }
 
@@ -32,10 +32,10 @@ async function alter(client: Cluster, action: 'deliver' | 'drop', ...offsets: nu
 }
 
 /** Runs the `jackdaw` CLI as a child process. */
-function jackdaw(bootstrapServers: string, words: string): Promise<{ code: number; stdout: string; stderr: string }> {
+function jackdaw(bootstrapServers: string, commandLine: string): Promise<{ code: number; stdout: string; stderr: string }> {
   const bin = fileURLToPath(new URL('../../../packages/cli/bin/jackdaw.js', import.meta.url));
   return new Promise((resolve) => {
-    const args = [bin, ...words.split(' '), '-b', bootstrapServers];
+    const args = [bin, ...commandLine.split(' '), '-b', bootstrapServers];
     execFile(process.execPath, args, { env: { ...process.env, NO_COLOR: '1' } }, (error, stdout, stderr) => {
       resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });
     });
@@ -71,7 +71,7 @@ test('pending records are listed by due time across partitions and topics, up to
   );
   assert.deepEqual(await listScheduledRecords(client, { limit: 2 }), listed.slice(0, 2));
   assert.deepEqual(await listScheduledRecords(client, { topic: 'retries', limit: 1 }), listed.slice(0, 1));
-  await assert.rejects(waiting(client, 'orders'), /orders is not a schedule topic: it has neither/);
+  await assert.rejects(listPending(client, 'orders'), /orders is not a schedule topic: it has neither/);
 });
 
 test('a record is delivered early exactly once, and one that is not pending is rejected', async (context) => {
@@ -82,7 +82,7 @@ test('a record is delivered early exactly once, and one that is not pending is r
     { value: 'day', headers: headers('1d') },
   ]);
   const client = await started.client();
-  const [hour, day, year] = (await waiting(client)).map(({ offset }) => offset) as [number, number, number];
+  const [hour, day, year] = (await listPending(client)).map(({ offset }) => offset) as [number, number, number];
   assert.deepEqual(await alter(client, 'deliver', year), [undefined]);
   assert.deepEqual(await started.values('orders', { count: 1 }), ['year']);
   await started.waitFor('the end of the delivery', async () =>
@@ -94,7 +94,7 @@ test('a record is delivered early exactly once, and one that is not pending is r
   assert.equal(done, undefined);
   assert.deepEqual(await started.values('orders', { count: 2 }), ['year', 'hour']);
   assert.deepEqual(await alter(client, 'drop', day), [undefined]);
-  assert.deepEqual(await waiting(client), []);
+  assert.deepEqual(await listPending(client), []);
   assert.match((await alter(client, 'deliver', day))[0] ?? '', /no pending records/);
 });
 
@@ -106,7 +106,7 @@ test('a confirmed deliver or drop survives an immediate leader kill', async (con
     values.map((value) => ({ value, headers: headers(Number(value) < 20 ? '1h' : '6s') })),
   );
   const client = await started.client();
-  const records = (await waiting(client)).toSorted((one, other) => one.offset - other.offset);
+  const records = (await listPending(client)).toSorted((one, other) => one.offset - other.offset);
   const offsets = records.map(({ offset }) => offset);
   assert.equal(offsets.length, values.length);
   for (const [action, chosen] of [
@@ -124,11 +124,11 @@ test('a confirmed deliver or drop survives an immediate leader kill', async (con
   const delivered = await started.values('orders', { count: expected.size });
   assert.deepEqual(new Set(delivered), expected);
   assert.equal(delivered.length, expected.size, 'nothing twice');
-  assert.deepEqual(new Set((await waiting(client)).map(({ offset }) => offset)), new Set(offsets.slice(10, 20)));
+  assert.deepEqual(new Set((await listPending(client)).map(({ offset }) => offset)), new Set(offsets.slice(10, 20)));
   const leader = await started.waitForLeader('later', 0);
-  const wanted = { topics: [{ name: 'later', partitions: [0] }], limit: 1, timeoutMs: 1_000 };
-  const answer = await client.callNode((leader % 3) + 1, apis.listScheduledRecords, wanted);
-  assert.equal(answer.topics[0]?.partitions[0]?.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  const request = { topics: [{ name: 'later', partitions: [0] }], limit: 1, timeoutMs: 1_000 };
+  const response = await client.callNode((leader % 3) + 1, apis.listScheduledRecords, request);
+  assert.equal(response.topics[0]?.partitions[0]?.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
 test('altering pending records requires WRITE, and listing them requires DESCRIBE', async (context) => {
@@ -138,7 +138,7 @@ test('altering pending records requires WRITE, and listing them requires DESCRIB
   });
   await started.produce('later', [{ value: 'v', headers: headers('1h') }]);
   const client = await started.client();
-  const [record] = await waiting(client);
+  const [record] = await listPending(client);
   assert.ok(record !== undefined);
   const addEntry = async (resourceName: string, operation: 'READ' | 'DESCRIBE', permission: 'ALLOW' | 'DENY') => {
     const entry = { resourceType: 'TOPIC', patternType: 'LITERAL', principal: 'User:ANONYMOUS', host: '*' } as const;
@@ -148,18 +148,18 @@ test('altering pending records requires WRITE, and listing them requires DESCRIB
   // Once the topic has any ACL, all other operations on it are denied.
   await addEntry('orders', 'READ', 'ALLOW');
   assert.deepEqual(await alter(client, 'deliver', record.offset), [undefined]);
-  const isDue = async (): Promise<boolean> => ((await waiting(client))[0]?.dueMs ?? Infinity) <= Date.now();
+  const isDue = async (): Promise<boolean> => ((await listPending(client))[0]?.dueMs ?? Infinity) <= Date.now();
   await started.waitFor('the record to be due', isDue);
   await addEntry('later', 'DESCRIBE', 'ALLOW');
   assert.deepEqual(await alter(client, 'drop', record.offset), ['Topic authorization failed.']);
   assert.deepEqual(await started.values('orders'), []);
-  assert.equal((await waiting(client)).length, 1);
+  assert.equal((await listPending(client)).length, 1);
   await addEntry('later', 'DESCRIBE', 'DENY');
   assert.deepEqual(await listScheduledRecords(client, { limit: 9 }), []);
-  const wanted = { topics: [{ name: 'later', partitions: [0] }], limit: 1, timeoutMs: 1_000 };
-  const answer = await client.callNode(1, apis.listScheduledRecords, wanted);
-  assert.equal(answer.topics[0]?.partitions[0]?.errorCode, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-  assert.deepEqual(answer.topics[0].partitions[0].records, []);
+  const request = { topics: [{ name: 'later', partitions: [0] }], limit: 1, timeoutMs: 1_000 };
+  const response = await client.callNode(1, apis.listScheduledRecords, request);
+  assert.equal(response.topics[0]?.partitions[0]?.errorCode, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  assert.deepEqual(response.topics[0].partitions[0].records, []);
 });
 
 test('the CLI lists, delivers and drops records, and requires confirmation to drop', async (context) => {
@@ -168,7 +168,7 @@ test('the CLI lists, delivers and drops records, and requires confirmation to dr
     { value: 'one', headers: headers('1h') },
     { value: 'two', headers: headers('2h', { 'deliver-id': 'a' }) },
   ]);
-  const run = (words: string) => jackdaw(started.bootstrapServers, words);
+  const run = (commandLine: string) => jackdaw(started.bootstrapServers, commandLine);
   const listed = JSON.parse((await run('schedule list -o json')).stdout) as {
     partition: number;
     offset: number;
@@ -180,9 +180,9 @@ test('the CLI lists, delivers and drops records, and requires confirmation to dr
   assert.match((await run('schedule deliver later 0-1')).stderr, /"0-1" is not a valid record position.*PARTITION:OFFSET/s);
   assert.match((await run(`schedule deliver later ${names[0]}`)).stdout, /due now/);
   assert.deepEqual(await started.values('orders', { count: 1 }), ['one']);
-  const refused = await run(`schedule drop later ${names[1]}`);
-  assert.match(refused.stderr, /will never be delivered; this requires confirmation.*--yes/s);
-  assert.notEqual(refused.code, 0);
+  const rejected = await run(`schedule drop later ${names[1]}`);
+  assert.match(rejected.stderr, /will never be delivered; this requires confirmation.*--yes/s);
+  assert.notEqual(rejected.code, 0);
   assert.equal((await run(`schedule drop later ${names[1]} --yes`)).code, 0);
   assert.match((await run('schedule list')).stderr, /no pending records/);
   const again = await run(`schedule drop later ${names[1]} --yes`);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createAcls, setPassword, type Acl } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { ask, basic, recordWith, registryConfig, type RegistryRequest } from './registry-client.ts';
+import { requestRegistry, basic, recordWith, registryConfig, type RegistryRequest } from './registry-client.ts';
 
 let cluster: TestCluster;
 
@@ -34,13 +34,13 @@ after(() => cluster.stop());
 /** Sends a request as the user. Returns the registry's error code if there is one, and otherwise the HTTP status. */
 async function as(user: string, what: readonly [string, string], options: RegistryRequest = {}): Promise<number> {
   const headers = user === '' ? {} : basic(`${user}:${user}-secret`);
-  const { status, body } = await ask(cluster, what, { ...options, headers });
+  const { status, body } = await requestRegistry(cluster, what, { ...options, headers });
   return (body as { readonly error_code?: number }).error_code ?? status;
 }
 
 test('a missing or wrong login is rejected with 401', async () => {
   assert.equal(await as('', ['GET', '/subjects']), 401);
-  assert.equal((await ask(cluster, ['GET', '/subjects'], { headers: basic('boss:guess') })).status, 401);
+  assert.equal((await requestRegistry(cluster, ['GET', '/subjects'], { headers: basic('boss:guess') })).status, 401);
 });
 
 test('registering a schema requires write access to its topic, and reading it requires read access', async () => {
@@ -59,7 +59,7 @@ test('registering a schema requires write access to its topic, and reading it re
 test('subject lists include only what the caller is authorized to see', async () => {
   assert.equal(await as('boss', ['POST', '/subjects/salaries-value/versions'], { body: recordWith(1, 'Salary') }), 200);
   const subjects = async (user: string): Promise<unknown> =>
-    (await ask(cluster, ['GET', '/subjects'], { headers: basic(`${user}:${user}-secret`) })).body;
+    (await requestRegistry(cluster, ['GET', '/subjects'], { headers: basic(`${user}:${user}-secret`) })).body;
   assert.deepEqual(await subjects('boss'), ['orders-value', 'salaries-value']);
   assert.deepEqual(await subjects('reader'), ['orders-value']);
   assert.deepEqual(await subjects('guest'), []);

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { alterConfigs, deleteTopics, describeConfigs, listTopics } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import * as kafkajs from 'kafkajs';
-import { ask, recordWith, registryConfig } from './registry-client.ts';
+import { requestRegistry, recordWith, registryConfig } from './registry-client.ts';
 
 let cluster: TestCluster;
 
@@ -14,13 +14,13 @@ before(async () => {
 after(() => cluster.stop());
 
 async function idOf(subject: string, schema: object, broker = 1): Promise<number> {
-  const { status, body } = await ask(cluster, ['POST', `/subjects/${subject}/versions`], { body: schema, broker });
+  const { status, body } = await requestRegistry(cluster, ['POST', `/subjects/${subject}/versions`], { body: schema, broker });
   assert.equal(status, 200, JSON.stringify(body));
   return (body as { readonly id: number }).id;
 }
 
 test('an empty registry has no subjects and does not create its topic', async () => {
-  assert.deepEqual(await ask(cluster, ['GET', '/subjects']), { status: 200, body: [] });
+  assert.deepEqual(await requestRegistry(cluster, ['GET', '/subjects']), { status: 200, body: [] });
   const topics = await listTopics(await cluster.client());
   assert.equal(
     topics.some(({ name }) => name === '_schemas'),
@@ -31,7 +31,7 @@ test('an empty registry has no subjects and does not create its topic', async ()
 test('a schema registered on one broker is immediately visible on all', async () => {
   const id = await idOf('orders-value', recordWith(1), 2);
   for (const broker of [1, 2, 3]) {
-    const { body } = await ask(cluster, ['GET', `/schemas/ids/${id}`], { broker });
+    const { body } = await requestRegistry(cluster, ['GET', `/schemas/ids/${id}`], { broker });
     assert.match((body as { readonly schema: string }).schema, /"name":"Order"/);
     assert.equal(await idOf('orders-value', recordWith(1), broker), id);
   }
@@ -52,13 +52,13 @@ test('registration continues when the leader of _schemas is killed', async () =>
   await cluster.broker(leader).kill();
   await registering;
   assert.equal(ids.size, 40);
-  const { body } = await ask(cluster, ['GET', '/subjects/payments-value/versions'], { broker: first });
+  const { body } = await requestRegistry(cluster, ['GET', '/subjects/payments-value/versions'], { broker: first });
   assert.deepEqual(
     body,
     Array.from({ length: 40 }, (_, i) => i + 1),
   );
   await cluster.broker(leader).start();
-  assert.deepEqual((await ask(cluster, ['GET', '/subjects/payments-value/versions'], { broker: leader })).body, body);
+  assert.deepEqual((await requestRegistry(cluster, ['GET', '/subjects/payments-value/versions'], { broker: leader })).body, body);
 });
 
 test('the registry is read-only while another registry has members in its group', async () => {
@@ -72,12 +72,13 @@ test('the registry is read-only while another registry has members in its group'
   await other.subscribe({ topics: ['_schemas'] });
   await other.run({ eachMessage: () => Promise.resolve() });
   let fields = 1;
-  const register = () => ask(cluster, ['POST', '/subjects/orders-value/versions'], { body: recordWith(++fields), broker: 2 });
+  const register = () =>
+    requestRegistry(cluster, ['POST', '/subjects/orders-value/versions'], { body: recordWith(++fields), broker: 2 });
   try {
     await cluster.waitFor('the other registry to be noticed', async () => (await register()).status === 422);
     const { body } = await register();
     assert.match(JSON.stringify(body), /42205.*another registry writes to _schemas \(the group schema-registry has 1 members/);
-    assert.equal((await ask(cluster, ['GET', '/subjects/orders-value/versions/1'])).status, 200);
+    assert.equal((await requestRegistry(cluster, ['GET', '/subjects/orders-value/versions/1'])).status, 200);
   } finally {
     await other.disconnect();
   }
@@ -90,7 +91,8 @@ test('writes are rejected with a hint if _schemas is not compacted', async () =>
     alterConfigs(client, { type: 'topic', name: '_schemas' }, [{ key: 'cleanup.policy', operation: 'set', value }]);
   await setPolicy('delete');
   let fields = 0;
-  const register = () => ask(cluster, ['POST', '/subjects/clicks-value/versions'], { body: recordWith(++fields, 'Click') });
+  const register = () =>
+    requestRegistry(cluster, ['POST', '/subjects/clicks-value/versions'], { body: recordWith(++fields, 'Click') });
   await cluster.waitFor('the refusal', async () => (await register()).status !== 200);
   assert.match(JSON.stringify((await register()).body), /cleanup\.policy=delete.*it must be compact: jackdaw topic config set/);
   await setPolicy('compact');
@@ -100,7 +102,7 @@ test('writes are rejected with a hint if _schemas is not compacted', async () =>
 test('deleting _schemas empties the registry', async () => {
   await deleteTopics(await cluster.client(), ['_schemas']);
   await cluster.waitFor('an empty registry', async () => {
-    const { body } = await ask(cluster, ['GET', '/subjects'], { broker: 3 });
+    const { body } = await requestRegistry(cluster, ['GET', '/subjects'], { broker: 3 });
     return JSON.stringify(body) === '[]';
   });
   assert.equal(await idOf('orders-value', recordWith(1)), 1);

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startCluster } from '@jackdaw/testing';
-import { ask, registryConfig } from './registry-client.ts';
+import { requestRegistry, registryConfig } from './registry-client.ts';
 
 test('every broker loads a long topic up to its last record', async (context) => {
   const topics = { _schemas: { configs: { 'cleanup.policy': 'compact' } } };
@@ -20,7 +20,7 @@ test('every broker loads a long topic up to its last record', async (context) =>
   await cluster.produce('_schemas', [{ key: keyOf('s0'), value: null }]);
   for (const broker of [1, 2, 3]) {
     assert.deepEqual(
-      (await ask(cluster, ['GET', '/subjects'], { broker })).body,
+      (await requestRegistry(cluster, ['GET', '/subjects'], { broker })).body,
       subjects.slice(1).toSorted(),
       `broker ${broker}`,
     );

@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { alterConfigs, listOffsets } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { ask, registryConfig } from './registry-client.ts';
+import { requestRegistry, registryConfig } from './registry-client.ts';
 
 async function register(cluster: TestCluster, subject: string): Promise<string> {
   const schema = JSON.stringify({ type: 'enum', name: subject, symbols: ['A'] });
-  return JSON.stringify(await ask(cluster, ['POST', `/subjects/${subject}/versions`], { body: { schema } }));
+  return JSON.stringify(await requestRegistry(cluster, ['POST', `/subjects/${subject}/versions`], { body: { schema } }));
 }
 
 test('schemas are read-only while a mirror copies them', async (context) => {

@@ -3,7 +3,7 @@
  */
 import type { TestCluster } from '@jackdaw/testing';
 
-export interface RegistryAnswer {
+export interface RegistryResponse {
   readonly status: number;
   readonly body: unknown;
 }
@@ -21,11 +21,11 @@ export function registryUrl(cluster: TestCluster, broker = 1): string {
   return `http://127.0.0.1:${cluster.broker(broker).broker?.registryPort}`;
 }
 
-export async function ask(
+export async function requestRegistry(
   cluster: TestCluster,
   [method, path]: readonly [method: string, path: string],
   { broker = 1, body, headers = {} }: RegistryRequest = {},
-): Promise<RegistryAnswer> {
+): Promise<RegistryResponse> {
   const response = await fetch(`${registryUrl(cluster, broker)}${path}`, {
     method,
     headers: { ...(body !== undefined && { 'content-type': 'application/vnd.schemaregistry.v1+json' }), ...headers },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
-import { ask, recordWith, registryConfig } from './registry-client.ts';
+import { requestRegistry, recordWith, registryConfig } from './registry-client.ts';
 
 let cluster: TestCluster;
 let id: number;
@@ -25,7 +25,7 @@ before(async () => {
     },
   });
   for (const subject of ['orders-value', 'events-com.example.Order']) {
-    const { body } = await ask(cluster, ['POST', `/subjects/${subject}/versions`], { body: recordWith(1) });
+    const { body } = await requestRegistry(cluster, ['POST', `/subjects/${subject}/versions`], { body: recordWith(1) });
     ({ id } = body as { readonly id: number });
   }
 });
@@ -47,15 +47,15 @@ test('records with a registered schema are accepted by every partition leader', 
 });
 
 test('records without a registered schema are rejected with INVALID_RECORD and a reason', async () => {
-  const refusal = (value: Uint8Array | string) => cluster.produce('orders', [{ partition: 0, value }]);
-  await assert.rejects(refusal(withSchema(id + 100)), /the value uses schema \d+, which is not registered for orders-value/);
-  await assert.rejects(refusal('plain text'), /the value does not begin with a zero byte and a schema id/);
+  const produce = (value: Uint8Array | string) => cluster.produce('orders', [{ partition: 0, value }]);
+  await assert.rejects(produce(withSchema(id + 100)), /the value uses schema \d+, which is not registered for orders-value/);
+  await assert.rejects(produce('plain text'), /the value does not begin with a zero byte and a schema id/);
   assert.equal((await cluster.messages('orders')).length, 3);
   await cluster.produce('open', ['plain text']);
 });
 
 test('a schema that is registered for another topic is rejected', async () => {
-  const { body } = await ask(cluster, ['POST', '/subjects/other-value/versions'], { body: recordWith(1, 'Other') });
+  const { body } = await requestRegistry(cluster, ['POST', '/subjects/other-value/versions'], { body: recordWith(1, 'Other') });
   const other = withSchema((body as { readonly id: number }).id);
   await assert.rejects(cluster.produce('orders', [{ value: other }]), /not registered for orders-value/);
   await assert.rejects(cluster.produce('events', [{ value: other }]), /not registered for events-value/);
@@ -63,7 +63,7 @@ test('a schema that is registered for another topic is rejected', async () => {
 
 test('a newly registered schema is accepted by every broker, and so are tombstones', async () => {
   for (let fields = 2; fields <= 10; fields++) {
-    const { body } = await ask(cluster, ['POST', '/subjects/orders-value/versions'], {
+    const { body } = await requestRegistry(cluster, ['POST', '/subjects/orders-value/versions'], {
       body: recordWith(fields),
       broker: (fields % 3) + 1,
     });

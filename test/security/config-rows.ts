@@ -37,7 +37,7 @@ export const configRows: Rows = {
     assert.equal(await red.alter(mirrorOf('red.mirror'), paused(tenants)), denied);
     assert.equal(await red.alter(mirrorOf('paused'), { topics: 'payroll' }), denied);
     assert.equal(await red.replace(64, 'paused', {}), denied);
-    assert.equal(await red.console.refusal('PUT', '/mirrors/paused', { isPaused: false }), `403 ${denied}`);
+    assert.equal(await red.console.errorOf('PUT', '/mirrors/paused', { isPaused: false }), `403 ${denied}`);
     assert.equal((await describeConfigs(red.kafka, [mirrorOf('paused')]))[0]?.error?.codeName, denied);
     assert.equal(await ops.alter(mirrorOf('paused'), { 'groups.exclude': 'blue.*' }), 'NONE');
   },
@@ -49,7 +49,7 @@ export const configRows: Rows = {
       for (const validateOnly of [false, true])
         assert.equal(await red.createTopic('red.copy', { [key]: 'paused' }, validateOnly), denied);
     }
-    assert.equal(await red.console.refusal('POST', '/topics', { name: 'red.copy', configs: copy }), `403 ${denied}`);
+    assert.equal(await red.console.errorOf('POST', '/topics', { name: 'red.copy', configs: copy }), `403 ${denied}`);
     const configs = Object.entries(copy).map(([name, value]) => ({ name, value }));
     const path = `/v3/clusters/${cluster.broker(1).broker?.clusterId}/topics`;
     assert.equal((await red.send('POST', path, { topic_name: 'red.copy', configs })).status, 403);
@@ -77,8 +77,8 @@ export const configRows: Rows = {
       attempts.push(error?.codeName ?? 'NONE');
     }
     assert.deepEqual(new Set(attempts), new Set([denied]));
-    assert.equal(await red.console.refusal('PATCH', '/topics/red.plain/config', { set: copy }), `403 ${denied}`);
-    assert.equal(await red.console.refusal('PATCH', '/topics/red.copied/config', { reset: ['mirror.name'] }), `403 ${denied}`);
+    assert.equal(await red.console.errorOf('PATCH', '/topics/red.plain/config', { set: copy }), `403 ${denied}`);
+    assert.equal(await red.console.errorOf('PATCH', '/topics/red.copied/config', { reset: ['mirror.name'] }), `403 ${denied}`);
     assert.equal(
       await red.replace(2, 'red.copied', { ...copy, 'retention.ms': '1000' }),
       'NONE',
@@ -106,7 +106,7 @@ export const configRows: Rows = {
     await assert.rejects(listed(), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
     assert.deepEqual(await listed(['partial.a']), ['partial.a']);
     assert.equal(
-      await ops.console.refusal('POST', '/mirrors/partial/promote', { isNow: true }),
+      await ops.console.errorOf('POST', '/mirrors/partial/promote', { isNow: true }),
       '403 TOPIC_AUTHORIZATION_FAILED',
     );
     const needed = [allow('ops', 'DESCRIBE', 'TOPIC:partial.b'), allow('ops', 'DESCRIBE_CONFIGS', 'TOPIC:partial.b')];

@@ -99,7 +99,7 @@ export const deliveryRows: Rows = {
     await assert.rejects(listScheduledRecords(red.kafka, question), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
     await tenants.grant(allow('red', 'DESCRIBE', 'TOPIC:blue.later'));
     for (const action of ['deliver', 'drop']) {
-      const refusal = await red.console.refusal('POST', '/topics/blue.later/waiting', { action, ...records[0] });
+      const refusal = await red.console.errorOf('POST', '/topics/blue.later/waiting', { action, ...records[0] });
       assert.equal(refusal, '403 TOPIC_AUTHORIZATION_FAILED');
     }
     assert.deepEqual(await listScheduledRecords(red.kafka, question), records);

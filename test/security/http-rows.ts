@@ -31,20 +31,20 @@ async function topicOfBlue({ blue, settle }: Tenants, topic: string) {
 export const httpRows: Rows = {
   'Accept a request on the API port or in the console': async ({ cluster }) => {
     for (const http of [HttpClient.of(cluster), HttpClient.of(cluster, 1, `blue:${passwordOf('red')}`)]) {
-      for (const path of ['/subjects', '/topics', '/v3/clusters']) assert.equal((await http.ask('GET', path)).status, 401);
+      for (const path of ['/subjects', '/topics', '/v3/clusters']) assert.equal((await http.request('GET', path)).status, 401);
     }
-    assert.equal(await ApiClient.of(cluster).refusal('GET', '/topics'), '401 LOGIN_REQUIRED');
+    assert.equal(await ApiClient.of(cluster).errorOf('GET', '/topics'), '401 LOGIN_REQUIRED');
   },
 
   'Read, write or administer a topic over HTTP': async (tenants) => {
     const { red, cluster } = tenants;
     await topicOfBlue(tenants, 'blue.rest');
     const statuses = [
-      await red.http.ask('GET', '/topics/blue.rest/partitions/0/records?offset=0'),
-      await red.http.ask('POST', '/topics/blue.rest', { body: '{"records":[{"value":1}]}', type: jsonRecords }),
+      await red.http.request('GET', '/topics/blue.rest/partitions/0/records?offset=0'),
+      await red.http.request('POST', '/topics/blue.rest', { body: '{"records":[{"value":1}]}', type: jsonRecords }),
       await red.send('DELETE', `/v3/clusters/${cluster.broker(1).broker?.clusterId}/topics/blue.rest`),
-      await red.console.ask('/api/v1/topics/blue.rest', { method: 'DELETE', body: { name: 'blue.rest' } }),
-      await red.console.ask('/api/v1/topics/blue.rest/config'),
+      await red.console.request('/api/v1/topics/blue.rest', { method: 'DELETE', body: { name: 'blue.rest' } }),
+      await red.console.request('/api/v1/topics/blue.rest/config'),
     ].map(({ status }) => status);
     assert.deepEqual(statuses, [403, 403, 403, 403, 403]);
     assert.deepEqual(await cluster.values('blue.rest'), ['"before"']);
@@ -59,7 +59,9 @@ export const httpRows: Rows = {
     assert.equal(await slow.logIn('slow', 'slow'), 200);
     // The first record uses up the quota for much longer than the admin's records take.
     await slow.send('POST', '/topics/slow/messages', { value: { text: 'x'.repeat(200_000) } });
-    slow.ask('/api/v1/topics/slow/messages', { method: 'POST', body: { value: { text: 'throttled' } } }).catch(() => undefined);
+    slow
+      .request('/api/v1/topics/slow/messages', { method: 'POST', body: { value: { text: 'throttled' } } })
+      .catch(() => undefined);
     for (let i = 0; i < 10; i++) await admin.console.send('POST', '/topics/slow/messages', { value: { text: 'free' } });
     assert.ok(!(await cluster.values('slow')).includes('throttled'));
   },
@@ -86,7 +88,7 @@ export const httpRows: Rows = {
   'Serve an event stream of the gateway': async (tenants) => {
     const { red, blue, grant, revoke } = tenants;
     const read = await topicOfBlue(tenants, 'blue.events');
-    assert.equal(await red.http.refusal('GET', '/topics/blue.events/events'), '403 40301');
+    assert.equal(await red.http.errorOf('GET', '/topics/blue.events/events'), '403 40301');
     await grant(read);
     const events = red.http.events('/topics/blue.events/events?from=earliest');
     assert.equal((await events.next()).value?.data.value, 'before');
@@ -134,10 +136,10 @@ export const httpRows: Rows = {
 
   'Run an HTTP consumer': async ({ red, blue }) => {
     const create = { body: '{"name":"a"}', type: v2 };
-    assert.equal(await red.http.refusal('POST', '/consumers/blue.http', create), '403 40301');
-    assert.equal((await blue.http.ask('POST', '/consumers/blue.http', create)).status, 200);
-    assert.equal((await red.http.ask('GET', '/consumers/blue.http/instances/a/records')).status, 404);
-    assert.equal((await blue.http.ask('DELETE', '/consumers/blue.http/instances/a')).status, 204);
+    assert.equal(await red.http.errorOf('POST', '/consumers/blue.http', create), '403 40301');
+    assert.equal((await blue.http.request('POST', '/consumers/blue.http', create)).status, 200);
+    assert.equal((await red.http.request('GET', '/consumers/blue.http/instances/a/records')).status, 404);
+    assert.equal((await blue.http.request('DELETE', '/consumers/blue.http/instances/a')).status, 204);
   },
 
   'Tail or download a topic in the console': async (tenants) => {
@@ -145,7 +147,7 @@ export const httpRows: Rows = {
     const read = await topicOfBlue(tenants, 'blue.tail');
     await grant(allow('red', 'DESCRIBE', 'TOPIC:blue.tail'));
     for (const route of ['messages', 'download']) {
-      assert.equal(await red.console.refusal('GET', `/topics/blue.tail/${route}?from=start`), '403 TOPIC_AUTHORIZATION_FAILED');
+      assert.equal(await red.console.errorOf('GET', `/topics/blue.tail/${route}?from=start`), '403 TOPIC_AUTHORIZATION_FAILED');
     }
     await grant(read);
     const tail = await red.console.events('/topics/blue.tail/tail');
@@ -163,10 +165,10 @@ export const httpRows: Rows = {
     const read = await topicOfBlue(tenants, 'blue.lag');
     await topicOfBlue(tenants, 'blue.watched');
     assert.equal(await red.createTopic('red.watched'), 'NONE');
-    assert.equal(await red.console.refusal('GET', '/overview'), '403 CLUSTER_AUTHORIZATION_FAILED');
+    assert.equal(await red.console.errorOf('GET', '/overview'), '403 CLUSTER_AUTHORIZATION_FAILED');
     assert.match(cluster.logs(), /denied: User:red .* DESCRIBE on CLUSTER .*"api":"console"/);
     assert.match(cluster.logs(), /denied: User:red .*kafka\.authorizer\.logger/);
-    assert.equal(await red.console.refusal('POST', '/brokers/1/drain', {}), '403 CLUSTER_AUTHORIZATION_FAILED');
+    assert.equal(await red.console.errorOf('POST', '/brokers/1/drain', {}), '403 CLUSTER_AUTHORIZATION_FAILED');
     await grant(read);
     await commitOffsets(red.kafka, 'red.lag', { offsets: [{ topic: 'blue.lag', partition: 0, offset: 0 }] });
     const lagOf = async (): Promise<number | undefined> => {
@@ -179,7 +181,7 @@ export const httpRows: Rows = {
     const page = await red.console.events('/events?topics=blue.watched,red.watched');
     await revoke(read, watch);
     assert.equal(await lagOf(), 0);
-    assert.doesNotMatch((await red.console.ask('/api/v1/groups/red.lag')).text, /blue\.lag/);
+    assert.doesNotMatch((await red.console.request('/api/v1/groups/red.lag')).text, /blue\.lag/);
     await createPartitions(blue.kafka, [{ name: 'blue.watched', partitions: 2 }]);
     await createPartitions(red.kafka, [{ name: 'red.watched', partitions: 2 }]);
     await cluster.waitFor('the event', () => Promise.resolve(page.isOver || page.of('partitions').length > 0));
@@ -189,9 +191,9 @@ export const httpRows: Rows = {
 
   'Serve metrics and health checks': async ({ cluster, red }) => {
     const anonymous = ApiClient.of(cluster);
-    assert.equal((await anonymous.ask('/health/ready')).status, 200);
+    assert.equal((await anonymous.request('/health/ready')).status, 200);
     const denials = async (): Promise<number> =>
-      Number(/^jackdaw_access_denied_total (\d+)/m.exec((await anonymous.ask('/metrics')).text)?.[1]);
+      Number(/^jackdaw_access_denied_total (\d+)/m.exec((await anonymous.request('/metrics')).text)?.[1]);
     const before = await denials();
     assert.equal((await red.send('GET', '/subjects/blue.counted/versions')).status, 403);
     await cluster.waitFor('the denial is counted', async () => (await denials()) > before);
@@ -209,7 +211,7 @@ export const httpRows: Rows = {
     await settle();
     assert.deepEqual((await blue.kafka.callAny(apis.describeDelegationToken, { owners: null })).tokens, []);
     const password = Buffer.from(hmac).toString('base64');
-    assert.equal((await HttpClient.of(cluster, 1, `${username}:${password}`).ask('GET', '/topics')).status, 401);
+    assert.equal((await HttpClient.of(cluster, 1, `${username}:${password}`).request('GET', '/topics')).status, 401);
     assert.deepEqual([await red.createTopic('red.token'), await blue.createTopic('blue.token')], ['NONE', 'NONE']);
     await settle();
     const sasl = { mechanism: 'SCRAM-SHA-512', username, password, isDelegationToken: true } as const;

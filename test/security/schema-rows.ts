@@ -30,7 +30,7 @@ async function topicWith(user: User, topic: string, record: Uint8Array): Promise
 }
 
 function readAvro({ http }: User, topic: string): Promise<Reply> {
-  return http.ask('GET', `/topics/${topic}/partitions/0/records?offset=0`, { accept: avro });
+  return http.request('GET', `/topics/${topic}/partitions/0/records?offset=0`, { accept: avro });
 }
 
 export const schemaRows: Rows = {
@@ -125,7 +125,7 @@ export const schemaRows: Rows = {
     assert.deepEqual([await red.createTopic('red.encoded'), await blue.createTopic('blue.encoded')], ['NONE', 'NONE']);
     await tenants.settle();
     const body = JSON.stringify({ value_schema_id: id, records: [{ value: { hidden_field: 1 } }] });
-    const write = (user: User): Promise<Reply> => user.http.ask('POST', `/topics/${user.name}.encoded`, { body, type: avro });
+    const write = (user: User): Promise<Reply> => user.http.request('POST', `/topics/${user.name}.encoded`, { body, type: avro });
     assert.equal((await write(blue)).status, 200, 'this puts the schema into the cache');
     expectDenied(await write(red));
     const path = `/v3/clusters/${cluster.broker(1).broker?.clusterId}/topics/red.encoded/records`;

@@ -208,7 +208,8 @@ test('the console, the gateway and the metrics return no secret', async () => {
     'topics/copy/config',
   ];
   for (const page of pages) expectNoSecret(page, await admin.console.get(`/${page}`));
-  for (const path of ['/metrics', '/health/ready', '/health/live']) expectNoSecret(path, (await admin.console.ask(path)).text);
+  for (const path of ['/metrics', '/health/ready', '/health/live'])
+    expectNoSecret(path, (await admin.console.request(path)).text);
   const v3 = `/v3/clusters/${cluster.broker(1).broker?.clusterId}`;
   const paths = [
     '/brokers',

@@ -68,7 +68,7 @@ export class User {
 
   /** Sends a JSON request to the schema registry or the gateway. */
   send(method: string, path: string, body?: unknown): Promise<Reply> {
-    return this.http.ask(method, path, body === undefined ? {} : { body: JSON.stringify(body), type: 'application/json' });
+    return this.http.request(method, path, body === undefined ? {} : { body: JSON.stringify(body), type: 'application/json' });
   }
 
   /** Registers a schema and returns its id and GUID. */

@@ -119,14 +119,14 @@ function skipType(tokens: readonly Token[], start: number, partners: ReadonlyMap
   return null;
 }
 
-interface ArrowPlace {
+interface ArrowPosition {
   readonly at: number;
   readonly start: number;
   readonly partners: ReadonlyMap<number, number>;
 }
 
 /** Whether an arrow is part of the return type, like the first one in `(a): (b) => c => …`. */
-function isFunctionType(tokens: readonly Token[], { at, start, partners }: ArrowPlace): boolean {
+function isFunctionType(tokens: readonly Token[], { at, start, partners }: ArrowPosition): boolean {
   return textAt(tokens, start) === '(' && partners.get(start) === at - 1;
 }
 

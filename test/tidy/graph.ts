@@ -89,8 +89,8 @@ function startedPrograms(texts: readonly TextFile[]): ReadonlySet<string> {
   const started = new Set<string>();
   for (const { path, text } of texts) {
     if (path.endsWith('.ts') || path.endsWith('.md')) continue;
-    for (const [, place] of text.matchAll(/(?:^|[\s"'=/(])((?:packages\/[a-z]+\/)?dist\/[\w./-]+)\.js/g)) {
-      if (place !== undefined) started.add(`${place.replace(/(^|\/)dist\//, '$1')}.ts`);
+    for (const [, compiledPath] of text.matchAll(/(?:^|[\s"'=/(])((?:packages\/[a-z]+\/)?dist\/[\w./-]+)\.js/g)) {
+      if (compiledPath !== undefined) started.add(`${compiledPath.replace(/(^|\/)dist\//, '$1')}.ts`);
     }
   }
   return started;

@@ -93,7 +93,7 @@ export function importEndings(file: SourceFile): Violation[] {
 }
 
 /** Forbids `only`, which hides the other tests, and `todo`. A test that cannot run must skip at run time with a reason. */
-export function lonelyTests(file: SourceFile): Violation[] {
+export function focusedTests(file: SourceFile): Violation[] {
   return violationsOf(file, (token, index) => {
     const isTest = ['test', 'it', 'suite', 'describe'].includes(token.text) && file.code[index + 1]?.text === '.';
     const word = file.code[index + 2]?.text ?? '';
@@ -117,8 +117,8 @@ export function switchedOff(file: TextFile): Violation[] {
 
 export function machinePaths(file: TextFile): Violation[] {
   return eachLine(file, (line) => {
-    const place = machinePathPattern.exec(line)?.[0];
-    return place === undefined ? null : `${place} exists on one machine only`;
+    const path = machinePathPattern.exec(line)?.[0];
+    return path === undefined ? null : `${path} exists on one machine only`;
   });
 }
 

@@ -73,7 +73,7 @@ test('each rule detects its violation', () => {
   assert.equal(rules.bannedCode(file("const a = 'Date.now()'; // Date.now()")).length, 0);
   assert.equal(rules.inheritance(file('class A extends B {} class C extends RangeError {}')).length, 1);
   assert.equal(rules.importEndings(file("import { a } from './a.js';")).length, 1);
-  assert.equal(rules.lonelyTests(file("test.only('a', () => {});")).length, 1);
+  assert.equal(rules.focusedTests(file("test.only('a', () => {});")).length, 1);
   assert.equal(rules.unfinished(file(`// ${'TO' + 'DO'}: later`)).length, 1);
   assert.equal(rules.machinePaths(file(`const a = '${'/ro' + 'ot/'}a';`)).length, 1);
 });

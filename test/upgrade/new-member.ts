@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { apis, Cluster, KafkaError } from '@jackdaw/client';
 
 const [groupId = '', topic = ''] = process.argv.slice(2);
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
 const cluster = await Cluster.connect({ bootstrapServers: process.env['JACKDAW_BOOTSTRAP_SERVER'] ?? '' });
 try {
@@ -27,7 +27,7 @@ try {
 
 /** Rejoins until it has an assignment. Rejoining is harmless, and always returns the full assignment. */
 async function joinUntilAssigned(): Promise<readonly number[]> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + timeoutMs;
   for (;;) {
     const joining = { memberEpoch: 0, rebalanceTimeoutMs: 10_000, subscribedTopicNames: [topic], topicPartitions: [] };
     const { assignment } = await beat(joining);
@@ -39,7 +39,7 @@ async function joinUntilAssigned(): Promise<readonly number[]> {
 
 async function beat(fields: { readonly memberEpoch: number }) {
   const coordinator = await cluster.coordinatorOf('group', groupId);
-  const answer = await cluster.callNode(coordinator, apis.consumerGroupHeartbeat, { groupId, memberId: 'new', ...fields });
-  if (answer.errorCode !== 0) throw new KafkaError(answer.errorCode, answer.errorMessage);
-  return answer;
+  const response = await cluster.callNode(coordinator, apis.consumerGroupHeartbeat, { groupId, memberId: 'new', ...fields });
+  if (response.errorCode !== 0) throw new KafkaError(response.errorCode, response.errorMessage);
+  return response;
 }

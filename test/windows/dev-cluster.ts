@@ -30,8 +30,8 @@ export class DevCluster {
   }
 
   /** Runs a `jackdaw dev` subcommand on this cluster's directory. */
-  dev(...words: string[]): Promise<string> {
-    return jackdaw(this.#machine, ['dev', ...words, '--data-dir', `${this.#machine.there}/cluster`]);
+  dev(...args: string[]): Promise<string> {
+    return jackdaw(this.#machine, ['dev', ...args, '--data-dir', `${this.#machine.there}/cluster`]);
   }
 
   async create(): Promise<void> {
@@ -48,8 +48,8 @@ export class DevCluster {
   }
 
   /** Runs any other `jackdaw` command against this cluster. */
-  jackdaw(words: readonly string[], input?: string): Promise<string> {
-    return jackdaw(this.#machine, [...words, '-b', this.#bootstrap], input);
+  jackdaw(args: readonly string[], input?: string): Promise<string> {
+    return jackdaw(this.#machine, [...args, '-b', this.#bootstrap], input);
   }
 
   async client(): Promise<Cluster> {

@@ -29,19 +29,19 @@ export function linuxWithRules(): Machine {
 }
 
 /** Runs `jackdaw` and returns its output. Rejects with the output if it fails. */
-export async function jackdaw(machine: Machine, words: readonly string[], input = ''): Promise<string> {
+export async function jackdaw(machine: Machine, args: readonly string[], input = ''): Promise<string> {
   const withoutNoise = (text: string): string => (machine.noise === undefined ? text : text.replaceAll(machine.noise, ''));
-  let { code, output } = await run(machine, words, input);
+  let { code, output } = await run(machine, args, input);
   // `jackdaw` never fails silently, so Node must have failed to start. If the command did run, the retry would reveal that.
   if (code !== 0 && machine.noise !== undefined && withoutNoise(output) === '') {
-    console.log(`note  Node did not start for "jackdaw ${words.join(' ')}", and is started once more\n${output}`);
-    ({ code, output } = await run(machine, words, input));
+    console.log(`note  Node did not start for "jackdaw ${args.join(' ')}", and is started once more\n${output}`);
+    ({ code, output } = await run(machine, args, input));
   }
   if (code === 0) return withoutNoise(output);
-  throw new Error(`jackdaw ${words.join(' ')}: exit code ${code}\n${output}`);
+  throw new Error(`jackdaw ${args.join(' ')}: exit code ${code}\n${output}`);
 }
 
-async function run(machine: Machine, words: readonly string[], input: string): Promise<{ code: number | null; output: string }> {
+async function run(machine: Machine, args: readonly string[], input: string): Promise<{ code: number | null; output: string }> {
   const [program = '', ...rest] = machine.command;
   // Node under Wine cannot use pipes for its standard streams.
   const io = mkdtempSync(join(tmpdir(), 'jackdaw-io-'));
@@ -50,7 +50,7 @@ async function run(machine: Machine, words: readonly string[], input: string): P
   const files = [openSync(inputFile, 'r'), openSync(outputFile, 'w')];
   const [from = 0, to = 1] = files;
   try {
-    const child = spawn(program, [...rest, ...words], { env: machine.env, stdio: [from, to, to] });
+    const child = spawn(program, [...rest, ...args], { env: machine.env, stdio: [from, to, to] });
     const [code] = (await once(child, 'close')) as [number | null];
     return { code, output: readFileSync(outputFile, 'utf8') };
   } finally {

@@ -26,7 +26,7 @@ try {
     console.log(`ok    ${name}, after ${((performance.now() - beganMs) / 1_000).toFixed(1)} s`);
   }
   if (command.length === 0) {
-    console.log(`ok    refused meanwhile: ${refusals()}`);
+    console.log(`ok    refused meanwhile: ${summarizeDenials()}`);
     rmSync(machine.here, { recursive: true });
   }
 } catch (error) {
@@ -42,7 +42,7 @@ try {
  * Counts the operations that the NTFS emulation denied, by kind. Throws if no directory rename was denied, because the run then
  * proves nothing.
  */
-function refusals(): string {
+function summarizeDenials(): string {
   const counts = new Map<string, number>();
   for (const [, what = ''] of readFileSync(join(machine.here, 'refusals'), 'utf8').matchAll(/not permitted, ([a-z ]+) '/gi)) {
     counts.set(what, (counts.get(what) ?? 0) + 1);

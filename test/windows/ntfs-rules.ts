@@ -37,7 +37,7 @@ const scanned = new Map<string, number>();
 /** The files that were deleted while open. */
 const removed = new Set<string>();
 
-function refuse(code: string, call: string, path: string): never {
+function deny(code: string, call: string, path: string): never {
   const error = Object.assign(new Error(`${code}: operation not permitted, ${call} '${path}'`), { code, syscall: call, path });
   const log = process.env['NTFS_RULES_LOG'];
   if (log !== undefined) real.appendFileSync(log, `${process.pid} ${error.message}\n`);
@@ -46,11 +46,11 @@ function refuse(code: string, call: string, path: string): never {
 
 /** Resolves a path case-insensitively to the name that exists on disk. */
 function actual(path: unknown): string {
-  const wanted = resolve(path instanceof URL ? fileURLToPath(path) : String(path));
-  const parent = dirname(wanted);
-  if (real.existsSync(wanted) || parent === wanted) return wanted;
+  const resolved = resolve(path instanceof URL ? fileURLToPath(path) : String(path));
+  const parent = dirname(resolved);
+  if (real.existsSync(resolved) || parent === resolved) return resolved;
   const directory = actual(parent);
-  const name = basename(wanted);
+  const name = basename(resolved);
   const found = real.existsSync(directory) ? real.readdirSync(directory) : [];
   return join(directory, found.find((other) => other.toLowerCase() === name.toLowerCase()) ?? name);
 }
@@ -67,7 +67,7 @@ function isInUse(matches: (path: string) => boolean): boolean {
 
 function openSync(path: unknown, flags: number | string = 'r', mode?: fs.Mode): number {
   const at = actual(path);
-  if (removed.has(at)) refuse('EPERM', 'open', at);
+  if (removed.has(at)) deny('EPERM', 'open', at);
   const isWritable = typeof flags === 'number' ? (flags & (O_RDWR | O_WRONLY)) !== 0 : !/^rs?$/.test(flags);
   const isHeld = typeof flags === 'number' && (flags & exclusive) !== 0;
   const isDirectory = real.statSync(at, { throwIfNoEntry: false })?.isDirectory() === true;
@@ -75,7 +75,7 @@ function openSync(path: unknown, flags: number | string = 'r', mode?: fs.Mode): 
   const descriptor = real.openSync(at, plain, mode);
   if (isHeld && !lock(descriptor)) {
     real.closeSync(descriptor);
-    refuse('EBUSY', 'open', at);
+    deny('EBUSY', 'open', at);
   }
   open.set(descriptor, { path: at, isWritable, isHeld });
   return descriptor;
@@ -113,9 +113,9 @@ function removeIfLast(path: string): void {
 function renameSync(from: unknown, to: unknown): void {
   const [source, target] = [actual(from), actual(to)];
   const isReplaced = real.existsSync(target) && target !== source;
-  if (removed.has(source) || removed.has(target)) refuse('EPERM', 'rename', target);
-  if (isReplaced && isInUse((path) => path === target)) refuse('EPERM', 'rename over', target);
-  if (isInUse((path) => path.startsWith(`${source}/`))) refuse('EPERM', 'rename directory', source);
+  if (removed.has(source) || removed.has(target)) deny('EPERM', 'rename', target);
+  if (isReplaced && isInUse((path) => path === target)) deny('EPERM', 'rename over', target);
+  if (isInUse((path) => path.startsWith(`${source}/`))) deny('EPERM', 'rename directory', source);
   real.renameSync(source, target);
   for (const file of open.values()) if (file.path === source) file.path = target;
   const untilMs = scanned.get(source);
@@ -125,7 +125,7 @@ function renameSync(from: unknown, to: unknown): void {
 
 function unlinkSync(path: unknown): void {
   const at = actual(path);
-  if (removed.has(at)) refuse('EPERM', 'unlink', at);
+  if (removed.has(at)) deny('EPERM', 'unlink', at);
   if (isOpen(at)) removed.add(at);
   else real.unlinkSync(at);
 }
@@ -139,7 +139,7 @@ function rmSync(path: unknown, options?: fs.RmOptions): void {
 function syncing(name: 'fsyncSync' | 'fdatasyncSync'): (descriptor: number) => void {
   return (descriptor) => {
     const file = open.get(descriptor);
-    if (file?.isWritable === false) refuse('EPERM', name, file.path);
+    if (file?.isWritable === false) deny('EPERM', name, file.path);
     real[name](descriptor);
   };
 }

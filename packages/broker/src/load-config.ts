@@ -8,9 +8,16 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { brokerConfigKeys, ConfigView } from '@jackdaw/metadata';
 import { brokerConfigOf, type BrokerConfig } from './config/broker-config.ts';
-import { Complaints, listed, printable, shownValue, type SettingOrigin, type SettingSource } from './config/complaints.ts';
-import { cordonedKey, wrongCordon } from './config/cordoned-log-dirs.ts';
-import { checkValues, warnOfChoices } from './config/cross-checks.ts';
+import {
+  ConfigDiagnostics,
+  formatErrors,
+  printable,
+  shownValue,
+  type SettingOrigin,
+  type SettingSource,
+} from './config/diagnostics.ts';
+import { cordonedKey, validateCordon } from './config/cordoned-log-dirs.ts';
+import { checkValues, warnAboutRiskySettings } from './config/cross-checks.ts';
 import { givenSettings, type GivenOptions } from './config/given-settings.ts';
 import { networkConfig } from './config/network-config.ts';
 import { checkSecurity } from './security/security-checks.ts';
@@ -32,29 +39,29 @@ export type LoadedConfig =
 
 export function loadConfig(options: LoadOptions): LoadedConfig {
   const { settings, providers, references } = givenSettings(options);
-  const refused = (errors: readonly string[]): LoadedConfig => {
-    return { ok: false, errors: listed(errors.map((error) => providers.hide(error))) };
+  const failed = (errors: readonly string[]): LoadedConfig => {
+    return { ok: false, errors: formatErrors(errors.map((error) => providers.hide(error))) };
   };
-  if (settings.errors.length > 0) return refused(settings.errors);
+  if (settings.errors.length > 0) return failed(settings.errors);
   settings.unifyIds();
 
   const view = new ConfigView(settings.values, references);
-  const complaints = new Complaints(view, settings.origins);
-  const nodeId = nodeIdOf(view, complaints);
+  const diagnostics = new ConfigDiagnostics(view, settings.origins);
+  const nodeId = nodeIdOf(view, diagnostics);
   const roleNames = view.list('process.roles');
   const roles = { broker: roleNames.includes('broker'), controller: roleNames.includes('controller') };
-  if (roleNames.length === 0) complaints.error('process.roles', 'it must contain broker, controller or both');
-  checkValues(view, complaints);
-  const logDirs = logDirsOf(view, complaints);
-  const cordon = wrongCordon(view.list(cordonedKey), logDirs);
-  if (cordon !== null) complaints.error(cordonedKey, cordon);
-  const network = networkConfig({ view, nodeId, roles, hostname: options.hostname ?? hostname(), complaints });
-  if (network !== null) checkSecurity(view, network, complaints);
-  if (network === null || complaints.errors.length > 0) return refused(complaints.errors);
-  warnOfChoices(view, network, complaints);
+  if (roleNames.length === 0) diagnostics.error('process.roles', 'it must contain broker, controller or both');
+  checkValues(view, diagnostics);
+  const logDirs = logDirsOf(view, diagnostics);
+  const cordon = validateCordon(view.list(cordonedKey), logDirs);
+  if (cordon !== null) diagnostics.error(cordonedKey, cordon);
+  const network = networkConfig({ view, nodeId, roles, hostname: options.hostname ?? hostname(), diagnostics });
+  if (network !== null) checkSecurity(view, network, diagnostics);
+  if (network === null || diagnostics.errors.length > 0) return failed(diagnostics.errors);
+  warnAboutRiskySettings(view, network, diagnostics);
   const metadataLogDir = resolve(view.string('metadata.log.dir') ?? logDirs[0] ?? '.');
   const config = brokerConfigOf({ view, nodeId, roles, network, logDirs, metadataLogDir });
-  const warnings = [...settings.warnings, ...complaints.warnings].map((warning) => printable(providers.hide(warning)));
+  const warnings = [...settings.warnings, ...diagnostics.warnings].map((warning) => printable(providers.hide(warning)));
   return { ok: true, config, sources: settings.origins, warnings };
 }
 
@@ -77,18 +84,19 @@ export function effectiveSettings(view: ConfigView, sources: ReadonlyMap<string,
 }
 
 /** Returns `node.id`, and checks that its older synonym `broker.id` does not contradict it. */
-function nodeIdOf(view: ConfigView, complaints: Complaints): number {
+function nodeIdOf(view: ConfigView, diagnostics: ConfigDiagnostics): number {
   const nodeId = view.number('node.id');
   const brokerId = view.number('broker.id');
-  if (brokerId >= 0 && nodeId !== brokerId) complaints.error('broker.id', `it must equal node.id=${nodeId}; remove it`);
+  if (brokerId >= 0 && nodeId !== brokerId) diagnostics.error('broker.id', `it must equal node.id=${nodeId}; remove it`);
   return nodeId;
 }
 
-function logDirsOf(view: ConfigView, complaints: Complaints): string[] {
+function logDirsOf(view: ConfigView, diagnostics: ConfigDiagnostics): string[] {
   const key = view.isSet('log.dirs') ? 'log.dirs' : 'log.dir';
   const dirs = view.list(key);
-  if (dirs.length === 0 || dirs.includes('')) complaints.error(key, 'it must list at least one directory, with no empty entries');
+  if (dirs.length === 0 || dirs.includes(''))
+    diagnostics.error(key, 'it must list at least one directory, with no empty entries');
   const resolved = dirs.map((dir) => resolve(dir));
-  if (new Set(resolved).size !== resolved.length) complaints.error(key, 'a directory is listed twice; remove the duplicate');
+  if (new Set(resolved).size !== resolved.length) diagnostics.error(key, 'a directory is listed twice; remove the duplicate');
   return resolved;
 }

@@ -17,19 +17,19 @@ export interface BrokerHealth {
 export async function unreadyBrokers(host: string, given: number | undefined): Promise<BrokerHealth[]> {
   const ports = new Set(Array.from({ length: adminPorts }, (_unused, i) => firstAdminPort + i));
   if (given !== undefined) ports.add(given);
-  const found = await Promise.all([...ports].map((port) => askHealth(host, port)));
+  const found = await Promise.all([...ports].map((port) => fetchHealth(host, port)));
   return found.filter((health) => health !== undefined);
 }
 
-async function askHealth(host: string, adminPort: number): Promise<BrokerHealth | undefined> {
+async function fetchHealth(host: string, adminPort: number): Promise<BrokerHealth | undefined> {
   try {
     const address = host.includes(':') ? `[${host}]` : host;
     const response = await fetch(`http://${address}:${adminPort}/health/ready`, {
       redirect: 'error',
       signal: AbortSignal.timeout(timeoutMs),
     });
-    const answer: unknown = response.status === 503 ? await response.json() : undefined;
-    const reasons: unknown = typeof answer === 'object' && answer !== null ? Reflect.get(answer, 'reasons') : undefined;
+    const body: unknown = response.status === 503 ? await response.json() : undefined;
+    const reasons: unknown = typeof body === 'object' && body !== null ? Reflect.get(body, 'reasons') : undefined;
     if (!Array.isArray(reasons)) return undefined;
     return { adminPort, reasons: reasons.filter((reason) => typeof reason === 'string') };
   } catch {

@@ -12,10 +12,10 @@ export async function settingsOfBrokers(
   keys: readonly string[],
 ): Promise<ReadonlyMap<number, ReadonlyMap<string, string>>> {
   await cluster.fetchMetadata([]);
-  const questions = new BrokerFanOut(cluster, async (id): Promise<ReadonlyMap<string, string>> => {
+  const fanOut = new BrokerFanOut(cluster, async (id): Promise<ReadonlyMap<string, string>> => {
     const [described] = await describeConfigs(cluster, [{ type: 'broker', name: String(id) }], { keys });
     if (described?.error !== undefined) throw described.error;
     return new Map((described?.entries ?? []).map(({ name, value }) => [name, value ?? '']));
   });
-  return questions.ask(cluster.brokers.keys(), () => undefined);
+  return fanOut.ask(cluster.brokers.keys(), () => undefined);
 }

@@ -71,7 +71,7 @@ export interface CommandEntry {
   readonly describe: string;
   readonly load: () => Promise<{ readonly command: Command }>;
   /** If set, Ctrl-C aborts the context's signal so that the command can shut down gracefully. Other commands exit immediately. */
-  readonly endsInOrder?: true;
+  readonly hasGracefulShutdown?: true;
 }
 
 export interface CommandGroup {

@@ -10,7 +10,7 @@ import { printOutcomes } from './outcomes.ts';
 
 const actions = ['get', 'set', 'unset'] as const;
 
-export interface Configured {
+export interface ConfigTarget {
   readonly type: 'topic' | 'group';
   readonly name: string;
   /** Rejects if the resource does not exist. */
@@ -24,7 +24,11 @@ export interface ConfigArguments {
   readonly withDefaults: boolean;
 }
 
-export async function carryOutConfig(context: Context, resource: Configured, args: ConfigArguments): Promise<ExitCode | void> {
+export async function runConfigCommand(
+  context: Context,
+  resource: ConfigTarget,
+  args: ConfigArguments,
+): Promise<ExitCode | void> {
   const { entries, withDefaults } = args;
   const action = actions.find((candidate) => candidate === args.action);
   if (action === undefined) {
@@ -54,7 +58,7 @@ export async function carryOutConfig(context: Context, resource: Configured, arg
 
 async function getConfigs(
   context: Context,
-  { type, name, expect }: Configured,
+  { type, name, expect }: ConfigTarget,
   show: { keys: readonly string[]; withDefaults: boolean },
 ): Promise<ExitCode | void> {
   const keys = show.keys.length > 0 ? { keys: show.keys } : {};

@@ -101,7 +101,7 @@ function describeOther(error: Error): Failure {
 
 const connectHint = 'is a broker running there? try `jackdaw doctor`, or start one with `jackdaw dev up`';
 
-const mayNot = 'ask an administrator for the required ACL; `jackdaw acl test` shows what is missing';
+const authorizationHint = 'ask an administrator for the required ACL; `jackdaw acl test` shows what is missing';
 
 /** Hints for common Kafka error codes. */
 const hints: ReadonlyMap<string, string> = new Map([
@@ -114,10 +114,10 @@ const hints: ReadonlyMap<string, string> = new Map([
   ['UNKNOWN_MEMBER_ID', 'the group has active members; stop them first'],
   ['NOT_ENOUGH_REPLICAS', 'too few replicas are in sync; see `jackdaw topic describe`'],
   ['SASL_AUTHENTICATION_FAILED', 'check sasl.jaas.config in the file given with --command-config'],
-  ['CLUSTER_AUTHORIZATION_FAILED', mayNot],
-  ['TOPIC_AUTHORIZATION_FAILED', mayNot],
-  ['GROUP_AUTHORIZATION_FAILED', mayNot],
-  ['TRANSACTIONAL_ID_AUTHORIZATION_FAILED', mayNot],
+  ['CLUSTER_AUTHORIZATION_FAILED', authorizationHint],
+  ['TOPIC_AUTHORIZATION_FAILED', authorizationHint],
+  ['GROUP_AUTHORIZATION_FAILED', authorizationHint],
+  ['TRANSACTIONAL_ID_AUTHORIZATION_FAILED', authorizationHint],
   ['SECURITY_DISABLED', 'set authorizer.class.name=StandardAuthorizer and super.users on all brokers'],
 ]);
 

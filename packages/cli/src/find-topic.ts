@@ -3,16 +3,16 @@
  * appear.
  */
 import { describeConfigs, KafkaError, type Cluster, type TopicMetadata } from '@jackdaw/client';
-import { shellWord } from './call.ts';
+import { shellQuote } from './invocation.ts';
 import { CommandError, UsageError } from './failure.ts';
 
 /** How long to retry an unknown topic, because a new topic takes a moment to reach every broker. */
-const patienceMs = 1_000;
+const unknownTopicTimeoutMs = 1_000;
 
 /** Returns the topic's metadata, or throws a KafkaError that explains why it is unavailable. */
 export async function expectTopic(cluster: Cluster, name: string): Promise<TopicMetadata> {
   try {
-    return await cluster.retrying(() => cluster.topic(name), { what: `find topic ${name}`, deadlineMs: patienceMs });
+    return await cluster.retrying(() => cluster.topic(name), { what: `find topic ${name}`, deadlineMs: unknownTopicTimeoutMs });
   } catch (error) {
     throw isUnknownTopic(error) && error instanceof Error && error.cause instanceof Error ? error.cause : error;
   }
@@ -46,7 +46,7 @@ function explainMissing(error: unknown, name: string): never {
   if (!(error instanceof KafkaError)) throw error;
   const message = `${error.message}, and topic auto-creation is disabled`;
   throw new CommandError(error.codeName, message, {
-    hint: `create it with \`jackdaw topic create ${shellWord(name)}\``,
+    hint: `create it with \`jackdaw topic create ${shellQuote(name)}\``,
     cause: error,
   });
 }

@@ -122,12 +122,12 @@ async function logsOf(cluster: Cluster, some: readonly TopicPartition[]): Promis
   const partitions = metadata.topics.flatMap((topic) =>
     topic.partitions.filter((one) => one.leaderId >= 0).map(({ partition }) => ({ topic: topic.name, partition })),
   );
-  const asked = (at: 'earliest' | 'latest') =>
+  const offsetsAt = (at: 'earliest' | 'latest') =>
     listOffsets(
       cluster,
       partitions.map((one) => ({ ...one, at })),
     );
-  const [starts, ends] = await Promise.all([asked('earliest'), asked('latest')]);
+  const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
   const logs = ends.map(({ topic, partition, offset: end }, i) => {
     return [partitionKey(topic, partition), { start: starts[i]?.offset ?? end, end }] as const;
   });

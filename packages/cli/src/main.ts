@@ -4,7 +4,7 @@
  * `jackdaw`, `--help` and `version` are handled from the manifest, without the option parser. Everything else goes through
  * `run.ts`. `main` returns the exit code instead of calling process.exit.
  */
-import { bareCall, completeCommand } from './call.ts';
+import { bareInvocation, completeCommand } from './invocation.ts';
 import { groups, singles } from './manifest.ts';
 import { readVersion } from './version.ts';
 
@@ -32,9 +32,9 @@ function rootHelp(): string {
   const rows = [
     ...groups.map((group) => [
       `${group.name} …`,
-      `${group.describe}: ${group.commands.map((one) => wordOf(one.usage)).join(', ')}`,
+      `${group.describe}: ${group.commands.map((one) => commandName(one.usage)).join(', ')}`,
     ]),
-    ...singles.map((single) => [wordOf(single.usage), single.describe]),
+    ...singles.map((single) => [commandName(single.usage), single.describe]),
   ] as [string, string][];
   const width = Math.max(...rows.map(([name]) => name.length));
   return [
@@ -45,10 +45,10 @@ function rootHelp(): string {
     ...rows.map(([name, text]) => `  ${name.padEnd(width)}  ${text}`),
     '',
     'Global options: -b host:port,… -o table|wide|json|ndjson|yaml|kafka|name --timeout 30s --help',
-    `Get started: ${completeCommand('dev up -n 3', bareCall(process.env))}`,
+    `Get started: ${completeCommand('dev up -n 3', bareInvocation(process.env))}`,
   ].join('\n');
 }
 
-function wordOf(usage: string): string {
+function commandName(usage: string): string {
   return usage.split(' ')[0] as string;
 }

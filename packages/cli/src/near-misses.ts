@@ -6,7 +6,7 @@
  * for typos. Action options in the style of Kafka's tools count as verbs. The remaining arguments are appended. Only command
  * lines that parse are suggested, so a suggestion can be run as printed.
  */
-import { shellWord, withoutSecret } from './call.ts';
+import { shellQuote, withoutSecret } from './invocation.ts';
 import type { CommandGroup } from './command.ts';
 import { examples } from './examples.ts';
 import { nearestName } from './input/suggest.ts';
@@ -15,7 +15,7 @@ import { parseCommandLine } from './parser.ts';
 import { optionNames } from './typed-command.ts';
 
 /** Maps noun synonyms, and the names of Kafka's tools without `kafka-` and `.sh`, to a command group or a command. */
-const otherThings: ReadonlyMap<string, string> = new Map([
+const nounSynonyms: ReadonlyMap<string, string> = new Map([
   ...['reassignment', 'reassign-partition'].map((word) => [word, 'partition'] as const),
   ...['consumer-group', 'consumergroup', 'offset', 'lag'].map((word) => [word, 'group'] as const),
   ...['node', 'server'].map((word) => [word, 'broker'] as const),
@@ -35,7 +35,7 @@ const otherThings: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Groups of synonymous verbs, each in order of preference. */
-const deeds: readonly (readonly string[])[] = [
+const verbSynonyms: readonly (readonly string[])[] = [
   ['list', 'ls', 'show', 'get', 'all', 'verify'],
   ['describe', 'info', 'show', 'get', 'list', 'inspect', 'view', 'details'],
   ['create', 'add', 'new', 'make', 'allow', 'grant', 'issue', 'init', 'set'],
@@ -46,10 +46,10 @@ const deeds: readonly (readonly string[])[] = [
   ['down', 'stop', 'halt', 'shutdown'],
 ];
 /** The verb groups that apply when the noun is given explicitly, as in `broker status`. */
-const deedsWithThing: readonly (readonly string[])[] = [...deeds, ['status', 'health', 'describe', 'info', 'list']];
+const verbSynonymsWithNoun: readonly (readonly string[])[] = [...verbSynonyms, ['status', 'health', 'describe', 'info', 'list']];
 
 /** Matches the options of Kafka's tools that correspond to subcommands in this CLI. */
-const deedOption = /^--(list|create|delete|describe|alter|add|remove|reset-offsets|execute|verify)$/;
+const verbOption = /^--(list|create|delete|describe|alter|add|remove|reset-offsets|execute|verify)$/;
 /** Matches options that take no value. Any other option is assumed to be followed by its value. */
 const flagOption = /^(-[qvyhwe]|--(no|if|all|exclude|under|unavailable|at)-.*)$/;
 const flagOptions: ReadonlySet<string> = new Set(
@@ -58,7 +58,7 @@ const flagOptions: ReadonlySet<string> = new Set(
   ),
 );
 
-interface Meant {
+interface Suggestion {
   readonly path: string;
   readonly operands: readonly string[];
   /** A penalty used to rank suggestions; lower is better. A typo match costs more than a synonym. */
@@ -81,10 +81,10 @@ function configCommand(argv: readonly string[]): string[] | undefined {
 }
 
 /** Returns the most likely intended arguments, or undefined if no command is close. */
-export async function commandMeant(argv: readonly string[]): Promise<string | undefined> {
+export async function suggestCommand(argv: readonly string[]): Promise<string | undefined> {
   const ofConfigs = configCommand(argv);
-  if (ofConfigs !== undefined) return written(ofConfigs);
-  const { words, options } = parted(argv);
+  if (ofConfigs !== undefined) return formatCommand(ofConfigs);
+  const { words, options } = splitArguments(argv);
   const candidates = candidatesFor(words).toSorted((a, b) => a.doubt - b.doubt);
   const likely = candidates.filter(({ doubt }) => doubt <= (candidates[0]?.doubt ?? 0) + 1);
   // Try first with all options, then without those that the command does not support.
@@ -92,15 +92,15 @@ export async function commandMeant(argv: readonly string[]): Promise<string | un
     for (const { path, operands } of likely) {
       const command = path.split(' ');
       const typed = [...command, ...operands, ...(await optionsFor(command, options)).flat()];
-      if (await isTaken(typed)) return written(typed);
+      if (await isValidCommand(typed)) return formatCommand(typed);
     }
   }
   const [first] = likely;
   return first === undefined ? undefined : (examples.get(first.path)?.[0]?.[0] ?? first.path);
 }
 
-function written(words: readonly string[]): string {
-  return words.map((word) => shellWord(withoutSecret(word))).join(' ');
+function formatCommand(words: readonly string[]): string {
+  return words.map((word) => shellQuote(withoutSecret(word))).join(' ');
 }
 
 /** An option followed by its value, if it has one. */
@@ -111,7 +111,7 @@ async function knownOptions(command: readonly string[], options: readonly Option
   return options.filter(([option = '']) => known.includes(option.replace(/^--?|=.*$/gs, '')));
 }
 
-function isTaken(argv: readonly string[]): Promise<boolean> {
+function isValidCommand(argv: readonly string[]): Promise<boolean> {
   return parseCommandLine(argv).then(
     (selection) => selection !== undefined,
     () => false,
@@ -121,10 +121,10 @@ function isTaken(argv: readonly string[]): Promise<boolean> {
 /**
  * Splits a command line into positional arguments and options. An action option such as `--list` becomes the second positional.
  */
-function parted(argv: readonly string[]): { readonly words: readonly string[]; readonly options: readonly Option[] } {
+function splitArguments(argv: readonly string[]): { readonly words: readonly string[]; readonly options: readonly Option[] } {
   const words: string[] = [];
   const options: Option[] = [];
-  let deed: string | undefined;
+  let verb: string | undefined;
   for (let at = 0; at < argv.length; at++) {
     const word = argv[at] as string;
     if (word === '--') {
@@ -132,7 +132,7 @@ function parted(argv: readonly string[]): { readonly words: readonly string[]; r
       break;
     }
     if (!word.startsWith('-')) words.push(word);
-    else if (deed === undefined && deedOption.test(word)) deed = word.slice(2);
+    else if (verb === undefined && verbOption.test(word)) verb = word.slice(2);
     else {
       const next = argv[at + 1];
       const hasValue = !word.includes('=') && !isFlag(word) && next !== undefined && !next.startsWith('--');
@@ -140,39 +140,39 @@ function parted(argv: readonly string[]): { readonly words: readonly string[]; r
       if (hasValue) at++;
     }
   }
-  return { words: deed === undefined ? words : [...words.slice(0, 1), deed, ...words.slice(1)], options };
+  return { words: verb === undefined ? words : [...words.slice(0, 1), verb, ...words.slice(1)], options };
 }
 
 function isFlag(option: string): boolean {
   return flagOption.test(option) || flagOptions.has(option);
 }
 
-function candidatesFor(words: readonly string[]): Meant[] {
+function candidatesFor(words: readonly string[]): Suggestion[] {
   const [first, second, ...others] = words;
   if (first === undefined) return [];
   const behind = second === undefined ? [] : [second, ...others];
-  const inOrder = thingsCalled(first).flatMap((thing) => commandsFor(thing, behind));
-  const swapped = second === undefined ? [] : thingsCalled(second).flatMap((thing) => commandsFor(thing, [first, ...others]));
+  const inOrder = matchNoun(first).flatMap((thing) => commandsFor(thing, behind));
+  const swapped = second === undefined ? [] : matchNoun(second).flatMap((thing) => commandsFor(thing, [first, ...others]));
   // For a verb without a noun, prefer the topic command, and fall back to other groups that have the verb.
-  const byDeed = groups.flatMap((group) => {
+  const byVerb = groups.flatMap((group) => {
     const more = group.name === 'topic' ? 2 : 4;
-    return deedsIn(group, first, deeds).map(({ name, doubt }) => {
+    return matchVerb(group, first, verbSynonyms).map(({ name, doubt }) => {
       return { path: `${group.name} ${name}`, operands: behind, doubt: doubt + more };
     });
   });
-  return [...inOrder, ...swapped, ...byDeed];
+  return [...inOrder, ...swapped, ...byVerb];
 }
 
-interface Called {
+interface NameMatch {
   readonly name: string;
   readonly doubt: number;
 }
 
 /** Returns the groups and commands that match a noun by name, alias, synonym or typo. */
-function thingsCalled(typed: string): Called[] {
+function matchNoun(typed: string): NameMatch[] {
   const word = typed.toLowerCase().replace(/^kafka-|\.(sh|bat)$/g, '');
   const known = new Map([
-    ...otherThings,
+    ...nounSynonyms,
     ...groups.flatMap(({ name, aliases = [] }) => [name, ...aliases].map((one) => [one, name] as const)),
     ...singles.map((entry) => [namesOf(entry)[0] as string, namesOf(entry)[0] as string] as const),
   ]);
@@ -183,21 +183,21 @@ function thingsCalled(typed: string): Called[] {
 }
 
 /** Returns the candidate commands for a noun, given the arguments that accompany it. */
-function commandsFor({ name, doubt }: Called, words: readonly string[]): Meant[] {
+function commandsFor({ name, doubt }: NameMatch, words: readonly string[]): Suggestion[] {
   const group = groups.find((one) => one.name === name);
   if (group === undefined) return [{ path: name, operands: words, doubt }];
   const [word, ...operands] = words;
   const list = group.commands.map((entry) => namesOf(entry)[0] as string);
   const usual = ['list', 'status', 'info'].find((one) => list.includes(one)) ?? list[0];
   if (word === undefined) return [{ path: `${name} ${usual}`, operands: [], doubt }];
-  const known = deedsIn(group, word, deedsWithThing);
-  if (known.length > 0) return known.map((deed) => ({ path: `${name} ${deed.name}`, operands, doubt: doubt + deed.doubt }));
+  const known = matchVerb(group, word, verbSynonymsWithNoun);
+  if (known.length > 0) return known.map((verb) => ({ path: `${name} ${verb.name}`, operands, doubt: doubt + verb.doubt }));
   // In a command like `topic orders`, the second argument names a resource to describe.
   return list.includes('describe') ? [{ path: `${name} describe`, operands: words, doubt: doubt + 4 }] : [];
 }
 
 /** Returns the group's commands that match a verb by name, synonym or typo. */
-function deedsIn(group: CommandGroup, word: string, synonyms: readonly (readonly string[])[]): Called[] {
+function matchVerb(group: CommandGroup, word: string, synonyms: readonly (readonly string[])[]): NameMatch[] {
   const known = new Map(
     group.commands.flatMap((entry) => namesOf(entry).map((one) => [one, namesOf(entry)[0] as string] as const)),
   );

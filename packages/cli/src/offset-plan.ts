@@ -30,7 +30,7 @@ export interface PlanRow extends TopicPartition {
   readonly newOffset: number;
 }
 
-interface Situation {
+interface PartitionOffsets {
   readonly current: number | undefined;
   readonly earliest: number;
   readonly latest: number;
@@ -62,7 +62,7 @@ export async function planOffsets(
 }
 
 /** Returns the new offset, clamped to the log's range. Undefined if the target does not cover this partition. */
-export function newOffsetOf(target: ResetTarget, { current, earliest, latest, pointed }: Situation): number | undefined {
+export function newOffsetOf(target: ResetTarget, { current, earliest, latest, pointed }: PartitionOffsets): number | undefined {
   const within = (offset: number): number => Math.min(Math.max(offset, earliest), latest);
   switch (target.kind) {
     case 'earliest':

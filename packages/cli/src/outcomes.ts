@@ -31,7 +31,7 @@ export async function printOutcomes(out: Output, outcomes: readonly Outcome[], t
     }),
     kafka: () => outcomes.flatMap((row) => kafkaLines(row, texts)),
   });
-  return sumUp(outcomes);
+  return exitCodeOfOutcomes(outcomes);
 }
 
 /**
@@ -39,13 +39,13 @@ export async function printOutcomes(out: Output, outcomes: readonly Outcome[], t
  * per outcome, in the same order.
  */
 export async function printDone<Row>(out: Output, outcomes: readonly Outcome[], listing: Listing<Row>): Promise<void> {
-  const rows = out.isForPeople ? listing.rows.filter((_row, i) => outcomes[i]?.error === undefined) : listing.rows;
-  if (rows.length > 0 || !out.isForPeople) await out.listing({ ...listing, rows });
-  tellFailures(out, outcomes);
+  const rows = out.isHumanReadable ? listing.rows.filter((_row, i) => outcomes[i]?.error === undefined) : listing.rows;
+  if (rows.length > 0 || !out.isHumanReadable) await out.listing({ ...listing, rows });
+  reportFailures(out, outcomes);
 }
 
 /** Prints an error line for each failed resource, followed by the distinct hints. */
-export function tellFailures(out: Output, outcomes: readonly Outcome[]): void {
+export function reportFailures(out: Output, outcomes: readonly Outcome[]): void {
   const lines = outcomes.flatMap(({ name, error }) => {
     if (error === undefined) return [];
     const failure = describeFailure(error);
@@ -58,7 +58,7 @@ export function tellFailures(out: Output, outcomes: readonly Outcome[]): void {
   out.errorLines([...lines.filter((line) => !isHint(line)), ...new Set(lines.filter(isHint))]);
 }
 
-export function sumUp(outcomes: readonly Outcome[]): ExitCode {
+export function exitCodeOfOutcomes(outcomes: readonly Outcome[]): ExitCode {
   const failures = outcomes.filter((outcome) => outcome.error !== undefined).length;
   if (failures === 0) return exitCodes.done;
   return failures === outcomes.length ? exitCodes.failed : exitCodes.partial;

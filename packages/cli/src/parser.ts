@@ -15,7 +15,7 @@ import { outputFormats } from './output/output.ts';
 export interface Selection {
   readonly command: Command;
   readonly args: GlobalArgs;
-  readonly endsInOrder: boolean;
+  readonly hasGracefulShutdown: boolean;
 }
 
 /** A usage error reported by yargs. The arguments are examined again later to suggest a correction. */
@@ -67,7 +67,8 @@ function addCommand(parser: Argv<GlobalArgs>, { entry, path }: PlacedCommand, se
       return loaded.build(inner);
     },
     (args) => {
-      if (loaded !== undefined) select({ command: loaded, args: plainValues(args), endsInOrder: entry.endsInOrder === true });
+      if (loaded !== undefined)
+        select({ command: loaded, args: plainValues(args), hasGracefulShutdown: entry.hasGracefulShutdown === true });
     },
   );
 }
@@ -78,7 +79,7 @@ const operandMark = '\u0000';
 /** Marks the arguments after `--` as positional, even if they start with a dash. */
 function withOperands(argv: readonly string[]): string[] {
   const end = argv.indexOf('--');
-  return end < 0 ? [...argv] : [...argv.slice(0, end), ...argv.slice(end + 1).map((word) => operandMark + word)];
+  return end < 0 ? [...argv] : [...argv.slice(0, end), ...argv.slice(end + 1).map((arg) => operandMark + arg)];
 }
 
 function plainValues(args: GlobalArgs): GlobalArgs {

@@ -6,7 +6,7 @@
  */
 import type { Cluster } from '@jackdaw/client';
 import { loadCodecs } from './broker-package.ts';
-import { bareCall, callOf } from './call.ts';
+import { bareInvocation, invocationOf } from './invocation.ts';
 import type { ConnectOptions, Context, GlobalArgs } from './command.ts';
 import { CommandError, describeFailure, exitCodes, failureLines, MissingName, UsageError, type ExitCode } from './failure.ts';
 import { nearestName } from './input/suggest.ts';
@@ -26,7 +26,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     args = selection.args;
     open = openContext(selection);
     const code = await selection.command.run(args, open.context);
-    await open.context.out.taken(open.context.signal);
+    await open.context.out.flush(open.context.signal);
     expectWritten(open.context.out.failure);
     return code ?? exitCodes.done;
   } catch (error) {
@@ -76,13 +76,13 @@ interface OpenContext {
   readonly close: () => Promise<void>;
 }
 
-function openContext({ args, endsInOrder }: Selection): OpenContext {
+function openContext({ args, hasGracefulShutdown }: Selection): OpenContext {
   const settings = connectionSettings(args, process.env);
   const timeoutMs = parseDuration(args.timeout, '--timeout');
   if (timeoutMs < 1) throw new UsageError(`--timeout: "${args.timeout}" must be a positive duration`, 'the default is 30s');
   const stop = new AbortController();
   const onSignal = (): void => {
-    if (stop.signal.aborted || !endsInOrder) process.exit(exitCodes.interrupted);
+    if (stop.signal.aborted || !hasGracefulShutdown) process.exit(exitCodes.interrupted);
     stop.abort();
   };
   // When a terminal closes, both the kernel and the shell send SIGHUP. The second one must not force an immediate exit.
@@ -96,7 +96,7 @@ function openContext({ args, endsInOrder }: Selection): OpenContext {
   const out = makeOutput(args, readFormat(args.output));
   if (!args.quiet) for (const warning of settings.warnings) out.warn(warning);
   const onOutputError = (error: Error): void => {
-    out.noteFailure(error);
+    out.recordFailure(error);
     outputClosed.abort();
   };
   process.stdout.on('error', onOutputError);
@@ -150,7 +150,7 @@ function makeOutput(args: GlobalArgs | undefined, format: OutputFormat): Output 
     isVerbose: args?.verbose ?? false,
     stdout: process.stdout,
     stderr: process.stderr,
-    call: args === undefined ? bareCall(process.env) : callOf(args, process.env),
+    call: args === undefined ? bareInvocation(process.env) : invocationOf(args, process.env),
     colorStdout: colorOf(process.stdout),
     colorStderr: colorOf(process.stderr),
   });

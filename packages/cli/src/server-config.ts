@@ -60,7 +60,7 @@ export async function loadServerConfig(args: ServerArgs, context: Context): Prom
     loaded = load();
   }
   if (!loaded.ok) {
-    const errors = loaded.errors.map((error) => context.out.typeable(error));
+    const errors = loaded.errors.map((error) => context.out.expandCommands(error));
     context.out.errorLines(errors.slice(0, -1).map((error) => `error: CONFIG: ${error}`));
     throw new CommandError('CONFIG', errors.at(-1) ?? 'the configuration is invalid', { exitCode: exitCodes.usage });
   }

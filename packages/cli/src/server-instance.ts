@@ -25,8 +25,8 @@ export function instanceSettings(config: BrokerConfig, instance: number): Map<st
   settings.set('listeners', listeners.map(({ name, host, port }) => addressOf(name, host, port + shift)).join(','));
   if (view.isSet('advertised.listeners')) {
     const named = view.list('advertised.listeners').map((text) => text.split('://', 1)[0]?.trim().toUpperCase());
-    const advertised = listeners.flatMap(({ name, advertised: told }) =>
-      told === null || !named.includes(name.toUpperCase()) ? [] : [addressOf(name, told.host, told.port + shift)],
+    const advertised = listeners.flatMap(({ name, advertised: address }) =>
+      address === null || !named.includes(name.toUpperCase()) ? [] : [addressOf(name, address.host, address.port + shift)],
     );
     settings.set('advertised.listeners', advertised.join(','));
   }

@@ -12,7 +12,7 @@ export class SilentBrokers {
   readonly onSilent = (nodeId: number): void => void this.#ids.add(nodeId);
 
   /** Warns that the listing lacks `missing`, such as "their groups", if any broker did not respond. Returns the exit code. */
-  tell(out: Output, missing: string): ExitCode {
+  report(out: Output, missing: string): ExitCode {
     if (this.#ids.size === 0) return exitCodes.done;
     out.warn(`no response from ${brokersText([...this.#ids])}; the output omits ${missing}`);
     return exitCodes.partial;

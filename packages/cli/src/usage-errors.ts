@@ -6,7 +6,7 @@ import { examples } from './examples.ts';
 import { MissingName, UsageError } from './failure.ts';
 import { nearestName } from './input/suggest.ts';
 import { namesOf } from './manifest.ts';
-import { commandMeant } from './near-misses.ts';
+import { suggestCommand } from './near-misses.ts';
 import type { ParseFailure } from './parser.ts';
 import { commandIn, optionNames } from './typed-command.ts';
 
@@ -21,7 +21,7 @@ export async function explainParseFailure(failure: ParseFailure, argv: readonly 
   if (name === undefined) return new UsageError(failure.message, helpHint(words));
   const asOption = argv.find((word) => /^--?[^-]/.test(word) && optionWord(word) === name);
   if (asOption === undefined) {
-    const meant = await commandMeant(argv);
+    const meant = await suggestCommand(argv);
     return new UsageError(`unexpected argument "${name}"`, meant === undefined ? helpHint(words) : didYouMean(meant));
   }
   const nearest = nearestName(name, await optionNames(argv));
@@ -32,7 +32,7 @@ export async function explainParseFailure(failure: ParseFailure, argv: readonly 
 /** Explains a command line that names no valid command. */
 async function explainCommand(failure: ParseFailure, argv: readonly string[]): Promise<UsageError> {
   const { group, words } = commandIn(argv);
-  const meant = words.length === 1 && group !== undefined && argv.length === 1 ? undefined : await commandMeant(argv);
+  const meant = words.length === 1 && group !== undefined && argv.length === 1 ? undefined : await suggestCommand(argv);
   const hint = meant === undefined ? helpHint(words) : didYouMean(meant);
   if (group === undefined)
     return new UsageError(words[0] === undefined ? failure.message : `unknown command "${words[0]}"`, hint);

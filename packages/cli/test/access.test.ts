@@ -22,17 +22,17 @@ after(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-function run(words: string, input?: string): Promise<Finished> {
-  const args = [...words.split(' '), '-b', cluster.bootstrapServers];
+function run(command: string, input?: string): Promise<Finished> {
+  const args = [...command.split(' '), '-b', cluster.bootstrapServers];
   return jackdaw(args, input === undefined ? {} : { input });
 }
 
 /** Runs the commands in order and checks each one's exit code and output. Later steps depend on earlier ones. */
 async function expectOutputs(steps: readonly (readonly [words: string, code: number, output: RegExp])[]): Promise<void> {
-  for (const [words, code, output] of steps) {
-    const { stdout, stderr, code: given } = await run(words);
-    assert.match(stdout + stderr, output, words);
-    assert.equal(given, code, words);
+  for (const [command, code, output] of steps) {
+    const { stdout, stderr, code: given } = await run(command);
+    assert.match(stdout + stderr, output, command);
+    assert.equal(given, code, command);
   }
 }
 

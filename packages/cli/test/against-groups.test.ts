@@ -119,8 +119,8 @@ test('each record of a share group is printed once unless it is released', { ski
     assert.equal(code, 0, stderr);
     return stdout.trim().split('\n');
   };
-  const told = await jackdaw(['group', 'config', 'set', group, 'share.auto.offset.reset=earliest', '-b', bootstrap]);
-  assert.equal(told.code, 0, told.stderr);
+  const configured = await jackdaw(['group', 'config', 'set', group, 'share.auto.offset.reset=earliest', '-b', bootstrap]);
+  assert.equal(configured.code, 0, configured.stderr);
   assert.deepEqual(await share('-n', '3'), ['0', '1', '2']);
   assert.deepEqual(await share('-n', '2', '--release'), ['3', '4']);
   assert.deepEqual(await share('-n', '1', '--reject'), ['3']);
@@ -153,9 +153,9 @@ test('describing a share group shows its members and state', { skip }, async () 
   const beat = async (memberEpoch: number): Promise<number> => {
     const coordinator = await cluster.coordinatorOf('group', groupId);
     const request = { groupId, memberId: 'worker', memberEpoch, subscribedTopicNames: [topic] };
-    const answer = await cluster.callNode(coordinator, apis.shareGroupHeartbeat, request);
-    assert.equal(answer.errorCode, 0, answer.errorMessage ?? '');
-    return answer.memberEpoch;
+    const response = await cluster.callNode(coordinator, apis.shareGroupHeartbeat, request);
+    assert.equal(response.errorCode, 0, response.errorMessage ?? '');
+    return response.memberEpoch;
   };
   const memberEpoch = await cluster.retrying(() => beat(0), { what: 'heartbeat' });
   const described = await jackdaw(['group', 'describe', groupId, '--members', '-b', bootstrap]);

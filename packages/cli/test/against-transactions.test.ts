@@ -24,8 +24,8 @@ after(async () => {
   await cluster.close();
 });
 
-function run(words: string, input?: string): Promise<Finished> {
-  return jackdaw([...words.split(' '), '-b', bootstrap], input === undefined ? {} : { input });
+function run(command: string, input?: string): Promise<Finished> {
+  return jackdaw([...command.split(' '), '-b', bootstrap], input === undefined ? {} : { input });
 }
 
 async function committed(): Promise<string> {

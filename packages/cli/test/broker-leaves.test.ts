@@ -15,14 +15,14 @@ before(async () => {
 
 after(() => cluster.stop());
 
-function run(words: string): Promise<Finished> {
-  return jackdaw([...words.split(' '), '-b', cluster.bootstrapServers]);
+function run(command: string): Promise<Finished> {
+  return jackdaw([...command.split(' '), '-b', cluster.bootstrapServers]);
 }
 
-async function expectRefusal(words: string, expected: RegExp): Promise<void> {
-  const { code, stderr } = await run(words);
-  assert.match(stderr, expected, words);
-  assert.equal(code, 1, words);
+async function expectError(command: string, expected: RegExp): Promise<void> {
+  const { code, stderr } = await run(command);
+  assert.match(stderr, expected, command);
+  assert.equal(code, 1, command);
 }
 
 async function replicasOn(id: number): Promise<number> {
@@ -43,7 +43,7 @@ test('draining and removing a broker under load causes no errors, losses or dupl
     }
   })();
 
-  await expectRefusal(
+  await expectError(
     'broker remove 3',
     /^error: BROKER_NOT_EMPTY: broker 3 still has \d+ replica\(s\)\nhint: .* broker drain 3 --watch/,
   );
@@ -60,7 +60,7 @@ test('draining and removing a broker under load causes no errors, losses or dupl
   await cluster.createTopic('late', { partitions: 4, replicationFactor: 2 });
   assert.equal(await replicasOn(3), 0, 'new topics pass it by');
 
-  await expectRefusal(
+  await expectError(
     'broker remove 3',
     /BROKER_RUNNING: broker 3 is running, and would register again immediately\nhint: stop it/,
   );
@@ -90,15 +90,15 @@ test('draining and removing a broker under load causes no errors, losses or dupl
 });
 
 test('unsafe or invalid drain and remove commands are rejected', async () => {
-  await expectRefusal('broker drain 9', /BROKER_ID_NOT_REGISTERED: broker 9 does not exist; the brokers are 1, 2/);
-  await expectRefusal('broker remove 9', /BROKER_ID_NOT_REGISTERED: broker 9 does not exist; the brokers are 1, 2/);
-  await expectRefusal(
+  await expectError('broker drain 9', /BROKER_ID_NOT_REGISTERED: broker 9 does not exist; the brokers are 1, 2/);
+  await expectError('broker remove 9', /BROKER_ID_NOT_REGISTERED: broker 9 does not exist; the brokers are 1, 2/);
+  await expectError(
     'broker drain 2',
     /NOT_ENOUGH_BROKERS: \S+ has 2 replica\(s\), one on broker 2, and only 1 other broker\(s\)/,
   );
-  await expectRefusal('broker drain 2 --cancel', /NOT_DRAINED: broker 2 is not being drained/);
+  await expectError('broker drain 2 --cancel', /NOT_DRAINED: broker 2 is not being drained/);
   for (const topic of ['orders', 'late']) assert.equal((await run(`topic delete ${topic} --yes`)).code, 0);
-  await expectRefusal(
+  await expectError(
     'broker remove 2',
     /1 of 2 voters are running, and 2 are required\nhint: remove it from the quorum with `.* quorum remove 2 /,
   );

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { callOf, completeCommand, shellWord, typeable } from '../src/call.ts';
+import { invocationOf, completeCommand, shellQuote, expandCommands } from '../src/invocation.ts';
 import type { GlobalArgs } from '../src/command.ts';
 import { jackdaw } from './jackdaw-process.ts';
 
@@ -25,22 +25,22 @@ const args: GlobalArgs = {
 };
 
 test('a suggested command repeats the connection options and masks secrets', () => {
-  const call = callOf(args, {});
+  const call = invocationOf(args, {});
   const options = "-b prod:9092 --command-config 'my file' -X 'sasl.password=…' -X acks=all";
-  assert.equal(typeable('see `jackdaw topic list`, or wait', call), `see \`jackdaw topic list ${options}\`, or wait`);
+  assert.equal(expandCommands('see `jackdaw topic list`, or wait', call), `see \`jackdaw topic list ${options}\`, or wait`);
   assert.equal(completeCommand('topic list -b other:1', call), 'jackdaw topic list -b other:1');
   assert.equal(completeCommand('dev up', call), 'jackdaw dev up');
   assert.equal(completeCommand('topic --help', call), 'jackdaw topic --help');
-  const dev = callOf({ ...args, 'data-dir': "it's here" } as GlobalArgs, { npm_command: 'start' });
+  const dev = invocationOf({ ...args, 'data-dir': "it's here" } as GlobalArgs, { npm_command: 'start' });
   assert.equal(completeCommand('dev down', dev), String.raw`npx jackdaw dev down --data-dir 'it'\''s here'`);
 });
 
 test('arguments are quoted for the shell of each platform', () => {
   assert.deepEqual(
-    ['a-b/c.d', 'a b', '$x'].map((word) => shellWord(word, 'linux')),
+    ['a-b/c.d', 'a b', '$x'].map((word) => shellQuote(word, 'linux')),
     ['a-b/c.d', "'a b'", "'$x'"],
   );
-  assert.equal(shellWord('C:\\my data', 'win32'), '"C:\\my data"');
+  assert.equal(shellQuote('C:\\my data', 'win32'), '"C:\\my data"');
 });
 
 test('a hint to delete a cluster includes its directory and works when pasted into a shell', async (context) => {

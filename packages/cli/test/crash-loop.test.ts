@@ -23,7 +23,7 @@ after(() => {
 function crashAfter(directory: string, livedMs: number): void {
   let nowMs = 1_000;
   const loop = new CrashLoop(directory, () => nowMs);
-  loop.expectEnded();
+  loop.expectBelowLimit();
   nowMs += livedMs;
   loop.onCrash(new Error('log directory failed', { cause: new Error('EIO: i/o error, fdatasync') }));
 }
@@ -50,12 +50,12 @@ test('B18: a corrupt or unwritable crash file does not prevent startup', () => {
   const directory = newDirectory();
   for (const content of ['', '{"count":', '[]', '{"count":"many","lastError":1}']) {
     writeFileSync(join(directory, 'crashes.json'), content);
-    new CrashLoop(directory, () => 0).expectEnded();
+    new CrashLoop(directory, () => 0).expectBelowLimit();
   }
   const file = join(directory, 'crashes.json');
   const loop = new CrashLoop(join(file, 'below-a-file'), () => 0);
   loop.onCrash('no error object');
-  loop.expectEnded();
+  loop.expectBelowLimit();
 });
 
 test('B18: server start exits with CRASH_LOOP and a hint at the crash limit', async () => {

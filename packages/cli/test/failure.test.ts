@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { ConnectionError, KafkaError, TimeoutError } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { CommandError, describeFailure, failureLines, UsageError } from '../src/failure.ts';
-import { sumUp } from '../src/outcomes.ts';
+import { exitCodeOfOutcomes } from '../src/outcomes.ts';
 
 test('each kind of error maps to its exit code, error line and hint', () => {
   const exists = describeFailure(new KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, 'topic "orders" already exists'));
@@ -28,5 +28,8 @@ test('each kind of error maps to its exit code, error line and hint', () => {
 test('a mix of successes and failures gives the partial exit code', () => {
   const good = { name: 'a', error: undefined };
   const bad = { name: 'b', error: new KafkaError(ErrorCode.INVALID_CONFIG) };
-  assert.deepEqual([sumUp([good]), sumUp([good, bad]), sumUp([bad]), sumUp([])], [0, 4, 1, 0]);
+  assert.deepEqual(
+    [exitCodeOfOutcomes([good]), exitCodeOfOutcomes([good, bad]), exitCodeOfOutcomes([bad]), exitCodeOfOutcomes([])],
+    [0, 4, 1, 0],
+  );
 });

@@ -43,14 +43,14 @@ test('the health check uses the admin port from the broker config file', needsPr
     rmSync(directory, { recursive: true, force: true });
   });
   broker.stdout.resume();
-  let said = '';
+  let output = '';
   const serves = new Promise<void>((resolve) => {
     broker.stderr.on('data', (chunk) => {
-      said += String(chunk);
-      if (said.includes(' is serving on port ')) resolve();
+      output += String(chunk);
+      if (output.includes(' is serving on port ')) resolve();
     });
   });
   await Promise.race([serves, ended]);
-  assert.match(said, new RegExp(`admin server on port ${port}`));
+  assert.match(output, new RegExp(`admin server on port ${port}`));
   assert.deepEqual(await check(broker.pid ?? 0), { code: 0, text: '{"status":"ok"}\n' });
 });

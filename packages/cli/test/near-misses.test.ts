@@ -3,19 +3,19 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { commandMeant } from '../src/near-misses.ts';
+import { suggestCommand } from '../src/near-misses.ts';
 import { parseCommandLine } from '../src/parser.ts';
 
 /** Asserts that each input gets the expected suggestion, and that the suggestion parses. */
-async function expectMeant(cases: readonly (readonly [typed: string, meant: string])[]): Promise<void> {
+async function expectSuggestions(cases: readonly (readonly [typed: string, meant: string])[]): Promise<void> {
   for (const [typed, meant] of cases) {
-    assert.equal(await commandMeant(typed.split(' ')), meant, typed);
+    assert.equal(await suggestCommand(typed.split(' ')), meant, typed);
     assert.ok((await parseCommandLine(meant.split(' '))) !== undefined, meant);
   }
 }
 
 test('suggestions handle plurals, swapped arguments and the verbs of kubectl, docker and git', () =>
-  expectMeant([
+  expectSuggestions([
     ['topics', 'topic list'],
     ['list topics', 'topic list'],
     ['ls', 'topic list'],
@@ -38,7 +38,7 @@ test('suggestions handle plurals, swapped arguments and the verbs of kubectl, do
   ]));
 
 test('suggestions correct typos', () =>
-  expectMeant([
+  expectSuggestions([
     ['topc list', 'topic list'],
     ['topic crate orders', 'topic create orders'],
     ['cosume orders', 'consume orders'],
@@ -46,7 +46,7 @@ test('suggestions correct typos', () =>
   ]));
 
 test('Kafka tool invocations are translated, keeping the supported options', () =>
-  expectMeant([
+  expectSuggestions([
     ['kafka-topics.sh --list --bootstrap-server h:1', 'topic list --bootstrap-server h:1'],
     ['topics --create --topic orders --partitions 3 --zookeeper h:1', 'topic create --topic orders --partitions 3'],
     ['kafka-consumer-groups --describe --group billing', 'group describe --group billing'],
@@ -65,8 +65,8 @@ test('Kafka tool invocations are translated, keeping the supported options', () 
   ]));
 
 test('unrelated input gets no suggestion, and secrets are masked in suggestions', async () => {
-  assert.equal(await commandMeant(['frobnicate']), undefined);
-  assert.equal(await commandMeant([]), undefined);
+  assert.equal(await suggestCommand(['frobnicate']), undefined);
+  assert.equal(await suggestCommand([]), undefined);
   const secret = ['topics', '-X', 'sasl.jaas.config=Login required password="x";', '-X', 'ssl.key.password=x'];
-  assert.equal(await commandMeant(secret), "topic list -X 'sasl.jaas.config=…' -X 'ssl.key.password=…'");
+  assert.equal(await suggestCommand(secret), "topic list -X 'sasl.jaas.config=…' -X 'ssl.key.password=…'");
 });

@@ -29,9 +29,9 @@ function isCachedIn(directory: string, flags: readonly string[] = []): boolean {
 const { exports, isCached } = loadBundle();
 process.stdout.write(typeof exports.main + isCached);`;
   const args = [...flags, '--input-type=module', '--eval', code];
-  const said = execFileSync(process.execPath, args, { encoding: 'utf8' });
-  assert.ok(said.startsWith('function'), 'it runs, with or without a cache');
-  return said === 'functiontrue';
+  const output = execFileSync(process.execPath, args, { encoding: 'utf8' });
+  assert.ok(output.startsWith('function'), 'it runs, with or without a cache');
+  return output === 'functiontrue';
 }
 
 test('the bytecode cache is used when it matches, and ignored otherwise', (context) => {
@@ -60,8 +60,8 @@ test('the bytecode cache is used when it matches, and ignored otherwise', (conte
 
 for (const args of [['version'], ['--help'], ['server', 'start', '--help'], ['server', 'print-config', '-o', 'json']]) {
   test(`jackdaw ${args.join(' ')} prints the same output from the bundle and from the modules`, () => {
-    const said = outputOf('jackdaw.js', args);
-    assert.ok(said.length > 0);
-    assert.equal(said, outputOf('modules.js', args).replaceAll('modules.js', 'jackdaw.js'));
+    const output = outputOf('jackdaw.js', args);
+    assert.ok(output.length > 0);
+    assert.equal(output, outputOf('modules.js', args).replaceAll('modules.js', 'jackdaw.js'));
   });
 }

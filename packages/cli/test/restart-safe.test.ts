@@ -17,8 +17,8 @@ before(async () => {
 
 after(() => cluster.stop());
 
-function run(words: string): Promise<Finished> {
-  return jackdaw([...words.split(' '), '-b', cluster.bootstrapServers]);
+function run(command: string): Promise<Finished> {
+  return jackdaw([...command.split(' '), '-b', cluster.bootstrapServers]);
 }
 
 async function settled(id: number): Promise<{ status: number; reasons: readonly string[]; warnings: readonly string[] }> {

@@ -46,16 +46,16 @@ function freePort(): Promise<number> {
   });
 }
 
-function run(words: string, input?: string): Promise<Finished> {
-  const args = [...words.replaceAll('DIR', directory).split(' '), '-b', cluster.bootstrapServers];
+function run(command: string, input?: string): Promise<Finished> {
+  const args = [...command.replaceAll('DIR', directory).split(' '), '-b', cluster.bootstrapServers];
   return jackdaw(args, input === undefined ? {} : { input });
 }
 
 async function expectOutputs(steps: readonly (readonly [words: string, code: number, output: RegExp])[]): Promise<void> {
-  for (const [words, code, output] of steps) {
-    const { stdout, stderr, code: given } = await run(words);
-    assert.match(stdout + stderr, output, words);
-    assert.equal(given, code, words);
+  for (const [command, code, output] of steps) {
+    const { stdout, stderr, code: given } = await run(command);
+    assert.match(stdout + stderr, output, command);
+    assert.equal(given, code, command);
   }
 }
 

@@ -15,7 +15,7 @@ import { jackdaw } from './jackdaw-process.ts';
 
 const bin = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
 
-interface Place {
+interface TestEndpoints {
   readonly directory: string;
   readonly clients: number;
   readonly brokers: number;
@@ -23,7 +23,7 @@ interface Place {
 }
 
 /** Starts one broker with the generated config, overriding only its ports and data directory. */
-async function startCluster(context: TestContext): Promise<Place> {
+async function startCluster(context: TestContext): Promise<TestEndpoints> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-visitors-'));
   const [clients = 0, brokers = 0, admin = 0] = await freePorts(3);
   const written = await jackdaw(['security', 'init', '--host', 'localhost', '--dir', join(directory, 'security')]);
@@ -71,7 +71,7 @@ interface Visitor {
 
 /** Runs a command as the visitor and returns a short summary of its output, or its error code. */
 async function atClientPort(
-  { clients }: Place,
+  { clients }: TestEndpoints,
   { config }: Visitor,
   { words, input = '' }: { readonly words: string; readonly input?: string },
 ): Promise<string> {
@@ -89,7 +89,7 @@ async function atClientPort(
 }
 
 /** Calls the controller like a broker would, with the visitor's certificate if any, and returns the response message. */
-function atBrokerPort({ directory, brokers }: Place, { certificate }: Visitor): Promise<string> {
+function atBrokerPort({ directory, brokers }: TestEndpoints, { certificate }: Visitor): Promise<string> {
   const ca = readFileSync(join(directory, 'security', 'ca.pem'), 'utf8');
   const own = certificate === null ? {} : { key: certificate, cert: certificate };
   return new Promise((resolve) => {
@@ -122,7 +122,7 @@ const pages = ['overview', 'brokers', 'topics', 'groups', 'users', 'acls', 'time
  * Logs in to the console and fetches the metrics and each page. Returns each status and whether the response mentions the
  * topic.
  */
-async function atConsole({ admin }: Place, { name, password }: Visitor): Promise<string[]> {
+async function atConsole({ admin }: TestEndpoints, { name, password }: Visitor): Promise<string[]> {
   const api = `http://127.0.0.1:${admin}/api/v1`;
   const headers = { 'content-type': 'application/json', 'x-jackdaw-console': '1' };
   const body = JSON.stringify({ user: name, password });
@@ -130,16 +130,18 @@ async function atConsole({ admin }: Place, { name, password }: Visitor): Promise
   const cookie = login.headers.get('set-cookie')?.split(';')[0] ?? '';
   const seen = [`login: ${login.status}`];
   for (const page of ['../../metrics', ...pages]) {
-    const answer = await fetch(`${api}/${page}`, { headers: { ...headers, cookie } });
-    const text = await answer.text();
-    seen.push(`${page.replace('../../', '')}: ${answer.status}${answer.ok && text.includes('"orders"') ? ' with orders' : ''}`);
+    const response = await fetch(`${api}/${page}`, { headers: { ...headers, cookie } });
+    const text = await response.text();
+    seen.push(
+      `${page.replace('../../', '')}: ${response.status}${response.ok && text.includes('"orders"') ? ' with orders' : ''}`,
+    );
   }
   return seen;
 }
 
-async function lookAround(place: Place, visitor: Visitor): Promise<string[]> {
+async function probeAccess(endpoints: TestEndpoints, visitor: Visitor): Promise<string[]> {
   const say = async (words: string, input = ''): Promise<string> =>
-    `clients  ${words}: ${await atClientPort(place, visitor, { words, input })}`;
+    `clients  ${words}: ${await atClientPort(endpoints, visitor, { words, input })}`;
   return [
     await say('topic list'),
     await say('topic create own'),
@@ -149,18 +151,18 @@ async function lookAround(place: Place, visitor: Visitor): Promise<string[]> {
     await say('user password admin --password-file -', visitor.password),
     await say('acl allow alice all --cluster'),
     await say('topic config set orders retention.ms=1000'),
-    `brokers  ${await atBrokerPort(place, visitor)}`,
-    ...(await atConsole(place, visitor)).map((line) => `console  ${line}`),
+    `brokers  ${await atBrokerPort(endpoints, visitor)}`,
+    ...(await atConsole(endpoints, visitor)).map((line) => `console  ${line}`),
   ];
 }
 
 test('unauthenticated clients are rejected, a new user has no access, and the admin has full access', async (context) => {
-  const place = await startCluster(context);
-  const security = join(place.directory, 'security');
+  const endpoints = await startCluster(context);
+  const security = join(endpoints.directory, 'security');
   const client = join(security, 'client.properties');
   const ofAdmin = readFileSync(client, 'utf8');
   const loginOf = (name: string, password: string): string => {
-    const file = join(place.directory, `${name}.properties`);
+    const file = join(endpoints.directory, `${name}.properties`);
     writeFileSync(file, ofAdmin.replace(/username=.*;/, `username="${name}" password="${password}";`));
     return file;
   };
@@ -170,8 +172,8 @@ test('unauthenticated clients are rejected, a new user has no access, and the ad
     password: /password="(.*?)"/.exec(ofAdmin)?.[1] ?? '',
     certificate: null,
   };
-  assert.equal(await atClientPort(place, admin, { words: 'topic create orders' }), 'orders');
-  assert.equal(await atClientPort(place, admin, { words: 'user create alice --password-file -', input: 'hers' }), 'alice');
+  assert.equal(await atClientPort(endpoints, admin, { words: 'topic create orders' }), 'orders');
+  assert.equal(await atClientPort(endpoints, admin, { words: 'user create alice --password-file -', input: 'hers' }), 'alice');
   assert.equal((await jackdaw(['security', 'issue', 'alice', '--dir', security])).code, 0);
   assert.ok(existsSync(join(security, 'alice.pem')));
   const alice = {
@@ -180,17 +182,17 @@ test('unauthenticated clients are rejected, a new user has no access, and the ad
   };
   const stranger = { name: 'stranger', password: 'guess', config: loginOf('stranger', 'guess'), certificate: null };
   for (const [visitor, expected] of [
-    [stranger, ofStranger],
-    [alice, ofNewUser],
-    [admin, ofAdministrator],
+    [stranger, expectedForUnauthenticated],
+    [alice, expectedForNewUser],
+    [admin, expectedForAdministrator],
   ] as const) {
-    const seen = await lookAround(place, visitor);
+    const seen = await probeAccess(endpoints, visitor);
     for (const line of seen) context.diagnostic(`${visitor.name}  ${line}`);
     assert.deepEqual(seen, expected, visitor.name);
   }
 });
 
-const ofStranger: readonly string[] = [
+const expectedForUnauthenticated: readonly string[] = [
   'clients  topic list: SASL_AUTHENTICATION_FAILED',
   'clients  topic create own: SASL_AUTHENTICATION_FAILED',
   'clients  produce orders: SASL_AUTHENTICATION_FAILED',
@@ -212,7 +214,7 @@ const ofStranger: readonly string[] = [
   'console  topics/orders/messages: 401',
 ];
 
-const ofNewUser: readonly string[] = [
+const expectedForNewUser: readonly string[] = [
   'clients  topic list: done',
   'clients  topic create own: TOPIC_AUTHORIZATION_FAILED',
   'clients  produce orders: TOPIC_AUTHORIZATION_FAILED',
@@ -234,7 +236,7 @@ const ofNewUser: readonly string[] = [
   'console  topics/orders/messages: 404',
 ];
 
-const ofAdministrator: readonly string[] = [
+const expectedForAdministrator: readonly string[] = [
   'clients  topic list: orders',
   'clients  topic create own: own',
   'clients  produce orders: done',

@@ -7,11 +7,11 @@ import { printRecords } from '../src/consume/print-records.ts';
 import { Output } from '../src/output/output.ts';
 
 /** Returns the first message printed, or an empty string if there is none within two polls after it is due. */
-async function saidOn({ isTTY }: { readonly isTTY: boolean }): Promise<string> {
+async function outputOn({ isTTY }: { readonly isTTY: boolean }): Promise<string> {
   const stop = new AbortController();
-  let said = '';
+  let output = '';
   const write = (text: string | Uint8Array): void => {
-    said += String(text);
+    output += String(text);
     stop.abort();
   };
   const out = new Output({
@@ -33,11 +33,11 @@ async function saidOn({ isTTY }: { readonly isTTY: boolean }): Promise<string> {
     limits,
     whenWaiting,
   });
-  return said;
+  return output;
 }
 
 test('the waiting message is printed only on a terminal', async () => {
-  const [onTerminal, inScript] = await Promise.all([saidOn({ isTTY: true }), saidOn({ isTTY: false })]);
+  const [onTerminal, inScript] = await Promise.all([outputOn({ isTTY: true }), outputOn({ isTTY: false })]);
   assert.equal(onTerminal, 'waiting for new records; use --from-beginning to include existing ones\n');
   assert.equal(inScript, '');
 });

@@ -64,11 +64,11 @@ async function readAll(
 }
 
 /** Polls until the result satisfies `fits`. After ten seconds, returns the last result. */
-async function eventually<T>(ask: () => Promise<T>, fits: (answer: T) => boolean): Promise<T> {
+async function eventually<T>(ask: () => Promise<T>, fits: (result: T) => boolean): Promise<T> {
   const deadlineMs = performance.now() + 10_000;
   for (;;) {
-    const answer = await ask();
-    if (fits(answer) || performance.now() > deadlineMs) return answer;
+    const result = await ask();
+    if (fits(result) || performance.now() > deadlineMs) return result;
   }
 }
 

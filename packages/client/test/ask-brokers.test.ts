@@ -30,7 +30,7 @@ async function startMute(context: TestContext): Promise<string> {
 
 test("healthy brokers' responses are returned, and brokers that hang or are down are reported", async (context) => {
   const brokers: FakeBroker[] = [];
-  const answer =
+  const handler =
     (number: number) =>
     (request: FakeRequest): boolean => {
       const { header, respond } = request;
@@ -40,16 +40,16 @@ test("healthy brokers' responses are returned, and brokers that hang or are down
       else if (header.apiKey === ApiKey.DescribeLogDirs && number !== 2) respond({ errorCode: 0, results: [] });
       return header.apiKey === ApiKey.Metadata || header.apiKey === ApiKey.DescribeLogDirs;
     };
-  for (const number of [1, 2, 3]) brokers.push(await startFakeBroker(answer(number)));
+  for (const number of [1, 2, 3]) brokers.push(await startFakeBroker(handler(number)));
   context.after(() => Promise.all(brokers.map((broker) => broker.close())));
   const cluster = await Cluster.connect({ bootstrapServers: brokers[0]?.address ?? '', ...options });
   context.after(() => cluster.close());
   await brokers[2]?.close();
-  const questions = storageFanOut(cluster);
+  const fanOut = storageFanOut(cluster);
   for (let round = 0; round < 2; round++) {
     const silent: number[] = [];
-    const answers = await questions.ask([1, 2, 3, 4], (id) => silent.push(id));
-    assert.deepEqual([[...answers.keys()], silent], [[1], [2, 3, 4]]);
+    const responses = await fanOut.ask([1, 2, 3, 4], (id) => silent.push(id));
+    assert.deepEqual([[...responses.keys()], silent], [[1], [2, 3, 4]]);
   }
   const asked = brokers[1]?.seen.filter((apiKey) => apiKey === ApiKey.DescribeLogDirs);
   assert.equal(asked?.length, 1, 'abort a hanging transaction is asked no second time');

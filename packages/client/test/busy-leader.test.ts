@@ -42,18 +42,18 @@ async function start(context: TestContext, options: ProducerOptions) {
   context.after(() => Promise.all([cluster.close(), broker.close()]));
   await cluster.fetchMetadata(['t']);
   const producer = new Producer(cluster, { acks: 1, maxInFlight: 1, ...options });
-  let answer = (): void => undefined;
+  let respond = (): void => undefined;
   return {
     send: (partition?: number) =>
       producer.send({ topic: 't', value: 'v'.repeat(100), ...(partition === undefined ? {} : { partition }) }),
-    finish: () => (answer(), producer.close()),
+    finish: () => (respond(), producer.close()),
     next: async (): Promise<string> => {
-      answer();
+      respond();
       while (held.length === 0) await new Promise(setImmediate);
       const request = held.shift() as FakeRequest;
       const parts = (request.body() as ProduceRequest).topicData[0]?.partitionData ?? [];
       const partitionResponses = parts.map(({ index }) => ({ index, errorCode: 0, baseOffset: 0, recordErrors: [] }));
-      answer = () => request.respond({ responses: [{ name: 't', partitionResponses }] });
+      respond = () => request.respond({ responses: [{ name: 't', partitionResponses }] });
       return parts
         .map(({ index, records }) => `${readBatchHeader(records as Uint8Array, 0).recordsCount} for ${index}`)
         .join(', ');

@@ -51,13 +51,13 @@ test('F10: an unresponsive broker is tried last until it responds again', async 
     controllerId: 1,
     topics: [],
   });
-  const answer = ({ header, respond }: FakeRequest): boolean => {
+  const handler = ({ header, respond }: FakeRequest): boolean => {
     if (header.apiKey === ApiKey.Metadata) respond(both());
     return header.apiKey === ApiKey.Metadata;
   };
   // While paused, the broker accepts connections and requests but never responds, like a stopped process.
-  const paused = await startFakeBroker((request) => isPaused || answer(request));
-  const other = await startFakeBroker(answer);
+  const paused = await startFakeBroker((request) => isPaused || handler(request));
+  const other = await startFakeBroker(handler);
   const cluster = await Cluster.connect({ bootstrapServers: [paused.address, other.address], ...quick, requestTimeoutMs: 100 });
   await cluster.fetchMetadata([]);
   isPaused = true;
@@ -76,28 +76,32 @@ test('A26: metadata requests rotate among brokers, so that a client does not sta
     controllerId: 1,
     topics: [],
   });
-  const answer = ({ header, respond }: FakeRequest): boolean => {
+  const handler = ({ header, respond }: FakeRequest): boolean => {
     if (header.apiKey === ApiKey.Metadata) respond(all());
     return header.apiKey === ApiKey.Metadata;
   };
-  const brokers = [await startFakeBroker(answer), await startFakeBroker(answer), await startFakeBroker(answer)];
+  const brokers = [await startFakeBroker(handler), await startFakeBroker(handler), await startFakeBroker(handler)];
   const cluster = await Cluster.connect({ bootstrapServers: brokers[0]?.address ?? '', ...quick });
   for (let i = 0; i < 5; i++) await cluster.fetchMetadata([]);
-  const questions = brokers.map(({ seen }) => seen.filter((apiKey) => apiKey === ApiKey.Metadata).length);
-  assert.deepEqual(questions, [2, 2, 2]);
+  const requestCounts = brokers.map(({ seen }) => seen.filter((apiKey) => apiKey === ApiKey.Metadata).length);
+  assert.deepEqual(requestCounts, [2, 2, 2]);
   await cluster.close();
   await Promise.all(brokers.map((broker) => broker.close()));
 });
 
 test('A26: metadata with a stale leader epoch is ignored, unless the topic ID has changed', async () => {
-  const told = [
+  const responses = [
     { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', leaderId: 2, leaderEpoch: 7 },
     { topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', leaderId: 1, leaderEpoch: 6 },
     { topicId: 'AAAAAAAAAAAAAAAAAAAAAg', leaderId: 1, leaderEpoch: 0 },
   ];
   const broker = await startFakeBroker(({ header, respond }) => {
     if (header.apiKey !== ApiKey.Metadata) return false;
-    const { topicId = '', leaderId, leaderEpoch } = told[broker.seen.filter((key) => key === ApiKey.Metadata).length - 2] ?? {};
+    const {
+      topicId = '',
+      leaderId,
+      leaderEpoch,
+    } = responses[broker.seen.filter((key) => key === ApiKey.Metadata).length - 2] ?? {};
     const partition = { partitionIndex: 0, leaderId, leaderEpoch, replicaNodes: [1, 2], isrNodes: [1, 2], offlineReplicas: [] };
     const topics = topicId === '' ? [] : [{ name: 't', topicId, errorCode: 0, partitions: [partition] }];
     const brokers = [1, 2].map((nodeId) => ({ nodeId, host: '127.0.0.1', port: broker.port }));
@@ -106,7 +110,7 @@ test('A26: metadata with a stale leader epoch is ignored, unless the topic ID ha
   });
   const cluster = await Cluster.connect({ bootstrapServers: broker.address, ...quick });
   const leaders: number[] = [];
-  for (let i = 0; i < told.length; i++) {
+  for (let i = 0; i < responses.length; i++) {
     cluster.forgetTopic('t');
     leaders.push(await cluster.leaderOf('t', 0));
   }

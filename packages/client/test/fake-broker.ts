@@ -43,7 +43,7 @@ export async function startFakeBroker(onRequest: (request: FakeRequest) => boole
       for (const frame of frames.push(chunk)) {
         const request = toRequest(frame, socket);
         seen.push(request.header.apiKey);
-        if (!onRequest(request)) answerKnown(request, portOf());
+        if (!onRequest(request)) respondByDefault(request, portOf());
       }
     });
   });
@@ -76,7 +76,7 @@ function toRequest(frame: Buffer, socket: Socket): FakeRequest {
   return { header, socket, body, respond };
 }
 
-function answerKnown({ header, respond }: FakeRequest, port: number): void {
+function respondByDefault({ header, respond }: FakeRequest, port: number): void {
   if (header.apiKey === ApiKey.ApiVersions) respond({ errorCode: 0, apiKeys: offered, throttleTimeMs: 0 });
   if (header.apiKey === ApiKey.Metadata) {
     respond({ brokers: [{ nodeId: 1, host: '127.0.0.1', port }], clusterId: 'fake', controllerId: 1, topics: [] });

@@ -33,7 +33,7 @@ class NewLeader {
     this.isLeading = false;
   }
 
-  readonly answer = (request: FakeRequest): boolean => {
+  readonly handle = (request: FakeRequest): boolean => {
     const { apiKey } = request.header;
     if (apiKey === ApiKey.ApiVersions) request.respond({ errorCode: 0, apiKeys: offered, throttleTimeMs: 0 });
     else if (apiKey === ApiKey.InitProducerId) request.respond({ errorCode: 0, producerId: 7, producerEpoch: 0 });
@@ -70,7 +70,7 @@ class NewLeader {
 
 test('a rejected first batch is retried before the next one is sent, also after the topic is recreated', async (context) => {
   const leader = new NewLeader();
-  const broker = await startFakeBroker(leader.answer);
+  const broker = await startFakeBroker(leader.handle);
   leader.port = broker.port;
   const cluster = await Cluster.connect({ bootstrapServers: broker.address, retryBackoffMs: 1 });
   context.after(() => Promise.all([cluster.close(), broker.close()]));
@@ -90,7 +90,7 @@ test('records that wait for an earlier batch are batched together', async (conte
   leader.isLeading = true;
   const held: FakeRequest[] = [];
   const isHeld = ({ header }: FakeRequest): boolean => header.apiKey === ApiKey.Produce && leader.accepted.length === 0;
-  const broker = await startFakeBroker((request) => (isHeld(request) ? held.push(request) > 0 : leader.answer(request)));
+  const broker = await startFakeBroker((request) => (isHeld(request) ? held.push(request) > 0 : leader.handle(request)));
   leader.port = broker.port;
   const cluster = await Cluster.connect({ bootstrapServers: broker.address });
   context.after(() => Promise.all([cluster.close(), broker.close()]));
@@ -101,7 +101,7 @@ test('records that wait for an earlier batch are batched together', async (conte
     sent.push(producer.send({ topic: 't', partition: 0, value: 'later' }));
     await new Promise(setImmediate);
   }
-  leader.answer(held[0] as FakeRequest);
+  leader.handle(held[0] as FakeRequest);
   await Promise.all(sent);
   assert.deepEqual(leader.accepted, [0, 1, 2]);
   await producer.close();
@@ -109,7 +109,7 @@ test('records that wait for an earlier batch are batched together', async (conte
 
 test('polling a consumer of a closed cluster fails instead of spinning', async () => {
   const leader = new NewLeader();
-  const broker = await startFakeBroker(leader.answer);
+  const broker = await startFakeBroker(leader.handle);
   leader.port = broker.port;
   const cluster = await Cluster.connect({ bootstrapServers: broker.address });
   const consumer = new Consumer(cluster);

@@ -13,7 +13,7 @@ import { systemClientPlatform } from '../src/system-client-platform.ts';
 import { startFakeBroker, type FakeRequest } from './fake-broker.ts';
 
 const { scheduler } = systemClientPlatform;
-const hasty = {
+const fastPlatform = {
   ...systemClientPlatform,
   scheduler: {
     ...scheduler,
@@ -21,27 +21,27 @@ const hasty = {
   },
 };
 
-interface Led {
+interface FakeState {
   /** The leader of partition t-0 that both brokers report. */
   leader: { id: number; epoch: number };
-  questions: number;
+  metadataRequests: number;
   /** The request that broker 1 has received but not responded to. */
   waiting: FakeRequest | undefined;
   /** While set, Metadata responses are queued here instead of being sent. */
-  answerLater: (() => void)[] | undefined;
+  deferredResponses: (() => void)[] | undefined;
 }
 
-async function startTwo(context: TestContext): Promise<{ cluster: Cluster; led: Led }> {
-  const led: Led = { leader: { id: 1, epoch: 5 }, questions: 0, waiting: undefined, answerLater: undefined };
-  const answer = (request: FakeRequest): boolean => {
+async function startTwo(context: TestContext): Promise<{ cluster: Cluster; led: FakeState }> {
+  const led: FakeState = { leader: { id: 1, epoch: 5 }, metadataRequests: 0, waiting: undefined, deferredResponses: undefined };
+  const handler = (request: FakeRequest): boolean => {
     if (request.header.apiKey === ApiKey.FindCoordinator) led.waiting = request;
     if (request.header.apiKey !== ApiKey.Metadata) return request.header.apiKey === ApiKey.FindCoordinator;
-    led.questions++;
-    if (led.answerLater === undefined) answerQuestion(request);
-    else led.answerLater.push(() => answerQuestion(request));
+    led.metadataRequests++;
+    if (led.deferredResponses === undefined) respondWithMetadata(request);
+    else led.deferredResponses.push(() => respondWithMetadata(request));
     return true;
   };
-  const answerQuestion = (request: FakeRequest): void => {
+  const respondWithMetadata = (request: FakeRequest): void => {
     const of = { partitionIndex: 0, leaderId: led.leader.id, leaderEpoch: led.leader.epoch };
     const partition = { ...of, replicaNodes: [1, 2], isrNodes: [1, 2], offlineReplicas: [] };
     request.respond({
@@ -51,9 +51,9 @@ async function startTwo(context: TestContext): Promise<{ cluster: Cluster; led: 
       topics: [{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAAAQ', errorCode: 0, partitions: [partition] }],
     });
   };
-  const first = await startFakeBroker(answer);
-  const second = await startFakeBroker(answer);
-  const cluster = await Cluster.connect({ bootstrapServers: [first.address, second.address], platform: hasty });
+  const first = await startFakeBroker(handler);
+  const second = await startFakeBroker(handler);
+  const cluster = await Cluster.connect({ bootstrapServers: [first.address, second.address], platform: fastPlatform });
   await cluster.topic('t');
   context.after(() => Promise.all([cluster.close(), first.close(), second.close()]));
   return { cluster, led };
@@ -66,9 +66,9 @@ function askFirst(cluster: Cluster): Promise<unknown> {
   return cluster.callLeader(1, apis.findCoordinator, draft, { lane: 'test', watch: { topics: ['t'], hasMoved } });
 }
 
-async function untilAskedTwice(led: Led): Promise<void> {
-  const before = led.questions;
-  while (led.questions < before + 2) await new Promise((resolve) => setImmediate(resolve));
+async function untilAskedTwice(led: FakeState): Promise<void> {
+  const before = led.metadataRequests;
+  while (led.metadataRequests < before + 2) await new Promise((resolve) => setImmediate(resolve));
 }
 
 test('F10: a request to an unresponsive broker fails before its timeout once the leader has changed', async (context) => {
@@ -93,13 +93,13 @@ test('the connection stays open if the response arrives during the metadata refr
   const { cluster, led } = await startTwo(context);
   const connection = await cluster.connectionTo(1, 'test');
   const call = askFirst(cluster);
-  const questions: (() => void)[] = (led.answerLater = []);
+  const questions: (() => void)[] = (led.deferredResponses = []);
   while (questions.length === 0) await new Promise((resolve) => setImmediate(resolve));
   led.leader = { id: 2, epoch: 6 };
   led.waiting?.respond({ coordinators: [{ key: 'g', nodeId: 1, host: 'h', port: 1, errorCode: 0, errorMessage: null }] });
   await call;
-  led.answerLater = undefined;
-  for (const answer of questions) answer();
+  led.deferredResponses = undefined;
+  for (const handler of questions) handler();
   while (cluster.cachedTopic('t')?.partitions[0]?.leaderId !== 2) await new Promise((resolve) => setImmediate(resolve));
   await new Promise((resolve) => setImmediate(resolve));
   assert.equal(connection.isClosed, false);

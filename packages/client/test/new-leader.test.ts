@@ -32,13 +32,13 @@ async function startTwo(
   context: TestContext,
   answer: (nodeId: number, request: FakeRequest, leader: Named) => void,
 ): Promise<Cluster> {
-  let questions = 0;
+  let metadataRequests = 0;
   const start = (nodeId: number) =>
     startFakeBroker((request) => {
       const { apiKey } = request.header;
       if (apiKey === ApiKey.ApiVersions) request.respond({ errorCode: 0, apiKeys: offered, throttleTimeMs: 0 });
       else if (apiKey !== ApiKey.Metadata) answer(nodeId, request, { nodeEndpoints: endpoints().slice(1) });
-      else if (questions++ < 2) request.respond(metadata());
+      else if (metadataRequests++ < 2) request.respond(metadata());
       return true;
     });
   const brokers = [await start(1), await start(2)];

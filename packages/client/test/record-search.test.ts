@@ -45,20 +45,20 @@ test('the prefilter reports every matching record for arbitrary characters', () 
     maxLength: 12,
   });
   const json = fc.record({ a: letters }).map((value) => JSON.stringify(value));
-  const wanted = fc.oneof(
+  const queries = fc.oneof(
     letters.map((contains) => ({ contains, where: '' })),
     letters.map((text) => ({ contains: '', where: `a=${text}` })),
   );
   fc.assert(
-    fc.property(fc.array(fc.oneof(letters, json), { minLength: 1, maxLength: 20 }), wanted, (values, terms) => {
+    fc.property(fc.array(fc.oneof(letters, json), { minLength: 1, maxLength: 20 }), queries, (values, terms) => {
       const search = recordSearch(terms);
       if (search === null) return;
       const parts = values.map((value) => Buffer.from(value));
-      const findPlace = search.candidatesIn(Buffer.concat(parts));
+      const findPosition = search.candidatesIn(Buffer.concat(parts));
       let start = 0;
       for (const [i, part] of parts.entries()) {
-        const place = findPlace?.(start) ?? start;
-        const isNamed = place >= start && place < start + part.length;
+        const position = findPosition?.(start) ?? start;
+        const isNamed = position >= start && position < start + part.length;
         if (search.matches(record(values[i] ?? ''))) assert.ok(isNamed, JSON.stringify({ terms, values, i }));
         start += part.length;
       }
@@ -69,14 +69,14 @@ test('the prefilter reports every matching record for arbitrary characters', () 
 
 test('matches are found beyond the first chunk and across chunk boundaries', () => {
   const bytes = Buffer.alloc(1_000_000, 'x');
-  const places = [3, 262_140, 262_150, 999_990];
-  for (const place of places) bytes.write('Needle', place);
-  const findPlace = recordSearch({ contains: 'needle', where: '' })?.candidatesIn(bytes);
+  const positions = [3, 262_140, 262_150, 999_990];
+  for (const position of positions) bytes.write('Needle', position);
+  const findPosition = recordSearch({ contains: 'needle', where: '' })?.candidatesIn(bytes);
   let from = 0;
-  for (const place of places) {
-    assert.equal(findPlace?.(from), place);
-    from = place + 1;
+  for (const position of positions) {
+    assert.equal(findPosition?.(from), position);
+    from = position + 1;
   }
-  assert.equal(findPlace?.(from), -1);
-  assert.equal(findPlace?.(0), 3, 'it goes back, too');
+  assert.equal(findPosition?.(from), -1);
+  assert.equal(findPosition?.(0), 3, 'it goes back, too');
 });

@@ -19,7 +19,7 @@ export interface Write {
   /** Called when the records are committed, to apply them to the state. */
   readonly onCommitted: () => void;
   /** Called when the append has failed for good, to discard its pending state. */
-  readonly onRefused: () => void;
+  readonly onFailed: () => void;
   /** Called exactly once with 0, the append's error or REQUEST_TIMED_OUT. Unless it timed out, it follows the callbacks above. */
   readonly onDone: (errorCode: number) => void;
 }
@@ -29,7 +29,7 @@ interface Pending {
   readonly timeout: Deadline;
   /** The append's error code, or null while it is in flight. */
   result: number | null;
-  isAnswered: boolean;
+  isCompleted: boolean;
   /** A barrier appends nothing and takes the result of the preceding append. */
   isBarrier: boolean;
 }
@@ -55,7 +55,7 @@ export class AppendQueue {
   }
 
   /** Whether a failed append is still queued behind appends that have no result yet. */
-  get hasRefusals(): boolean {
+  get hasFailedAppends(): boolean {
     return this.#pending.some(({ result }) => result !== null && result !== ErrorCode.NONE);
   }
 
@@ -78,7 +78,7 @@ export class AppendQueue {
       return;
     }
     sometimes('groups: answer waits for open appends');
-    this.#enqueue({ records: [], onCommitted: nothing, onRefused: nothing, onDone: callback }).isBarrier = true;
+    this.#enqueue({ records: [], onCommitted: nothing, onFailed: nothing, onDone: callback }).isBarrier = true;
   }
 
   /** Fails all pending appends with this error and ignores later results. Called when the coordinator resigns. */
@@ -87,15 +87,15 @@ export class AppendQueue {
     const pending = this.#pending;
     if (pending.length > 0) sometimes('groups: coordinator resigned with appends open');
     this.#pending = [];
-    for (const each of pending) this.#answer(each, errorCode);
+    for (const each of pending) this.#complete(each, errorCode);
   }
 
   #enqueue(write: Write): Pending {
     const timeout = this.#deadlines.create(() => {
       sometimes('groups: append answered by its timeout');
-      this.#answer(pending, ErrorCode.REQUEST_TIMED_OUT);
+      this.#complete(pending, ErrorCode.REQUEST_TIMED_OUT);
     });
-    const pending: Pending = { write, timeout, result: null, isAnswered: false, isBarrier: false };
+    const pending: Pending = { write, timeout, result: null, isCompleted: false, isBarrier: false };
     timeout.arm(this.#timeoutMs);
     this.#pending.push(pending);
     return pending;
@@ -115,8 +115,8 @@ export class AppendQueue {
         if (result === null) break;
         done++;
         if (result === ErrorCode.NONE) first.write.onCommitted();
-        else first.write.onRefused();
-        this.#answer(first, result);
+        else first.write.onFailed();
+        this.#complete(first, result);
       }
     } finally {
       // Remove the processed entries even if a callback throws, so that later appends still take effect.
@@ -125,9 +125,9 @@ export class AppendQueue {
     }
   }
 
-  #answer(pending: Pending, errorCode: number): void {
-    if (pending.isAnswered) return;
-    pending.isAnswered = true;
+  #complete(pending: Pending, errorCode: number): void {
+    if (pending.isCompleted) return;
+    pending.isCompleted = true;
     pending.timeout.cancel();
     pending.write.onDone(errorCode);
   }

@@ -14,7 +14,7 @@ import { leaveGroup } from './classic/leave-group.ts';
 import { syncGroup } from './classic/sync-group.ts';
 import type { Partitions } from './consumer/assignor.ts';
 import { consumerGroupError, describeConsumerGroup } from './consumer/describe.ts';
-import { heartbeatError, refusal } from './consumer/heartbeat-request.ts';
+import { heartbeatError, groupError } from './consumer/heartbeat-request.ts';
 import { consumerGroupHeartbeat } from './consumer/heartbeat.ts';
 import { continueMatching } from './consumer/patterns.ts';
 import { TopicHashes } from './consumer/subscriptions.ts';
@@ -31,11 +31,11 @@ import { endOffsetsOfTransaction, transactionalCommit } from './offsets/transact
 import { TransactionalOffsets } from './offsets/transactional-offsets.ts';
 import { describeShareGroup, shareGroupError } from './share/describe.ts';
 import { shareGroupHeartbeat, shareHeartbeatError } from './share/heartbeat.ts';
-import { forgetSharedTopics } from './share/kept-partitions.ts';
+import { removeDeletedShareTopics } from './share/state-partitions.ts';
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
-  endShareGroups,
+  deleteShareGroupState,
   shareOffsetsError,
   sharePartitionsOf,
 } from './share/offsets.ts';
@@ -123,7 +123,7 @@ export class GroupShard implements GroupShardApi {
   ): void {
     const error = this.#enter(context);
     if (error === ErrorCode.NONE) consumerGroupHeartbeat(this.#state, { request, context, reply });
-    else reply(heartbeatError(refusal(error, '')));
+    else reply(heartbeatError(groupError(error, '')));
   }
 
   shareGroupHeartbeat(
@@ -133,7 +133,7 @@ export class GroupShard implements GroupShardApi {
   ): void {
     const error = this.#enter(context);
     if (error === ErrorCode.NONE) shareGroupHeartbeat(this.#state, { request, context, reply });
-    else reply(shareHeartbeatError(refusal(error, '')));
+    else reply(shareHeartbeatError(groupError(error, '')));
   }
 
   alterShareGroupOffsets(
@@ -143,7 +143,7 @@ export class GroupShard implements GroupShardApi {
   ): void {
     const error = this.#enter(context);
     if (error === ErrorCode.NONE) alterShareGroupOffsets(this.#state, { request, context, reply });
-    else reply(shareOffsetsError(refusal(error, '')));
+    else reply(shareOffsetsError(groupError(error, '')));
   }
 
   deleteShareGroupOffsets(
@@ -153,7 +153,7 @@ export class GroupShard implements GroupShardApi {
   ): void {
     const error = this.#enter(context);
     if (error === ErrorCode.NONE) deleteShareGroupOffsets(this.#state, { request, context, reply });
-    else reply(shareOffsetsError(refusal(error, '')));
+    else reply(shareOffsetsError(groupError(error, '')));
   }
 
   offsetCommit(
@@ -210,14 +210,14 @@ export class GroupShard implements GroupShardApi {
   describeConsumerGroups(groupIds: readonly string[], context: RequestContext): messages.DescribedConsumerGroup[] {
     const error = this.#enter(context);
     return groupIds.map((groupId) =>
-      error === ErrorCode.NONE ? describeConsumerGroup(this.#state, groupId) : consumerGroupError(groupId, refusal(error, '')),
+      error === ErrorCode.NONE ? describeConsumerGroup(this.#state, groupId) : consumerGroupError(groupId, groupError(error, '')),
     );
   }
 
   describeShareGroups(groupIds: readonly string[], context: RequestContext): messages.DescribedShareGroup[] {
     const error = this.#enter(context);
     return groupIds.map((groupId) =>
-      error === ErrorCode.NONE ? describeShareGroup(this.#state, groupId) : shareGroupError(groupId, refusal(error, '')),
+      error === ErrorCode.NONE ? describeShareGroup(this.#state, groupId) : shareGroupError(groupId, groupError(error, '')),
     );
   }
 
@@ -239,11 +239,11 @@ export class GroupShard implements GroupShardApi {
   deleteGroups(groupIds: readonly string[], context: RequestContext, reply: Reply<messages.DeletableGroupResult[]>): void {
     const errorCode = this.#enter(context);
     if (errorCode !== ErrorCode.NONE) return reply([...new Set(groupIds)].map((groupId) => ({ groupId, errorCode })));
-    endShareGroups(this.#state, groupIds, (failed) => {
+    deleteShareGroupState(this.#state, groupIds, (failed) => {
       const kept = Array.from(failed, ([groupId, error]) => ({ groupId, errorCode: error }));
       const request = groupIds.filter((groupId) => !failed.has(groupId));
-      const isOver = this.#phase !== 'active';
-      if (isOver) reply([...kept, ...request.map((groupId) => ({ groupId, errorCode: ErrorCode.NOT_COORDINATOR }))]);
+      const hasResigned = this.#phase !== 'active';
+      if (hasResigned) reply([...kept, ...request.map((groupId) => ({ groupId, errorCode: ErrorCode.NOT_COORDINATOR }))]);
       else deleteGroups(this.#state, { request, context, reply: (results) => reply([...kept, ...results]) });
     });
   }
@@ -251,7 +251,7 @@ export class GroupShard implements GroupShardApi {
   onTopicsDeleted(topics: readonly DeletedTopic[], now: Now): void {
     if (this.#enter(now) !== ErrorCode.NONE) return;
     onTopicsDeleted(this.#state, topics);
-    forgetSharedTopics(this.#state, new Set(topics.map(({ topicId }) => topicId)));
+    removeDeletedShareTopics(this.#state, new Set(topics.map(({ topicId }) => topicId)));
   }
 
   tick(now: Now): void {
@@ -302,7 +302,7 @@ export class GroupShard implements GroupShardApi {
   }
 
   get mayBeWrittenAnew(): boolean {
-    return !this.#state.appends.hasRefusals;
+    return !this.#state.appends.hasFailedAppends;
   }
 
   *committedOffsets(): Generator<GroupOffset> {

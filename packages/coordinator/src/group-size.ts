@@ -97,17 +97,17 @@ function growthOfJoin(state: ShardState, { request, clientId }: GrowthOf<'join'>
   } else if (group instanceof ConsumerGroup) known = group.members.get(memberId)?.profile.classic?.protocols;
   if (known === undefined)
     return memberBytes + textBytes(clientId, groupInstanceId, request.protocolType) + sizeOfProtocols(protocols);
-  return beyondRebalance(sizeOfProtocols(protocols), sizeOfProtocols(known));
+  return significantGrowth(sizeOfProtocols(protocols), sizeOfProtocols(known));
 }
 
 function growthOfSync(state: ShardState, { groupId, assignments }: messages.SyncGroupRequest): number {
   const members = assignments.length === 0 ? 0 : (state.groups.get(groupId)?.members.size ?? 0);
   const bytes = assignments.reduce((sum, { assignment }) => sum + classicCopies * assignment.length, 0);
-  return members === 0 ? 0 : beyondRebalance(bytes / members, 0) * members;
+  return members === 0 ? 0 : significantGrowth(bytes / members, 0) * members;
 }
 
 /** Ignores small metadata and assignments, which vary between generations and must not block a rebalance. */
-function beyondRebalance(bytes: number, knownBytes: number): number {
+function significantGrowth(bytes: number, knownBytes: number): number {
   return bytes <= Math.max(knownBytes, 8_192) ? 0 : Math.ceil(bytes - knownBytes);
 }
 

@@ -30,7 +30,7 @@ export function writeGroup(state: ShardState, { group, record, replaced = null, 
       group.committedRecord = record;
       group.isCommitted = true;
     },
-    onRefused: () => {
+    onFailed: () => {
       if (group.latestRecord === record) group.latestRecord = group.committedRecord;
     },
     onDone: (appendError) => {

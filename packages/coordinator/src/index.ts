@@ -27,7 +27,7 @@ export {
   type RequestContext,
   type ShareGroupConfig,
   type SharePartition,
-  type ShareStateOrder,
+  type ShareStateRequest,
   type ShareStatePort,
   type TopicResolver,
   type TransactionOfRecord,
@@ -53,7 +53,7 @@ export { transactionError, type DescribedTransaction, type ListedTransaction } f
 export type { TransactionFilter } from './transactions/describe-transactions.ts';
 export {
   defaultTransactionConfig,
-  type MarkerOrder,
+  type MarkerRequest,
   type NewProducerId,
   type ProducerIdentity,
   type TopicPartition,

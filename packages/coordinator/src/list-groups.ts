@@ -6,8 +6,8 @@ import type { ShardState } from './shard-state.ts';
 
 /** Filters are case-insensitive. An empty filter matches every group, and an unknown value matches none. */
 export function listGroups(state: ShardState, { statesFilter, typesFilter }: ListGroupsRequest): ListedGroup[] {
-  const states = new Set(statesFilter.map((word) => word.toLowerCase().trim()));
-  const types = new Set(typesFilter.map((word) => word.toLowerCase()));
+  const states = new Set(statesFilter.map((value) => value.toLowerCase().trim()));
+  const types = new Set(typesFilter.map((value) => value.toLowerCase()));
   const listed: ListedGroup[] = [];
   for (const group of state.groups.values()) {
     if (!group.isCommitted || (types.size > 0 && !types.has(group.type))) continue;

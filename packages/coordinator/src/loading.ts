@@ -9,16 +9,16 @@ import { ClassicGroup } from './classic/group.ts';
 import { newMember } from './classic/joining.ts';
 import { restartSession } from './classic/member.ts';
 import { prepareRebalance } from './classic/rebalance.ts';
-import type { Fact } from './consumer/fact.ts';
+import type { GroupRecord } from './consumer/group-record.ts';
 import { ConsumerGroup } from './consumer/group.ts';
-import { watchMembers } from './consumer/sessions.ts';
+import { startMemberTimers } from './consumer/sessions.ts';
 import { maxMembersPerGroup } from './limits.ts';
 import type { CommittedOffset, OffsetKey } from './offsets/offset-store.ts';
 import { decodeRecord, offsetCommitRecord } from './records.ts';
 import { classicGroup, createGroup, type ShardState } from './shard-state.ts';
-import type { ShareFact } from './share/fact.ts';
+import type { ShareGroupRecord } from './share/group-record.ts';
 import { ShareGroup } from './share/group.ts';
-import { watchShareMembers } from './share/sessions.ts';
+import { startShareSessions } from './share/sessions.ts';
 import type { CoordinatorRecord, OpenRecords, TransactionOfRecord } from './types.ts';
 
 /**
@@ -51,10 +51,10 @@ export function replayRecord(
         });
       return;
     case 'consumer':
-      groupOfFact(state, record, ConsumerGroup)?.set(record.fact);
+      groupOfRecord(state, record, ConsumerGroup)?.set(record.fact);
       return;
     case 'share':
-      groupOfFact(state, record, ShareGroup)?.set(record.fact);
+      groupOfRecord(state, record, ShareGroup)?.set(record.fact);
       return;
     case 'unknown':
       state.onEvent({ kind: 'record-skipped', recordType: record.recordType });
@@ -89,18 +89,18 @@ function removeClassicGroup(state: ShardState, groupId: string): void {
   if (classicGroup(state, groupId) !== undefined) state.groups.delete(groupId);
 }
 
-interface LoadedFact {
+interface LoadedRecord {
   readonly groupId: string;
-  readonly fact: Fact | ShareFact;
+  readonly fact: GroupRecord | ShareGroupRecord;
 }
 
 /**
  * Returns the consumer or share group that a record belongs to, creating it if necessary. Returns null for a group tombstone,
  * which deletes the group, and for a tombstone whose group is no longer in the log.
  */
-function groupOfFact<G extends ConsumerGroup | ShareGroup>(
+function groupOfRecord<G extends ConsumerGroup | ShareGroup>(
   state: ShardState,
-  { groupId, fact }: LoadedFact,
+  { groupId, fact }: LoadedRecord,
   Kind: new (groupId: string) => G,
 ): G | null {
   const existing = state.groups.get(groupId);
@@ -151,11 +151,11 @@ export function onGroupsLoaded(state: ShardState): void {
     if (group instanceof ClassicGroup) onClassicGroupLoaded(state, group);
     if (group instanceof ConsumerGroup) {
       group.onLoaded();
-      watchMembers(state, group);
+      startMemberTimers(state, group);
     }
     if (group instanceof ShareGroup) {
       group.onLoaded();
-      watchShareMembers(state, group);
+      startShareSessions(state, group);
     }
   }
 }
@@ -163,7 +163,7 @@ export function onGroupsLoaded(state: ShardState): void {
 function onClassicGroupLoaded(state: ShardState, group: ClassicGroup): void {
   const limit = Math.min(state.config.maxSize, maxMembersPerGroup);
   for (const member of group.members.values()) restartSession(member);
-  if (group.owesRebalance) prepareRebalance(state, group, 'the previous coordinator did not complete the rebalance');
+  if (group.needsRebalance) prepareRebalance(state, group, 'the previous coordinator did not complete the rebalance');
   // The size limit was lowered, so rebalance to remove the excess members.
   else if (group.members.size > limit)
     prepareRebalance(state, group, `the group has ${group.members.size} members, which exceeds the limit of ${limit}`);

@@ -20,12 +20,12 @@ import {
 } from '@jackdaw/protocol';
 import type { ClassicGroup } from './classic/group.ts';
 import { metadataFor } from './classic/member.ts';
-import { factOf } from './consumer/fact-records.ts';
-import type { Fact } from './consumer/fact.ts';
+import { decodeGroupRecord } from './consumer/group-record-codec.ts';
+import type { GroupRecord } from './consumer/group-record.ts';
 import type { CommittedOffset, OffsetKey } from './offsets/offset-store.ts';
 import { decodeValue, prefixOf, withPrefix } from './record-prefix.ts';
-import { shareFactOf } from './share/fact-records.ts';
-import type { ShareFact } from './share/fact.ts';
+import { decodeShareGroupRecord } from './share/group-record-codec.ts';
+import type { ShareGroupRecord } from './share/group-record.ts';
 import type { CoordinatorRecord } from './types.ts';
 
 const recordTypes = { legacyOffsetCommit: 0, offsetCommit: 1, groupMetadata: 2 } as const;
@@ -106,8 +106,8 @@ function groupKey(groupId: string): Uint8Array {
 export type DecodedRecord =
   | { readonly kind: 'offset'; readonly key: OffsetKey; readonly value: CommittedOffset | null }
   | { readonly kind: 'group'; readonly groupId: string; readonly value: GroupMetadataValue | null }
-  | { readonly kind: 'consumer'; readonly groupId: string; readonly fact: Fact }
-  | { readonly kind: 'share'; readonly groupId: string; readonly fact: ShareFact }
+  | { readonly kind: 'consumer'; readonly groupId: string; readonly fact: GroupRecord }
+  | { readonly kind: 'share'; readonly groupId: string; readonly fact: ShareGroupRecord }
   | { readonly kind: 'unknown'; readonly recordType: number };
 
 /** Decodes a record. Throws ProtocolError if it is malformed. Byte fields are views into `value`. */
@@ -127,10 +127,10 @@ export function decodeRecord(key: Uint8Array, value: Uint8Array | null): Decoded
       return { kind: 'group', groupId: group, value: value === null ? null : groupOf(value) };
     }
     default: {
-      const stated = factOf(key, value);
-      if (stated !== null) return { kind: 'consumer', ...stated };
-      const ofShareGroup = shareFactOf(key, value);
-      return ofShareGroup === null ? { kind: 'unknown', recordType } : { kind: 'share', ...ofShareGroup };
+      const consumerRecord = decodeGroupRecord(key, value);
+      if (consumerRecord !== null) return { kind: 'consumer', ...consumerRecord };
+      const shareRecord = decodeShareGroupRecord(key, value);
+      return shareRecord === null ? { kind: 'unknown', recordType } : { kind: 'share', ...shareRecord };
     }
   }
 }

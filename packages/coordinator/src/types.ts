@@ -95,7 +95,7 @@ export interface NewSharePartition extends SharePartition {
 }
 
 /** A request to the share coordinators. */
-export interface ShareStateOrder<Partition extends SharePartition> {
+export interface ShareStateRequest<Partition extends SharePartition> {
   readonly groupId: string;
   readonly partitions: readonly Partition[];
   /**
@@ -109,8 +109,8 @@ export interface ShareStateOrder<Partition extends SharePartition> {
 
 /** The interface to the share coordinators, which may be on other brokers. */
 export interface ShareStatePort {
-  readonly initialize: (order: ShareStateOrder<NewSharePartition>) => void;
-  readonly delete: (order: ShareStateOrder<SharePartition>) => void;
+  readonly initialize: (order: ShareStateRequest<NewSharePartition>) => void;
+  readonly delete: (order: ShareStateRequest<SharePartition>) => void;
 }
 
 /** The clock readings at the time of a call. */

@@ -17,7 +17,7 @@ function newQueue() {
     queue.submit({
       records: [],
       onCommitted: () => events.push(`${name} committed`),
-      onRefused: () => events.push(`${name} refused`),
+      onFailed: () => events.push(`${name} refused`),
       onDone: (errorCode) => events.push(`${name} done ${errorCode}`),
     });
   return { queue, results, deadlines, events, submit };
@@ -72,7 +72,7 @@ test('an append submitted from a result callback is processed in the same drain'
   const write = (name: string, onDone: () => void) => ({
     records: [],
     onCommitted: () => events.push(name),
-    onRefused: () => {},
+    onFailed: () => {},
     onDone,
   });
   queue.submit(write('a', () => queue.submit(write('b', () => events.push('end')))));

@@ -25,7 +25,7 @@ class Model {
   readonly #waiting = new Map<Consumer, unknown>();
   #processes = 0;
   requests = 0;
-  answers = 0;
+  responses = 0;
 
   constructor({ consumers, classics }: { readonly consumers: readonly string[]; readonly classics: readonly string[] }) {
     this.classics = classics.map((name) => new ClassicConsumer(name, ['orders']));
@@ -76,12 +76,12 @@ class Model {
     this.world.shard.consumerGroupHeartbeat(request, this.world.context(name, 1), (response) => {
       assert(!isAnswered, 'a request is answered once');
       isAnswered = true;
-      this.answers++;
+      this.responses++;
       if (this.#waiting.get(consumer) !== request) return;
       this.#waiting.delete(consumer);
       if (this.consumers.get(name) !== consumer) return;
       if (isLost) consumer.tellsAll = true;
-      else this.#onAnswer(consumer, response);
+      else this.#onResponse(consumer, response);
     });
   }
 
@@ -97,7 +97,7 @@ class Model {
     if (epoch !== null && (epoch === -1 || instanceId !== null)) {
       const request = { ...heartbeatOf(this.consumer(name), groupId), memberId, memberEpoch: epoch };
       this.requests++;
-      this.world.shard.consumerGroupHeartbeat(request, this.world.context(name, 1), () => void this.answers++);
+      this.world.shard.consumerGroupHeartbeat(request, this.world.context(name, 1), () => void this.responses++);
     }
     this.startProcess(name);
   }
@@ -106,7 +106,7 @@ class Model {
   crash(): void {
     const { world } = this;
     world.shard.onResigned();
-    assert.equal(this.answers, this.requests, 'a shard that resigns leaves nobody waiting');
+    assert.equal(this.responses, this.requests, 'a shard that resigns leaves nobody waiting');
     world.held.splice(0);
     world.start();
   }
@@ -140,7 +140,7 @@ class Model {
     for (const { memberId, owned } of this.classics) for (const partition of owned) yield [memberId, partition];
   }
 
-  #onAnswer(consumer: Consumer, response: ConsumerGroupHeartbeatResponse): void {
+  #onResponse(consumer: Consumer, response: ConsumerGroupHeartbeatResponse): void {
     if (response.errorCode === ErrorCode.NONE && response.assignment !== null) this.#expectKept(consumer, response);
     onHeartbeat(consumer, response);
   }
@@ -166,10 +166,10 @@ interface Action {
   readonly act: (model: Model) => void;
 }
 
-type OfOne = (model: Model, name: string) => void;
+type ClientAction = (model: Model, name: string) => void;
 
 const names = ['a', 'b', 'c', 's', 't'];
-const ofOne = (label: string, act: OfOne): fc.Arbitrary<Action> =>
+const clientAction = (label: string, act: ClientAction): fc.Arbitrary<Action> =>
   fc.constantFrom(...names).map((name) => ({
     label: `${label} ${name}`,
     act: (model) => (model.consumers.has(name) ? act(model, name) : undefined),
@@ -188,13 +188,13 @@ const changesTopic = fc.tuple(fc.constantFrom('payments', 'refunds'), fc.integer
 }));
 
 const action: fc.Arbitrary<Action> = fc.oneof(
-  { weight: 24, arbitrary: ofOne('beat', (model, name) => model.beat(name)) },
-  { weight: 14, arbitrary: ofOne('reconcile', (model, name) => reconcile(model.consumer(name))) },
-  { weight: 2, arbitrary: ofOne('beat, answer lost,', (model, name) => model.beat(name, true)) },
-  { weight: 2, arbitrary: ofOne('give up waiting', (model, name) => model.giveUp(name)) },
-  { weight: 1, arbitrary: ofOne('die', (model, name) => model.stop(name, null)) },
-  { weight: 1, arbitrary: ofOne('leave', (model, name) => model.stop(name, -1)) },
-  { weight: 1, arbitrary: ofOne('leave for a while', (model, name) => model.stop(name, -2)) },
+  { weight: 24, arbitrary: clientAction('beat', (model, name) => model.beat(name)) },
+  { weight: 14, arbitrary: clientAction('reconcile', (model, name) => reconcile(model.consumer(name))) },
+  { weight: 2, arbitrary: clientAction('beat, answer lost,', (model, name) => model.beat(name, true)) },
+  { weight: 2, arbitrary: clientAction('give up waiting', (model, name) => model.giveUp(name)) },
+  { weight: 1, arbitrary: clientAction('die', (model, name) => model.stop(name, null)) },
+  { weight: 1, arbitrary: clientAction('leave', (model, name) => model.stop(name, -1)) },
+  { weight: 1, arbitrary: clientAction('leave for a while', (model, name) => model.stop(name, -2)) },
   { weight: 2, arbitrary: subscribes },
   { weight: 2, arbitrary: changesTopic },
   { weight: 5, arbitrary: withNumber('advance', 12_000, (model, ms) => model.world.advance(ms)) },
@@ -202,13 +202,13 @@ const action: fc.Arbitrary<Action> = fc.oneof(
   { weight: 2, arbitrary: always('log holds', (model) => void (model.world.isHolding = true)) },
   { weight: 2, arbitrary: always('log releases', (model) => model.release()) },
   { weight: 5, arbitrary: withNumber('log commits', 5, (model, count) => model.world.settle(count, 0)) },
-  { weight: 1, arbitrary: always('log refuses', (model) => void (model.world.refusesWith = ErrorCode.NOT_ENOUGH_REPLICAS)) },
-  { weight: 3, arbitrary: always('log takes again', (model) => void (model.world.refusesWith = null)) },
+  { weight: 1, arbitrary: always('log refuses', (model) => void (model.world.rejectsWith = ErrorCode.NOT_ENOUGH_REPLICAS)) },
+  { weight: 3, arbitrary: always('log takes again', (model) => void (model.world.rejectsWith = null)) },
   { weight: 1, arbitrary: always('crash', (model) => model.crash()) },
 );
 
 function heal(model: Model): void {
-  model.world.refusesWith = null;
+  model.world.rejectsWith = null;
   model.release();
   for (let round = 0; round < 70; round++) {
     for (const [name, consumer] of model.consumers) {
@@ -276,7 +276,7 @@ test('KIP-848: under faults, no partition has two owners, none is revoked needle
   );
 });
 
-const ofClassic = (label: string, act: (model: Model, classic: ClassicConsumer) => void): fc.Arbitrary<Action> =>
+const classicAction = (label: string, act: (model: Model, classic: ClassicConsumer) => void): fc.Arbitrary<Action> =>
   fc.constantFrom(0, 1, 2).map((index) => ({
     label: `${label} classic ${index}`,
     act: (model) => {
@@ -287,8 +287,8 @@ const ofClassic = (label: string, act: (model: Model, classic: ClassicConsumer) 
 
 const mixedAction = fc.oneof(
   { weight: 2, arbitrary: action },
-  { weight: 2, arbitrary: ofClassic('step', (model, classic) => classic.step(model.world, groupId)) },
-  { weight: 1, arbitrary: ofClassic('restart', (_, classic) => classic.restart()) },
+  { weight: 2, arbitrary: classicAction('step', (model, classic) => classic.step(model.world, groupId)) },
+  { weight: 1, arbitrary: classicAction('restart', (_, classic) => classic.restart()) },
   { weight: 1, arbitrary: always('change protocol of s', changeProtocol) },
   // Members of the new protocol leave and rejoin, which downgrades and upgrades the group.
   { weight: 1, arbitrary: fc.constantFrom('a', 's').map((name) => ({ label: `leave ${name}`, act: leaveForGood(name) })) },

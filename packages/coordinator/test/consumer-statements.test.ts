@@ -117,18 +117,18 @@ test('D2: a response that writes nothing waits for the changes that it depends o
 test('D11: topic changes during failed appends are picked up by the next heartbeat', () => {
   const world = stableGroup();
   run(world, 'topics orders:6');
-  world.refusesWith = 19;
+  world.rejectsWith = 19;
   assert.deepEqual(run(world, 'beat a'), ['a: COORDINATOR_NOT_AVAILABLE']);
-  world.refusesWith = null;
+  world.rejectsWith = null;
   assert.deepEqual(run(world, 'beat a', 'describe-consumer g')[1], 'g: Reconciling epoch=4/4 uniform');
 });
 
 test("D7: if a member's removal cannot be written, it expires after another session timeout", () => {
   const world = newWorld();
   run(world, 'beat a');
-  world.refusesWith = 19;
+  world.rejectsWith = 19;
   run(world, 'advance 46000');
-  world.refusesWith = null;
+  world.rejectsWith = null;
   assert.equal(run(world, 'describe-consumer g').length, 2);
   run(world, 'advance 46000');
   assert.equal(run(world, 'describe-consumer g').length, 1);
@@ -175,8 +175,8 @@ test('D5: a classic member keeps its owned partitions when the group is upgraded
   const world = classicGroup();
   // Both members have rejoined and are waiting for the leader's assignment. The previous one has been discarded.
   run(world, 'join a own=orders:0,1', 'join b own=orders:2,3', 'join b own=orders:2,3 protocols=range:orders,payments');
-  const answer = run(world, 'beat n').find((line) => line.startsWith('n:'));
-  assert.equal(answer, 'n: epoch=5 [] in 1000 ms');
+  const response = run(world, 'beat n').find((line) => line.startsWith('n:'));
+  assert.equal(response, 'n: epoch=5 [] in 1000 ms');
 });
 
 test('D5: a removed classic member that still owns partitions gets UNKNOWN_MEMBER_ID on joining', () => {

@@ -33,7 +33,7 @@ class Model {
   readonly world = new World();
   readonly clients: ModelClient[];
   requests = 0;
-  answers = 0;
+  responses = 0;
   /** generation → partition → who owns it. */
   readonly #owners = new Map<number, Map<string, string>>();
   /** generation and owner → assignment. */
@@ -86,7 +86,7 @@ class Model {
     this.world.shard.joinGroup(
       request,
       this.world.context(client.name, 9),
-      this.#answer(client, (response) => {
+      this.#replyTo(client, (response) => {
         client.phase = 'join';
         if (response.errorCode === ErrorCode.NONE) {
           Object.assign(client, {
@@ -121,7 +121,7 @@ class Model {
     this.world.shard.syncGroup(
       request,
       this.world.context(client.name, 5),
-      this.#answer(client, (response) => {
+      this.#replyTo(client, (response) => {
         client.phase = 'join';
         if (response.errorCode !== ErrorCode.NONE) return this.#onError(client, response.errorCode);
         client.phase = 'stable';
@@ -136,7 +136,7 @@ class Model {
     this.world.shard.heartbeat(
       request,
       this.world.context(client.name, 4),
-      this.#answer(client, ({ errorCode }) => {
+      this.#replyTo(client, ({ errorCode }) => {
         if (errorCode !== ErrorCode.NONE) this.#onError(client, errorCode);
       }),
     );
@@ -162,7 +162,7 @@ class Model {
     this.world.shard.offsetCommit(
       request,
       this.world.context(client.name, 9),
-      this.#answer(client, ({ topics }) => {
+      this.#replyTo(client, ({ topics }) => {
         if (topics[0]?.partitions[0]?.errorCode === ErrorCode.NONE) this.#acked = Math.max(this.#acked, offset);
         this.fetch();
       }),
@@ -186,7 +186,7 @@ class Model {
     this.world.shard.leaveGroup(
       { groupId, memberId: '', members },
       this.world.context(client.name, 5),
-      this.#answer(client, () => {}),
+      this.#replyTo(client, () => {}),
     );
     this.crash(client);
   }
@@ -206,21 +206,21 @@ class Model {
   move(): void {
     const { world } = this;
     world.shard.onResigned();
-    assert.equal(this.answers, this.requests, 'a shard that resigns leaves nobody waiting');
+    assert.equal(this.responses, this.requests, 'a shard that resigns leaves nobody waiting');
     world.held.splice(0);
     world.start();
     this.fetch();
   }
 
-  #answer<Response>(client: ModelClient, onAnswer: (response: Response) => void): (response: Response) => void {
+  #replyTo<Response>(client: ModelClient, onResponse: (response: Response) => void): (response: Response) => void {
     this.requests++;
     const life = client.life;
     let isAnswered = false;
     return (response) => {
       assert(!isAnswered, 'a request is answered once');
       isAnswered = true;
-      this.answers++;
-      if (client.life === life) onAnswer(response);
+      this.responses++;
+      if (client.life === life) onResponse(response);
     };
   }
 

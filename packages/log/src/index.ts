@@ -11,7 +11,7 @@ export type { RepairResult } from './partition/segment-repair.ts';
 export { systemProcesses, type ProcessIdentity, type Processes } from './directories/directory-lock.ts';
 export { diskSpaceOf } from './disk/disk-space.ts';
 export {
-  canWait,
+  isTransientError,
   makeDirectoryDurable,
   readSmallFile,
   StorageError,
@@ -27,7 +27,7 @@ export { UnexpectedOffsetError } from './partition/follower-append.ts';
 export { defaultLogConfig, type LogConfig } from './log-config.ts';
 export type { LogDirectory } from './directories/log-directory.ts';
 export { defaultMaxParallelSyncs, LogFlusher, type Flushable, type LogFlusherOptions } from './flush/log-flusher.ts';
-export type { MoveOutcome, MovePace } from './moves/log-move.ts';
+export type { MoveOutcome, MoveThrottle } from './moves/log-move.ts';
 export { hasRoomForFuture } from './files/file-names.ts';
 export type { MovingLog } from './moves/log-moves.ts';
 export type { FailedDirectory, LogManagerOptions, PartitionKey, UnreadablePartition } from './manager/log-manager-options.ts';

@@ -14,44 +14,44 @@ import { setTimeout as sleep } from 'node:timers/promises';
  */
 const maxBlockedMs = process.platform === 'win32' ? 1_000 : 0;
 /** The retry backoff starts at 1 ms and doubles up to this limit. */
-const maxPauseMs = 100;
+const maxBackoffMs = 100;
 /** A file that stays open this long is not being held by a scanner, so `onHeld` is called. */
 const heldAfterMs = 3_000;
 
 /** Node's error codes for ERROR_ACCESS_DENIED and ERROR_SHARING_VIOLATION on Windows, and for a held lock on macOS. */
-const refusals: ReadonlySet<unknown> = new Set(['EPERM', 'EACCES', 'EBUSY', 'EAGAIN']);
+const accessDeniedCodes: ReadonlySet<unknown> = new Set(['EPERM', 'EACCES', 'EBUSY', 'EAGAIN']);
 
 /** Whether the error means that the file is in use or that permission is denied. Windows does not distinguish the two. */
-export function isRefusal(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && refusals.has(error.code);
+export function isAccessDenied(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && accessDeniedCodes.has(error.code);
 }
 
 /** Synchronously retries an operation that is denied, for up to `maxMs`, and then rethrows the error. */
-export function insist<T>(operation: () => T, maxMs: number = maxBlockedMs): T {
-  for (let pauseMs = 1, waitedMs = 0; ; waitedMs += pauseMs, pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
+export function retryIfDenied<T>(operation: () => T, maxMs: number = maxBlockedMs): T {
+  for (let backoffMs = 1, waitedMs = 0; ; waitedMs += backoffMs, backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
     try {
       return operation();
     } catch (error) {
-      if (!isRefusal(error) || waitedMs >= maxMs) throw error;
+      if (!isAccessDenied(error) || waitedMs >= maxMs) throw error;
     }
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, backoffMs);
   }
 }
 
 /** Asynchronously retries an operation that is denied, with no time limit. */
-export async function insistForLong<T>(operation: () => T, onHeld: () => void = () => undefined): Promise<T> {
-  let isTold = false;
-  for (let pauseMs = 1, waitedMs = 0; ; waitedMs += pauseMs, pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
+export async function retryUntilAllowed<T>(operation: () => T, onHeld: () => void = () => undefined): Promise<T> {
+  let hasNotified = false;
+  for (let backoffMs = 1, waitedMs = 0; ; waitedMs += backoffMs, backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
     try {
       return operation();
     } catch (error) {
-      if (!isRefusal(error)) throw error;
+      if (!isAccessDenied(error)) throw error;
     }
-    if (!isTold && waitedMs >= heldAfterMs) {
-      isTold = true;
+    if (!hasNotified && waitedMs >= heldAfterMs) {
+      hasNotified = true;
       onHeld();
     }
-    await sleep(pauseMs, undefined, { ref: false });
+    await sleep(backoffMs, undefined, { ref: false });
   }
 }
 
@@ -72,15 +72,15 @@ export interface HeldFile {
  * inherit the descriptor, have exited. Returns `taken` if another process still holds the lock after the timeout, or null if
  * the platform has no such locks, as on Linux.
  */
-export function holdFile(path: string, patienceMs = 0): HeldFile | 'taken' | null {
+export function holdFile(path: string, timeoutMs = 0): HeldFile | 'taken' | null {
   const { platform } = process;
   if (platform !== 'win32' && platform !== 'darwin') return null;
   const flags = constants.O_RDWR | constants.O_CREAT | (platform === 'win32' ? heldByWindows : heldByMacOs);
   try {
-    const descriptor = insist(() => openSync(path, flags, 0o644), patienceMs);
+    const descriptor = retryIfDenied(() => openSync(path, flags, 0o644), timeoutMs);
     return { descriptor, release: () => closeSync(descriptor) };
   } catch (error) {
-    if (isRefusal(error)) return 'taken';
+    if (isAccessDenied(error)) return 'taken';
     // Some macOS file systems do not support locks.
     if (platform === 'darwin') return null;
     throw error;

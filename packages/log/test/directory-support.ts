@@ -7,7 +7,7 @@ import { defaultLogConfig, type LogConfig } from '../src/log-config.ts';
 import type { Fs } from '../src/disk/fs.ts';
 import { LogManager } from '../src/manager/log-manager.ts';
 import type { LogManagerOptions, PartitionKey } from '../src/manager/log-manager-options.ts';
-import type { MovePace } from '../src/moves/log-move.ts';
+import type { MoveThrottle } from '../src/moves/log-move.ts';
 import { startMs } from './support.ts';
 
 export const directories = ['/one', '/two'];
@@ -41,10 +41,10 @@ export function keyOf(topicName: string): PartitionKey {
 }
 
 /** No throttling: the move only yields to the event loop after each chunk. */
-export const unhurried: MovePace = {
-  pace: () => nextTurn(),
-  pause: () => nextTurn(),
-  isWanted: () => true,
+export const unthrottled: MoveThrottle = {
+  throttle: () => nextTurn(),
+  backOff: () => nextTurn(),
+  shouldContinue: () => true,
 };
 
 export function nextTurn(): Promise<void> {

@@ -8,16 +8,16 @@ import { describe, test } from 'node:test';
 import type { Fs } from '../src/disk/fs.ts';
 import { append, batchOf, batchOfSize, expectData, openTestLog, readAll, startMs, type TestLogOptions } from './support.ts';
 
-interface Place {
+interface LogLocation {
   fs: Fs;
   directory: string;
 }
 
-function open(at: Place, options: TestLogOptions = {}) {
+function open(at: LogLocation, options: TestLogOptions = {}) {
   return openTestLog(at.fs, { directory: at.directory, ...options });
 }
 
-export function logConformance(name: string, setUp: () => Place): void {
+export function logConformance(name: string, setUp: () => LogLocation): void {
   describe(`a partition log on ${name}`, () => {
     testReads(setUp);
     testDurability(setUp);
@@ -25,7 +25,7 @@ export function logConformance(name: string, setUp: () => Place): void {
   });
 }
 
-function testReads(setUp: () => Place): void {
+function testReads(setUp: () => LogLocation): void {
   test('an append is assigned the next offsets and the leader epoch, and can be read back', async () => {
     const { log } = await open(setUp());
     assert.equal(append(log, batchOf(['a', 'b']), 3), 0);
@@ -92,7 +92,7 @@ function testReads(setUp: () => Place): void {
   });
 }
 
-function testDurability(setUp: () => Place): void {
+function testDurability(setUp: () => LogLocation): void {
   test('segments roll by size, and reads across them are the same after a reopen', async () => {
     const at = setUp();
     const settings = { segmentBytes: 4096, indexIntervalBytes: 512 };
@@ -134,7 +134,7 @@ function testDurability(setUp: () => Place): void {
   });
 }
 
-function testTruncation(setUp: () => Place): void {
+function testTruncation(setUp: () => LogLocation): void {
   test('truncation works within and across segments, and appends continue from the new end', async () => {
     const at = setUp();
     const settings = { segmentBytes: 2048, indexIntervalBytes: 256 };

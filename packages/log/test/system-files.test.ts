@@ -6,11 +6,11 @@ import { test } from 'node:test';
 import { lockDirectory, systemProcesses, type Processes } from '../src/directories/directory-lock.ts';
 import { readSmallFile, StorageError } from '../src/disk/fs.ts';
 import { MemoryFs } from '../src/disk/memory-fs.ts';
-import { holdFile, insist, insistForLong, removeFile, removeTree } from '../src/system-files.ts';
+import { holdFile, retryIfDenied, retryUntilAllowed, removeFile, removeTree } from '../src/system-files.ts';
 import { putFile, temporaryDirectory } from './support.ts';
 
 /** Returns a function that throws `code` for its first `times` calls, and then returns the call count. */
-function refusing(times: number, code = 'EPERM'): () => number {
+function failing(times: number, code = 'EPERM'): () => number {
   let calls = 0;
   return () => {
     if (calls++ < times) throw Object.assign(new Error(`${code}: not now`), { code });
@@ -19,15 +19,15 @@ function refusing(times: number, code = 'EPERM'): () => number {
 }
 
 test('a briefly denied operation is retried, while permanent denials and other errors are thrown', async () => {
-  for (const code of ['EPERM', 'EACCES', 'EBUSY']) assert.equal(insist(refusing(3, code), 100), 4);
-  assert.throws(() => insist(refusing(1_000), 10), /EPERM/);
-  const missing = refusing(1, 'ENOENT');
-  assert.throws(() => insist(missing, 100), /ENOENT/);
+  for (const code of ['EPERM', 'EACCES', 'EBUSY']) assert.equal(retryIfDenied(failing(3, code), 100), 4);
+  assert.throws(() => retryIfDenied(failing(1_000), 10), /EPERM/);
+  const missing = failing(1, 'ENOENT');
+  assert.throws(() => retryIfDenied(missing, 100), /ENOENT/);
   assert.equal(missing(), 2, 'not called again');
   // The retry timer is unref'd, so keep the process alive explicitly.
   const alive = setInterval(() => {}, 1_000);
-  assert.equal(await insistForLong(refusing(5)), 6);
-  await assert.rejects(insistForLong(refusing(1, 'ENOSPC')), /ENOSPC/);
+  assert.equal(await retryUntilAllowed(failing(5)), 6);
+  await assert.rejects(retryUntilAllowed(failing(1, 'ENOSPC')), /ENOSPC/);
   clearInterval(alive);
 });
 

@@ -73,11 +73,11 @@ export class MetadataDelta {
     for (const byPartition of this.changedPartitions.values()) yield* byPartition.values();
   }
 
-  noteTopicCreated(id: string, name: string): void {
+  recordTopicCreated(id: string, name: string): void {
     this.createdTopics.set(id, name);
   }
 
-  noteTopicDeleted(topic: TopicImage): void {
+  recordTopicDeleted(topic: TopicImage): void {
     const changes = this.changedPartitions.get(topic.id);
     this.changedPartitions.delete(topic.id);
     if (this.createdTopics.delete(topic.id)) return;
@@ -91,7 +91,7 @@ export class MetadataDelta {
     this.deletedTopics.set(topic.id, { id: topic.id, name: topic.name, partitions });
   }
 
-  notePartition(change: PartitionChange): void {
+  recordPartitionChange(change: PartitionChange): void {
     let byPartition = this.changedPartitions.get(change.topicId);
     if (byPartition === undefined) {
       byPartition = new Map();
@@ -101,12 +101,12 @@ export class MetadataDelta {
     byPartition.set(change.partitionId, earlier === undefined ? change : { ...change, before: earlier.before });
   }
 
-  noteBroker(change: BrokerChange): void {
+  recordBrokerChange(change: BrokerChange): void {
     const earlier = this.changedBrokers.get(change.brokerId);
     this.changedBrokers.set(change.brokerId, earlier === undefined ? change : { ...change, before: earlier.before });
   }
 
-  noteConfig(key: string, resource: ConfigResource, name: string): void {
+  recordConfigChange(key: string, resource: ConfigResource, name: string): void {
     const earlier = this.changedConfigs.get(key);
     if (earlier === undefined) this.changedConfigs.set(key, { ...resource, names: new Set([name]) });
     else earlier.names.add(name);

@@ -201,7 +201,7 @@ export class MetadataImage {
     this.#topicsById.set(record.topicId, { id: record.topicId, name: record.name, partitions: new Map() });
     this.#topicIdsByName.set(record.name, record.topicId);
     if (hasCollisionChars(record.name)) this.#collidingNames.set(unifyCollisionChars(record.name), record.name);
-    delta?.noteTopicCreated(record.topicId, record.name);
+    delta?.recordTopicCreated(record.topicId, record.name);
   }
 
   #replayPartition(record: PartitionRecord, delta: MetadataDelta | undefined): void {
@@ -220,7 +220,7 @@ export class MetadataImage {
     const topic = expectDefined(this.#topicsById.get(topicId), `partition ${partitionId} of the unknown topic ${topicId}`);
     const before = topic.partitions.get(partitionId) ?? null;
     topic.partitions.set(partitionId, after);
-    delta?.notePartition({ topicId, topicName: topic.name, partitionId, before, after });
+    delta?.recordPartitionChange({ topicId, topicName: topic.name, partitionId, before, after });
   }
 
   #replayRemoveTopic(record: RemoveTopicRecord, delta: MetadataDelta | undefined): void {
@@ -229,7 +229,7 @@ export class MetadataImage {
     this.#topicIdsByName.delete(topic.name);
     if (hasCollisionChars(topic.name)) this.#collidingNames.delete(unifyCollisionChars(topic.name));
     this.#configs.delete(configKey(configResourceTypes.topic, topic.name));
-    delta?.noteTopicDeleted(topic);
+    delta?.recordTopicDeleted(topic);
   }
 
   #replayClearElr(record: ClearElrRecord, delta: MetadataDelta | undefined): void {
@@ -294,7 +294,7 @@ export class MetadataImage {
     const before = this.#brokers.get(brokerId) ?? null;
     if (after === null) this.#brokers.delete(brokerId);
     else this.#brokers.set(brokerId, after);
-    delta?.noteBroker({ brokerId, before, after });
+    delta?.recordBrokerChange({ brokerId, before, after });
   }
 
   #replayConfig(record: ConfigRecord, delta: MetadataDelta | undefined): void {
@@ -320,7 +320,7 @@ export class MetadataImage {
     else config.overrides.set(name, value);
     if (config.overrides.size === 0) this.#configs.delete(key);
     else this.#configs.set(key, config);
-    delta?.noteConfig(key, { resourceType, resourceName }, name);
+    delta?.recordConfigChange(key, { resourceType, resourceName }, name);
   }
 
   #replayFeatureLevel(record: FeatureLevelRecord, delta: MetadataDelta | undefined): void {

@@ -1,8 +1,14 @@
 /** Cluster metadata: records, the image they build, and the active controller's decisions. */
 
 export * from './access/exports.ts';
-export type { BrokerPart, Layout, LayoutBroker, LayoutPartition, LayoutTopic, PlannedMove } from './balance/layout.ts';
-export { brokerPart, layoutPartition, mendsUnasked, replicaFactorKeys, type BalanceWishes } from './balance/layout-rules.ts';
+export type { BrokerBalanceRole, Layout, LayoutBroker, LayoutPartition, LayoutTopic, PlannedMove } from './balance/layout.ts';
+export {
+  brokerBalanceRole,
+  layoutPartition,
+  repairsAutomatically,
+  replicaFactorKeys,
+  type BalanceGoals,
+} from './balance/layout-rules.ts';
 export { planMoves } from './balance/plan-moves.ts';
 export * from './config/exports.ts';
 export {

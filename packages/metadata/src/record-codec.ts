@@ -42,7 +42,7 @@ export function joinFrames(frames: readonly Uint8Array[]): Uint8Array {
 
 /** The records of an entry's payload, in order. Throws {@link MetadataFormatError} when they cannot be read. */
 export function decodeRecordBatch(payload: Uint8Array): MetadataRecord[] {
-  return refuseUnreadable(() => {
+  return wrapFormatErrors(() => {
     const reader = new Reader(payload);
     const format = reader.unsignedVarint();
     if (format !== payloadFormat) throw new MetadataFormatError(`unknown format ${format} of a metadata log entry`);
@@ -66,7 +66,7 @@ export function encodeRecord(record: MetadataRecord): Uint8Array {
 }
 
 export function decodeRecord(frame: Uint8Array): MetadataRecord {
-  return refuseUnreadable(() => {
+  return wrapFormatErrors(() => {
     const reader = new Reader(frame);
     const frameFormat = reader.unsignedVarint();
     if (frameFormat !== frameVersion) throw new MetadataFormatError(`unknown frame version ${frameFormat} of a metadata record`);
@@ -104,7 +104,7 @@ export function decodeSnapshot(payload: Uint8Array, at: { index: RaftIndex; term
   return MetadataImage.fromRecords(decodeRecordBatch(payload), at);
 }
 
-function refuseUnreadable<T>(decode: () => T): T {
+function wrapFormatErrors<T>(decode: () => T): T {
   try {
     return decode();
   } catch (cause) {

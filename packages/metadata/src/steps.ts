@@ -18,7 +18,7 @@ export function finish<Result>(steps: Steps<Result>): Result {
 const partitionsInPart = 500;
 
 /** Counts processed partitions to decide when to yield. */
-export class PartMeter {
+export class StepMeter {
   #partitions = 0;
 
   /** Adds to the partition count, and returns whether it is time to yield. */

@@ -128,12 +128,12 @@ export class TestController {
 
   handle(apiKey: number, body: unknown, apiVersion = 99): ControllerReply {
     const { nowMs, nextIndex } = this;
-    const answer = this.controller.answer({ apiKey, apiVersion, body, nowMs, nextIndex, principal: this.principal });
+    const steps = this.controller.answer({ apiKey, apiVersion, body, nowMs, nextIndex, principal: this.principal });
     const parts: ControllerDecision[] = [];
     for (;;) {
-      const step = answer.next({ nowMs, nextIndex: this.nextIndex });
+      const step = steps.next({ nowMs, nextIndex: this.nextIndex });
       parts.push(this.append(step.value));
-      if (step.done === true) return { ...together(parts), response: step.value.response };
+      if (step.done === true) return { ...mergeDecisions(parts), response: step.value.response };
     }
   }
 
@@ -141,7 +141,7 @@ export class TestController {
     const parts: ControllerDecision[] = [];
     do parts.push(this.append(this.controller.tick({ nowMs: this.nowMs, nextIndex: this.nextIndex })));
     while (parts.at(-1)?.isPart === true);
-    return together(parts);
+    return mergeDecisions(parts);
   }
 
   register(brokerId: number, fields: Partial<BrokerRegistrationRequest> = {}): ControllerReply {
@@ -249,7 +249,7 @@ export class TestController {
 
 type AlteredPartition = AlterPartitionRequest['topics'][number]['partitions'][number];
 
-function together(parts: readonly ControllerDecision[]): ControllerDecision {
+function mergeDecisions(parts: readonly ControllerDecision[]): ControllerDecision {
   return {
     entries: parts.flatMap(({ entries }) => entries),
     records: parts.flatMap(({ records }) => records),

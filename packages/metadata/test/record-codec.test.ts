@@ -116,17 +116,17 @@ test("a record is encoded exactly as by Kafka's MetadataRecordSerde", () => {
 });
 
 test('F15: an unknown entry format, frame version, record type or record version is rejected', () => {
-  const refused = (bytes: readonly number[], message: RegExp): void => {
+  const assertRejected = (bytes: readonly number[], message: RegExp): void => {
     assert.throws(
       () => decodeRecord(Uint8Array.from(bytes)),
       (error) => error instanceof MetadataFormatError && message.test(error.message),
     );
   };
-  refused([0, 2, 0], /frame version 0/);
-  refused([1, 99, 0], /type 99/);
-  refused([1, 2, 1], /version 1 of the metadata record topic/);
-  refused([1, 2, 0, 4], /cannot be read/);
-  refused([1, 20, 0, 0, 7], /cannot be read/);
+  assertRejected([0, 2, 0], /frame version 0/);
+  assertRejected([1, 99, 0], /type 99/);
+  assertRejected([1, 2, 1], /version 1 of the metadata record topic/);
+  assertRejected([1, 2, 0, 4], /cannot be read/);
+  assertRejected([1, 20, 0, 0, 7], /cannot be read/);
   assert.throws(() => decodeRecordBatch(Uint8Array.of(2)), MetadataFormatError);
 });
 

@@ -75,9 +75,9 @@ export class Copier {
   }
 
   add(partition: CopiedPartition): void {
-    this.#copies.set(partition, new PartitionCopy(partition, () => this.#onSomething()));
+    this.#copies.set(partition, new PartitionCopy(partition, () => this.#wakeUp()));
     if (!this.#isRunning) void this.#run();
-    else this.#onSomething();
+    else this.#wakeUp();
   }
 
   remove(partition: CopiedPartition): void {
@@ -87,7 +87,7 @@ export class Copier {
   /** Called when the mirror's config or a topic's mirror state has changed. */
   onChange(): void {
     this.#endSome();
-    this.#onSomething();
+    this.#wakeUp();
   }
 
   progressOf(partition: CopiedPartition): CopyProgress | null {
@@ -102,7 +102,7 @@ export class Copier {
     this.#closing.abort();
     this.#recheck?.cancel();
     this.#copies.clear();
-    this.#onSomething();
+    this.#wakeUp();
     void this.#cluster?.close();
   }
 
@@ -117,11 +117,11 @@ export class Copier {
       this.#endSome();
       let waitMs = retryMs;
       try {
-        if (this.#options.isPaused()) for (const copy of this.#copies.values()) copy.doubt();
+        if (this.#options.isPaused()) for (const copy of this.#copies.values()) copy.revalidate();
         else waitMs = await this.#fetchFromAll(await this.#connected());
       } catch (error) {
         if (this.#isClosed) break;
-        this.#say(`cannot fetch from the source cluster: ${messageOf(error)}`);
+        this.#report(`cannot fetch from the source cluster: ${messageOf(error)}`);
         await this.#pause(retryMs);
       }
       if (!this.#isWoken) await this.#whenDue(waitMs);
@@ -192,7 +192,7 @@ export class Copier {
       if (copy.pausedUntilMs <= nowMs) ready.push(copy);
       else nextMs = Math.min(nextMs, copy.pausedUntilMs - nowMs);
     }
-    await this.#learnTopics(cluster, ready);
+    await this.#fetchMissingMetadata(cluster, ready);
     const byLeader = new Map<number, Map<string, PartitionCopy>>();
     for (const copy of ready) {
       if (slices.isOver) await new Promise<void>(slices.next);
@@ -212,7 +212,7 @@ export class Copier {
   }
 
   /** Fetches missing source metadata. If a topic was deleted at the source, mirroring stops and the local data is kept. */
-  async #learnTopics(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
+  async #fetchMissingMetadata(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
     const unknown = new Set(
       copies.map(({ partition }) => partition.sourceTopic).filter((name) => cluster.cachedTopic(name) === undefined),
     );
@@ -221,7 +221,7 @@ export class Copier {
     const names = [...unknown];
     for (let start = 0; start < names.length; start += maxTopics) {
       const { topics } = await cluster.fetchMetadata(names.slice(start, start + maxTopics));
-      for (const topic of topics) obstacles.set(topic.name, obstacleOf(topic));
+      for (const topic of topics) obstacles.set(topic.name, permanentErrorOf(topic));
     }
     const slices = this.#slices();
     for (const copy of copies) {
@@ -249,7 +249,7 @@ export class Copier {
   async #fetch(cluster: Cluster, { leader, copies, waitMs }: FetchPlan): Promise<void> {
     this.#busyNodes.add(leader);
     for (const copy of copies) copy.isFetching = true;
-    this.#letOthersGoFirst(copies);
+    this.#moveToBack(copies);
     try {
       const prepared = await this.#prepared(copies);
       if (prepared.length === 0) return;
@@ -260,7 +260,7 @@ export class Copier {
         );
       const most = Math.min(maxBytes, Math.max(minBytesAtOnce, this.#options.bytesPerSecond() ?? maxBytes));
       const { topics, hasIds, copyOf } = requestOf(cluster, prepared, Math.min(most, maxPartitionBytes));
-      const askedMs = this.#nowMs();
+      const sentMs = this.#nowMs();
       const response = await cluster.callLeader(
         leader,
         apis.fetch,
@@ -268,19 +268,19 @@ export class Copier {
         { lane, watch: { topics: names, hasMoved, maxWaitMs: waitMs }, ...(hasIds ? {} : { maxVersion: 12 }) },
       );
       if (response.errorCode !== 0) throw new KafkaError(response.errorCode);
-      const failed = await this.#take(response, copyOf);
+      const failed = await this.#appendResponse(response, copyOf);
       for (const [copy, code] of failed) await this.#onError(cluster, copy, code);
-      await this.#askEnds(cluster, prepared);
+      await this.#checkEndOffsets(cluster, prepared);
       // Back off if the source returned an empty response without waiting, to avoid a busy loop.
       const hasNothing = response.responses.every((topic) =>
         topic.partitions.every(({ records }) => (records ?? []).length === 0),
       );
-      if (hasNothing && this.#nowMs() - askedMs < waitMs / 2) await this.#pause(errorPauseMs);
+      if (hasNothing && this.#nowMs() - sentMs < waitMs / 2) await this.#pause(errorPauseMs);
     } catch (error) {
       if (!this.#isClosed) {
-        this.#say(`cannot fetch from source broker ${leader}: ${messageOf(error)}`);
+        this.#report(`cannot fetch from source broker ${leader}: ${messageOf(error)}`);
         for (const copy of copies) {
-          copy.doubt();
+          copy.revalidate();
           cluster.forgetTopic(copy.partition.sourceTopic);
         }
         await this.#pause(retryMs);
@@ -288,7 +288,7 @@ export class Copier {
     } finally {
       for (const copy of copies) copy.isFetching = false;
       this.#busyNodes.delete(leader);
-      this.#onSomething();
+      this.#wakeUp();
     }
   }
 
@@ -299,7 +299,7 @@ export class Copier {
     for (const copy of copies) {
       if (slices.isOver) await new Promise<void>(slices.next);
       try {
-        if (this.#nowMs() - copy.answeredMs > trustedMs) copy.doubt();
+        if (this.#nowMs() - copy.lastResponseMs > trustedMs) copy.revalidate();
         await copy.prepare();
         if (this.#has(copy) && !copy.partition.isEnding) prepared.push(copy);
       } catch (error) {
@@ -310,7 +310,7 @@ export class Copier {
   }
 
   /** Appends the fetched batches. Returns the partitions that failed, with their error codes. */
-  async #take(response: FetchResponse, copyOf: FindCopy): Promise<Map<PartitionCopy, number>> {
+  async #appendResponse(response: FetchResponse, copyOf: FindCopy): Promise<Map<PartitionCopy, number>> {
     const failed = new Map<PartitionCopy, number>();
     const slices = this.#slices();
     for (const topic of response.responses) {
@@ -320,7 +320,7 @@ export class Copier {
         if (copy === undefined || !this.#has(copy)) continue;
         const bytes = part.records?.length ?? 0;
         this.#limit.onRead(bytes);
-        if (part.errorCode === ErrorCode.NONE) copy.answeredMs = this.#nowMs();
+        if (part.errorCode === ErrorCode.NONE) copy.lastResponseMs = this.#nowMs();
         try {
           const taken = copy.take(part);
           if ('retry' in taken) failed.set(copy, taken.retry);
@@ -332,7 +332,7 @@ export class Copier {
         }
         const { problem } = copy.progress;
         if (problem !== null) this.#stop(copy, problem);
-        if (bytes > 0) this.#letOthersGoFirst([copy]);
+        if (bytes > 0) this.#moveToBack([copy]);
       }
     }
     return failed;
@@ -342,7 +342,7 @@ export class Copier {
    * Moves partitions to the end of the fetch order. Requests and responses are limited in size, so a fixed order would starve
    * the last ones.
    */
-  #letOthersGoFirst(copies: readonly PartitionCopy[]): void {
+  #moveToBack(copies: readonly PartitionCopy[]): void {
     for (const copy of copies) {
       if (!this.#has(copy)) continue;
       this.#copies.delete(copy.partition);
@@ -354,7 +354,7 @@ export class Copier {
     const { sourceTopic: topic, partition } = copy.partition;
     copy.pausedUntilMs = this.#nowMs() + errorPauseMs;
     if (code !== ErrorCode.OFFSET_OUT_OF_RANGE) {
-      copy.doubt();
+      copy.revalidate();
       cluster.forgetTopic(topic);
       const isPassing = isRetriable(new KafkaError(code)) || code === ErrorCode.FENCED_LEADER_EPOCH;
       if (!isPassing) this.#stop(copy, `the source cluster returned ${errorName(code)}`);
@@ -369,7 +369,7 @@ export class Copier {
       const { problem } = copy.progress;
       if (problem !== null) this.#stop(copy, problem);
       if (copy.lostOffsets > lostOffsets) {
-        this.#say(`${nameOf(copy)}: the source has deleted ${copy.lostOffsets - lostOffsets} offsets before they were copied`);
+        this.#report(`${nameOf(copy)}: the source has deleted ${copy.lostOffsets - lostOffsets} offsets before they were copied`);
       }
     } catch (error) {
       this.#onFailedAppend(copy, error);
@@ -377,7 +377,7 @@ export class Copier {
   }
 
   /** Gets the source's end offsets, to finish partitions that have caught up and to stop those whose source has lost records. */
-  async #askEnds(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
+  async #checkEndOffsets(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
     const mayEnd = (copy: PartitionCopy): boolean =>
       copy.seemsComplete && copy.partition.end === 'when complete' && !copy.awaitsTransaction(this.#nowMs());
     const asked = copies.filter((copy) => mayEnd(copy) || copy.mayLackRecords);
@@ -410,27 +410,27 @@ export class Copier {
   }
 
   #onFailedAppend(copy: PartitionCopy, error: unknown): void {
-    if (!copy.partition.isLed || !this.#has(copy)) return;
+    if (!copy.partition.isLeader || !this.#has(copy)) return;
     if (error instanceof UnfitBatchError) this.#stop(copy, error.message);
     else if (error instanceof CorruptRecordError) {
       // The batch may have been corrupted in transit, so fetch it again.
       copy.pausedUntilMs = this.#nowMs() + retryMs;
-      if (copy.onDamaged()) this.#stop(copy, `the source cluster returned corrupt records: ${error.message}`);
-      else this.#say(`${nameOf(copy)}: ${error.message}`);
+      if (copy.onCorruptResponse()) this.#stop(copy, `the source cluster returned corrupt records: ${error.message}`);
+      else this.#report(`${nameOf(copy)}: ${error.message}`);
     } else this.#stop(copy, `failed to append the records: ${messageOf(error)}`);
   }
 
   #stop(copy: PartitionCopy, problem: string): void {
     copy.fail(problem);
-    this.#say(`mirroring of ${nameOf(copy)} has stopped: ${problem}`);
+    this.#report(`mirroring of ${nameOf(copy)} has stopped: ${problem}`);
     this.#recheck ??= this.#options.host.platform.scheduler.setTimer(recheckMs, () => {
       this.#recheck = null;
       for (const one of this.#copies.values()) if (one.progress.problem !== null) one.retry();
-      this.#onSomething();
+      this.#wakeUp();
     });
   }
 
-  #say(text: string): void {
+  #report(text: string): void {
     this.#options.host.onProblem({ mirror: this.#options.mirror, text });
   }
 
@@ -438,7 +438,7 @@ export class Copier {
     return this.#options.host.platform.clock.monotonicMs();
   }
 
-  #onSomething(): void {
+  #wakeUp(): void {
     this.#isWoken = true;
     this.#wake?.();
   }
@@ -484,7 +484,7 @@ function requestOf(cluster: Cluster, copies: readonly PartitionCopy[], partition
 }
 
 /** Describes a permanent metadata error for the topic. Returns null if there is no error or it is retriable. */
-function obstacleOf({ errorCode }: TopicMetadata): string | null {
+function permanentErrorOf({ errorCode }: TopicMetadata): string | null {
   switch (errorCode) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
     case ErrorCode.UNKNOWN_TOPIC_ID:

@@ -13,7 +13,7 @@ export interface CopiedPartition {
   readonly sourceTopicId: string;
   readonly leaderEpoch: number;
   /** Becomes false permanently when the leadership ends. Nothing may be appended afterwards. */
-  readonly isLed: boolean;
+  readonly isLeader: boolean;
   /** True if the ISR is large enough and this broker is not fenced. */
   readonly mayAppend: boolean;
   /** When mirroring should end, or null if it should continue. */

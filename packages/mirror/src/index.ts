@@ -8,4 +8,4 @@ export type { Connect, CopiedPartition, MirrorHost } from './host.ts';
 export { MetadataCopier, type MetadataCopierOptions } from './metadata-copier.ts';
 export { isSelected, type Selection } from './names.ts';
 export type { CopyProgress } from './partition-copy.ts';
-export type { NewMirroredTopic, OffsetHere, PartitionProgress, TargetCluster, TargetTopic } from './target.ts';
+export type { NewMirroredTopic, LocalOffset, PartitionProgress, TargetCluster, TargetTopic } from './target.ts';

@@ -31,7 +31,7 @@ export interface MetadataCopierOptions {
 }
 
 /** The configs that mark a topic as mirrored. Removing them makes it a normal topic. */
-const ofMirror = ['mirror.name', 'mirror.source.topic', 'mirror.source.topic.id', 'mirror.topic.state'] as const;
+const mirrorKeys = ['mirror.name', 'mirror.source.topic', 'mirror.source.topic.id', 'mirror.topic.state'] as const;
 /** The polling interval during a promotion. It is short, because an operator is waiting. */
 const endingMs = 200;
 /**
@@ -79,7 +79,7 @@ export class MetadataCopier {
     while (!this.#isClosed) {
       this.#interrupt = new AbortController();
       const definition = this.#options.definition();
-      if (!definition.isPaused) await this.#trying(() => this.#copyAll(definition));
+      if (!definition.isPaused) await this.#reportingErrors(() => this.#copyAll(definition));
       await this.#pause(definition.refreshMs, this.#interrupt.signal);
     }
   }
@@ -109,10 +109,10 @@ export class MetadataCopier {
   async #copyAll(definition: MirrorDefinition): Promise<void> {
     const cluster = await this.#connected();
     const { target } = this.#options;
-    await this.#trying(() => this.#copyTopics(cluster, definition));
-    if (definition.copiesOffsets) await this.#trying(() => this.#offsets.copyAll(cluster, definition));
-    if (definition.copiesAcls) await this.#trying(async () => target.addAcls(await listAcls(cluster)));
-    if (definition.copiesQuotas) await this.#trying(async () => target.setQuotas(await listQuotas(cluster)));
+    await this.#reportingErrors(() => this.#copyTopics(cluster, definition));
+    if (definition.copiesOffsets) await this.#reportingErrors(() => this.#offsets.copyAll(cluster, definition));
+    if (definition.copiesAcls) await this.#reportingErrors(async () => target.addAcls(await listAcls(cluster)));
+    if (definition.copiesQuotas) await this.#reportingErrors(async () => target.setQuotas(await listQuotas(cluster)));
   }
 
   async #copyTopics(cluster: Cluster, definition: MirrorDefinition): Promise<void> {
@@ -137,10 +137,10 @@ export class MetadataCopier {
         const here = target.topic(name);
         if (here === null) created.push(newTopic(definition, { name, topic, settings }));
         else if (here.settings.get('mirror.name') === definition.name) {
-          await this.#trying(() => this.#update(name, { topic, settings }));
+          await this.#reportingErrors(() => this.#update(name, { topic, settings }));
         }
       }
-      if (created.length > 0 && !this.#isClosed) await this.#trying(() => target.createTopics(created));
+      if (created.length > 0 && !this.#isClosed) await this.#reportingErrors(() => target.createTopics(created));
     }
   }
 
@@ -148,7 +148,7 @@ export class MetadataCopier {
     for (const [i, { name }] of topics.entries()) {
       const problem = described[i]?.error?.message;
       if (problem !== undefined)
-        this.#say(`topic ${name} is not mirrored, because its configs cannot be described in the source cluster: ${problem}`);
+        this.#report(`topic ${name} is not mirrored, because its configs cannot be described in the source cluster: ${problem}`);
     }
   }
 
@@ -172,7 +172,7 @@ export class MetadataCopier {
     const stateOf = (name: string): string => target.topic(name)?.settings.get('mirror.topic.state') ?? 'mirroring';
     const ending = target.topicsOf(definition.name).filter((name) => stateOf(name) !== 'mirroring');
     if (ending.length === 0) return false;
-    await this.#trying(async () => {
+    await this.#reportingErrors(async () => {
       const progress = await target.progressOf(ending);
       const finished = ending.filter((name) => {
         const partitions = progress.get(name) ?? [];
@@ -197,22 +197,22 @@ export class MetadataCopier {
     if (topics.length === 0 || this.#isClosed) return;
     const sources = topics.map((name) => target.topic(name)?.settings.get('mirror.source.topic') ?? name);
     if (!(await target.exclude(mirror, sources))) {
-      this.#say(`topics.exclude is full: ${sources.join(', ')} would be mirrored again if deleted from this cluster`);
+      this.#report(`topics.exclude is full: ${sources.join(', ')} would be mirrored again if deleted from this cluster`);
     }
     for (const name of topics) {
-      await this.#trying(() => target.changeTopic(name, new Map(ofMirror.map((key) => [key, null]))));
+      await this.#reportingErrors(() => target.changeTopic(name, new Map(mirrorKeys.map((key) => [key, null]))));
     }
   }
 
-  async #trying(work: () => Promise<void>): Promise<void> {
+  async #reportingErrors(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
-      if (!this.#isClosed) this.#say(error instanceof Error ? error.message : String(error));
+      if (!this.#isClosed) this.#report(error instanceof Error ? error.message : String(error));
     }
   }
 
-  #say(text: string): void {
+  #report(text: string): void {
     this.#options.host.onProblem({ mirror: this.#options.definition().name, text });
   }
 

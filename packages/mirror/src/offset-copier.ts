@@ -7,7 +7,7 @@ import { fetchOffsets, isRetriable, listGroups, TimeoutError, type Cluster } fro
 import type { MirrorDefinition } from './definition.ts';
 import type { MirrorHost } from './host.ts';
 import { isSelected } from './names.ts';
-import type { OffsetHere, TargetCluster } from './target.ts';
+import type { LocalOffset, TargetCluster } from './target.ts';
 
 /** Unchanged offsets are recommitted at this interval, because the offsets of an empty group would otherwise expire. */
 const repeatMs = 3_600_000;
@@ -55,13 +55,13 @@ export class OffsetCopier {
   }
 
   async #copyAll(cluster: Cluster, definition: MirrorDefinition, isLast: boolean): Promise<void> {
-    const say = (text: string): void => this.#host.onProblem({ mirror: definition.name, text });
-    const names = this.#namesHere(definition);
+    const report = (text: string): void => this.#host.onProblem({ mirror: definition.name, text });
+    const names = this.#localNames(definition);
     if (names.size === 0) return;
     // A partial list of groups is acceptable, except in the final round.
     const groups = await listGroups(
       cluster,
-      isLast ? {} : { onSilent: (id) => say(`source broker ${id} did not respond to ListGroups`) },
+      isLast ? {} : { onSilent: (id) => report(`source broker ${id} did not respond to ListGroups`) },
     );
     const selected = groups.filter(({ groupId, protocolType, type }) => {
       const hasOffsets = type !== 'share' && ['', 'consumer'].includes(protocolType);
@@ -75,7 +75,7 @@ export class OffsetCopier {
       } catch (error) {
         const mayPass = isRetriable(error) || error instanceof TimeoutError;
         if (mayPass && (isLast || ++failures === maxFailures)) throw error;
-        say(`failed to copy the offsets of group ${groupId}: ${error instanceof Error ? error.message : String(error)}`);
+        report(`failed to copy the offsets of group ${groupId}: ${error instanceof Error ? error.message : String(error)}`);
       }
     }
     const known = new Set(selected.map(({ groupId }) => groupId));
@@ -86,7 +86,7 @@ export class OffsetCopier {
     const committed = await fetchOffsets(cluster, groupId);
     // A topic that was promoted in the meantime now has its own consumers' offsets, which must not be overwritten.
     const isCopy = (topic: string): boolean => this.#target.topic(topic)?.settings.get('mirror.name') === mirror;
-    const offsets: OffsetHere[] = committed.flatMap(({ topic, partition, offset, metadata }) =>
+    const offsets: LocalOffset[] = committed.flatMap(({ topic, partition, offset, metadata }) =>
       (names.get(topic) ?? []).filter(isCopy).map((here) => ({ topic: here, partition, offset, metadata })),
     );
     if (offsets.length === 0) return;
@@ -99,7 +99,7 @@ export class OffsetCopier {
   }
 
   /** Maps each source topic to the local topics that mirror it. */
-  #namesHere({ name }: MirrorDefinition): Map<string, string[]> {
+  #localNames({ name }: MirrorDefinition): Map<string, string[]> {
     return grouped(
       this.#target.topicsOf(name),
       (topic) => this.#target.topic(topic)?.settings.get('mirror.source.topic') ?? topic,

@@ -38,7 +38,7 @@ export interface CopyProgress {
 /** Fetching pauses while this many appended bytes are not yet replicated. */
 const maxUnreplicatedBytes = 4 * 1024 * 1024;
 /** Mirroring stops after this many consecutive corrupt responses. A single one may have been corrupted in transit. */
-const maxDamages = 3;
+const maxCorruptResponses = 3;
 /**
  * After this many responses that end before the last local batch, ListOffsets is used to check for data loss. A new source
  * leader may briefly report a stale high watermark.
@@ -48,7 +48,7 @@ const maxEmptyEnds = 2;
  * How long a promotion waits for an open transaction. This exceeds the time that Kafka needs by default to replace a failed
  * coordinator, which then writes the markers.
  */
-const markerPatienceMs = 15_000;
+const markerTimeoutMs = 15_000;
 
 export class PartitionCopy {
   readonly partition: CopiedPartition;
@@ -56,7 +56,7 @@ export class PartitionCopy {
   /** The monotonic time before which the partition must not be fetched. */
   pausedUntilMs = 0;
   /** The time of the last successful fetch response. */
-  answeredMs = Number.NEGATIVE_INFINITY;
+  lastResponseMs = Number.NEGATIVE_INFINITY;
   #sourceEnd = -1;
   #timestamp = -1;
   #problem: string | null = null;
@@ -73,7 +73,7 @@ export class PartitionCopy {
   #ready: Promise<void> | null = null;
   #unreplicatedBytes = 0;
   /** The number of consecutive corrupt responses. */
-  #damages = 0;
+  #corruptResponses = 0;
   /**
    * True if the last response indicated that the copy has caught up. This must be confirmed with ListOffsets, because a new
    * leader's high watermark may be stale (KIP-207).
@@ -112,11 +112,11 @@ export class PartitionCopy {
   awaitsTransaction(nowMs: number): boolean {
     if (!this.#hasOpenTransaction) return false;
     this.#awaitedSinceMs ??= nowMs;
-    return nowMs - this.#awaitedSinceMs < markerPatienceMs;
+    return nowMs - this.#awaitedSinceMs < markerTimeoutMs;
   }
 
   /** Forces the last batch to be compared again, because the source's log may have changed. */
-  doubt(): void {
+  revalidate(): void {
     this.#ready = null;
   }
 
@@ -172,7 +172,7 @@ export class PartitionCopy {
   onOutOfRange(sourceStart: number): void {
     const { partition } = this;
     const { logEndOffset: endOffset, logStartOffset } = partition;
-    if (!partition.isLed) return;
+    if (!partition.isLeader) return;
     if (sourceStart < endOffset) {
       this.#problem = `the source no longer has offset ${endOffset - 1}, which was copied`;
       return;
@@ -204,9 +204,9 @@ export class PartitionCopy {
   }
 
   /** Counts a corrupt response. Returns true if the corruption is persistent. */
-  onDamaged(): boolean {
-    this.#damages++;
-    return this.#damages >= maxDamages;
+  onCorruptResponse(): boolean {
+    this.#corruptResponses++;
+    return this.#corruptResponses >= maxCorruptResponses;
   }
 
   fail(problem: string): void {
@@ -239,7 +239,7 @@ export class PartitionCopy {
       appended += batches.length;
     }
     this.#sourceEpoch = sourceEpoch;
-    this.#damages = 0;
+    this.#corruptResponses = 0;
     // Ignore a log start offset beyond the high watermark, so that a faulty response cannot delete data.
     const isStart = part.logStartOffset <= highWatermark && part.logStartOffset > partition.logStartOffset;
     if (isStart) partition.deleteBefore(part.logStartOffset);
@@ -278,7 +278,7 @@ export class PartitionCopy {
     const epoch = batchLeaderEpoch(bytes, next);
     if (epoch === this.#sourceEpoch || epoch === this.#comparedFor) return false;
     this.#comparedFor = epoch;
-    this.doubt();
+    this.revalidate();
     return true;
   }
 

@@ -18,7 +18,7 @@ export interface NewMirroredTopic {
   readonly settings: ReadonlyMap<string, string>;
 }
 
-export interface OffsetHere {
+export interface LocalOffset {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -46,7 +46,7 @@ export interface TargetCluster {
   /** Adds topics to the mirror's `topics.exclude`. Returns false if the list is full. */
   exclude(mirror: string, topics: readonly string[]): Promise<boolean>;
   /** Commits offsets for a group. Returns false without committing if the group has local members or is of another type. */
-  commitOffsets(groupId: string, offsets: readonly OffsetHere[]): Promise<boolean>;
+  commitOffsets(groupId: string, offsets: readonly LocalOffset[]): Promise<boolean>;
   /** Collects the progress of the topics' partitions from their leaders. Partitions of unresponsive brokers are omitted. */
   progressOf(topics: readonly string[]): Promise<ReadonlyMap<string, readonly PartitionProgress[]>>;
   addAcls(acls: readonly Acl[]): Promise<void>;

@@ -4,7 +4,7 @@
  */
 import type { ConfigEntry } from '@jackdaw/client';
 
-const own = new RegExp(
+const clusterSpecific = new RegExp(
   [
     '^(mirror|remote|local|confluent|leader|follower)[.]',
     '^(min[.]insync[.]replicas|unclean[.]leader[.]election[.]enable)$',
@@ -23,7 +23,7 @@ export function settingsToCopy(
   const settings = new Map<string, string>();
   for (const { name, value, source } of entries) {
     const isMeant = source === 'topic' || (always.has(name) && source !== 'default');
-    if (value !== null && isMeant && !own.test(name) && isSetting(name, value)) settings.set(name, value);
+    if (value !== null && isMeant && !clusterSpecific.test(name) && isSetting(name, value)) settings.set(name, value);
   }
   return settings;
 }
@@ -31,10 +31,10 @@ export function settingsToCopy(
 /** Returns the changes that give a topic the desired configs. Cluster-specific configs are left alone. */
 export function settingChanges(
   before: ReadonlyMap<string, string>,
-  wanted: ReadonlyMap<string, string>,
+  desired: ReadonlyMap<string, string>,
 ): Map<string, string | null> {
   const changes = new Map<string, string | null>();
-  for (const [name, value] of wanted) if (before.get(name) !== value) changes.set(name, value);
-  for (const name of before.keys()) if (!wanted.has(name) && !own.test(name)) changes.set(name, null);
+  for (const [name, value] of desired) if (before.get(name) !== value) changes.set(name, value);
+  for (const name of before.keys()) if (!desired.has(name) && !clusterSpecific.test(name)) changes.set(name, null);
   return changes;
 }

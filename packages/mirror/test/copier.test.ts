@@ -19,7 +19,7 @@ test('mirroring finishes at the true end offset even if a new source leader has 
   const source = {
     offsets: { earliest: 0, latest: 10 },
     knows: 5,
-    answer: ({ fetchOffset }: { fetchOffset: number }) => {
+    respond: ({ fetchOffset }: { fetchOffset: number }) => {
       const records = fetchOffset < source.knows ? (log.find((_batch, i) => i * 5 >= fetchOffset) ?? null) : null;
       return { highWatermark: source.knows, records };
     },
@@ -40,7 +40,7 @@ test('nothing is copied after the end marker, even before the marker is replicat
   const source = {
     offsets: { earliest: 0, latest: 1 },
     isOver: false,
-    answer: ({ fetchOffset }: { fetchOffset: number }) => {
+    respond: ({ fetchOffset }: { fetchOffset: number }) => {
       if (fetchOffset === 0) return { highWatermark: 1, records: batchOf(0) };
       // A producer keeps writing to the source.
       return source.isOver ? { highWatermark: 9, records: batchOf(fetchOffset, 8) } : { highWatermark: 1 };
@@ -63,20 +63,20 @@ test('faulty source responses cause a backoff and a descriptive error', async (c
   const damaged = Buffer.from(batchOf(0));
   damaged[damaged.length - 1] = 0xff;
   const cases = [
-    { answer: () => ({ highWatermark: 1, records: damaged }), most: 2, problem: null },
-    { answer: () => ({ highWatermark: 1 }), most: 6, problem: null },
-    { answer: () => ({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }), most: 6, problem: null },
-    { answer: () => ({ highWatermark: 2 ** 50, records: batchOf(2 ** 50) }), most: 1, problem: /skips from offset/ },
+    { respond: () => ({ highWatermark: 1, records: damaged }), most: 2, problem: null },
+    { respond: () => ({ highWatermark: 1 }), most: 6, problem: null },
+    { respond: () => ({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }), most: 6, problem: null },
+    { respond: () => ({ highWatermark: 2 ** 50, records: batchOf(2 ** 50) }), most: 1, problem: /skips from offset/ },
     {
-      answer: () => ({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }),
+      respond: () => ({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }),
       most: 1,
       problem: /is not authorized to read/,
     },
   ];
   await Promise.all(
-    cases.map(async ({ answer, most, problem }, i) => {
+    cases.map(async ({ respond, most, problem }, i) => {
       const partition = new FakePartition();
-      const { copier, seen } = copyFrom(context, { source: { answer }, partitions: [partition] });
+      const { copier, seen } = copyFrom(context, { source: { respond }, partitions: [partition] });
       const problemNow = (): string | null => copier.progressOf(partition)?.problem ?? null;
       await until(`case ${i}`, () => seen.requests >= 1 && (problem === null || problemNow() !== null));
       // Without a backoff, the source would get hundreds of requests in this time.
@@ -92,7 +92,7 @@ test('faulty source responses cause a backoff and a descriptive error', async (c
 test('the copier backs off if the source returns only batches that were already copied', async (context) => {
   const partition = new FakePartition();
   partition.append(batchOf(0, 4));
-  const source = { answer: () => ({ highWatermark: 9, records: batchOf(0, 4) }) };
+  const source = { respond: () => ({ highWatermark: 9, records: batchOf(0, 4) }) };
   const { seen } = copyFrom(context, { source, partitions: [partition] });
   await sleep(300);
   assert.ok(seen.requests <= 6, `${seen.requests} requests`);
@@ -102,7 +102,7 @@ test('the copier backs off if the source returns only batches that were already 
 test("a log start offset beyond the source's high watermark deletes nothing", async (context) => {
   const partition = new FakePartition();
   const source = {
-    answer: ({ fetchOffset }: { fetchOffset: number }) =>
+    respond: ({ fetchOffset }: { fetchOffset: number }) =>
       fetchOffset === 0 ? { highWatermark: 5, records: batchOf(0, 4) } : { highWatermark: 5, logStartOffset: 2 ** 40 },
   };
   const { seen } = copyFrom(context, { source, partitions: [partition] });
@@ -115,7 +115,7 @@ test('a failing partition does not block the others', async (context) => {
   const [first, broken, last] = partitions;
   if (broken !== undefined) broken.lastBatch = () => Promise.reject(new Error('the disk is gone'));
   const source = {
-    answer: ({ partition, fetchOffset }: { partition: number; fetchOffset: number }) =>
+    respond: ({ partition, fetchOffset }: { partition: number; fetchOffset: number }) =>
       partition === 0
         ? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
         : { highWatermark: 1, records: fetchOffset === 0 ? batchOf(0) : null },
@@ -129,7 +129,7 @@ test('a failing partition does not block the others', async (context) => {
 test('thousands of partitions are fetched in rotation, with a limited number per request', async (context) => {
   const partitions = Array.from({ length: 2_500 }, (_, i) => new FakePartition(i));
   const source = {
-    answer: ({ fetchOffset }: { fetchOffset: number }) => ({ highWatermark: 1, records: fetchOffset === 0 ? batchOf(0) : null }),
+    respond: ({ fetchOffset }: { fetchOffset: number }) => ({ highWatermark: 1, records: fetchOffset === 0 ? batchOf(0) : null }),
   };
   const { seen } = copyFrom(context, { source, partitions });
   await until('the last one', () => partitions.every(({ logEndOffset }) => logEndOffset === 1));
@@ -139,7 +139,7 @@ test('thousands of partitions are fetched in rotation, with a limited number per
 
 test('an unauthorized source topic is reported', async (context) => {
   const partition = new FakePartition();
-  const source = { answer: () => ({}), topicError: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
+  const source = { respond: () => ({}), topicError: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
   const { copier } = copyFrom(context, { source, partitions: [partition] });
   await until('the problem', () => /is not authorized to describe/.test(copier.progressOf(partition)?.problem ?? ''));
 });

@@ -15,7 +15,7 @@ export class FakePartition implements CopiedPartition {
   readonly sourceTopic = 'orders';
   readonly sourceTopicId = '';
   readonly leaderEpoch = 3;
-  isLed = true;
+  isLeader = true;
   mayAppend = true;
   end: CopiedPartition['end'] = null;
   isCompacted = false;
@@ -63,7 +63,7 @@ export class FakePartition implements CopiedPartition {
 
 export interface FakeSource {
   /** Returns the fetch response for a partition. */
-  answer: (asked: { readonly partition: number; readonly fetchOffset: number }) => Partial<Part>;
+  respond: (asked: { readonly partition: number; readonly fetchOffset: number }) => Partial<Part>;
   /** The offsets that ListOffsets returns. */
   offsets?: { earliest: number; latest: number };
   topicError?: number;
@@ -98,7 +98,7 @@ export function copyFrom(
       seen.requests++;
       seen.mostPartitions = Math.max(seen.mostPartitions, topics.flatMap((one) => one.partitions).length);
       await new Promise((resolve) => void setTimeout(resolve, 1));
-      const parts = topics.flatMap((one) => one.partitions).map((asked) => partOf(asked.partition, source.answer(asked)));
+      const parts = topics.flatMap((one) => one.partitions).map((asked) => partOf(asked.partition, source.respond(asked)));
       return { errorCode: 0, responses: [{ topic: 'orders', topicId: '', partitions: parts }] };
     },
     callNode: (

@@ -34,7 +34,7 @@ function sourceOf(log: readonly Uint8Array[], { comparesEpochs = false } = {}) {
       const last = source.log.at(-1);
       return last === undefined ? 0 : batchLastOffset(last, 0) + 1;
     },
-    answer: ({ fetchOffset }: { fetchOffset: number }) => {
+    respond: ({ fetchOffset }: { fetchOffset: number }) => {
       if (comparesEpochs && source.diverging !== null) return { highWatermark: source.end, divergingEpoch: source.diverging };
       if (fetchOffset > source.end) return { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE };
       const records = source.log.find((batch) => batchLastOffset(batch, 0) >= fetchOffset);

@@ -63,25 +63,25 @@ export const operationsOfResource: ReadonlyMap<number, readonly number[]> = new 
 ]);
 
 /** An authorization error, with Kafka's exact message because tools match on it. */
-export interface AclRefusal {
+export interface AuthorizationError {
   readonly errorCode: number;
   readonly errorMessage: string;
 }
 
-const refusals: ReadonlyMap<number, AclRefusal> = new Map([
-  [AclResource.TOPIC, refusal('TOPIC_AUTHORIZATION_FAILED', 'Topic')],
-  [AclResource.GROUP, refusal('GROUP_AUTHORIZATION_FAILED', 'Group')],
-  [AclResource.TRANSACTIONAL_ID, refusal('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'Transactional Id')],
-  [AclResource.DELEGATION_TOKEN, refusal('DELEGATION_TOKEN_AUTHORIZATION_FAILED', 'Delegation Token')],
-  [AclResource.USER, refusal('DELEGATION_TOKEN_AUTHORIZATION_FAILED', 'Delegation Token')],
+const errorsByResource: ReadonlyMap<number, AuthorizationError> = new Map([
+  [AclResource.TOPIC, authorizationError('TOPIC_AUTHORIZATION_FAILED', 'Topic')],
+  [AclResource.GROUP, authorizationError('GROUP_AUTHORIZATION_FAILED', 'Group')],
+  [AclResource.TRANSACTIONAL_ID, authorizationError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', 'Transactional Id')],
+  [AclResource.DELEGATION_TOKEN, authorizationError('DELEGATION_TOKEN_AUTHORIZATION_FAILED', 'Delegation Token')],
+  [AclResource.USER, authorizationError('DELEGATION_TOKEN_AUTHORIZATION_FAILED', 'Delegation Token')],
 ]);
-const ofCluster = refusal('CLUSTER_AUTHORIZATION_FAILED', 'Cluster');
+const clusterError = authorizationError('CLUSTER_AUTHORIZATION_FAILED', 'Cluster');
 
 /** Returns the authorization error for a denied operation on this resource type. */
-export function refusalFor(resourceType: number): AclRefusal {
-  return refusals.get(resourceType) ?? ofCluster;
+export function authorizationErrorFor(resourceType: number): AuthorizationError {
+  return errorsByResource.get(resourceType) ?? clusterError;
 }
 
-function refusal(error: ErrorName, what: string): AclRefusal {
+function authorizationError(error: ErrorName, what: string): AuthorizationError {
   return { errorCode: ErrorCode[error], errorMessage: `${what} authorization failed.` };
 }

@@ -28,7 +28,7 @@ const encoder = new Writer();
  * The most bytes to copy when encoding a response without yielding. That is about the metadata of a thousand topics, and takes
  * 1 ms, or 10 ms before JIT optimization.
  */
-const mostSmallBytesAtOnce = 131_072;
+const maxSyncCopiedBytes = 131_072;
 /** The slab size for a response that is encoded incrementally. One slab holds many steps. */
 const longSlabBytes = 1_048_576;
 
@@ -116,14 +116,14 @@ export function encodeResponseFrame<B, D>({ schema, header, body }: ResponseFram
  * responseFrameSteps} then.
  */
 export function encodeShortResponseFrame<B, D>(frame: ResponseFrame<B, D>): Uint8Array[] | null {
-  encoder.mostSmallBytes = mostSmallBytesAtOnce;
+  encoder.maxCopiedBytes = maxSyncCopiedBytes;
   try {
     return encodeResponseFrame(frame);
   } catch (error) {
     if (error === tooLong) return null;
     throw error;
   } finally {
-    encoder.mostSmallBytes = maxMessageBytes;
+    encoder.maxCopiedBytes = maxMessageBytes;
   }
 }
 

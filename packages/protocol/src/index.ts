@@ -10,11 +10,11 @@ export {
   AclResource,
   clusterResourceName,
   operationsOfResource,
-  refusalFor,
+  authorizationErrorFor,
   type AclOperationName,
   type AclPatternName,
   type AclPermissionName,
-  type AclRefusal,
+  type AuthorizationError,
   type AclResourceName,
 } from './acl-codes.ts';
 export type { Api } from './api.ts';

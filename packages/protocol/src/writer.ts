@@ -57,7 +57,7 @@ export class Writer {
   /** The nesting depth of tagged fields. Inside one, all bytes are copied, because its size must be computed. */
   #tagDepth = 0;
   /** The limit on copied bytes, beyond which `tooLong` is thrown. It is checked only when the slab must grow. */
-  mostSmallBytes = maxMessageBytes;
+  maxCopiedBytes = maxMessageBytes;
   readonly #slabBytes: number;
   #lastList: WrittenList | null = null;
 
@@ -295,8 +295,8 @@ export class Writer {
     const references = this.#references.length;
     write(this, elements);
     const isCopied = references === this.#references.length;
-    const place = { slab: this.#slab, begin: this.#start + begin, end: this.#position };
-    this.#lastList = isCopied ? { elements, write, ...place } : null;
+    const location = { slab: this.#slab, begin: this.#start + begin, end: this.#position };
+    this.#lastList = isCopied ? { elements, write, ...location } : null;
   }
 
   /** Writes a tagged field's tag and a placeholder for its size. Pass the result to `endTag`. */
@@ -373,7 +373,7 @@ export class Writer {
   #grow(size: number): void {
     const needed = this.#position - this.#start + size;
     if (needed > maxMessageBytes) throw new ProtocolError('message larger than 2 GiB');
-    if (needed > this.mostSmallBytes) throw tooLong;
+    if (needed > this.maxCopiedBytes) throw tooLong;
     this.#moveTo(Math.min(Math.max(needed * 2, this.#slabBytes), maxMessageBytes));
   }
 

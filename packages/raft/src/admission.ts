@@ -17,7 +17,7 @@
  *    candidate held X, which is newer than the wipe, so d cannot have been in Q. So T is at most X's term, and X's leader holds
  *    whatever Q committed. A majority counts d′ only once X is known to be committed, and therefore never misses a decision of
  *    Q.
- * 4. A candidate or leader that does not yet know that X is committed counts the old identities (see voter-book.ts). Its
+ * 4. A candidate or leader that does not yet know that X is committed counts the old identities (see voter-history.ts). Its
  *    majorities contain only intact disks, so they share an intact node with every newer majority.
  *
  * A voter with no recorded identity is accepted with any directory, so that a new cluster can form. It is protected once its
@@ -91,12 +91,12 @@ function withOneReadmitted(core: RaftCore, leader: LeaderState): Identities | nu
  * Tracks voters whose directory id differs from the recorded one. Returns whether the sender's votes and acknowledgements
  * count.
  */
-export function noteIdentity(core: RaftCore, id: NodeId, directoryId: string): boolean {
+export function checkIdentity(core: RaftCore, id: NodeId, directoryId: string): boolean {
   const isKnown = isCounted(core, id, directoryId);
-  if (isKnown) core.strangers.delete(id);
+  if (isKnown) core.mismatchedIdentities.delete(id);
   else if (core.log.votersInForce().ids.includes(id)) {
     sometimes('raft: voter heard under another identity');
-    core.strangers.set(id, directoryId);
+    core.mismatchedIdentities.set(id, directoryId);
   }
   return isKnown;
 }

@@ -82,17 +82,17 @@ export interface RaftCore {
   /** The votes received in the current election, from voters whose identity counts. */
   readonly votes: Map<NodeId, boolean>;
   /** The voters that have replied to any pre-vote since startup (see `genesisGraceElections`). */
-  readonly answered: Set<NodeId>;
+  readonly preVoteResponders: Set<NodeId>;
   ticksSinceStart: number;
 
   /** The voters whose last reported directory id differs from the recorded one, with that reported id. */
-  readonly strangers: Map<NodeId, string>;
+  readonly mismatchedIdentities: Map<NodeId, string>;
   /** True if another voter has recorded a different directory for this node, and the local log has no record of its own. */
-  isToldWiped: boolean;
+  isReportedWiped: boolean;
   /** True if another voter does not consider this node a voter, which suggests that it has been removed. */
-  isDoubted: boolean;
+  mayBeRemoved: boolean;
   /** The voter ids for which the role and the progress table were last updated. */
-  arrangedIds: readonly NodeId[];
+  appliedVoterIds: readonly NodeId[];
   /** The endpoints of the statically configured voters. Non-null once the voter set is to be stored in the log. */
   firstVoters: ReadonlyMap<NodeId, Uint8Array> | null;
   /** Bootstrap nodes that may know the leader, in addition to the known voters. */
@@ -129,12 +129,12 @@ export function createCore(options: RaftOptions): RaftCore {
     electionElapsedTicks: 0,
     electionTimeoutTicks: 0,
     votes: new Map(),
-    answered: new Set(),
+    preVoteResponders: new Set(),
     ticksSinceStart: 0,
-    strangers: new Map(),
-    isToldWiped: false,
-    isDoubted: false,
-    arrangedIds: log.votersInForce().ids,
+    mismatchedIdentities: new Map(),
+    isReportedWiped: false,
+    mayBeRemoved: false,
+    appliedVoterIds: log.votersInForce().ids,
     firstVoters: null,
     contacts: [],
     // An observer queries for the leader on its first tick.
@@ -192,7 +192,7 @@ export function isCounted(core: RaftCore, id: NodeId, directoryId: string | null
 /** Whether this voter's disk was wiped and it has not been re-admitted. It must then neither vote nor campaign (E9). */
 export function isOwnDiskWiped(core: RaftCore): boolean {
   const recorded = core.log.votersInForce().identities.get(core.id);
-  return recorded === undefined ? core.isToldWiped : recorded !== core.options.directoryId;
+  return recorded === undefined ? core.isReportedWiped : recorded !== core.options.directoryId;
 }
 
 export function hardStateOf(core: RaftCore): HardState {

@@ -12,7 +12,7 @@
  */
 
 import { sometimes, type NodeId } from '@jackdaw/base';
-import { createProgress } from './arrange-voters.ts';
+import { createProgress } from './apply-voter-set.ts';
 import type { LeaderState, RaftCore } from './core.ts';
 import { maxObservers, observerSilentElections } from './limits.ts';
 import type { Progress } from './progress.ts';

@@ -14,7 +14,7 @@
  */
 
 import { type NodeId, sometimes } from '@jackdaw/base';
-import { noteIdentity } from './admission.ts';
+import { checkIdentity } from './admission.ts';
 import { isCounted, isOwnDiskWiped, isVoter, otherVoters, type RaftCore } from './core.ts';
 import { becomeLeader } from './leadership.ts';
 import { genesisGraceElections } from './limits.ts';
@@ -54,8 +54,8 @@ function startElection(core: RaftCore, isTransfer: boolean): void {
 export function handlePreVote(core: RaftCore, request: PreVote): void {
   const isKnown = isRecognized(core, request);
   if (!isVoter(core) && !mayVote(core)) return;
-  if (isKnown && isLeaderFresh(core)) {
-    if (!isCounted(core, request.from, request.directoryId)) refusePreVote(core, request);
+  if (isKnown && hasLeaderLease(core)) {
+    if (!isCounted(core, request.from, request.directoryId)) rejectPreVote(core, request);
     else sometimes('raft: pre-vote ignored because the leader is fresh');
     return;
   }
@@ -75,7 +75,7 @@ export function handlePreVote(core: RaftCore, request: PreVote): void {
   });
 }
 
-function refusePreVote(core: RaftCore, request: PreVote): void {
+function rejectPreVote(core: RaftCore, request: PreVote): void {
   sometimes('raft: removed voter told that there is a leader');
   const { id: from, term, options } = core;
   const { directoryId } = options;
@@ -96,7 +96,7 @@ function mayVote(core: RaftCore): boolean {
  * log may contain a newer voter set.
  */
 function isRecognized(core: RaftCore, { from, directoryId, lastTerm, lastIndex }: PreVote | Vote): boolean {
-  const isKnown = noteIdentity(core, from, directoryId);
+  const isKnown = checkIdentity(core, from, directoryId);
   return isKnown || (core.log.votersInForce().voters !== null && core.log.isUpToDate(lastTerm, lastIndex));
 }
 
@@ -111,7 +111,7 @@ export function handleVote(core: RaftCore, request: Vote): void {
     replyToVote(core, request, { isGranted: false, isUnknownIdentity: !isKnown });
     return;
   }
-  if (isLeaderFresh(core) && !request.isTransfer) {
+  if (hasLeaderLease(core) && !request.isTransfer) {
     sometimes('raft: vote ignored because the leader is fresh');
     return;
   }
@@ -127,10 +127,10 @@ export function handleVote(core: RaftCore, request: Vote): void {
   replyToVote(core, request, { isGranted, isUnknownIdentity: false });
 }
 
-function replyToVote(core: RaftCore, request: Vote, answer: { isGranted: boolean; isUnknownIdentity: boolean }): void {
+function replyToVote(core: RaftCore, request: Vote, result: { isGranted: boolean; isUnknownIdentity: boolean }): void {
   const { id, term, options } = core;
   const addressee = toProcess(request.from, request.directoryId);
-  send(core, { kind: 'voteReply', from: id, ...addressee, term, directoryId: options.directoryId, ...answer });
+  send(core, { kind: 'voteReply', from: id, ...addressee, term, directoryId: options.directoryId, ...result });
 }
 
 /**
@@ -147,16 +147,16 @@ export function onNodeGone(core: RaftCore, id: NodeId): void {
 }
 
 /** Whether this node is the leader, or has heard from the leader within the minimum election timeout. */
-function isLeaderFresh(core: RaftCore): boolean {
+function hasLeaderLease(core: RaftCore): boolean {
   if (core.role === 'leader') return true;
   return core.leaderId !== null && core.electionElapsedTicks < core.options.electionTicks;
 }
 
 export function handlePreVoteReply(core: RaftCore, reply: PreVoteReply): void {
   if (!core.log.votersInForce().ids.includes(reply.from)) return;
-  noteRefusedIdentity(core, reply);
-  core.answered.add(reply.from);
-  const isKnown = noteIdentity(core, reply.from, reply.directoryId);
+  handleUnknownIdentity(core, reply);
+  core.preVoteResponders.add(reply.from);
+  const isKnown = checkIdentity(core, reply.from, reply.directoryId);
   // A grant carries the proposed term. A rejection with a higher term makes this node adopt that term.
   if (!reply.isGranted && reply.term > core.term && isKnown) {
     sometimes('raft: pre-vote refused from a higher term');
@@ -170,8 +170,8 @@ export function handlePreVoteReply(core: RaftCore, reply: PreVoteReply): void {
 }
 
 export function handleVoteReply(core: RaftCore, reply: VoteReply): void {
-  noteRefusedIdentity(core, reply);
-  if (!noteIdentity(core, reply.from, reply.directoryId)) return;
+  handleUnknownIdentity(core, reply);
+  if (!checkIdentity(core, reply.from, reply.directoryId)) return;
   if (core.role !== 'candidate' || reply.term !== core.term) return;
   core.votes.set(reply.from, reply.isGranted);
   countVotes(core);
@@ -193,7 +193,7 @@ export function handleTimeoutNow(core: RaftCore): void {
 
 function countPreVotes(core: RaftCore): void {
   const { quorumSize } = core.log.votersInForce();
-  if (countOf(core, true) >= quorumSize && mayFoundCluster(core)) startElection(core, false);
+  if (countOf(core, true) >= quorumSize && mayFormCluster(core)) startElection(core, false);
   else if (countOf(core, false) >= quorumSize) {
     sometimes('raft: pre-vote lost');
     becomeFollower(core, core.term, null);
@@ -218,9 +218,9 @@ function countOf(core: RaftCore, isGranted: boolean): number {
   return count;
 }
 
-function mayFoundCluster(core: RaftCore): boolean {
+function mayFormCluster(core: RaftCore): boolean {
   const { identities, voters } = core.log.votersInForce();
-  if (voters !== null || identities.has(core.id) || core.answered.size >= otherVoters(core).length) return true;
+  if (voters !== null || identities.has(core.id) || core.preVoteResponders.size >= otherVoters(core).length) return true;
   return core.ticksSinceStart >= genesisGraceElections * core.options.electionTicks;
 }
 
@@ -228,13 +228,13 @@ function mayFoundCluster(core: RaftCore): boolean {
  * Handles a reply that says this node's identity is unknown. The node believes that its disk was wiped unless its own log
  * records it.
  */
-function noteRefusedIdentity(core: RaftCore, reply: PreVoteReply | VoteReply): void {
+function handleUnknownIdentity(core: RaftCore, reply: PreVoteReply | VoteReply): void {
   if (!reply.isUnknownIdentity || !isCounted(core, reply.from, reply.directoryId)) return;
   const { identities, voters } = core.log.votersInForce();
   // The local log lists this node as a voter, so it may have been removed since.
-  core.isDoubted = voters !== null || identities.has(core.id);
-  if (core.isDoubted) return;
+  core.mayBeRemoved = voters !== null || identities.has(core.id);
+  if (core.mayBeRemoved) return;
   sometimes('raft: told that the own disk was wiped');
-  core.isToldWiped = true;
+  core.isReportedWiped = true;
   if (core.role === 'preCandidate' || core.role === 'candidate') becomeFollower(core, core.term, null);
 }

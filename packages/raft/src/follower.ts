@@ -23,7 +23,7 @@ export function handleAppend(core: RaftCore, append: Append): void {
   if (!log.matches(append.prevIndex, append.prevTerm)) {
     if (log.term(append.prevIndex) === null) sometimes('raft: append refused because entries before it are missing');
     else sometimes('raft: append refused because the logs differ');
-    refuse(core, append);
+    reject(core, append);
     return;
   }
   log.appendAfterMatch(append.entries);
@@ -63,20 +63,20 @@ function acknowledge(core: RaftCore, to: Append | InstallSnapshot, matchIndex: R
   reply(core, to, { matchIndex, rejection: null });
 }
 
-function refuse(core: RaftCore, append: Append): void {
+function reject(core: RaftCore, append: Append): void {
   const hintIndex = core.log.lastIndexAtOrBelowTerm(append.prevIndex, append.prevTerm);
   const rejection = { rejectedIndex: append.prevIndex, hintIndex, hintTerm: core.log.term(hintIndex) ?? 0 };
   reply(core, append, { matchIndex: 0, rejection });
 }
 
-interface AppendAnswer {
+interface AppendResult {
   readonly matchIndex: RaftIndex;
   readonly rejection: AppendRejection | null;
 }
 
-function reply(core: RaftCore, to: Append | InstallSnapshot, answer: AppendAnswer): void {
+function reply(core: RaftCore, to: Append | InstallSnapshot, result: AppendResult): void {
   const { id, term, options } = core;
-  send(core, { kind: 'appendReply', from: id, to: to.from, term, directoryId: options.directoryId, ...answer });
+  send(core, { kind: 'appendReply', from: id, to: to.from, term, directoryId: options.directoryId, ...result });
 }
 
 /**

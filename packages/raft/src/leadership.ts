@@ -4,7 +4,7 @@
  */
 
 import { assert, expectDefined, type NodeId, type RaftIndex, sometimes } from '@jackdaw/base';
-import { createProgress } from './arrange-voters.ts';
+import { createProgress } from './apply-voter-set.ts';
 import { isCounted, isOwnDiskWiped, otherVoters, type LeaderState, type RaftCore } from './core.ts';
 import { followersOf } from './duplicates.ts';
 import { totalBytes } from './entries.ts';

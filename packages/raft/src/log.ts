@@ -12,11 +12,11 @@ import { assert, expectDefined, type RaftIndex, type Term, sometimes } from '@ja
 import { entryBytes, totalBytes } from './entries.ts';
 import type { RaftStorage } from './storage.ts';
 import type { Entry, RaftOptions, Snapshot, SnapshotMetadata } from './types.ts';
-import { VoterBook, type VotersInForce } from './voter-book.ts';
+import { VoterHistory, type VotersInForce } from './voter-history.ts';
 
 export class RaftLog {
   readonly #storage: RaftStorage;
-  readonly #book: VoterBook;
+  readonly #voterHistory: VoterHistory;
   /** #tail[i].index === #tailStart + i. */
   #tail: Entry[] = [];
   #tailStart: RaftIndex;
@@ -39,9 +39,9 @@ export class RaftLog {
     assert(storage.lastIndex() >= snapshot.index, 'the log ends before its snapshot');
     assert(this.#commitIndex <= storage.lastIndex(), 'the stored commit index is past the end of the log');
     assert(this.#appliedIndex <= this.#commitIndex, 'the application is ahead of the stored commit index');
-    this.#book = new VoterBook(snapshot, voters);
+    this.#voterHistory = new VoterHistory(snapshot, voters);
     const scanned = storage.entries(snapshot.index + 1, storage.lastIndex() + 1, Number.POSITIVE_INFINITY);
-    for (const entry of scanned) this.#book.append(entry);
+    for (const entry of scanned) this.#voterHistory.append(entry);
   }
 
   get commitIndex(): RaftIndex {
@@ -72,7 +72,7 @@ export class RaftLog {
 
   /** The index of the latest voter-set or identities entry, committed or not. */
   get latestVotersIndex(): RaftIndex {
-    return this.#book.latestIndex();
+    return this.#voterHistory.latestIndex();
   }
 
   firstIndex(): RaftIndex {
@@ -115,7 +115,7 @@ export class RaftLog {
       assert(entry.index === this.lastIndex() + 1, 'an entry is appended out of order');
       this.#tail.push(entry);
       this.#tailBytes += entryBytes(entry);
-      this.#book.append(entry);
+      this.#voterHistory.append(entry);
     }
   }
 
@@ -157,7 +157,7 @@ export class RaftLog {
     this.#tailBytes = 0;
     this.#tailStart = snapshot.metadata.index + 1;
     this.#commitIndex = snapshot.metadata.index;
-    this.#book.reset(snapshot.metadata);
+    this.#voterHistory.reset(snapshot.metadata);
   }
 
   tailEntries(): Entry[] {
@@ -198,16 +198,16 @@ export class RaftLog {
   }
 
   votersInForce(): VotersInForce {
-    return this.#book.inForce(this.#commitIndex);
+    return this.#voterHistory.inForce(this.#commitIndex);
   }
 
   votersAt(index: RaftIndex): Pick<SnapshotMetadata, 'identities' | 'voters'> {
-    return this.#book.at(index);
+    return this.#voterHistory.at(index);
   }
 
   /** Discards the voter history that a snapshot at `index` covers. */
   compactVoters(index: RaftIndex): void {
-    this.#book.compact(index);
+    this.#voterHistory.compact(index);
   }
 
   #slice(low: RaftIndex, high: RaftIndex, maxBytes: number): Entry[] {
@@ -231,7 +231,7 @@ export class RaftLog {
     assert(index > this.#commitIndex, `a leader would replace the committed entry ${index}: this is another history`);
     if (index <= this.lastIndex()) sometimes('raft: conflicting suffix cut');
     if (index < this.#tailStart) sometimes('raft: durable suffix cut');
-    this.#book.truncateFrom(index);
+    this.#voterHistory.truncateFrom(index);
     if (index <= this.#tailStart) {
       this.#tail = [];
       this.#tailStart = index;

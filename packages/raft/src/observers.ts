@@ -6,8 +6,8 @@
  */
 
 import { sometimes } from '@jackdaw/base';
-import { noteIdentity } from './admission.ts';
-import { createProgress } from './arrange-voters.ts';
+import { checkIdentity } from './admission.ts';
+import { createProgress } from './apply-voter-set.ts';
 import { isOwnDiskWiped, isVoter, observeIntervalTicks, type RaftCore } from './core.ts';
 import { isDuplicate, progressOfSender } from './duplicates.ts';
 import { maxObservers } from './limits.ts';
@@ -18,7 +18,7 @@ import type { NodeId } from '@jackdaw/base';
 
 /** Detects a silent leader, and then queries the known nodes in turn for the new one. */
 export function tickObserver(core: RaftCore): void {
-  if (isVoter(core) && !isOwnDiskWiped(core) && !core.isDoubted) return;
+  if (isVoter(core) && !isOwnDiskWiped(core) && !core.mayBeRemoved) return;
   if (core.leaderId !== null && core.electionElapsedTicks >= core.options.electionTicks) {
     sometimes('raft: observer lost its leader');
     core.leaderId = null;
@@ -28,9 +28,9 @@ export function tickObserver(core: RaftCore): void {
   core.observeElapsedTicks = 0;
   core.mayFollowHint = true;
   const { ids } = core.log.votersInForce();
-  const asked = [...ids, ...core.contacts.filter((id) => !ids.includes(id))];
-  core.observeTurn = (core.observeTurn + 1) % Math.max(1, asked.length);
-  const to = asked[core.observeTurn];
+  const candidates = [...ids, ...core.contacts.filter((id) => !ids.includes(id))];
+  core.observeTurn = (core.observeTurn + 1) % Math.max(1, candidates.length);
+  const to = candidates[core.observeTurn];
   if (to !== undefined && to !== core.id) sendObserve(core, to);
 }
 
@@ -49,7 +49,7 @@ export function handleObserve(core: RaftCore, message: Observe): void {
     send(core, { kind: 'leaderHint', from: core.id, ...addressee, leaderId: core.leaderId });
     return;
   }
-  if (!isDuplicate(core, leader, message)) noteIdentity(core, message.from, message.directoryId);
+  if (!isDuplicate(core, leader, message)) checkIdentity(core, message.from, message.directoryId);
   let progress = progressOfSender(core, leader, message);
   if (progress === undefined) {
     if (leader.observers.size >= maxObservers) return;

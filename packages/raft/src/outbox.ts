@@ -15,7 +15,7 @@ import { maxOutboxMessages } from './limits.ts';
 import type { Addressee, RaftMessage } from './messages.ts';
 
 export function send(core: RaftCore, message: RaftMessage): void {
-  const list = isPromise(message) ? core.outboxAfterPersist : core.outbox;
+  const list = requiresPersistence(message) ? core.outboxAfterPersist : core.outbox;
   if (list.length < maxOutboxMessages) list.push(message);
 }
 
@@ -24,7 +24,7 @@ export function toProcess(to: NodeId, directoryId: string | null): Addressee {
   return directoryId === null ? { to } : { to, toDirectoryId: directoryId };
 }
 
-function isPromise(message: RaftMessage): boolean {
+function requiresPersistence(message: RaftMessage): boolean {
   switch (message.kind) {
     case 'vote':
     case 'voteReply':

@@ -122,7 +122,7 @@ export class RaftNode {
   }
 
   /** Sets the bootstrap nodes to query for the leader, in addition to the known voters. */
-  lookAt(ids: readonly NodeId[]): void {
+  setContacts(ids: readonly NodeId[]): void {
     this.#core.contacts = ids;
   }
 
@@ -152,7 +152,7 @@ export class RaftNode {
     assert(this.#outstanding === null, 'the Ready before was not advanced');
     const core = this.#core;
     const hardState = this.#changedHardState();
-    if (hardState !== null) expectPromisesKept(core.durable, hardState);
+    if (hardState !== null) expectMonotonic(core.durable, hardState);
     const entries = core.log.tailEntries();
     const snapshot = core.log.pendingSnapshot;
     const softState = this.#changedSoftState();
@@ -163,7 +163,7 @@ export class RaftNode {
       messages: this.takeMessages(),
       messagesAfterPersist: core.outboxAfterPersist,
       committedEntries: core.log.committedEntries(core.options.maxMessageBytes),
-      mustSync: entries.length > 0 || snapshot !== null || this.#isPromise(hardState),
+      mustSync: entries.length > 0 || snapshot !== null || this.#requiresSync(hardState),
       softState,
       reads: core.readOutcomes,
       voterChanges: core.changeState,
@@ -275,7 +275,7 @@ export class RaftNode {
    * the commit of a voter or identities entry: a node that forgot it would count the old identities, and might be unable to
    * elect the re-admitted voter (admission.ts).
    */
-  #isPromise(hardState: HardState | null): boolean {
+  #requiresSync(hardState: HardState | null): boolean {
     if (hardState === null) return false;
     const { durable, log } = this.#core;
     if (hardState.term !== durable.term || hardState.vote !== durable.vote) return true;
@@ -288,7 +288,7 @@ function softStateOf(core: RaftCore): SoftState {
 }
 
 /** Asserts that the term and commit index never decrease, and that a vote never changes within a term (paper §5.2, E2). */
-function expectPromisesKept(before: HardState, after: HardState): void {
+function expectMonotonic(before: HardState, after: HardState): void {
   assert(after.term >= before.term, `the term would fall from ${before.term} to ${after.term}`);
   assert(
     after.commitIndex >= before.commitIndex,

@@ -3,7 +3,7 @@
  */
 
 import { assert, expectDefined, type NodeId, type RaftIndex, buggify, sometimes } from '@jackdaw/base';
-import { arrangeVoters } from './arrange-voters.ts';
+import { applyVoterSet } from './apply-voter-set.ts';
 import { isCounted, type LeaderState, type RaftCore } from './core.ts';
 import { followersOf, progressOfSender } from './duplicates.ts';
 import { entryBytes, totalBytes } from './entries.ts';
@@ -27,7 +27,7 @@ export function appendAsLeader(core: RaftCore, body: EntryBody): Entry {
   const leader = expectLeader(core);
   const entry: Entry = { ...body, term: core.term, index: core.log.lastIndex() + 1 };
   core.log.append([entry]);
-  arrangeVoters(core);
+  applyVoterSet(core);
   leader.uncommittedBytes += entryBytes(entry);
   broadcastAppends(core);
   return entry;
@@ -127,7 +127,7 @@ function maybeSendSnapshot(core: RaftCore, id: NodeId, progress: Progress): bool
  * Probes with an empty append if a snapshot has gone unacknowledged for an election timeout. The reply shows whether it
  * arrived.
  */
-export function askAboutSnapshot(core: RaftCore, id: NodeId, progress: Progress): void {
+export function probeAfterSnapshot(core: RaftCore, id: NodeId, progress: Progress): void {
   const prevIndex = progress.probeSnapshot(core.options.electionTicks, core.log.firstIndex() - 1);
   if (prevIndex !== null) sendAppendMessage(core, { id, progress, prevIndex, entries: [] });
 }

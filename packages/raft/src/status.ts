@@ -44,7 +44,7 @@ function noLeaderReason(core: RaftCore): NoLeaderReason | null {
   if (!isVoter(core)) return 'observing';
   if (isOwnDiskWiped(core)) return 'notReadmitted';
   const { ids, quorumSize } = core.log.votersInForce();
-  return ids.length - core.strangers.size < quorumSize ? 'majorityWiped' : 'electing';
+  return ids.length - core.mismatchedIdentities.size < quorumSize ? 'majorityWiped' : 'electing';
 }
 
 function voterStatus(core: RaftCore, id: NodeId): VoterStatus {
@@ -53,7 +53,7 @@ function voterStatus(core: RaftCore, id: NodeId): VoterStatus {
     id,
     data: voters?.get(id)?.data ?? null,
     directoryId: identities.get(id) ?? null,
-    strangerDirectoryId: core.strangers.get(id) ?? null,
+    mismatchedDirectoryId: core.mismatchedIdentities.get(id) ?? null,
   };
 }
 

@@ -6,8 +6,8 @@
  */
 
 import { assert, type NodeId, sometimes } from '@jackdaw/base';
-import { maybeProposeIdentities, noteIdentity } from './admission.ts';
-import { arrangeVoters } from './arrange-voters.ts';
+import { maybeProposeIdentities, checkIdentity } from './admission.ts';
+import { applyVoterSet } from './apply-voter-set.ts';
 import type { RaftCore } from './core.ts';
 import { isDuplicate, progressOfSender } from './duplicates.ts';
 import { handlePreVote, handlePreVoteReply, handleTimeoutNow, handleVote, handleVoteReply, tickElection } from './elections.ts';
@@ -26,7 +26,14 @@ import type {
 import { handleLeaderHint, handleObserve, tickObserver } from './observers.ts';
 import { send } from './outbox.ts';
 import { releaseReads } from './reads.ts';
-import { askAboutSnapshot, expectLeader, handleAppendReply, maybeSendAppend, probeForLoss, sendAppends } from './replication.ts';
+import {
+  probeAfterSnapshot,
+  expectLeader,
+  handleAppendReply,
+  maybeSendAppend,
+  probeForLoss,
+  sendAppends,
+} from './replication.ts';
 import { becomeFollower } from './roles.ts';
 import { maybeChangeVoters, tickVoterChange } from './voter-changes.ts';
 
@@ -34,7 +41,7 @@ export function step(core: RaftCore, message: RaftMessage): void {
   if (message.to !== core.id || message.from === core.id) return;
   dispatch(core, message);
   // The message may have changed the voter set in the log.
-  arrangeVoters(core);
+  applyVoterSet(core);
 }
 
 function dispatch(core: RaftCore, message: RaftMessage): void {
@@ -82,7 +89,7 @@ export function tick(core: RaftCore): void {
 export function ticksToNextAction(core: RaftCore): number {
   const { leader, options } = core;
   if (leader === null) {
-    if (core.leaderId === null || core.isDoubted) return 1;
+    if (core.leaderId === null || core.mayBeRemoved) return 1;
     return Math.max(1, Math.min(core.electionTimeoutTicks, options.electionTicks) - core.electionElapsedTicks);
   }
   if (leader.transfer !== null || leader.change !== null) return 1;
@@ -104,7 +111,7 @@ function stepFromLeader(core: RaftCore, message: Append | Heartbeat | InstallSna
     becomeFollower(core, message.term, message.from);
   }
   core.electionElapsedTicks = 0;
-  core.isDoubted = false;
+  core.mayBeRemoved = false;
   switch (message.kind) {
     case 'append':
       return handleAppend(core, message);
@@ -144,7 +151,7 @@ function stepReply(core: RaftCore, reply: VoteReply | AppendReply | HeartbeatRep
   if (reply.kind === 'voteReply') {
     handleVoteReply(core, reply);
   } else if (reply.term === core.term && core.role === 'leader') {
-    if (!isDuplicate(core, expectLeader(core), reply)) noteIdentity(core, reply.from, reply.directoryId);
+    if (!isDuplicate(core, expectLeader(core), reply)) checkIdentity(core, reply.from, reply.directoryId);
     if (reply.kind === 'appendReply') handleAppendReply(core, reply);
     else handleHeartbeatReply(core, reply);
   }
@@ -158,7 +165,7 @@ function handleHeartbeatReply(core: RaftCore, reply: HeartbeatReply): void {
   progress.onContact(reply.directoryId, core.log.lastIndex());
   progress.onRound(reply.round);
   progress.resumeProbe();
-  if (progress.state === 'snapshot') askAboutSnapshot(core, reply.from, progress);
+  if (progress.state === 'snapshot') probeAfterSnapshot(core, reply.from, progress);
   else if (progress.state === 'probe') {
     maybeSendAppend(core, { id: reply.from, progress, mayBeEmpty: true });
   } else if (progress.state === 'replicate' && progress.matchIndex < core.log.lastIndex()) {

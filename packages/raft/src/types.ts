@@ -218,7 +218,7 @@ export interface VoterStatus {
   /** The committed identity, null while none is recorded. */
   readonly directoryId: string | null;
   /** The directory id that the voter last reported, if it differs from the recorded one. Its disk was then wiped. */
-  readonly strangerDirectoryId: string | null;
+  readonly mismatchedDirectoryId: string | null;
 }
 
 /**

@@ -34,14 +34,14 @@ export function requestVoterChange(core: RaftCore, changeId: number, change: Vot
   const { voters } = core.log.votersInForce();
   if (voters === null) return { kind: 'notInLog' };
   if (leader.change !== null || leader.transfer !== null) return { kind: 'busy' };
-  const refusal = refusalOf(voters, change);
-  if (refusal !== null) return { kind: refusal };
+  const rejection = validateChange(voters, change);
+  if (rejection !== null) return { kind: rejection };
   leader.change = { changeId, change, index: null, silentTicks: 0, round: 0, roundEndIndex: 0, roundTicks: 0 };
   maybeChangeVoters(core);
   return { kind: 'accepted' };
 }
 
-function refusalOf(voters: Voters, change: VoterChange): 'isVoter' | 'noVoter' | 'lastVoter' | null {
+function validateChange(voters: Voters, change: VoterChange): 'isVoter' | 'noVoter' | 'lastVoter' | null {
   const voter = voters.get(change.id);
   if (change.kind === 'add') return voter === undefined || voter.isVacant ? null : 'isVoter';
   const isMeant = voter !== undefined && (change.directoryId === null || change.directoryId === voter.directoryId);

@@ -32,19 +32,19 @@ function ackFrom(from: number, directoryId: string, matchIndex: number): RaftMes
 }
 
 /** Advances the leader by `ticks`, with the given processes acknowledging after each tick. */
-function pass(leader: NodeUnderTest, ticks: number, answering: readonly (readonly [from: number, directoryId: string])[]): void {
+function pass(leader: NodeUnderTest, ticks: number, responders: readonly (readonly [from: number, directoryId: string])[]): void {
   for (let tick = 0; tick < ticks; tick++) {
     leader.tick(1);
     const { lastIndex } = leader.node.status();
-    leader.step(...answering.map(([from, directoryId]) => ackFrom(from, directoryId, lastIndex)));
+    leader.step(...responders.map(([from, directoryId]) => ackFrom(from, directoryId, lastIndex)));
   }
 }
 
 test('E9: an active voter is not replaced by another directory with the same node ID', () => {
   const leader = newLeader();
-  const answers = leader.step(observeOf(2, 'copy'));
+  const replies = leader.step(observeOf(2, 'copy'));
   assert.deepEqual(
-    only(answers, 'append').map(({ to, toDirectoryId }) => [to, toDirectoryId]),
+    only(replies, 'append').map(({ to, toDirectoryId }) => [to, toDirectoryId]),
     [[2, 'copy']],
     'the other process follows, by a way of its own',
   );
@@ -89,18 +89,18 @@ test('E9: a duplicate replaces the voter after a long silence, or immediately if
   for (const isGone of [false, true]) {
     const leader = newLeader();
     leader.step(observeOf(2, 'new disk'));
-    const answering = [
+    const responders = [
       [2, 'new disk'],
       [3, 'd3'],
     ] as const;
     if (isGone) leader.node.reportGone(2);
-    else pass(leader, 3 * electionTicks, answering);
+    else pass(leader, 3 * electionTicks, responders);
     assert.equal(leader.node.voters?.get(2)?.directoryId, 'd2');
-    pass(leader, isGone ? 2 : 2 * electionTicks, answering);
+    pass(leader, isGone ? 2 : 2 * electionTicks, responders);
     assert.deepEqual(leader.node.voters?.get(2), voterIn('new disk'), `is gone: ${isGone}`);
     // The original process was only paused and now resumes, but it has lost the node ID.
     leader.step(observeOf(2, 'd2'));
-    pass(leader, 8 * electionTicks, [...answering, [2, 'd2']]);
+    pass(leader, 8 * electionTicks, [...responders, [2, 'd2']]);
     assert.deepEqual(leader.node.voters?.get(2), voterIn('new disk'), `is gone: ${isGone}`);
   }
 });
@@ -124,6 +124,6 @@ test('an active observer keeps its node ID, and the duplicate still receives hea
 
 test('a reply is addressed to the directory ID of the requester', () => {
   const leader = newLeader();
-  const refusal = only(leader.step({ ...preVoteOf(2, 3, { term: 2, index: 4 }), directoryId: 'copy' }), 'preVoteReply')[0];
-  assert.deepEqual([refusal?.toDirectoryId, refusal?.isUnknownIdentity], ['copy', true]);
+  const rejection = only(leader.step({ ...preVoteOf(2, 3, { term: 2, index: 4 }), directoryId: 'copy' }), 'preVoteReply')[0];
+  assert.deepEqual([rejection?.toDirectoryId, rejection?.isUnknownIdentity], ['copy', true]);
 });

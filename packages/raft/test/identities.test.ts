@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Entry, Identities, RaftMessage } from '../src/index.ts';
-import { VoterBook } from '../src/voter-book.ts';
+import { VoterHistory } from '../src/voter-history.ts';
 import { ackOf, logOf, NodeUnderTest, only, voteOf } from './harness.ts';
 
 const known: Identities = new Map([
@@ -46,7 +46,7 @@ test('E9: votes and vote requests from an unrecorded directory ID are not counte
   };
   candidate.step(grant);
   assert.equal(candidate.node.status().role, 'preCandidate');
-  assert.equal(candidate.node.status().voters[1]?.strangerDirectoryId, 'other');
+  assert.equal(candidate.node.status().voters[1]?.mismatchedDirectoryId, 'other');
   candidate.step({ ...grant, directoryId: 'd2' });
   assert.equal(candidate.node.status().role, 'candidate');
   candidate.step({ ...grant, kind: 'voteReply', directoryId: 'other' });
@@ -92,7 +92,7 @@ test('E9: wiped voters are readmitted one at a time, after catching up, by a maj
 });
 
 test('E9: a change of identities takes effect once it is committed or followed by another change', () => {
-  const book = new VoterBook({ index: 0, term: 0, identities: new Map(), voters: null }, [1]);
+  const book = new VoterHistory({ index: 0, term: 0, identities: new Map(), voters: null }, [1]);
   book.append(identitiesAt(2, new Map([[1, 'd1']])));
   assert.deepEqual([...book.inForce(0).identities], [[1, 'd1']], 'a first record narrows at once');
   book.append(identitiesAt(5, new Map([[1, 'x1']])));
@@ -138,9 +138,9 @@ test('E9: a fresh voter waits for all the others before it bootstraps a cluster 
   fresh.step(grant);
   assert.equal(fresh.node.status().role, 'candidate', 'after three election timeouts a majority is enough');
 
-  const told = new NodeUnderTest();
-  told.node.campaign();
-  told.step(grant, { ...grant, from: 3, directoryId: 'd3', isGranted: false, isUnknownIdentity: true });
-  assert.equal(told.node.status().noLeaderReason, 'notReadmitted');
-  assert.deepEqual(only(told.tick(60), 'preVote'), []);
+  const rejected = new NodeUnderTest();
+  rejected.node.campaign();
+  rejected.step(grant, { ...grant, from: 3, directoryId: 'd3', isGranted: false, isUnknownIdentity: true });
+  assert.equal(rejected.node.status().noLeaderReason, 'notReadmitted');
+  assert.deepEqual(only(rejected.tick(60), 'preVote'), []);
 });

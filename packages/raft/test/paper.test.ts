@@ -115,8 +115,8 @@ test('E3: membership entries are appended only after an entry of the current ter
 test('E5: a node whose pre-vote is rejected by a majority keeps its term (thesis §9.6)', () => {
   const node = new NodeUnderTest({ hardState: { term: 4 } });
   node.tick(25);
-  const refusal = { kind: 'preVoteReply' as const, to: 1, term: 4, isGranted: false, isUnknownIdentity: false };
-  node.step({ ...refusal, from: 2, directoryId: 'd2' }, { ...refusal, from: 3, directoryId: 'd3' });
+  const rejection = { kind: 'preVoteReply' as const, to: 1, term: 4, isGranted: false, isUnknownIdentity: false };
+  node.step({ ...rejection, from: 2, directoryId: 'd2' }, { ...rejection, from: 3, directoryId: 'd3' });
   const { role, term } = node.node.status();
   assert.deepEqual({ role, term }, { role: 'follower', term: 4 });
 });

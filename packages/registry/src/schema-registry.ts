@@ -270,7 +270,9 @@ export class SchemaRegistry {
       if (this.#host.leadership() === 'elsewhere') return forward();
     }
     try {
-      const { records, answer } = await this.#log.write((state) => during(workOf(route), () => this.#decide(state, route, call)));
+      const { records, result: answer } = await this.#log.write((state) =>
+        during(workOf(route), () => this.#decide(state, route, call)),
+      );
       if (registered !== undefined && records.length > 0) this.#registrations++;
       return answerOf(answer);
     } catch (error) {

@@ -44,12 +44,12 @@ export class AppendWaiters {
   /** Adds a waiter. `complete` is called once with a Kafka error code (0 on success), unless the waiter is cancelled first. */
   add(requiredOffset: Offset, complete: (error: number) => void): AppendWaiter {
     const entry = new Entry(requiredOffset, complete);
-    let place = this.#entries.length;
-    while (place > this.#head && (this.#entries[place - 1] as Entry).requiredOffset > requiredOffset) place--;
-    if (place === this.#entries.length) this.#entries.push(entry);
+    let index = this.#entries.length;
+    while (index > this.#head && (this.#entries[index - 1] as Entry).requiredOffset > requiredOffset) index--;
+    if (index === this.#entries.length) this.#entries.push(entry);
     else {
       sometimes('replication: repeated batch waits for an older offset');
-      this.#entries.splice(place, 0, entry);
+      this.#entries.splice(index, 0, entry);
     }
     return entry;
   }

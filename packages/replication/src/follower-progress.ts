@@ -38,9 +38,9 @@ export class FollowerProgress {
    */
   hasReportedSinceLeft = false;
   /** A sample of the leader's log end offset. Once the follower reaches it, the follower was caught up as of `ms`. */
-  #mark: { readonly leaderEndOffset: Offset; readonly ms: number } | null = null;
+  #logEndSample: { readonly leaderEndOffset: Offset; readonly ms: number } | null = null;
   /** A sample of the leader's due offset that the follower has not confirmed yet. */
-  #dueMark: { readonly dueOffset: Offset; readonly ms: number } | null = null;
+  #dueSample: { readonly dueOffset: Offset; readonly ms: number } | null = null;
 
   /** For ISR members, `lastCaughtUpMs` is the start of the epoch, which gives them a full lag period to report. */
   constructor(brokerId: NodeId, lastCaughtUpMs: number) {
@@ -53,7 +53,7 @@ export class FollowerProgress {
   }
 
   get isBehindDueOffset(): boolean {
-    return this.#dueMark !== null;
+    return this.#dueSample !== null;
   }
 
   /**
@@ -61,8 +61,8 @@ export class FollowerProgress {
    * idle partition.
    */
   expectDueOffset(dueOffset: Offset, nowMs: number): void {
-    if (this.#dueMark !== null && this.dueOffset >= Math.min(dueOffset, this.#dueMark.dueOffset)) this.#dueMark = null;
-    if (this.dueOffset < dueOffset) this.#dueMark ??= { dueOffset, ms: nowMs };
+    if (this.#dueSample !== null && this.dueOffset >= Math.min(dueOffset, this.#dueSample.dueOffset)) this.#dueSample = null;
+    if (this.dueOffset < dueOffset) this.#dueSample ??= { dueOffset, ms: nowMs };
   }
 
   onReport(position: FollowerPosition, leaderEndOffset: Offset, nowMs: number): void {
@@ -72,11 +72,11 @@ export class FollowerProgress {
     this.durableOffset = position.durableOffset;
     this.logStartOffset = position.logStartOffset;
     this.dueOffset = position.dueOffset ?? 0;
-    if (this.#mark !== null && this.durableOffset >= this.#mark.leaderEndOffset) {
-      this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.#mark.ms);
-      this.#mark = null;
+    if (this.#logEndSample !== null && this.durableOffset >= this.#logEndSample.leaderEndOffset) {
+      this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.#logEndSample.ms);
+      this.#logEndSample = null;
     }
-    this.#mark ??= { leaderEndOffset, ms: nowMs };
+    this.#logEndSample ??= { leaderEndOffset, ms: nowMs };
     this.observe(leaderEndOffset, nowMs);
   }
 
@@ -87,11 +87,11 @@ export class FollowerProgress {
   observe(leaderEndOffset: Offset, nowMs: number): void {
     if (this.durableOffset < leaderEndOffset) return;
     this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, nowMs);
-    this.#mark = null;
+    this.#logEndSample = null;
   }
 
   isCaughtUp(leaderEndOffset: Offset, nowMs: number, lagTimeMaxMs: number): boolean {
-    if (this.#dueMark !== null && nowMs - this.#dueMark.ms > lagTimeMaxMs) return false;
+    if (this.#dueSample !== null && nowMs - this.#dueSample.ms > lagTimeMaxMs) return false;
     return this.durableOffset >= leaderEndOffset || nowMs - this.lastCaughtUpMs <= lagTimeMaxMs;
   }
 }

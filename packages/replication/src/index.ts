@@ -5,17 +5,17 @@
 export { AppendWaiters, type AppendWaiter } from './append-waiters.ts';
 export { FollowerProgress, type FollowerPosition } from './follower-progress.ts';
 export { IsrState } from './isr-state.ts';
-export { nextPace, type MeasuredLatency, type MovePace, type PaceSigns } from './move-pace.ts';
+export { nextPace, type MeasuredLatency, type MovePace, type PaceInputs } from './move-pace.ts';
 export { PartitionFollower, type FetchPosition, type LeaderLogBounds, type Truncation } from './partition-follower.ts';
 export {
   PartitionLeader,
   type DelayedDelivery,
   type FetchStart,
-  type FetchStartAnswer,
+  type FetchStartResult,
   type IsrProposal,
   type PartitionLeaderOptions,
 } from './partition-leader.ts';
-export type { BrokerFacts, PartitionState, ReplicationConfig } from './partition-state.ts';
+export type { BrokerState, PartitionState, ReplicationConfig } from './partition-state.ts';
 export { replicaInRack, type ReadableReplica } from './read-replica.ts';
 export { ReplicationThrottle } from './replication-throttle.ts';
 export type { EpochEndOffset, ReplicaLog } from './replica-log.ts';

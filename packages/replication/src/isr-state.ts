@@ -64,7 +64,7 @@ export class IsrState {
    * Handles a successful AlterPartition response. An unchanged partition epoch means that the request was a no-op, as when a
    * leader reports its recovery twice.
    */
-  onAnswered(isr: readonly NodeId[], partitionEpoch: number): void {
+  onAccepted(isr: readonly NodeId[], partitionEpoch: number): void {
     if (this.onCommitted(isr, partitionEpoch)) return;
     if (partitionEpoch !== this.#partitionEpoch || this.#pending.kind !== 'inFlight') return;
     this.#settle(this.#committed);
@@ -80,7 +80,7 @@ export class IsrState {
   }
 
   /** Handles a rejection that proves the change was not applied, by reverting to the committed ISR. */
-  onRefused(): void {
+  onRejected(): void {
     sometimes('replication: ISR change refused');
     if (this.#pending.kind === 'inFlight') this.#settle(this.#committed);
   }

@@ -31,7 +31,7 @@ export interface MovePace {
   readonly lookedMs: number;
 }
 
-export interface PaceSigns {
+export interface PaceInputs {
   readonly nowMs: number;
   /** The p99 latency of Produce requests, or null if there are too few to measure. */
   readonly p99: MeasuredLatency | null;
@@ -61,17 +61,17 @@ const learningShare = 0.2;
  * Computes the next throttle state. `before` is null if nothing was copied recently. Returns null, meaning no throttle, if
  * there is too little producer traffic.
  */
-export function nextPace(before: MovePace | null, { nowMs, p99, sentBytes }: PaceSigns): MovePace | null {
+export function nextPace(before: MovePace | null, { nowMs, p99, sentBytes }: PaceInputs): MovePace | null {
   if (p99 === null) return null;
   if (before === null) return firstPace(nowMs, p99.ms);
   const seconds = (nowMs - before.lookedMs) / 1_000;
   const share = p99.mostMs < before.calmMs ? Math.min(1, learningShare * seconds) : 0;
-  const looked = { ...before, calmMs: before.calmMs + (p99.ms - before.calmMs) * share, lookedMs: nowMs };
-  if (nowMs < before.heldUntilMs || seconds <= 0) return looked;
+  const updated = { ...before, calmMs: before.calmMs + (p99.ms - before.calmMs) * share, lookedMs: nowMs };
+  if (nowMs < before.heldUntilMs || seconds <= 0) return updated;
   if (hasNotHelped(before, p99.ms)) {
-    return { ...looked, calmMs: p99.ms, noticedMs: null, noticedBytesPerSecond: Number.POSITIVE_INFINITY };
+    return { ...updated, calmMs: p99.ms, noticedMs: null, noticedBytesPerSecond: Number.POSITIVE_INFINITY };
   }
-  return adjusted({ ...looked, noticedMs: null }, { p99, used: Math.min(before.bytesPerSecond, sentBytes / seconds) });
+  return adjusted({ ...updated, noticedMs: null }, { p99, used: Math.min(before.bytesPerSecond, sentBytes / seconds) });
 }
 
 function isDisturbed(ms: number, calmMs: number): boolean {

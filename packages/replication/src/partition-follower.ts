@@ -74,12 +74,12 @@ export class PartitionFollower {
     let offset: Offset;
     if (leaderEnd.leaderEpoch < 0) offset = Math.min(leaderEnd.endOffset, end);
     else {
-      const own = this.#log.endOffsetForEpoch(leaderEnd.leaderEpoch);
+      const local = this.#log.endOffsetForEpoch(leaderEnd.leaderEpoch);
       // If the follower does not have the leader's epoch either, it truncates to the end of its largest earlier epoch, and the
       // next round continues from there (A3).
-      if (own.leaderEpoch < 0) offset = Math.min(leaderEnd.endOffset, end);
-      else if (own.leaderEpoch !== leaderEnd.leaderEpoch) offset = Math.min(own.endOffset, end);
-      else offset = Math.min(own.endOffset, leaderEnd.endOffset, end);
+      if (local.leaderEpoch < 0) offset = Math.min(leaderEnd.endOffset, end);
+      else if (local.leaderEpoch !== leaderEnd.leaderEpoch) offset = Math.min(local.endOffset, end);
+      else offset = Math.min(local.endOffset, leaderEnd.endOffset, end);
     }
     const hasEpoch = this.#log.endOffsetForEpoch(leaderEnd.leaderEpoch).leaderEpoch === leaderEnd.leaderEpoch;
     if (!hasEpoch) sometimes('replication: truncation has to go on below an epoch that the follower lacks');
@@ -114,7 +114,7 @@ export class PartitionFollower {
       !plan.isFull || !isEmpty || plan.offset !== this.#log.logEndOffset,
       'a log that is empty already keeps its producers (C1)',
     );
-    noteTruncation(plan, this.#log);
+    probeTruncation(plan, this.#log);
     if (plan.isFull) this.#log.truncateFullyAndStartAt(plan.offset, producers);
     // Truncate even if no record is removed. This replica may have led an epoch without appending anything, and unless that
     // epoch is dropped, the leader reports the same divergence forever.
@@ -146,7 +146,7 @@ export class PartitionFollower {
 }
 
 /** Records for the simulator's coverage check which kind of truncation occurred (A1, A3, A6). */
-function noteTruncation(plan: Truncation, log: ReplicaLog): void {
+function probeTruncation(plan: Truncation, log: ReplicaLog): void {
   if (plan.isBelowHighWatermark) sometimes('replication: truncation below the high watermark');
   if (plan.isFull) sometimes('replication: truncation of the whole log');
   else if (plan.offset >= log.logEndOffset) sometimes('replication: truncation of nothing but an epoch');

@@ -56,7 +56,7 @@ export interface FetchStart {
   readonly lastFetchedEpoch: LeaderEpoch;
 }
 
-export type FetchStartAnswer =
+export type FetchStartResult =
   | { readonly kind: 'accepted' }
   /** The logs diverge before `fetchOffset`. The follower truncates according to `epochEnd` and tries again (A2). */
   | { readonly kind: 'diverging'; readonly epochEnd: EpochEndOffset }
@@ -233,7 +233,7 @@ export class PartitionLeader {
   /** Enables the delivery delay, or disables it if `delivery` is null. */
   delayDelivery(delivery: DelayedDelivery | null, nowMs: number): void {
     this.#delivery = delivery;
-    if (delivery !== null) this.#maybeShowMore(delivery, nowMs);
+    if (delivery !== null) this.#maybeAdvanceVisibleEnd(delivery, nowMs);
     else for (const progress of this.#followers.values()) progress.expectDueOffset(0, nowMs);
   }
 
@@ -241,7 +241,7 @@ export class PartitionLeader {
    * Advances the visible end offset by the same rules as the high watermark, using due offsets instead of durable offsets
    * (A28).
    */
-  #maybeShowMore(delivery: DelayedDelivery, nowMs: number): void {
+  #maybeAdvanceVisibleEnd(delivery: DelayedDelivery, nowMs: number): void {
     if (this.#resignedWith !== null) return;
     let known = delivery.storedDueOffset;
     for (const progress of this.#followers.values()) {
@@ -284,7 +284,7 @@ export class PartitionLeader {
   }
 
   /** Checks that a follower's log is a prefix of the leader's before it starts fetching (KIP-320, KIP-595; A2, A4, A7). */
-  checkFetchStart(start: FetchStart): FetchStartAnswer {
+  checkFetchStart(start: FetchStart): FetchStartResult {
     const epochError = this.checkEpoch(start.currentLeaderEpoch);
     if (epochError === ErrorCode.FENCED_LEADER_EPOCH) sometimes('replication: follower of an older epoch fenced');
     if (epochError === ErrorCode.UNKNOWN_LEADER_EPOCH) sometimes('replication: follower of a newer epoch has to wait');
@@ -297,8 +297,8 @@ export class PartitionLeader {
       // be verified. They would reappear if a crash reverted the follower's log start offset, so it must truncate fully. This
       // does not apply to the latest epoch, which the leader knows from its start.
       const isOlder = start.lastFetchedEpoch !== this.#log.latestEpoch();
-      const isPartingGone = logStartOffset > 0 && epochEnd.endOffset <= logStartOffset && isOlder;
-      if (epochEnd.leaderEpoch < 0 || start.fetchOffset < logStartOffset || isPartingGone) {
+      const isDivergenceDeleted = logStartOffset > 0 && epochEnd.endOffset <= logStartOffset && isOlder;
+      if (epochEnd.leaderEpoch < 0 || start.fetchOffset < logStartOffset || isDivergenceDeleted) {
         return { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE };
       }
       if (epochEnd.leaderEpoch < start.lastFetchedEpoch || epochEnd.endOffset < start.fetchOffset) {
@@ -326,7 +326,7 @@ export class PartitionLeader {
     const progress = this.#followers.get(brokerId);
     if (progress === undefined) return;
     assert(position.durableOffset <= position.fetchOffset, 'durable is not beyond the end');
-    if (position.fetchOffset > this.#log.logEndOffset || this.#isOfFormerProcess(progress, position)) return;
+    if (position.fetchOffset > this.#log.logEndOffset || this.#isFromReplacedProcess(progress, position)) return;
     if (position.durableOffset < progress.durableOffset) this.#unsettle(nowMs);
     progress.onReport(position, this.#log.logEndOffset, nowMs);
     this.maybeAdvanceHighWatermark(nowMs);
@@ -336,7 +336,7 @@ export class PartitionLeader {
    * Detects a report from a paused process that has since been replaced. Its position says nothing about the replacement's disk
    * (A14). As in Kafka's `Replica.updateFetchStateOrThrow`, -1 means an unknown broker epoch.
    */
-  #isOfFormerProcess(progress: FollowerProgress, { brokerEpoch }: FollowerPosition): boolean {
+  #isFromReplacedProcess(progress: FollowerProgress, { brokerEpoch }: FollowerPosition): boolean {
     if (brokerEpoch === progress.brokerEpoch || brokerEpoch < 0) return false;
     const isOld = brokerEpoch < Math.max(progress.brokerEpoch, this.#config.broker(progress.brokerId)?.brokerEpoch ?? -1);
     if (isOld) sometimes('replication: position of a replaced process ignored');
@@ -348,20 +348,20 @@ export class PartitionLeader {
     for (const progress of this.#followers.values()) progress.observe(this.#log.logEndOffset, nowMs);
     if (this.#isr.hasPendingChange || this.#resignedWith !== null) return null;
     if (buggify('replication: ISR change put off')) return null;
-    const wanted = this.#replicas.filter((id) => this.#belongsToIsr(id, nowMs));
+    const proposed = this.#replicas.filter((id) => this.#belongsToIsr(id, nowMs));
     const committed = this.#isr.committed;
-    const isSame = wanted.length === committed.size && wanted.every((id) => committed.has(id));
+    const isSame = proposed.length === committed.size && proposed.every((id) => committed.has(id));
     // After an unclean election the leader must report its recovery, even if the ISR is unchanged (KIP-704).
     if (isSame && options.isRecovering !== true) return null;
-    if (wanted.length < committed.size) sometimes('replication: ISR shall shrink');
-    if (wanted.some((id) => !committed.has(id))) sometimes('replication: ISR shall grow');
+    if (proposed.length < committed.size) sometimes('replication: ISR shall shrink');
+    if (proposed.some((id) => !committed.has(id))) sometimes('replication: ISR shall grow');
     if (isSame) sometimes('replication: leader elected uncleanly says that it has recovered');
-    for (const id of committed) if (!wanted.includes(id)) this.#onLeftOut(id);
-    this.#isr.propose(wanted);
+    for (const id of committed) if (!proposed.includes(id)) this.#onRemovedFromIsr(id);
+    this.#isr.propose(proposed);
     return this.pendingProposal();
   }
 
-  #onLeftOut(id: NodeId): void {
+  #onRemovedFromIsr(id: NodeId): void {
     const progress = this.#followers.get(id);
     if (progress !== undefined) progress.hasReportedSinceLeft = false;
   }
@@ -378,17 +378,17 @@ export class PartitionLeader {
   }
 
   /** Handles the AlterPartition response: the committed state, or an error code. */
-  onIsrAnswer(
-    answer: { isr: readonly NodeId[]; partitionEpoch: number; leaderEpoch: LeaderEpoch } | { error: number },
+  onAlterPartitionResponse(
+    response: { isr: readonly NodeId[]; partitionEpoch: number; leaderEpoch: LeaderEpoch } | { error: number },
     nowMs: number,
   ): void {
-    if ('error' in answer) this.#onIsrError(answer.error);
-    else if (answer.leaderEpoch === this.leaderEpoch) {
+    if ('error' in response) this.#onIsrError(response.error);
+    else if (response.leaderEpoch === this.leaderEpoch) {
       // The ISR change that adds the last new replica completes a reassignment. Count those replicas now, before the metadata
       // arrives.
-      const isNew = answer.partitionEpoch > this.#isr.partitionEpoch;
-      if (isNew && this.#adding.every((id) => answer.isr.includes(id))) this.#adding = [];
-      this.#isr.onAnswered(answer.isr, answer.partitionEpoch);
+      const isNew = response.partitionEpoch > this.#isr.partitionEpoch;
+      if (isNew && this.#adding.every((id) => response.isr.includes(id))) this.#adding = [];
+      this.#isr.onAccepted(response.isr, response.partitionEpoch);
     }
     this.#onIsrChanged(nowMs);
   }
@@ -447,7 +447,7 @@ export class PartitionLeader {
    * otherwise never reach it and rejoin.
    */
   maybeAdvanceHighWatermark(nowMs: number): void {
-    if (this.#delivery !== null) this.#maybeShowMore(this.#delivery, nowMs);
+    if (this.#delivery !== null) this.#maybeAdvanceVisibleEnd(this.#delivery, nowMs);
     if (this.isUnderMinIsr && this.#log.durableOffset > this.#highWatermark) {
       sometimes('replication: high watermark held because the ISR is too small');
     }
@@ -477,7 +477,7 @@ export class PartitionLeader {
       case ErrorCode.INELIGIBLE_REPLICA:
       case ErrorCode.OPERATION_NOT_ATTEMPTED:
       case ErrorCode.INVALID_REQUEST:
-        this.#isr.onRefused();
+        this.#isr.onRejected();
         return;
       case ErrorCode.INVALID_UPDATE_VERSION:
       case ErrorCode.FENCED_LEADER_EPOCH:

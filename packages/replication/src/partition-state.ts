@@ -16,7 +16,7 @@ export interface PartitionState {
 }
 
 /** The state of another broker, which determines whether its replica may join the ISR (A14). */
-export interface BrokerFacts {
+export interface BrokerState {
   readonly brokerEpoch: number;
   readonly isFenced: boolean;
   readonly isShuttingDown: boolean;
@@ -30,7 +30,7 @@ export interface ReplicationConfig {
   /** Returns the current `replica.lag.time.max.ms`. */
   replicaLagTimeMaxMs(): number;
   /** Returns a broker's state from the latest metadata image, or undefined if it is not registered. */
-  broker(id: NodeId): BrokerFacts | undefined;
+  broker(id: NodeId): BrokerState | undefined;
   /** Returns false while this broker must assume that it has been replaced as the leader, although no metadata says so yet. */
   mayAppend?(): boolean;
 }

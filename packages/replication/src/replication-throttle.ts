@@ -43,7 +43,7 @@ export class ReplicationThrottle {
   }
 
   /** Returns how long an out-of-sync replica must wait, or 0 if it may proceed. */
-  pauseMs(nowMs: number): number {
+  throttleTimeMs(nowMs: number): number {
     const allowed = this.allowedBytes(nowMs);
     if (allowed > 0) return 0;
     return Math.ceil(((1 - allowed) * 1_000) / this.#bytesPerSecond());

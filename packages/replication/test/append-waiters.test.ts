@@ -9,80 +9,80 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { AppendWaiters } from '../src/index.ts';
 
 function recording(waiters: AppendWaiters): { answers: string[]; add: (name: string, offset: number) => { cancel(): void } } {
-  const answers: string[] = [];
-  return { answers, add: (name, offset) => waiters.add(offset, (error) => answers.push(`${name}:${error}`)) };
+  const results: string[] = [];
+  return { answers: results, add: (name, offset) => waiters.add(offset, (error) => results.push(`${name}:${error}`)) };
 }
 
 test('A22: a waiter completes once, when the high watermark reaches its offset', () => {
   const waiters = new AppendWaiters();
-  const { answers, add } = recording(waiters);
+  const { answers: results, add } = recording(waiters);
   add('a', 3);
   add('b', 5);
   waiters.releaseUpTo(2, 0);
-  assert.deepEqual(answers, []);
+  assert.deepEqual(results, []);
   waiters.releaseUpTo(4, 0);
-  assert.deepEqual(answers, ['a:0']);
+  assert.deepEqual(results, ['a:0']);
   waiters.releaseUpTo(5, 0);
   waiters.releaseUpTo(9, 0);
   waiters.failAll(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  assert.deepEqual(answers, ['a:0', 'b:0']);
+  assert.deepEqual(results, ['a:0', 'b:0']);
   assert.equal(waiters.size, 0);
 });
 
 test('A22: losing leadership fails all remaining waiters', () => {
   const waiters = new AppendWaiters();
-  const { answers, add } = recording(waiters);
+  const { answers: results, add } = recording(waiters);
   add('a', 3);
   add('b', 5);
   waiters.releaseUpTo(3, 0);
   waiters.failAll(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  assert.deepEqual(answers, ['a:0', `b:${ErrorCode.NOT_LEADER_OR_FOLLOWER}`]);
+  assert.deepEqual(results, ['a:0', `b:${ErrorCode.NOT_LEADER_OR_FOLLOWER}`]);
 });
 
 test('A22: a cancelled waiter does not complete and does not affect the others', () => {
   const waiters = new AppendWaiters();
-  const { answers, add } = recording(waiters);
+  const { answers: results, add } = recording(waiters);
   add('a', 3);
   const cancelled = add('b', 4);
   add('c', 5);
   cancelled.cancel();
   waiters.releaseUpTo(5, 0);
   cancelled.cancel();
-  assert.deepEqual(answers, ['a:0', 'c:0']);
+  assert.deepEqual(results, ['a:0', 'c:0']);
 });
 
 test('C1: a retry of an earlier batch completes with that batch, before later appends', () => {
   const waiters = new AppendWaiters();
-  const { answers, add } = recording(waiters);
+  const { answers: results, add } = recording(waiters);
   add('first', 3);
   add('second', 6);
   add('retry of the first', 3);
   waiters.releaseUpTo(3, 0);
-  assert.deepEqual(answers, ['first:0', 'retry of the first:0']);
+  assert.deepEqual(results, ['first:0', 'retry of the first:0']);
   waiters.releaseUpTo(6, 0);
-  assert.deepEqual(answers.at(-1), 'second:0');
+  assert.deepEqual(results.at(-1), 'second:0');
 });
 
 test('a waiter added from a completion callback waits for its own offset', () => {
   const waiters = new AppendWaiters();
-  const answers: string[] = [];
+  const results: string[] = [];
   waiters.add(1, () => {
-    waiters.add(2, () => answers.push('second'));
-    answers.push('first');
+    waiters.add(2, () => results.push('second'));
+    results.push('first');
   });
   waiters.releaseUpTo(1, 0);
-  assert.deepEqual(answers, ['first']);
+  assert.deepEqual(results, ['first']);
   waiters.releaseUpTo(2, 0);
-  assert.deepEqual(answers, ['first', 'second']);
+  assert.deepEqual(results, ['first', 'second']);
 });
 
 test('thousands of waiters complete in order and leave the queue empty', () => {
   const waiters = new AppendWaiters();
-  const answers: number[] = [];
-  for (let offset = 1; offset <= 5000; offset++) waiters.add(offset, () => answers.push(offset));
+  const results: number[] = [];
+  for (let offset = 1; offset <= 5000; offset++) waiters.add(offset, () => results.push(offset));
   for (let highWatermark = 0; highWatermark <= 5000; highWatermark += 7) waiters.releaseUpTo(highWatermark, 0);
   waiters.releaseUpTo(5000, 0);
-  assert.equal(answers.length, 5000);
-  assert.ok(answers.every((offset, i) => offset === i + 1));
+  assert.equal(results.length, 5000);
+  assert.ok(results.every((offset, i) => offset === i + 1));
   assert.equal(waiters.size, 0);
 });

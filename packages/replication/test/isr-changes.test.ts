@@ -118,10 +118,10 @@ test('A15: a committed ISR is applied, and responses with a stale partition or l
   const { leader, report } = withOutsider();
   report(3, 5);
   leader.maybeProposeIsr(0);
-  leader.onIsrAnswer({ isr: [1, 2, 3], partitionEpoch: 11, leaderEpoch: 4 }, 0);
-  leader.onIsrAnswer({ isr: [1], partitionEpoch: 10, leaderEpoch: 5 }, 0);
+  leader.onAlterPartitionResponse({ isr: [1, 2, 3], partitionEpoch: 11, leaderEpoch: 4 }, 0);
+  leader.onAlterPartitionResponse({ isr: [1], partitionEpoch: 10, leaderEpoch: 5 }, 0);
   assert.deepEqual([...leader.committedIsr], [1, 2]);
-  leader.onIsrAnswer({ isr: [1, 2, 3], partitionEpoch: 11, leaderEpoch: 5 }, 0);
+  leader.onAlterPartitionResponse({ isr: [1, 2, 3], partitionEpoch: 11, leaderEpoch: 5 }, 0);
   assert.deepEqual([...leader.committedIsr], [1, 2, 3]);
   assert.equal(leader.partitionEpoch, 11);
   leader.onMetadata(stateOf({ isr: [1], partitionEpoch: 9 }), 0);
@@ -134,7 +134,7 @@ test('A15: after a definite rejection, the leader reverts to the committed ISR',
   leader.maybeProposeIsr(0);
   append(1);
   report(2, 6);
-  leader.onIsrAnswer({ error: ErrorCode.INELIGIBLE_REPLICA }, lagTimeMaxMs + 1);
+  leader.onAlterPartitionResponse({ error: ErrorCode.INELIGIBLE_REPLICA }, lagTimeMaxMs + 1);
   assert.deepEqual([...leader.maximalIsr], [1, 2]);
   assert.equal(leader.pendingProposal(), null);
   assert.equal(leader.highWatermark, 6);
@@ -150,7 +150,7 @@ for (const [name, error] of [
     leader.maybeProposeIsr(0);
     append(1);
     report(2, 6);
-    leader.onIsrAnswer({ error }, lagTimeMaxMs + 1);
+    leader.onAlterPartitionResponse({ error }, lagTimeMaxMs + 1);
     assert.deepEqual([...leader.maximalIsr], [1, 2, 3]);
     assert.equal(leader.pendingProposal(), null);
     assert.equal(leader.maybeProposeIsr(lagTimeMaxMs + 1), null);
@@ -165,7 +165,7 @@ test('A15: a change with an unknown outcome is retried with the same epochs', ()
   const { leader, report } = withOutsider();
   report(3, 5);
   const asked = leader.maybeProposeIsr(0);
-  leader.onIsrAnswer({ error: ErrorCode.NOT_CONTROLLER }, 0);
+  leader.onAlterPartitionResponse({ error: ErrorCode.NOT_CONTROLLER }, 0);
   assert.deepEqual(leader.pendingProposal(), asked);
   assert.equal(leader.maybeProposeIsr(0), null);
 });
@@ -176,7 +176,7 @@ test('A16: a follower is removed from the ISR after the lag time and no longer h
   report(2, 1, { nowMs: lagTimeMaxMs });
   assert.equal(leader.maybeProposeIsr(lagTimeMaxMs), null);
   assert.deepEqual(members(leader.maybeProposeIsr(lagTimeMaxMs + 1)), [1, 2]);
-  leader.onIsrAnswer({ isr: [1, 2], partitionEpoch: 11, leaderEpoch: 5 }, lagTimeMaxMs + 1);
+  leader.onAlterPartitionResponse({ isr: [1, 2], partitionEpoch: 11, leaderEpoch: 5 }, lagTimeMaxMs + 1);
   assert.equal(leader.highWatermark, 1);
 });
 
@@ -220,7 +220,7 @@ test('A23: an uncleanly elected leader reports its recovery once, although the I
   const { leader } = leaderFixture({ state: { isr: [1], replicas: [1, 2, 3] } });
   assert.equal(leader.maybeProposeIsr(0), null);
   assert.deepEqual(members(leader.maybeProposeIsr(0, { isRecovering: true })), [1]);
-  leader.onIsrAnswer({ isr: [1], partitionEpoch: 11, leaderEpoch: 5 }, 0);
+  leader.onAlterPartitionResponse({ isr: [1], partitionEpoch: 11, leaderEpoch: 5 }, 0);
   assert.equal(leader.maybeProposeIsr(0, { isRecovering: false }), null);
 });
 
@@ -230,7 +230,7 @@ test('A16: an unresponsive follower is removed once and does not rejoin until it
   append(1);
   const late = lagTimeMaxMs + 1;
   assert.deepEqual(members(leader.maybeProposeIsr(late)), [1]);
-  leader.onIsrAnswer({ isr: [1], partitionEpoch: 11, leaderEpoch: 5 }, late);
+  leader.onAlterPartitionResponse({ isr: [1], partitionEpoch: 11, leaderEpoch: 5 }, late);
   // The follower is at the high watermark, which is held back by min.insync.replicas, but it has not reported since.
   assert.equal(leader.maybeProposeIsr(late), null);
   report(2, 3);
@@ -241,7 +241,7 @@ test('A15: a response with the current partition epoch completes a no-op change 
   const { leader, report } = withOutsider();
   // The metadata that ends the recovery has not arrived yet, so the leader reports it again.
   assert.deepEqual(members(leader.maybeProposeIsr(0, { isRecovering: true })), [1, 2]);
-  leader.onIsrAnswer({ isr: [1, 2], partitionEpoch: 10, leaderEpoch: 5 }, 0);
+  leader.onAlterPartitionResponse({ isr: [1, 2], partitionEpoch: 10, leaderEpoch: 5 }, 0);
   assert.equal(leader.pendingProposal(), null);
   report(3, 5);
   assert.deepEqual(members(leader.maybeProposeIsr(0)), [1, 2, 3]);
@@ -253,7 +253,7 @@ test('A16: a follower that is stuck at a stalled high watermark does not flap in
   append(1);
   const late = lagTimeMaxMs + 1;
   assert.deepEqual(members(leader.maybeProposeIsr(late)), [1]);
-  leader.onIsrAnswer({ isr: [1], partitionEpoch: 11, leaderEpoch: 5 }, late);
+  leader.onAlterPartitionResponse({ isr: [1], partitionEpoch: 11, leaderEpoch: 5 }, late);
   // The follower's disk is full, so it keeps reporting without making progress.
   for (let nowMs = late; nowMs < late + 100; nowMs += 10) {
     report(2, 2, { nowMs });

@@ -11,11 +11,14 @@ function exactly(ms: number) {
 }
 
 test('the rate never falls at low latency, never rises at high latency, and never reaches zero', () => {
-  const look = fc.record({ p99Ms: fc.double({ min: 0.1, max: 500, noNaN: true }), sentBytes: fc.integer({ min: 0, max: 2e9 }) });
+  const sample = fc.record({
+    p99Ms: fc.double({ min: 0.1, max: 500, noNaN: true }),
+    sentBytes: fc.integer({ min: 0, max: 2e9 }),
+  });
   fc.assert(
-    fc.property(fc.array(look, { maxLength: 100 }), (looks) => {
+    fc.property(fc.array(sample, { maxLength: 100 }), (samples) => {
       let pace: MovePace | null = null;
-      for (const [second, { p99Ms, sentBytes }] of looks.entries()) {
+      for (const [second, { p99Ms, sentBytes }] of samples.entries()) {
         const before: MovePace | null = pace;
         pace = nextPace(before, { nowMs: second * 1_000, p99: exactly(p99Ms), sentBytes });
         assert.ok(pace !== null && pace.bytesPerSecond >= leastBytesPerSecond && Number.isFinite(pace.bytesPerSecond));

@@ -19,9 +19,9 @@ test('A24: a single-replica partition accepts writes while two replicas catch up
     [1, 2, 3],
   );
   // This ISR change completed the reassignment. A follower may fail before the new metadata arrives.
-  leader.onIsrAnswer({ isr: [1, 2, 3], partitionEpoch: 11, leaderEpoch: 5 }, 0);
+  leader.onAlterPartitionResponse({ isr: [1, 2, 3], partitionEpoch: 11, leaderEpoch: 5 }, 0);
   assert.equal(leader.effectiveMinIsr, 2);
-  leader.onIsrAnswer({ isr: [1], partitionEpoch: 12, leaderEpoch: 5 }, 0);
+  leader.onAlterPartitionResponse({ isr: [1], partitionEpoch: 12, leaderEpoch: 5 }, 0);
   append(1);
   assert.equal(leader.highWatermark, 3, 'one replica is not enough any more');
   assert.equal(leader.checkAppend(-1), ErrorCode.NOT_ENOUGH_REPLICAS);
@@ -44,20 +44,20 @@ test('pending produce requests survive a leader epoch bump on the same broker', 
   const log = new MemoryLog();
   const first = leaderFixture({ log });
   first.append(2);
-  const answers: (readonly [offset: number, error: number])[] = [];
-  for (const offset of [1, 2]) first.leader.whenReplicated(offset, (error) => answers.push([offset, error]));
+  const results: (readonly [offset: number, error: number])[] = [];
+  for (const offset of [1, 2]) first.leader.whenReplicated(offset, (error) => results.push([offset, error]));
   const given = first.leader.whenReplicated(2, () => assert.fail('it was given up'));
   const second = leaderFixture({ log, state: { leaderEpoch: 6, replicas: [1, 2], isr: [1, 2] }, predecessor: first.leader });
   assert.equal(second.leader.continues(first.leader), true);
   second.leader.takeOver(0);
   assert.equal(second.leader.continues(first.leader), false);
   given?.cancel();
-  assert.deepEqual(answers, []);
+  assert.deepEqual(results, []);
   assert.equal(first.leader.checkAppend(-1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   second.report(2, 1);
-  assert.deepEqual(answers, [[1, 0]]);
+  assert.deepEqual(results, [[1, 0]]);
   second.report(2, 2);
-  assert.deepEqual(answers, [
+  assert.deepEqual(results, [
     [1, 0],
     [2, 0],
   ]);
@@ -67,10 +67,10 @@ test('pending produce requests fail if a reassignment leaves the ISR below its m
   const log = new MemoryLog();
   const first = leaderFixture({ log, minInsyncReplicas: 2 });
   first.append(1);
-  const answers: number[] = [];
-  first.leader.whenReplicated(1, (error) => answers.push(error));
+  const results: number[] = [];
+  first.leader.whenReplicated(1, (error) => results.push(error));
   const state = { leaderEpoch: 6, isr: [1] };
   const second = leaderFixture({ log, state, minInsyncReplicas: 2, predecessor: first.leader });
   second.leader.takeOver(0);
-  assert.deepEqual(answers, [ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
+  assert.deepEqual(results, [ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
 });

@@ -3,7 +3,7 @@
  * specify only what they need.
  */
 import { PartitionFollower, PartitionLeader } from '../src/index.ts';
-import type { BrokerFacts, FetchStartAnswer, PartitionState } from '../src/index.ts';
+import type { BrokerState, FetchStartResult, PartitionState } from '../src/index.ts';
 import { MemoryLog } from './memory-log.ts';
 
 export const lagTimeMaxMs = 30_000;
@@ -15,7 +15,7 @@ export function stateOf(overrides: Partial<PartitionState> = {}): PartitionState
 export interface LeaderFixture {
   readonly log: MemoryLog;
   readonly leader: PartitionLeader;
-  readonly brokers: Map<number, BrokerFacts>;
+  readonly brokers: Map<number, BrokerState>;
   /** The offsets that were passed to `onHighWatermark`. */
   readonly highWatermarks: number[];
   /** Returns how many times the leader has called `onUnsettled` to resume its periodic ISR checks. */
@@ -41,7 +41,7 @@ export interface LeaderFixtureOptions {
 /** Creates the fixture. Broker n is registered with broker epoch 100 + n. */
 export function leaderFixture(options: LeaderFixtureOptions = {}): LeaderFixture {
   const log = options.log ?? new MemoryLog();
-  const brokers = new Map<number, BrokerFacts>(
+  const brokers = new Map<number, BrokerState>(
     [1, 2, 3].map((id) => [id, { brokerEpoch: 100 + id, isFenced: false, isShuttingDown: false }]),
   );
   const highWatermarks: number[] = [];
@@ -102,10 +102,10 @@ export function reconcile(leaderLog: MemoryLog, followerLog: MemoryLog, highWate
   const follower = new PartitionFollower({ state, log: followerLog, highWatermark });
   const truncatedTo: number[] = [];
   for (let round = 0; round < 20; round++) {
-    const answer: FetchStartAnswer = leader.checkFetchStart({ brokerId: 2, ...follower.position() });
-    if (answer.kind === 'accepted') return { truncatedTo, follower };
-    if (answer.kind === 'error') throw new Error(`the leader refuses with error ${answer.error}`);
-    const plan = follower.planTruncation(answer.epochEnd);
+    const response: FetchStartResult = leader.checkFetchStart({ brokerId: 2, ...follower.position() });
+    if (response.kind === 'accepted') return { truncatedTo, follower };
+    if (response.kind === 'error') throw new Error(`the leader refuses with error ${response.error}`);
+    const plan = follower.planTruncation(response.epochEnd);
     truncatedTo.push(plan.offset);
     follower.truncate(plan);
   }

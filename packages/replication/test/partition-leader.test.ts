@@ -37,8 +37,8 @@ test('A4: an epoch that the leader does not know is out of range instead of reso
   const { leader, log } = leaderFixture({ log: MemoryLog.of(0, 0, 3) });
   assert.deepEqual(log.endOffsetForEpoch(6), { leaderEpoch: -1, endOffset: -1 });
   assert.deepEqual(log.endOffsetForEpoch(-1), { leaderEpoch: -1, endOffset: -1 });
-  const answer = leader.checkFetchStart({ ...start, fetchOffset: 3, lastFetchedEpoch: 6 });
-  assert.deepEqual(answer, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
+  const response = leader.checkFetchStart({ ...start, fetchOffset: 3, lastFetchedEpoch: 6 });
+  assert.deepEqual(response, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
 });
 
 test('A2: offsets outside the log are out of range', () => {
@@ -50,8 +50,8 @@ test('A2: offsets outside the log are out of range', () => {
     [1, -1],
     [5, -1],
   ] as const) {
-    const answer = leader.checkFetchStart({ ...start, fetchOffset, lastFetchedEpoch });
-    assert.deepEqual(answer, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
+    const response = leader.checkFetchStart({ ...start, fetchOffset, lastFetchedEpoch });
+    assert.deepEqual(response, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
   }
 });
 
@@ -61,8 +61,8 @@ test("A20: a follower that diverges below the leader's log start offset is out o
   const { leader } = leaderFixture({ log });
   // The follower's offsets 2 and 3 are from epoch 0. Truncating to the leader's start offset would keep a divergent record at
   // 2.
-  const answer = leader.checkFetchStart({ ...start, fetchOffset: 4, lastFetchedEpoch: 0 });
-  assert.deepEqual(answer, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
+  const response = leader.checkFetchStart({ ...start, fetchOffset: 4, lastFetchedEpoch: 0 });
+  assert.deepEqual(response, { kind: 'error', error: ErrorCode.OFFSET_OUT_OF_RANGE });
 });
 
 test("A20: a divergent follower that ends exactly at the leader's log start offset is out of range", () => {
@@ -101,14 +101,14 @@ test('A7: an older epoch is fenced, a newer one is unknown, and a non-replica is
 
 test('A8: a deposed leader without follower reports never acknowledges a produce request', () => {
   const { leader, append } = leaderFixture();
-  const answers: number[] = [];
+  const results: number[] = [];
   append(1);
-  leader.whenReplicated(1, (error) => answers.push(error));
+  leader.whenReplicated(1, (error) => results.push(error));
   leader.onLocalProgress(3_600_000);
   assert.equal(leader.highWatermark, 0);
-  assert.deepEqual(answers, []);
+  assert.deepEqual(results, []);
   leader.resign();
-  assert.deepEqual(answers, [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
+  assert.deepEqual(results, [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
 });
 
 test('A8: a leader ignores all input after it has resigned', () => {
@@ -122,12 +122,12 @@ test('A8: a leader ignores all input after it has resigned', () => {
   assert.deepEqual(highWatermarks, []);
   assert.equal(leader.maybeProposeIsr(3_600_000), null);
   assert.equal(leader.checkAppend(-1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  const answers: number[] = [];
+  const results: number[] = [];
   assert.equal(
-    leader.whenReplicated(1, (error) => answers.push(error)),
+    leader.whenReplicated(1, (error) => results.push(error)),
     null,
   );
-  assert.deepEqual(answers, [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
+  assert.deepEqual(results, [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
 });
 
 test('A9: a PartitionLeader is bound to one leader epoch', () => {
@@ -204,7 +204,7 @@ test('A11: a proposed ISR member holds back the high watermark while the change 
   append(2);
   report(2, 2);
   assert.equal(leader.highWatermark, 0);
-  leader.onIsrAnswer({ error: ErrorCode.REQUEST_TIMED_OUT }, 0);
+  leader.onAlterPartitionResponse({ error: ErrorCode.REQUEST_TIMED_OUT }, 0);
   assert.equal(leader.highWatermark, 0);
   report(3, 2);
   assert.equal(leader.highWatermark, 2);
@@ -220,7 +220,7 @@ test('A11: a member that is being removed holds back the high watermark until th
     [1, 2],
   );
   assert.equal(leader.highWatermark, 0);
-  leader.onIsrAnswer({ isr: [1, 2], partitionEpoch: 11, leaderEpoch: 5 }, 40_000);
+  leader.onAlterPartitionResponse({ isr: [1, 2], partitionEpoch: 11, leaderEpoch: 5 }, 40_000);
   assert.equal(leader.highWatermark, 2);
 });
 
@@ -231,7 +231,7 @@ test('A12: the high watermark does not advance below min ISR, even for acks=1 re
   report(2, 2);
   assert.equal(leader.highWatermark, 0);
   leader.maybeProposeIsr(0);
-  leader.onIsrAnswer({ isr: [1, 2], partitionEpoch: 11, leaderEpoch: 5 }, 0);
+  leader.onAlterPartitionResponse({ isr: [1, 2], partitionEpoch: 11, leaderEpoch: 5 }, 0);
   assert.equal(leader.highWatermark, 2);
 });
 
@@ -250,11 +250,11 @@ test('A13: below min ISR, only acks=all is rejected before the append', () => {
 
 test('A13: pending produce requests fail if the ISR shrinks below its minimum after the append', () => {
   const { leader, append } = leaderFixture({ minInsyncReplicas: 2 });
-  const answers: number[] = [];
+  const results: number[] = [];
   append(1);
-  leader.whenReplicated(1, (error) => answers.push(error));
+  leader.whenReplicated(1, (error) => results.push(error));
   leader.onMetadata(stateOf({ isr: [1], partitionEpoch: 11 }), 0);
-  assert.deepEqual(answers, [ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
+  assert.deepEqual(results, [ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
   assert.equal(leader.waitingProducers, 0);
 });
 
@@ -264,45 +264,45 @@ test('A13: a retry of a committed batch fails below min ISR', () => {
   report(2, 1);
   report(3, 1);
   leader.onMetadata(stateOf({ isr: [1], partitionEpoch: 11 }), 0);
-  const answers: number[] = [];
-  leader.whenReplicated(1, (error) => answers.push(error));
-  assert.deepEqual(answers, [ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
+  const results: number[] = [];
+  leader.whenReplicated(1, (error) => results.push(error));
+  assert.deepEqual(results, [ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND]);
 });
 
 test("D2: a coordinator's write keeps waiting below min ISR, until it commits or the leader resigns", () => {
   const { leader, append, report } = leaderFixture({ minInsyncReplicas: 2 });
-  const answers: string[] = [];
+  const results: string[] = [];
   append(2);
-  leader.whenCommitted(1, (error) => answers.push(`first:${error}`));
-  leader.whenCommitted(2, (error) => answers.push(`second:${error}`));
+  leader.whenCommitted(1, (error) => results.push(`first:${error}`));
+  leader.whenCommitted(2, (error) => results.push(`second:${error}`));
   leader.onMetadata(stateOf({ isr: [1], partitionEpoch: 11 }), 0);
   leader.failWaiting(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  assert.equal(answers.length, 0);
+  assert.equal(results.length, 0);
   leader.onMetadata(stateOf({ isr: [1, 2], partitionEpoch: 12 }), 0);
   report(2, 1);
-  assert.deepEqual(answers, ['first:0']);
-  leader.whenCommitted(1, (error) => answers.push(`again:${error}`));
+  assert.deepEqual(results, ['first:0']);
+  leader.whenCommitted(1, (error) => results.push(`again:${error}`));
   leader.resign();
-  leader.whenCommitted(1, (error) => answers.push(`late:${error}`));
+  leader.whenCommitted(1, (error) => results.push(`late:${error}`));
   const over = ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  assert.deepEqual(answers, ['first:0', 'again:0', `second:${over}`, `late:${over}`]);
+  assert.deepEqual(results, ['first:0', 'again:0', `second:${over}`, `late:${over}`]);
 });
 
 test('A22: each pending produce request completes exactly once, unless it was cancelled', () => {
   const { leader, append, report } = leaderFixture();
-  const answers: string[] = [];
+  const results: string[] = [];
   append(3);
-  leader.whenReplicated(1, (error) => answers.push(`a:${error}`));
-  leader.whenReplicated(2, (error) => answers.push(`b:${error}`))?.cancel();
-  leader.whenReplicated(3, (error) => answers.push(`c:${error}`));
+  leader.whenReplicated(1, (error) => results.push(`a:${error}`));
+  leader.whenReplicated(2, (error) => results.push(`b:${error}`))?.cancel();
+  leader.whenReplicated(3, (error) => results.push(`c:${error}`));
   report(2, 3);
   report(3, 2);
-  assert.deepEqual(answers, ['a:0']);
-  leader.whenReplicated(2, (error) => answers.push(`retry:${error}`));
+  assert.deepEqual(results, ['a:0']);
+  leader.whenReplicated(2, (error) => results.push(`retry:${error}`));
   leader.resign(ErrorCode.KAFKA_STORAGE_ERROR);
   leader.resign();
   report(3, 3);
-  assert.deepEqual(answers, ['a:0', 'retry:0', `c:${ErrorCode.KAFKA_STORAGE_ERROR}`]);
+  assert.deepEqual(results, ['a:0', 'retry:0', `c:${ErrorCode.KAFKA_STORAGE_ERROR}`]);
 });
 
 test('A26: a leader detects that a lagging ISR member stalls it, and can fail pending produce requests', () => {

@@ -11,7 +11,7 @@ test("a lagging replica's average rate equals the limit, regardless of the read 
     const throttle = new ReplicationThrottle(() => 100_000, 0);
     let taken = 0;
     for (let nowMs = 0; nowMs < 60_000;) {
-      const pauseMs = throttle.pauseMs(nowMs);
+      const pauseMs = throttle.throttleTimeMs(nowMs);
       if (pauseMs > 0) {
         nowMs += pauseMs;
         continue;
@@ -28,29 +28,29 @@ test('nothing is throttled without a limit, and earlier traffic does not count w
   let limit = Number.POSITIVE_INFINITY;
   const throttle = new ReplicationThrottle(() => limit, 0);
   throttle.record(1e12, { nowMs: 0, ...lagging });
-  assert.equal(throttle.pauseMs(10), 0);
+  assert.equal(throttle.throttleTimeMs(10), 0);
   limit = 1_000;
-  assert.equal(throttle.pauseMs(20), 0);
+  assert.equal(throttle.throttleTimeMs(20), 0);
   throttle.record(2_000, { nowMs: 20, ...lagging });
-  assert.equal(throttle.pauseMs(20), 1_001);
+  assert.equal(throttle.throttleTimeMs(20), 1_001);
   limit = Number.POSITIVE_INFINITY;
-  assert.equal(throttle.pauseMs(21), 0, 'a limit that is taken away holds back nobody');
+  assert.equal(throttle.throttleTimeMs(21), 0, 'a limit that is taken away holds back nobody');
 });
 
 test('a limit of 0 pauses lagging replicas until it is raised', () => {
   let limit = 0;
   const throttle = new ReplicationThrottle(() => limit, 0);
-  assert.equal(throttle.pauseMs(1_000_000), Number.POSITIVE_INFINITY);
+  assert.equal(throttle.throttleTimeMs(1_000_000), Number.POSITIVE_INFINITY);
   limit = 10;
-  assert.ok(throttle.pauseMs(1_000_200) <= 100);
+  assert.ok(throttle.throttleTimeMs(1_000_200) <= 100);
 });
 
 test('in-sync traffic counts toward the limit, but delays lagging replicas by at most a second after it stops', () => {
   const throttle = new ReplicationThrottle(() => 1_000, 0);
   for (let nowMs = 0; nowMs <= 10_000; nowMs += 100) throttle.record(5_000, { nowMs, ...inSync });
-  assert.ok(throttle.pauseMs(10_000) > 0);
-  assert.ok(throttle.pauseMs(10_000) <= 1_001);
-  assert.equal(throttle.pauseMs(11_010), 0);
+  assert.ok(throttle.throttleTimeMs(10_000) > 0);
+  assert.ok(throttle.throttleTimeMs(10_000) <= 1_001);
+  assert.equal(throttle.throttleTimeMs(11_010), 0);
 });
 
 test('the rate metric covers the last eleven seconds, as in Kafka', () => {

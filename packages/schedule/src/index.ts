@@ -11,7 +11,7 @@ export {
   readNote,
   type FailedNote,
   type PlannedRecord,
-  type Refusal,
+  type Rejection,
   type RoundNote,
   type RouteName,
   type ScheduleNote,

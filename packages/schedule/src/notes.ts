@@ -72,7 +72,7 @@ export interface RoundNote {
   readonly shipments: readonly Shipment[];
 }
 
-export interface Refusal {
+export interface Rejection {
   readonly offsets: readonly Offset[];
   readonly reason: string;
   /** False if the records can be retried with new sequence numbers. */
@@ -84,7 +84,7 @@ export interface SettledNote {
   readonly kind: 'settled';
   readonly route: RouteName;
   readonly atMs: number;
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly Rejection[];
 }
 
 /** Records that cannot be delivered and become dead letters. */

@@ -25,7 +25,7 @@ export class PendingHeap {
 
   push({ dueMs, offset }: PendingRecord): void {
     if (this.#size === this.#offsets.length) this.#resize(Math.ceil(this.#size * 1.5));
-    this.#rise(this.#size++, { dueMs, offset });
+    this.#siftUp(this.#size++, { dueMs, offset });
   }
 
   pop(): PendingRecord | null {
@@ -78,15 +78,15 @@ export class PendingHeap {
 
   /** Returns the subset of `offsets` that is in the heap. */
   among(offsets: ReadonlySet<Offset>): Offset[] {
-    return Array.from(this.#placesOf(offsets), (index) => this.#offsets[index] as number);
+    return Array.from(this.#indexesOf(offsets), (index) => this.#offsets[index] as number);
   }
 
   /** Moves the due time of the given records forward to `dueMs`, unless they are due earlier. */
   hasten(offsets: ReadonlySet<Offset>, dueMs: number): void {
-    for (const index of this.#placesOf(offsets)) {
+    for (const index of this.#indexesOf(offsets)) {
       const record = this.#at(index);
       // Sifting up only moves entries that were already visited, so the iteration stays valid.
-      if (record.dueMs > dueMs) this.#rise(index, { dueMs, offset: record.offset });
+      if (record.dueMs > dueMs) this.#siftUp(index, { dueMs, offset: record.offset });
     }
   }
 
@@ -101,7 +101,7 @@ export class PendingHeap {
   }
 
   /** Places the record at index `from` and sifts it up. */
-  #rise(from: number, { dueMs, offset }: PendingRecord): void {
+  #siftUp(from: number, { dueMs, offset }: PendingRecord): void {
     let index = from;
     while (index > 0) {
       const parent = (index - 1) >> 1;
@@ -112,7 +112,7 @@ export class PendingHeap {
     this.#set(index, dueMs, offset);
   }
 
-  *#placesOf(offsets: ReadonlySet<Offset>): Generator<number> {
+  *#indexesOf(offsets: ReadonlySet<Offset>): Generator<number> {
     let lowest = Infinity;
     let highest = -Infinity;
     for (const offset of offsets) {

@@ -66,7 +66,7 @@ interface OpenRoute extends Route {
   /** Records removed from the heap for a round whose note is not in the log yet. */
   taken: readonly PendingRecord[];
   /** Groups of records to resend after a rejection. Each group gets its own round. */
-  readonly again: (readonly Offset[])[];
+  readonly retryGroups: (readonly Offset[])[];
   /** True from when work is handed out for this route until its note is replayed or the route is released. */
   isBusy: boolean;
   notBeforeMs: number;
@@ -80,9 +80,9 @@ interface Entry {
 
 /** The longest backoff for a route. One that appears longer must have started before the clock was set back (B19). */
 const longestPauseMs = 5_000;
-const retriedOut = 'The record has exhausted the retries in jackdaw.retry.delays.';
+const retriesExhausted = 'The record has exhausted the retries in jackdaw.retry.delays.';
 /** The backoff before a rejected dead letter is retried. */
-const letterPauseMs = 60_000;
+const deadLetterBackoffMs = 60_000;
 /** A sweep runs each time that this many records have been replaced or cancelled. */
 const discardsPerSweep = offsetsPerRange / 4;
 
@@ -165,10 +165,10 @@ export class SchedulePartition {
     }
     const allowed = Math.min(this.#allowedAt(nowMs), this.#options.recordsPerRound);
     if (allowed < 1) return null;
-    const offsets = best.again[0]?.slice(0, allowed) ?? this.#take(best, nowMs, allowed);
+    const offsets = best.retryGroups[0]?.slice(0, allowed) ?? this.#take(best, nowMs, allowed);
     best.isBusy = true;
     this.#allowance.records -= offsets.length;
-    const reasons = best.name.target === '' ? offsets.map((offset) => this.#reasons.get(offset) ?? retriedOut) : [];
+    const reasons = best.name.target === '' ? offsets.map((offset) => this.#reasons.get(offset) ?? retriesExhausted) : [];
     return { kind: 'begin', route: best, offsets, reasons };
   }
 
@@ -221,7 +221,7 @@ export class SchedulePartition {
   /** Returns whether each offset is pending or in flight. Offsets that are neither are omitted. */
   find(offsets: ReadonlySet<Offset>): ReadonlyMap<Offset, 'waiting' | 'leaving'> {
     const found = new Map<Offset, 'waiting' | 'leaving'>();
-    for (const { heap, taken, again, round } of this.#routes.values()) {
+    for (const { heap, taken, retryGroups: again, round } of this.#routes.values()) {
       for (const offset of heap.among(offsets)) if (!this.#gone.has(offset)) found.set(offset, 'waiting');
       const sent = round?.shipments.flatMap((shipment) => shipment.offsets) ?? [];
       for (const offset of [...taken.map((record) => record.offset), ...again.flat(), ...sent]) {
@@ -248,7 +248,7 @@ export class SchedulePartition {
     const note = (offsets: Iterable<Offset>): void => {
       for (const offset of offsets) lowest = Math.min(lowest, offset);
     };
-    for (const { heap, taken, again, round } of this.#routes.values()) {
+    for (const { heap, taken, retryGroups: again, round } of this.#routes.values()) {
       note([heap.lowestOffset(this.#gone), ...taken.map(({ offset }) => offset)]);
       for (const group of again) note(group);
       for (const { offsets } of round?.shipments ?? []) note(offsets);
@@ -356,12 +356,13 @@ export class SchedulePartition {
     route.round = null;
     for (const { offsets, reason, isFinal } of refusals) {
       const half = Math.ceil(offsets.length / 2);
-      if (!isFinal && name.target !== '') route.again.push(offsets);
-      else if (offsets.length > 1 && name.target !== '') route.again.push(offsets.slice(0, half), offsets.slice(half));
-      else if (name.target !== '') for (const offset of offsets) this.#addLetter(name.writer, { offset, dueMs: atMs }, reason);
+      if (!isFinal && name.target !== '') route.retryGroups.push(offsets);
+      else if (offsets.length > 1 && name.target !== '') route.retryGroups.push(offsets.slice(0, half), offsets.slice(half));
+      else if (name.target !== '')
+        for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs: atMs }, reason);
       else {
-        const dueMs = atMs + letterPauseMs;
-        for (const offset of offsets) this.#addLetter(name.writer, { offset, dueMs }, letters.get(offset) ?? reason);
+        const dueMs = atMs + deadLetterBackoffMs;
+        for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs }, letters.get(offset) ?? reason);
       }
     }
     this.#free(route);
@@ -370,7 +371,7 @@ export class SchedulePartition {
   #onFailed({ route: name, offsets, reason, atMs }: FailedNote): void {
     const route = this.#routeOf(name);
     this.#remove(route, offsets);
-    for (const offset of offsets) this.#addLetter(name.writer, { offset, dueMs: atMs }, reason);
+    for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs: atMs }, reason);
     this.#free(route);
   }
 
@@ -383,8 +384,8 @@ export class SchedulePartition {
 
   /** Makes the records due now. Those that were delivered in the meantime are ignored. */
   #onHastened({ offsets, atMs }: HastenedNote): void {
-    const wanted = new Set(offsets);
-    for (const { heap } of this.#routes.values()) heap.hasten(wanted, atMs);
+    const selected = new Set(offsets);
+    for (const { heap } of this.#routes.values()) heap.hasten(selected, atMs);
   }
 
   #onCancelled({ offsets }: CancelledNote): void {
@@ -399,7 +400,7 @@ export class SchedulePartition {
   }
 
   /** A dead letter keeps its writer, whose ACLs apply to the dead-letter topic. */
-  #addLetter(writer: Writer, { offset, dueMs }: PendingRecord, reason: string): void {
+  #addDeadLetter(writer: Writer, { offset, dueMs }: PendingRecord, reason: string): void {
     // The record may still be in its previous heap. Remove it from there, because `#gone` cannot distinguish between two heaps.
     for (const route of this.#gone.has(offset) ? this.#routes.values() : []) {
       this.#prune(route);
@@ -415,7 +416,15 @@ export class SchedulePartition {
     const key = keyOf(name);
     const known = this.#routes.get(key);
     if (known !== undefined) return known;
-    const route = { name, round: null, heap: new PendingIndex(), taken: [], again: [], isBusy: false, notBeforeMs: -Infinity };
+    const route = {
+      name,
+      round: null,
+      heap: new PendingIndex(),
+      taken: [],
+      retryGroups: [],
+      isBusy: false,
+      notBeforeMs: -Infinity,
+    };
     this.#routes.set(key, route);
     return route;
   }
@@ -424,10 +433,10 @@ export class SchedulePartition {
   #remove(route: OpenRoute, offsets: readonly Offset[]): void {
     const leaving = new Set(offsets);
     for (const offset of offsets) this.#forgetId(offset);
-    const group = route.again.findIndex((one) => one.some((offset) => leaving.has(offset)));
+    const group = route.retryGroups.findIndex((one) => one.some((offset) => leaving.has(offset)));
     if (group >= 0) {
-      const rest = (route.again[group] ?? []).filter((offset) => !leaving.has(offset));
-      route.again.splice(group, 1, ...(rest.length > 0 ? [rest] : []));
+      const rest = (route.retryGroups[group] ?? []).filter((offset) => !leaving.has(offset));
+      route.retryGroups.splice(group, 1, ...(rest.length > 0 ? [rest] : []));
       return;
     }
     const taken = new Set(route.taken.map(({ offset }) => offset));
@@ -444,7 +453,7 @@ export class SchedulePartition {
     route.taken = [];
     route.isBusy = false;
     this.#prune(route);
-    if (route.heap.size > 0 || route.round !== null || route.again.length > 0) return;
+    if (route.heap.size > 0 || route.round !== null || route.retryGroups.length > 0) return;
     this.#routes.delete(keyOf(route.name));
     if (this.#recent?.route === route) this.#recent = null;
   }
@@ -504,13 +513,13 @@ function bySchedule(one: PendingRecord, other: PendingRecord): number {
   return one.dueMs - other.dueMs || one.offset - other.offset;
 }
 
-function readyAtMs({ isBusy, round, again, heap, notBeforeMs }: OpenRoute): number {
+function readyAtMs({ isBusy, round, retryGroups: again, heap, notBeforeMs }: OpenRoute): number {
   if (isBusy) return Infinity;
   return round !== null || again.length > 0 ? notBeforeMs : Math.max(notBeforeMs, heap.first()?.dueMs ?? Infinity);
 }
 
 /** Returns a route's priority, lowest first: rounds in progress, then the earliest due time. */
-function urgency({ round, again, heap }: OpenRoute): number {
+function urgency({ round, retryGroups: again, heap }: OpenRoute): number {
   return round !== null || again.length > 0 ? -Infinity : (heap.first()?.dueMs ?? Infinity);
 }
 

@@ -34,7 +34,7 @@ test('common timestamp and duration formats are accepted', () => {
 });
 
 test('ambiguous or invalid headers are rejected', () => {
-  const refused: [Record<string, string>, RegExp][] = [
+  const rejected: [Record<string, string>, RegExp][] = [
     [{ 'deliver-at': '1900000000' }, /not seconds/],
     [{ 'deliver-at': '2030-01-31T08:00:00' }, /with a time zone/],
     [{ 'deliver-at': '2030-02-31T08:00:00+99:00' }, /with a time zone/],
@@ -48,7 +48,7 @@ test('ambiguous or invalid headers are rejected', () => {
     [{ 'deliver-after': '5s', 'deliver-id': 'x'.repeat(201) }, /1 to 200 characters, not 201/],
     [{}, /neither/],
   ];
-  for (const [headers, reason] of refused) assert.match(String(dueMs(headers)), reason);
+  for (const [headers, reason] of rejected) assert.match(String(dueMs(headers)), reason);
 });
 
 test('a record with an ID and no value is a cancellation', () => {

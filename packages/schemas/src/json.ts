@@ -98,7 +98,7 @@ class JsonReader {
     numberPattern.lastIndex = this.#at;
     const number = numberPattern.exec(this.#text);
     if (number !== null) return this.#number(number);
-    for (const [word, value] of words) if (this.#isWord(word)) return value;
+    for (const [literal, value] of literals) if (this.#consume(literal)) return value;
     throw this.#unexpected('a value');
   }
 
@@ -113,7 +113,7 @@ class JsonReader {
       if (this.#text[this.#at] !== '"') throw this.#unexpected('a quoted property name');
       const name = this.#string();
       this.#skipSpace();
-      if (!this.#isWord(':')) throw this.#unexpected('":"');
+      if (!this.#consume(':')) throw this.#unexpected('":"');
       properties.set(name, this.value(level + 1));
     });
     return properties;
@@ -128,13 +128,13 @@ class JsonReader {
   #items(end: string, readItem: () => void): void {
     this.#at++;
     this.#skipSpace();
-    if (this.#isWord(end)) return;
+    if (this.#consume(end)) return;
     for (;;) {
       this.#skipSpace();
       readItem();
       this.#skipSpace();
-      if (this.#isWord(end)) return;
-      if (!this.#isWord(',')) throw this.#unexpected(`"," or "${end}"`);
+      if (this.#consume(end)) return;
+      if (!this.#consume(',')) throw this.#unexpected(`"," or "${end}"`);
     }
   }
 
@@ -163,9 +163,9 @@ class JsonReader {
     return number.groups?.['fraction'] === '' ? BigInt(number[0]) : Number(number[0]);
   }
 
-  #isWord(word: string): boolean {
-    if (!this.#text.startsWith(word, this.#at)) return false;
-    this.#at += word.length;
+  #consume(literal: string): boolean {
+    if (!this.#text.startsWith(literal, this.#at)) return false;
+    this.#at += literal.length;
     return true;
   }
 
@@ -173,7 +173,7 @@ class JsonReader {
     for (;;) {
       while (isSpace(this.#text.charCodeAt(this.#at))) this.#at++;
       if (this.#text[this.#at] !== '/') return;
-      const end = this.#isWord('//') ? '\n' : this.#isWord('/*') ? '*/' : null;
+      const end = this.#consume('//') ? '\n' : this.#consume('/*') ? '*/' : null;
       if (end === null) return;
       const found = this.#text.indexOf(end, this.#at);
       this.#at = found < 0 ? this.#text.length : found + end.length;
@@ -191,7 +191,7 @@ function isSpace(code: number): boolean {
   return code === 0x20 || code === 0x0a || code === 0x09 || code === 0x0d;
 }
 
-const words: readonly (readonly [string, Json])[] = [
+const literals: readonly (readonly [string, Json])[] = [
   ['true', true],
   ['false', false],
   ['null', null],

@@ -7,7 +7,7 @@
  */
 
 /** Returns how many records with this delivery count may be delivered together, or Infinity if they are not throttled. */
-export function mostTogether(
+export function maxRecordsPerDelivery(
   deliveryCount: number,
   { deliveryCountLimit, batchRecords }: { readonly deliveryCountLimit: number; readonly batchRecords: number },
 ): number {

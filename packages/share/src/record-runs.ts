@@ -78,7 +78,7 @@ export class RecordRuns {
   }
 
   /** Returns the runs that overlap the range, without splitting them. */
-  touching(firstOffset: Offset, lastOffset: Offset): readonly Run[] {
+  overlapping(firstOffset: Offset, lastOffset: Offset): readonly Run[] {
     let begin = Math.max(0, this.#indexOf(firstOffset));
     if (firstOffset >= this.#endOffset) begin = this.#runs.length;
     let end = begin;
@@ -96,7 +96,7 @@ export class RecordRuns {
     if (first > last) return [];
     this.#splitAt(first);
     this.#splitAt(last + 1);
-    return this.touching(first, last);
+    return this.overlapping(first, last);
   }
 
   /** Splits the runs at the boundaries of ascending ranges in one pass, so that cutting many ranges takes linear time. */

@@ -11,7 +11,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { acknowledgeType, type Acknowledgement } from './acknowledgements.ts';
 import type { LogBatch } from './log-batches.ts';
 import type { ShareState, StateBatch } from './persister.ts';
-import { mostTogether } from './poison.ts';
+import { maxRecordsPerDelivery } from './poison.ts';
 import { RecordRuns, recordState, type RecordState, type Run, type RunFields } from './record-runs.ts';
 import { releaseDelayMs, type ShareSettings } from './share-settings.ts';
 
@@ -77,7 +77,7 @@ export class SharePartition {
    * The offset after the last record that was archived when its lock ended. It is reset to 0 once a later start offset is
    * persisted.
    */
-  #givenUpEnd: Offset = 0;
+  #expiredEnd: Offset = 0;
 
   constructor({ state, settings }: SharePartitionOptions) {
     this.#settings = settings;
@@ -159,11 +159,11 @@ export class SharePartition {
     for (const batch of batches) {
       if (left <= 0 || hardLeft <= 0 || batch.firstOffset > lastAllowed) break;
       // Skip offsets that compaction has removed, including those that were delivered earlier.
-      this.#passOver(nextOffset, batch.firstOffset - 1);
+      this.#skip(nextOffset, batch.firstOffset - 1);
       nextOffset = batch.lastOffset + 1;
       const lastOffset = Math.min(batch.lastOffset, lastAllowed);
       if (batch.isHidden) {
-        this.#passOver(batch.firstOffset, lastOffset);
+        this.#skip(batch.firstOffset, lastOffset);
         continue;
       }
       const lastInFlight = Math.min(lastOffset, this.#runs.endOffset + maxBatchRecordsInFlight - 1);
@@ -190,11 +190,11 @@ export class SharePartition {
     let count = 0;
     for (const run of this.#runs.cut(batch.firstOffset, batch.lastOffset)) {
       if (!isAvailable(run, nowMs)) continue;
-      const most = mostTogether(run.deliveryCount, { deliveryCountLimit: settings.deliveryCountLimit, batchRecords });
+      const most = maxRecordsPerDelivery(run.deliveryCount, { deliveryCountLimit: settings.deliveryCountLimit, batchRecords });
       if (most < Infinity && acquired.length > 0) return { count, isLast: true };
-      const wanted = Math.min(most, limit - count);
+      const maxCount = Math.min(most, limit - count);
       // This shortens `run` in place. The remainder becomes a new run and stays available.
-      this.#runs.cut(run.firstOffset, Math.min(run.lastOffset, run.firstOffset + wanted - 1));
+      this.#runs.cut(run.firstOffset, Math.min(run.lastOffset, run.firstOffset + maxCount - 1));
       run.state = recordState.acquired;
       run.deliveryCount++;
       run.memberId = memberId;
@@ -207,7 +207,7 @@ export class SharePartition {
   }
 
   /** Archives offsets that are missing from the log or must not be delivered. */
-  #passOver(firstOffset: Offset, lastOffset: Offset): void {
+  #skip(firstOffset: Offset, lastOffset: Offset): void {
     this.#runs.extend(lastOffset, { ...newRecords, state: recordState.archived });
     for (const run of this.#runs.cut(firstOffset, lastOffset)) {
       if (run.state === recordState.available) finish(run, recordState.archived);
@@ -246,8 +246,8 @@ export class SharePartition {
     }
     // Records archived on lock expiry advance the start offset before it is persisted, so a new leader could redeliver them.
     // Persist it before confirming a late acknowledgement.
-    const isStartNews = ranges.some(({ firstOffset }) => firstOffset < Math.min(this.#givenUpEnd, this.#runs.startOffset));
-    return this.#toWrite(changed, write, isStartNews);
+    const mustPersistStart = ranges.some(({ firstOffset }) => firstOffset < Math.min(this.#expiredEnd, this.#runs.startOffset));
+    return this.#toWrite(changed, write, mustPersistStart);
   }
 
   #checkOwner(memberId: string, { firstOffset, lastOffset }: Acknowledgement): number {
@@ -256,7 +256,7 @@ export class SharePartition {
     if (lastOffset < startOffset) return ErrorCode.NONE;
     if (startOffset === endOffset) return ErrorCode.INVALID_RECORD_STATE;
     if (lastOffset >= endOffset) return ErrorCode.INVALID_REQUEST;
-    for (const run of this.#runs.touching(Math.max(firstOffset, startOffset), lastOffset)) {
+    for (const run of this.#runs.overlapping(Math.max(firstOffset, startOffset), lastOffset)) {
       const isOwn = run.state === recordState.acquired && run.memberId === memberId;
       if (!isOwn || run.pending !== null) return ErrorCode.INVALID_RECORD_STATE;
     }
@@ -290,7 +290,7 @@ export class SharePartition {
       const state = stateAfter(acknowledgeType.release, run.deliveryCount, settings);
       if (state !== recordState.archiving) {
         finish(run, state);
-        if (isDone(state)) this.#givenUpEnd = Math.max(this.#givenUpEnd, run.lastOffset + 1);
+        if (isDone(state)) this.#expiredEnd = Math.max(this.#expiredEnd, run.lastOffset + 1);
         continue;
       }
       // Dead-letter the records only after this state is persisted, or a new leader could redeliver them. A failed write is
@@ -305,7 +305,7 @@ export class SharePartition {
   /** Completes a write. If it succeeded, its transitions take effect; otherwise the records keep their previous state. */
   onWritten(write: ShareWrite, isWritten: boolean): void {
     if (!isWritten) sometimes('share: what became of records could not be written');
-    if (isWritten && write.startOffset >= this.#givenUpEnd) this.#givenUpEnd = 0;
+    if (isWritten && write.startOffset >= this.#expiredEnd) this.#expiredEnd = 0;
     for (const run of this.#runs.all) {
       const { pending } = run;
       if (pending === null || pending.write !== write) continue;
@@ -352,7 +352,7 @@ export class SharePartition {
   // -----------------------------------------------------------------------------------------------------------------
 
   /** Builds the write for the changed runs. It reuses `identity`, which their pending transitions refer to. */
-  #toWrite(changed: readonly Run[], identity: object, isStartNews = false): ShareWrite | null {
+  #toWrite(changed: readonly Run[], identity: object, mustPersistStart = false): ShareWrite | null {
     const batches: { firstOffset: Offset; lastOffset: Offset; deliveryState: number; deliveryCount: number }[] = [];
     for (const { firstOffset, lastOffset, pending, state, deliveryCount } of changed) {
       const deliveryState = pending?.state ?? state;
@@ -365,7 +365,7 @@ export class SharePartition {
     const deliveryCompleteCount = this.#countDone();
     this.#runs.merge();
     this.#moveStart();
-    if (batches.length === 0 && !isStartNews) return null;
+    if (batches.length === 0 && !mustPersistStart) return null;
     return Object.assign(identity, { stateEpoch: this.#stateEpoch, startOffset, batches, deliveryCompleteCount });
   }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { recordState } from '../src/index.ts';
-import { accept, release, say, sharePartition, take, tens } from './share-partition-fixture.ts';
+import { accept, release, ack, sharePartition, take, tens } from './share-partition-fixture.ts';
 
 const log = [{ firstOffset: 0, lastOffset: 24_999, isHidden: false }, ...tens(1, 25_000)];
 
@@ -17,7 +17,7 @@ describe('a very large producer batch', () => {
     ] as const) {
       const acquired = take(partition, 'a', { log, maxRecords: 1_000_000 });
       assert.deepEqual(acquired, [{ firstOffset: first, lastOffset: last, deliveryCount: 1 }]);
-      partition.onWritten(say(partition, 'a', { first, last, type: accept }), true);
+      partition.onWritten(ack(partition, 'a', { first, last, type: accept }), true);
     }
     assert.equal(partition.startOffset, 25_010);
   });
@@ -30,8 +30,8 @@ describe('a very large producer batch', () => {
 
   it('does not get past the cap through small fetches in record limit mode', () => {
     const partition = sharePartition();
-    const wish = { log, maxRecords: 500, isRecordLimit: true };
-    while (take(partition, 'a', wish).length > 0);
+    const options = { log, maxRecords: 500, isRecordLimit: true };
+    while (take(partition, 'a', options).length > 0);
     assert.equal(partition.endOffset, 10_000);
   });
 

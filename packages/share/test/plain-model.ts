@@ -22,7 +22,7 @@ interface PlainRecord {
   pending: { readonly write: object; readonly state: RecordState; readonly dueMs: number } | null;
 }
 
-export interface Word {
+export interface Ack {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly type: number;
@@ -82,7 +82,7 @@ export class PlainModel {
     }
   }
 
-  check(member: string, { firstOffset, lastOffset }: Word, endOffset: number): number {
+  check(member: string, { firstOffset, lastOffset }: Ack, endOffset: number): number {
     if (lastOffset < this.start) return ErrorCode.NONE;
     if (this.start === endOffset) return ErrorCode.INVALID_RECORD_STATE;
     if (lastOffset >= endOffset) return ErrorCode.INVALID_REQUEST;
@@ -94,7 +94,7 @@ export class PlainModel {
     return ErrorCode.NONE;
   }
 
-  acknowledge({ firstOffset, lastOffset, type }: Word, write: object, nowMs: number): void {
+  acknowledge({ firstOffset, lastOffset, type }: Ack, write: object, nowMs: number): void {
     for (let offset = Math.max(firstOffset, this.start); offset <= lastOffset; offset++) {
       const record = this.at(offset);
       if (type === 4) record.dueMs = nowMs + this.#settings.recordLockDurationMs;

@@ -36,7 +36,7 @@ export function tens(count: number, firstOffset = 0): Omit<LogBatch, 'bytes'>[] 
   });
 }
 
-interface Wish {
+interface FetchOptions {
   readonly maxRecords?: number;
   readonly batchSize?: number;
   readonly isRecordLimit?: boolean;
@@ -45,8 +45,8 @@ interface Wish {
 }
 
 /** Acquires records for a member, reading the log as the broker would. */
-export function take(partition: SharePartition, memberId: string, wish: Wish = {}): AcquiredRecords[] {
-  const { maxRecords = 500, batchSize = 500, isRecordLimit = false, nowMs = 0, log = tens(10) } = wish;
+export function take(partition: SharePartition, memberId: string, options: FetchOptions = {}): AcquiredRecords[] {
+  const { maxRecords = 500, batchSize = 500, isRecordLimit = false, nowMs = 0, log = tens(10) } = options;
   const fromOffset = partition.nextOffset(nowMs);
   if (fromOffset === null) return [];
   const batches = log.filter(({ lastOffset }) => lastOffset >= fromOffset);
@@ -54,7 +54,7 @@ export function take(partition: SharePartition, memberId: string, wish: Wish = {
 }
 
 /** Acknowledges a range of records and returns the resulting write. */
-export function say(
+export function ack(
   partition: SharePartition,
   memberId: string,
   { first, last = first, type, nowMs = 0 }: { first: number; last?: number; type: number; nowMs?: number },

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { recordState, SharePartition, type LogBatch, type ShareWrite } from '../src/index.ts';
-import { PlainModel, type Word } from './plain-model.ts';
+import { PlainModel, type Ack } from './plain-model.ts';
 import { settings as usual } from './share-partition-fixture.ts';
 
 const settings = {
@@ -96,15 +96,15 @@ class Run {
     const run = owned[random.below(Math.max(1, owned.length))];
     const firstOffset = random.chance(0.1) || run === undefined ? random.below(100) : run.firstOffset;
     const lastOffset = firstOffset + random.below(run === undefined ? 5 : run.lastOffset - run.firstOffset + 2);
-    const word: Word = { firstOffset, lastOffset, type: random.below(5) };
-    const error = model.check(member, word, partition.endOffset);
-    const write = partition.acknowledge(member, [word], nowMs);
+    const ack: Ack = { firstOffset, lastOffset, type: random.below(5) };
+    const error = model.check(member, ack, partition.endOffset);
+    const write = partition.acknowledge(member, [ack], nowMs);
     if (typeof write === 'number') {
       assert.equal(write, error);
       return;
     }
     assert.equal(error, 0, 'what is refused has a reason');
-    if (word.type === 4 || write !== null) model.acknowledge(word, write ?? {}, nowMs);
+    if (ack.type === 4 || write !== null) model.acknowledge(ack, write ?? {}, nowMs);
     if (write !== null) this.writes.push(write);
   }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
 import { recordState } from '../src/index.ts';
-import { accept, archive, reject, release, renew, say, sharePartition, take, tens } from './share-partition-fixture.ts';
+import { accept, archive, reject, release, renew, ack, sharePartition, take, tens } from './share-partition-fixture.ts';
 
 describe('records of a share partition', () => {
   it('are acquired by one member at a time', () => {
@@ -31,7 +31,7 @@ describe('records of a share partition', () => {
   it('are complete once their acceptance is persisted', () => {
     const partition = sharePartition();
     take(partition, 'a');
-    const write = say(partition, 'a', { first: 0, last: 49, type: accept });
+    const write = ack(partition, 'a', { first: 0, last: 49, type: accept });
     const batches = [{ firstOffset: 0, lastOffset: 49, deliveryState: recordState.acknowledged, deliveryCount: 1 }];
     assert.deepEqual(write, { stateEpoch: 1, startOffset: 0, batches, deliveryCompleteCount: 50 });
     assert.equal(partition.startOffset, 0);
@@ -42,19 +42,19 @@ describe('records of a share partition', () => {
   it('stay acquired if the acknowledgement cannot be persisted', () => {
     const partition = sharePartition();
     take(partition, 'a');
-    const write = say(partition, 'a', { first: 0, last: 9, type: accept });
+    const write = ack(partition, 'a', { first: 0, last: 9, type: accept });
     const again = [{ firstOffset: 0, lastOffset: 9, type: accept }];
     assert.equal(partition.acknowledge('a', again, 0), ErrorCode.INVALID_RECORD_STATE);
     partition.onWritten(write, false);
     assert.equal(partition.startOffset, 0);
-    partition.onWritten(say(partition, 'a', { first: 0, last: 9, type: accept }), true);
+    partition.onWritten(ack(partition, 'a', { first: 0, last: 9, type: accept }), true);
     assert.equal(partition.startOffset, 10);
   });
 
   it('become available on lock expiry after a failed acknowledgement', () => {
     const partition = sharePartition();
     take(partition, 'a', { maxRecords: 10 });
-    partition.onWritten(say(partition, 'a', { first: 0, last: 9, type: accept }), false);
+    partition.onWritten(ack(partition, 'a', { first: 0, last: 9, type: accept }), false);
     assert.equal(partition.nextDueMs, 30_000);
     assert.notEqual(partition.tick(30_000), null);
     assert.equal(partition.nextOffset(30_000), 0);
@@ -62,22 +62,22 @@ describe('records of a share partition', () => {
 
   it('can only be acknowledged by the member that has acquired them', () => {
     const partition = sharePartition();
-    const word = (firstOffset: number, lastOffset: number): unknown =>
+    const ackRange = (firstOffset: number, lastOffset: number): unknown =>
       partition.acknowledge('b', [{ firstOffset, lastOffset, type: accept }], 0);
-    assert.equal(word(0, 0), ErrorCode.INVALID_RECORD_STATE);
+    assert.equal(ackRange(0, 0), ErrorCode.INVALID_RECORD_STATE);
     take(partition, 'a', { maxRecords: 10 });
-    assert.equal(word(0, 9), ErrorCode.INVALID_RECORD_STATE);
-    assert.equal(word(5, 12), ErrorCode.INVALID_REQUEST);
-    partition.onWritten(say(partition, 'a', { first: 0, last: 9, type: accept }), true);
-    assert.equal(word(0, 9), null, 'what is done is done');
+    assert.equal(ackRange(0, 9), ErrorCode.INVALID_RECORD_STATE);
+    assert.equal(ackRange(5, 12), ErrorCode.INVALID_REQUEST);
+    partition.onWritten(ack(partition, 'a', { first: 0, last: 9, type: accept }), true);
+    assert.equal(ackRange(0, 9), null, 'what is done is done');
   });
 
   it('are redelivered after a release, until they reach the delivery limit', () => {
     const partition = sharePartition({ deliveryCountLimit: 2 });
     take(partition, 'a');
-    partition.onWritten(say(partition, 'a', { first: 5, type: release }), true);
+    partition.onWritten(ack(partition, 'a', { first: 5, type: release }), true);
     assert.deepEqual(take(partition, 'b'), [{ firstOffset: 5, lastOffset: 5, deliveryCount: 2 }]);
-    const write = say(partition, 'b', { first: 5, type: release });
+    const write = ack(partition, 'b', { first: 5, type: release });
     assert.equal(write.batches[0]?.deliveryState, recordState.archived);
   });
 
@@ -100,7 +100,7 @@ describe('records of a share partition', () => {
     take(partition, 'a', { maxRecords: 10, nowMs: 30_000 });
     const givenUp = partition.tick(60_000);
     assert.equal(partition.startOffset, 10);
-    const write = say(partition, 'a', { first: 0, last: 9, type: accept });
+    const write = ack(partition, 'a', { first: 0, last: 9, type: accept });
     assert.deepEqual(write, { stateEpoch: 1, startOffset: 10, batches: [], deliveryCompleteCount: 0 });
     assert.ok(givenUp);
     partition.onWritten(givenUp, false);
@@ -111,11 +111,11 @@ describe('records of a share partition', () => {
   it('are redelivered after a backoff that grows with the delivery count', () => {
     const partition = sharePartition({ releaseBackoffMode: 'exponential' });
     take(partition, 'a', { maxRecords: 10 });
-    partition.onWritten(say(partition, 'a', { first: 0, last: 9, type: release }), true);
+    partition.onWritten(ack(partition, 'a', { first: 0, last: 9, type: release }), true);
     assert.equal(partition.nextOffset(999), 10);
     assert.equal(partition.nextDueMs, 1_000);
     assert.equal(take(partition, 'b', { nowMs: 1_000, maxRecords: 10 })[0]?.deliveryCount, 2);
-    partition.onWritten(say(partition, 'b', { first: 0, last: 9, type: release, nowMs: 5_000 }), true);
+    partition.onWritten(ack(partition, 'b', { first: 0, last: 9, type: release, nowMs: 5_000 }), true);
     assert.equal(partition.nextOffset(6_999), 10);
     assert.equal(partition.nextOffset(7_000), 0);
   });
@@ -150,7 +150,7 @@ describe('records of a share partition', () => {
     take(partition, 'a', { maxRecords: 10 });
     take(partition, 'a');
     assert.equal(partition.nextOffset(0), null);
-    partition.onWritten(say(partition, 'a', { first: 15, type: release }), true);
+    partition.onWritten(ack(partition, 'a', { first: 15, type: release }), true);
     assert.deepEqual(take(partition, 'b'), [{ firstOffset: 15, lastOffset: 15, deliveryCount: 2 }]);
   });
 
@@ -160,7 +160,7 @@ describe('records of a share partition', () => {
     partition.onLogStart(15);
     partition.onLogStart(10);
     assert.equal(partition.startOffset, 15);
-    assert.deepEqual(say(partition, 'a', { first: 0, last: 19, type: accept }).batches[0]?.firstOffset, 15);
+    assert.deepEqual(ack(partition, 'a', { first: 0, last: 19, type: accept }).batches[0]?.firstOffset, 15);
     partition.onLogStart(70);
     assert.deepEqual([partition.startOffset, partition.endOffset], [70, 70]);
   });
@@ -178,7 +178,7 @@ describe('records of a share partition', () => {
       { firstOffset: 8, lastOffset: 17, deliveryCount: 1 },
     ]);
     assert.equal(partition.startOffset, 3);
-    partition.onWritten(say(partition, 'a', { first: 3, last: 4, type: accept }), true);
+    partition.onWritten(ack(partition, 'a', { first: 3, last: 4, type: accept }), true);
     assert.equal(partition.startOffset, 8);
   });
 
@@ -196,7 +196,7 @@ describe('records of a share partition', () => {
   it('that are rejected are archived only after they are dead-lettered', () => {
     const partition = sharePartition({ hasDeadLetters: true });
     take(partition, 'a', { maxRecords: 10 });
-    partition.onWritten(say(partition, 'a', { first: 0, last: 2, type: reject }), true);
+    partition.onWritten(ack(partition, 'a', { first: 0, last: 2, type: reject }), true);
     assert.equal(partition.startOffset, 0);
     const letters = { firstOffset: 0, lastOffset: 2, deliveryCount: 1, isRejected: true };
     assert.deepEqual(partition.takeDeadLetters(), [letters]);
@@ -211,11 +211,11 @@ describe('records of a share partition', () => {
   it('that reach the delivery limit are dead-lettered only after that state is persisted', () => {
     const partition = sharePartition({ hasDeadLetters: true, deliveryCountLimit: 1 });
     take(partition, 'a', { maxRecords: 10 });
-    const refused = partition.tick(30_000);
-    assert.ok(refused);
-    assert.equal(refused.batches[0]?.deliveryState, recordState.archiving);
+    const failed = partition.tick(30_000);
+    assert.ok(failed);
+    assert.equal(failed.batches[0]?.deliveryState, recordState.archiving);
     assert.deepEqual(partition.takeDeadLetters(), []);
-    partition.onWritten(refused, false);
+    partition.onWritten(failed, false);
     assert.deepEqual(partition.takeDeadLetters(), []);
     assert.equal(partition.nextDueMs, 60_000);
     const written = partition.tick(60_000);

@@ -24,7 +24,7 @@ async function main(args: readonly string[]): Promise<number> {
       print(usage);
       return 0;
     case 'wrong':
-      process.stderr.write(`sim: ${command.complaint} (--help lists the options)\n`);
+      process.stderr.write(`sim: ${command.message} (--help lists the options)\n`);
       return 2;
     case 'single':
       return await runSingle(command, print);

@@ -81,7 +81,7 @@ class Run {
     const { onEvent } = this.#recorder;
     this.#recorder.onEvent = (event) => {
       onEvent?.(event);
-      this.#tell((check) => check.onHistory?.(this.#cluster, event));
+      this.#notifyChecks((check) => check.onHistory?.(this.#cluster, event));
     };
   }
 
@@ -132,7 +132,7 @@ class Run {
     this.#cluster.note('-', 'the world is made whole');
     heal(this.#cluster);
     this.#workload.stopSending();
-    this.#until('Convergence', restMs, () => this.#whatIsOpen());
+    this.#until('Convergence', restMs, () => this.#describePending());
     this.#cluster.note('-', 'all is at rest; the final read begins');
     this.#workload.startFinalRead();
     this.#until('FinalRead', finalReadMs, () => (this.#workload.isFinished ? null : this.#workload.describePending()));
@@ -144,23 +144,23 @@ class Run {
 
   #applyFault(action: FaultAction): void {
     applyFault(this.#cluster, action);
-    this.#tell((check) => check.onFault?.(this.#cluster, action));
+    this.#notifyChecks((check) => check.onFault?.(this.#cluster, action));
   }
 
   /**
    * Notifies the checks from inside broker or client code, which must not see an exception. A failure is raised after the
    * event.
    */
-  #tell(tell: (check: Check) => void): void {
+  #notifyChecks(notify: (check: Check) => void): void {
     try {
-      for (const check of this.#checks) tell(check);
+      for (const check of this.#checks) notify(check);
     } catch (error) {
       if (!(error instanceof CheckFailure)) throw error;
       this.#uncaught ??= error;
     }
   }
 
-  #whatIsOpen(): string | null {
+  #describePending(): string | null {
     return this.#workload.isQuiet ? whatIsNotAtRest(this.#cluster) : this.#workload.describePending();
   }
 
@@ -201,7 +201,7 @@ class Run {
       sometimes: (name) => {
         this.#sometimes.set(name, (this.#sometimes.get(name) ?? 0) + 1);
         if (name === 'log: damaged epochs repaired') this.#recorder.hasRepairedEpochs = true;
-        this.#tell((check) => check.onMark?.(this.#cluster, name));
+        this.#notifyChecks((check) => check.onMark?.(this.#cluster, name));
       },
       buggify: (name) => {
         if (always.size > 0 && always.has(name)) return true;

@@ -36,11 +36,11 @@ function produce({ cluster, until }: Simulation, record: ProducerRecord): void {
   client.process.die('killed');
 }
 
-function led({ cluster }: Simulation, topic: string): { node: SimNode; partition: Partition } | undefined {
+function leaderOf({ cluster }: Simulation, topic: string): { node: SimNode; partition: Partition } | undefined {
   return [...cluster.replicas()].find(({ partition }) => partition.topicName === topic && partition.leader !== null);
 }
 
-const visibleEnd = (simulation: Simulation): number | null => led(simulation, 'slow')?.partition.readableEnd ?? null;
+const visibleEnd = (simulation: Simulation): number | null => leaderOf(simulation, 'slow')?.partition.readableEnd ?? null;
 
 function moveClocks({ cluster }: Simulation, byMs: number): void {
   for (const { clockFault } of cluster.nodes) clockFault.wallOffsetMs += byMs;
@@ -53,7 +53,7 @@ test('A28: a new leader whose clock is an hour behind keeps visible records visi
     assert.equal(visibleEnd(simulation), 0);
     until('it is visible', () => visibleEnd(simulation) === 1);
     moveClocks(simulation, -hourMs);
-    led(simulation, 'slow')?.node.kill('killed', 'processOnly');
+    leaderOf(simulation, 'slow')?.node.kill('killed', 'processOnly');
     until('a new leader tells an end', () => visibleEnd(simulation) !== null);
     assert.equal(visibleEnd(simulation), 1);
     produce(simulation, { topic: 'slow', value: 'two' });
@@ -83,7 +83,7 @@ test('A29: a delayed record becomes visible within a second after the clock jump
   }, delayedBy(hourMs)));
 
 const withSchedules = { topics: [topicOf('orders'), topicOf('later', { 'jackdaw.schedule.enable': 'true' })] };
-const delivered = (simulation: Simulation): number | undefined => led(simulation, 'orders')?.partition.highWatermark;
+const delivered = (simulation: Simulation): number | undefined => leaderOf(simulation, 'orders')?.partition.highWatermark;
 
 function scheduleInAnHour(simulation: Simulation): void {
   simulation.until('all is at rest', () => whatIsNotAtRest(simulation.cluster) === null);
@@ -108,11 +108,11 @@ test('A13: the leader of a schedule topic starts no delivery round while it is b
     (simulation) => {
       const { cluster, until, run } = simulation;
       scheduleInAnHour(simulation);
-      const follower = led(simulation, 'later')?.partition.leader?.replicas.at(-1);
+      const follower = leaderOf(simulation, 'later')?.partition.leader?.replicas.at(-1);
       assert.ok(follower !== undefined);
       cluster.node(follower).kill('killed', 'processOnly');
-      until('the ISR is too small', () => led(simulation, 'later')?.partition.leader?.isUnderMinIsr === true);
-      const logEnd = (): number | undefined => led(simulation, 'later')?.partition.log?.logEndOffset;
+      until('the ISR is too small', () => leaderOf(simulation, 'later')?.partition.leader?.isUnderMinIsr === true);
+      const logEnd = (): number | undefined => leaderOf(simulation, 'later')?.partition.log?.logEndOffset;
       const before = logEnd();
       moveClocks(simulation, hourMs);
       run(3_000);

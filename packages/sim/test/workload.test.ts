@@ -13,7 +13,7 @@ import type { WorkloadPlan } from '../src/workload/plan.ts';
 import { Recorder } from '../src/workload/recorder.ts';
 import { SimWorkload } from '../src/workload/workload.ts';
 
-const everybody: WorkloadPlan = {
+const allClients: WorkloadPlan = {
   idempotentSenders: 1,
   plainSenders: 1,
   hastySenders: 2,
@@ -86,8 +86,8 @@ interface CalmRun {
 }
 
 /** Runs the workload like run.ts, but without faults or invariant checks. */
-function runCalmly(seed: number, workload: WorkloadPlan, story: ((line: string) => void) | null = null): CalmRun {
-  const trace = new Trace(story);
+function runWithoutFaults(seed: number, workload: WorkloadPlan, onTraceLine: ((line: string) => void) | null = null): CalmRun {
+  const trace = new Trace(onTraceLine);
   const cluster = new SimCluster(planOf(seed, workload), trace);
   const { loop } = cluster.world;
   const uncaught: unknown[] = [];
@@ -156,9 +156,9 @@ function countOf(events: readonly HistoryEvent[], op: HistoryEvent['op'], type?:
 }
 
 test('D2, D5, A19, A25: all clients finish on a fault-free cluster and produce a valid history', async () => {
-  const { verdict, events } = await inCallback(() => runCalmly(1, everybody));
+  const { verdict, events } = await inCallback(() => runWithoutFaults(1, allClients));
   assert.deepEqual(describeVerdict(verdict), []);
-  assert.equal(verdict.counts.sent >= everybody.maxRecords, true);
+  assert.equal(verdict.counts.sent >= allClients.maxRecords, true);
   for (const op of [
     'own',
     'epoch-end',
@@ -178,8 +178,8 @@ test('D2, D5, A19, A25: all clients finish on a fault-free cluster and produce a
 });
 
 test('the same seed produces the same run, and a different seed a different one', async () => {
-  const workload: WorkloadPlan = { ...everybody, hasStaticMembers: true, maxRecords: 100 };
-  const hashes = await inCallback(() => [2, 2, 3].map((seed) => runCalmly(seed, workload).hash));
+  const workload: WorkloadPlan = { ...allClients, hasStaticMembers: true, maxRecords: 100 };
+  const hashes = await inCallback(() => [2, 2, 3].map((seed) => runWithoutFaults(seed, workload).hash));
   assert.equal(hashes[0], hashes[1]);
   assert.notEqual(hashes[0], hashes[2]);
 });

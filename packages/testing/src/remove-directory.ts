@@ -2,7 +2,7 @@
  * Removes the directory of a cluster whose brokers were just killed and may still be closing files.
  */
 import { rm, stat } from 'node:fs/promises';
-import { insist, removeTree } from '@jackdaw/log/system-files';
+import { retryIfDenied, removeTree } from '@jackdaw/log/system-files';
 
 const maxTries = 20;
 const maxBlockedMs = 50;
@@ -12,7 +12,7 @@ export async function removeDirectory(directory: string): Promise<void> {
   // On Windows, `rm` fails in some Node versions (see removeTree), and open files cannot be removed.
   for (let tries = 1; ; tries++) {
     try {
-      return insist(() => removeTree(directory), maxBlockedMs);
+      return retryIfDenied(() => removeTree(directory), maxBlockedMs);
     } catch (error) {
       if (tries === maxTries) throw error;
     }

@@ -34,7 +34,7 @@ import { Member, type Image } from './member.ts';
 import { securedCluster, type SecuredCluster } from './secured-cluster.ts';
 
 /** The default timeout of the `waitFor…` methods. */
-const patienceMs = 20_000;
+const defaultTimeoutMs = 20_000;
 const pollMs = 20;
 
 export class TestCluster implements AnyTestCluster {
@@ -46,14 +46,14 @@ export class TestCluster implements AnyTestCluster {
   #client: Promise<Cluster> | null = null;
   #stopping: Promise<void> | null = null;
 
-  private constructor(options: ClusterOptions, place: { directory: string; ports: ClaimedPorts }) {
+  private constructor(options: ClusterOptions, resources: { directory: string; ports: ClaimedPorts }) {
     this.#options = options;
-    this.directory = place.directory;
-    this.#ports = place.ports;
-    const bootstrapServers = place.ports.ports.slice(0, options.brokers ?? 1).map((port) => `127.0.0.1:${port}`);
+    this.directory = resources.directory;
+    this.#ports = resources.ports;
+    const bootstrapServers = resources.ports.ports.slice(0, options.brokers ?? 1).map((port) => `127.0.0.1:${port}`);
     const secured = options.secure === true ? securedCluster(bootstrapServers.join(',')) : null;
     this.login = secured?.login ?? null;
-    this.#members = membersOf(options, place, secured);
+    this.#members = membersOf(options, resources, secured);
   }
 
   static async start(options: ClusterOptions = {}): Promise<TestCluster> {
@@ -131,7 +131,7 @@ export class TestCluster implements AnyTestCluster {
     }
   }
 
-  async messages(topic: string, { count, timeoutMs = patienceMs }: ReadOptions = {}): Promise<ConsumedRecord[]> {
+  async messages(topic: string, { count, timeoutMs = defaultTimeoutMs }: ReadOptions = {}): Promise<ConsumedRecord[]> {
     const client = await this.client();
     const consumer = new Consumer(client);
     const deadline = performance.now() + timeoutMs;
@@ -213,7 +213,7 @@ export class TestCluster implements AnyTestCluster {
     return first.topicByName(name);
   }
 
-  async waitFor(what: string, condition: () => Promise<boolean>, timeoutMs = patienceMs): Promise<void> {
+  async waitFor(what: string, condition: () => Promise<boolean>, timeoutMs = defaultTimeoutMs): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     let last: unknown;
     while (performance.now() < deadline) {

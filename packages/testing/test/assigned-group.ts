@@ -9,7 +9,7 @@ export interface MemberOptions {
 }
 
 /** The fields of a heartbeat, other than the group and member ids. */
-interface Said {
+interface HeartbeatFields {
   readonly memberEpoch: number;
   readonly topicPartitions?: readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
   readonly rebalanceTimeoutMs?: number;
@@ -44,31 +44,31 @@ export class AssignedMember {
     const { topics, regex } = this.#options;
     const isNew = this.#epoch === 0;
     const owned = [...this.#owned].map(([topicId, partitions]) => ({ topicId, partitions }));
-    const answer = await this.#send({
+    const response = await this.#send({
       memberEpoch: this.#epoch,
       topicPartitions: isNew ? [] : owned,
       ...(isNew && { rebalanceTimeoutMs: 60_000, subscribedTopicNames: topics ?? [], subscribedTopicRegex: regex ?? null }),
     });
-    this.#epoch = answer.memberEpoch;
-    this.heartbeatIntervalMs = answer.heartbeatIntervalMs;
-    if (answer.assignment === null) return;
-    this.#owned = new Map(answer.assignment.topicPartitions.map(({ topicId, partitions }) => [topicId, partitions]));
+    this.#epoch = response.memberEpoch;
+    this.heartbeatIntervalMs = response.heartbeatIntervalMs;
+    if (response.assignment === null) return;
+    this.#owned = new Map(response.assignment.topicPartitions.map(({ topicId, partitions }) => [topicId, partitions]));
   }
 
   async leave(): Promise<void> {
     await this.#send({ memberEpoch: -1 });
   }
 
-  #send(fields: Said) {
+  #send(fields: HeartbeatFields) {
     const { groupId, memberId } = this.#options;
     return this.#cluster.retrying(
       async () => {
         try {
           const coordinator = await this.#cluster.coordinatorOf('group', groupId);
           const draft = { groupId, memberId, ...fields };
-          const answer = await this.#cluster.callNode(coordinator, apis.consumerGroupHeartbeat, draft, { timeoutMs: 5_000 });
-          if (answer.errorCode !== 0) throw new KafkaError(answer.errorCode, answer.errorMessage);
-          return answer;
+          const response = await this.#cluster.callNode(coordinator, apis.consumerGroupHeartbeat, draft, { timeoutMs: 5_000 });
+          if (response.errorCode !== 0) throw new KafkaError(response.errorCode, response.errorMessage);
+          return response;
         } catch (error) {
           if (!(error instanceof KafkaError) || error.isRetriable) this.#cluster.forgetCoordinator('group', groupId);
           throw error;

@@ -47,7 +47,7 @@ test('replication throttle rates can be set per broker and cluster-wide, and sho
   });
 });
 
-async function until(isSo: () => Promise<boolean>): Promise<void> {
+async function until(condition: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + 10_000;
-  while (!(await isSo())) assert.ok(performance.now() < deadlineMs, 'it did not come to that');
+  while (!(await condition())) assert.ok(performance.now() < deadlineMs, 'it did not come to that');
 }

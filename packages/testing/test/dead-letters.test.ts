@@ -9,7 +9,7 @@ import { startCluster, type TestCluster } from '../src/index.ts';
 
 const groupId = 'workers';
 const jobs = 200;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 test('exactly the rejected jobs are dead-lettered while leaders are killed', async (t) => {
   const config = { 'errors.deadletterqueue.auto.create.topics.enable': true };
@@ -28,7 +28,7 @@ test('exactly the rejected jobs are dead-lettered while leaders are killed', asy
   /** The offsets delivered so far. A job may be redelivered if its acknowledgement was lost with a killed broker. */
   const seen = new Set<number>();
   const killLeader = async (topic: string, after: number): Promise<void> => {
-    await cluster.waitFor(`${after} jobs were delivered`, () => Promise.resolve(seen.size >= after), patienceMs);
+    await cluster.waitFor(`${after} jobs were delivered`, () => Promise.resolve(seen.size >= after), timeoutMs);
     const leader = cluster.broker(await cluster.waitForLeader(topic, 0));
     await leader.kill();
     await leader.start();
@@ -36,18 +36,18 @@ test('exactly the rejected jobs are dead-lettered while leaders are killed', asy
   const kills = killLeader('jobs', jobs / 4).then(() => killLeader('dlq.jobs', jobs / 2));
   const bad = Array.from({ length: jobs / 2 }, (_, i) => 2 * i);
   const worker = new ShareConsumer(await cluster.client(), { groupId, topics: ['jobs'], maxPollRecords: 10 });
-  let letters: number[] = [];
+  let deadLetterOffsets: number[] = [];
   const workOn = async (): Promise<boolean> => {
     await work(worker, seen);
     if (seen.size < jobs) return false;
-    letters = await offsetsOfLetters(cluster);
-    return bad.every((offset) => letters.includes(offset));
+    deadLetterOffsets = await readDeadLetterOffsets(cluster);
+    return bad.every((offset) => deadLetterOffsets.includes(offset));
   };
-  await cluster.waitFor('each bad job has its letter', workOn, patienceMs);
+  await cluster.waitFor('each bad job has its letter', workOn, timeoutMs);
   await kills;
   await worker.close();
   assert.deepEqual(
-    [...new Set(letters)].toSorted((a, b) => a - b),
+    [...new Set(deadLetterOffsets)].toSorted((a, b) => a - b),
     bad,
   );
 });
@@ -62,7 +62,7 @@ async function work(worker: ShareConsumer, seen: Set<number>): Promise<void> {
   }
 }
 
-async function offsetsOfLetters(cluster: TestCluster): Promise<number[]> {
+async function readDeadLetterOffsets(cluster: TestCluster): Promise<number[]> {
   const records = await cluster.messages('dlq.jobs');
   return records.map(({ headers }) => {
     return Number(Buffer.from(headers.find(({ key }) => key === '__dlq.errors.offset')?.value ?? []).toString());

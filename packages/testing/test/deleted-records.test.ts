@@ -29,11 +29,11 @@ test('B14: records deleted by DeleteRecords stay deleted on every replica after 
         'orders',
         Array.from({ length: partitions * 10 }, (_, i) => ({ partition: i % partitions, value: `value ${i}` })),
       );
-      const answered = await deleteRecords(
+      const results = await deleteRecords(
         client,
         keys.map((key) => ({ ...key, beforeOffset: offset })),
       );
-      assert.deepEqual(new Set(answered.map(({ logStartOffset }) => logStartOffset)), new Set([offset]));
+      assert.deepEqual(new Set(results.map(({ logStartOffset }) => logStartOffset)), new Set([offset]));
       await Promise.all(cluster.brokers.map((broker) => broker.kill()));
       const checkpoints = readdirSync(directory, { recursive: true, encoding: 'utf8' })
         .filter((path) => path.endsWith('log-start-offset-checkpoint'))

@@ -23,7 +23,7 @@ test('produce accepts strings, and values waits for the requested count', async 
 });
 
 test('messages times out if too few records arrive', async () => {
-  await assert.rejects(cluster.messages('empty', { count: 1, timeoutMs: 50 }), /0 of 1 records of empty/);
+  await assert.rejects(cluster.messages('empty', { count: 1, timeoutMs: 50 }), /0 of 1 records from empty/);
 });
 
 test('waitForGroup resolves once the group has committed all records', async () => {

@@ -38,11 +38,11 @@ function sumOf(texts: readonly string[], series: string): number {
  * Fetches the pages until the predicate holds or a timeout expires, because pages are cached for a second and followers lag
  * slightly.
  */
-async function pagesWhere(isSo: (texts: readonly string[]) => boolean): Promise<string[]> {
+async function pagesWhere(predicate: (texts: readonly string[]) => boolean): Promise<string[]> {
   const deadline = performance.now() + 20_000;
   for (;;) {
     const texts = await pages();
-    if (isSo(texts) || performance.now() > deadline) return texts;
+    if (predicate(texts) || performance.now() > deadline) return texts;
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
 }

@@ -211,10 +211,10 @@ test('reassigning the offsets topic keeps group members and committed offsets', 
       [3, 4, 5],
     ]) {
       await cluster.produce('orders', values);
-      const wanted = read.length + values.length;
+      const expectedCount = read.length + values.length;
       await cluster.waitFor('its records', async () => {
         for (const { value } of await member.poll(50)) read.push(Buffer.from(value ?? []).toString());
-        return read.length >= wanted;
+        return read.length >= expectedCount;
       });
       await begin(client, [{ topic: '__consumer_offsets', partition: 0, replicas }]);
       await untilMoved(cluster);
@@ -238,15 +238,15 @@ test('invalid reassignments are rejected with the same errors as in Kafka', asyn
   const cluster = await startCluster({ topics: { orders: {} } });
   try {
     const client = await cluster.client();
-    const ask = async (replicas: readonly number[] | null, topic = 'orders'): Promise<string> => {
+    const reassign = async (replicas: readonly number[] | null, topic = 'orders'): Promise<string> => {
       const [outcome] = await alterReassignments(client, [{ topic, partition: 0, replicas }]);
       return outcome?.error instanceof KafkaError ? outcome.error.codeName : 'none';
     };
-    assert.equal(await ask([9]), 'INVALID_REPLICA_ASSIGNMENT');
-    assert.equal(await ask([]), 'INVALID_REPLICA_ASSIGNMENT');
-    assert.equal(await ask(null), 'NO_REASSIGNMENT_IN_PROGRESS');
-    assert.equal(await ask([1], 'nowhere'), 'UNKNOWN_TOPIC_OR_PARTITION');
-    assert.equal(await ask([1]), 'none');
+    assert.equal(await reassign([9]), 'INVALID_REPLICA_ASSIGNMENT');
+    assert.equal(await reassign([]), 'INVALID_REPLICA_ASSIGNMENT');
+    assert.equal(await reassign(null), 'NO_REASSIGNMENT_IN_PROGRESS');
+    assert.equal(await reassign([1], 'nowhere'), 'UNKNOWN_TOPIC_OR_PARTITION');
+    assert.equal(await reassign([1]), 'none');
   } finally {
     await cluster.stop();
   }

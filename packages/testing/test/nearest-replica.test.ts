@@ -22,23 +22,23 @@ test('a consumer fetches from its own rack, and falls back to the leader when th
     await cluster.produce('orders', ['one', 'two']);
     await cluster.waitForIsr('orders', 3);
     const { topicId } = await client.topic('orders');
-    const ask = async (nodeId: number, rackId: string, fetchOffset = 0) => {
+    const fetchFrom = async (nodeId: number, rackId: string, fetchOffset = 0) => {
       const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000 }];
       const draft = { maxWaitMs: 500, minBytes: 1, maxBytes: 1_000, topics: [{ topicId, partitions }], rackId };
       return (await client.callNode(nodeId, apis.fetch, draft)).responses[0]?.partitions[0];
     };
-    const sent = await ask(leader, `zone-${near}`);
+    const sent = await fetchFrom(leader, `zone-${near}`);
     assert.deepEqual([sent?.errorCode, sent?.preferredReadReplica, sent?.records?.length], [0, near, 0]);
     for (const rack of [`zone-${leader}`, 'elsewhere', '']) {
-      const served = await ask(leader, rack);
+      const served = await fetchFrom(leader, rack);
       assert.equal(served?.preferredReadReplica, -1);
       assert.ok((served?.records?.length ?? 0) > 0, `the leader serves rack "${rack}"`);
     }
     await cluster.waitFor('the replica to know what is committed', async () => {
-      const served = await ask(near, `zone-${near}`);
+      const served = await fetchFrom(near, `zone-${near}`);
       return served?.errorCode === 0 && served.highWatermark === 2 && (served.records?.length ?? 0) > 0;
     });
-    assert.equal(nameOf((await ask(near, '', 3))?.errorCode), 'OFFSET_OUT_OF_RANGE');
+    assert.equal(nameOf((await fetchFrom(near, '', 3))?.errorCode), 'OFFSET_OUT_OF_RANGE');
 
     const read: string[] = [];
     const untilRead = (count: number): Promise<void> =>
@@ -69,21 +69,21 @@ test('a follower rejects ListOffsets, and without a selector also a fetch that h
     const follower = ((await cluster.waitForLeader('orders', 0)) % 3) + 1;
     await cluster.waitForIsr('orders', 3);
     const { topicId, partitions } = await client.topic('orders', { isFresh: true });
-    const ask = async (currentLeaderEpoch: number): Promise<string> => {
-      const wanted = [{ partition: 0, currentLeaderEpoch, fetchOffset: 0, partitionMaxBytes: 1_000 }];
-      const draft = { maxWaitMs: 100, minBytes: 1, maxBytes: 1_000, topics: [{ topicId, partitions: wanted }] };
+    const fetchFrom = async (currentLeaderEpoch: number): Promise<string> => {
+      const fetchPartitions = [{ partition: 0, currentLeaderEpoch, fetchOffset: 0, partitionMaxBytes: 1_000 }];
+      const draft = { maxWaitMs: 100, minBytes: 1, maxBytes: 1_000, topics: [{ topicId, partitions: fetchPartitions }] };
       return nameOf((await client.callNode(follower, apis.fetch, draft)).responses[0]?.partitions[0]?.errorCode);
     };
-    assert.equal(await ask(-1), 'NOT_LEADER_OR_FOLLOWER');
-    assert.equal(await ask(partitions[0]?.leaderEpoch ?? -1), 'NONE');
+    assert.equal(await fetchFrom(-1), 'NOT_LEADER_OR_FOLLOWER');
+    assert.equal(await fetchFrom(partitions[0]?.leaderEpoch ?? -1), 'NONE');
     const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
-    const answer = await client.callNode(follower, apis.listOffsets, {
+    const response = await client.callNode(follower, apis.listOffsets, {
       replicaId: -1,
       isolationLevel: 0,
       topics,
       timeoutMs: 1_000,
     });
-    assert.equal(nameOf(answer.topics[0]?.partitions[0]?.errorCode), 'NOT_LEADER_OR_FOLLOWER');
+    assert.equal(nameOf(response.topics[0]?.partitions[0]?.errorCode), 'NOT_LEADER_OR_FOLLOWER');
     const [end] = await listOffsets(client, [{ topic: 'orders', partition: 0, at: 'latest' }]);
     assert.equal(end?.offset, 1);
   } finally {

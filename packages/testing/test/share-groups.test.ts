@@ -28,9 +28,9 @@ test('twenty workers finish every job although one dies, and no acknowledged job
       repeated.push(...records.map(textOf).filter((job) => finished.has(job)));
       if (records.length > 0) atWork.add(consumer.memberId);
       if (isMortal && records.length > 0) return records;
-      const refusals = await consumer.acknowledge(records);
-      const refused = new Set(refusals.map(({ record }) => record));
-      for (const record of records) if (!refused.has(record)) finished.add(textOf(record));
+      const failures = await consumer.acknowledge(records);
+      const failed = new Set(failures.map(({ record }) => record));
+      for (const record of records) if (!failed.has(record)) finished.add(textOf(record));
     }
     await consumer.close();
     return [];

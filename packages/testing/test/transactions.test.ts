@@ -245,8 +245,8 @@ test('C12: a new member resumes from the offsets of a transaction that was open 
   const successor = new GroupConsumer(client, { ...options, autoCommit: false });
   assert.equal((await successor.poll(30_000)).length, 1);
   producer.begin();
-  const refused = producer.sendOffsets('copiers', [{ topic: 'orders', partition: 0, offset: 3 }], member.member);
-  await assert.rejects(refused, { codeName: 'FENCED_INSTANCE_ID' });
+  const fenced = producer.sendOffsets('copiers', [{ topic: 'orders', partition: 0, offset: 3 }], member.member);
+  await assert.rejects(fenced, { codeName: 'FENCED_INSTANCE_ID' });
   await producer.abort();
   await Promise.all([member.close(), successor.close(), producer.close()]);
 });

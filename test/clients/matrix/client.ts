@@ -23,7 +23,7 @@ export interface Client {
   /** Downloads and builds a version unless it is cached. Throws a MissingProgramError if this machine cannot. */
   readonly install: (version: string) => Promise<Command>;
   /** How long a driver may run without printing a line before it is killed. */
-  readonly patienceMs?: number;
+  readonly silenceTimeoutMs?: number;
 }
 
 export interface Version {

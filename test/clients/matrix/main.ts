@@ -13,7 +13,7 @@ import { quickFeatures } from './features.ts';
 import { readOptions, usage, type ProgramOptions } from './options.ts';
 import { pageOf } from './page.ts';
 import { merge, pageFile, readResults, writeResults } from './results.ts';
-import { canLogIn, startOpen, startSecured, type ClusterToTry } from './secured.ts';
+import { canAuthenticate, startOpen, startSecured, type ClusterToTry } from './secured.ts';
 import { choose, clients, type Chosen } from './table.ts';
 import { tryClient } from './try-client.ts';
 
@@ -43,7 +43,7 @@ async function main(args: readonly string[]): Promise<number> {
     save([]);
     return 0;
   }
-  const chosen = choose(options).filter((one) => !options.isSecure || canLogIn(one));
+  const chosen = choose(options).filter((one) => !options.isSecure || canAuthenticate(one));
   const cluster = await (options.isSecure ? startSecured() : startOpen());
   const summary = await tryAll(chosen, cluster, options);
   await cluster.stop();
@@ -73,7 +73,7 @@ async function tryAll(
         continue;
       }
       const begunMs = performance.now();
-      const features = client.features.filter((feature) => isWanted(feature, options));
+      const features = client.features.filter((feature) => isSelected(feature, options));
       try {
         const row = await tryClient({ client, version, bootstrapServers, env, features });
         summary.rows.push(row);
@@ -92,7 +92,7 @@ async function tryAll(
   return summary;
 }
 
-function isWanted({ name }: Feature, { features, isQuick }: ProgramOptions): boolean {
+function isSelected({ name }: Feature, { features, isQuick }: ProgramOptions): boolean {
   if (features.length > 0) return features.includes(name);
   return !isQuick || quickFeatures.has(name);
 }

@@ -55,9 +55,9 @@ export function readOptions(args: readonly string[]): ProgramOptions {
     isHelp: values.help,
     isListing: values.list,
     isOnlyPage: values.page,
-    only: wordsOf(values.only),
-    versions: wordsOf(values.versions),
-    features: wordsOf(values.features),
+    only: splitList(values.only),
+    versions: splitList(values.versions),
+    features: splitList(values.features),
     isQuick: values.quick,
     isSlice: values.slice,
     isSecure: values.secure,
@@ -67,7 +67,7 @@ export function readOptions(args: readonly string[]): ProgramOptions {
   };
 }
 
-const wordsOf = (text: string): string[] => text.split(',').filter((word) => word !== '');
+const splitList = (text: string): string[] => text.split(',').filter((item) => item !== '');
 
 function wholeNumber(name: string, text: string): number {
   const number = Number(text);

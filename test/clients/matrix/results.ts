@@ -24,7 +24,7 @@ export function merge(before: readonly Row[], news: readonly Row[]): Row[] {
   const byVersion = new Map<string, Row>();
   for (const row of [...before, ...news]) {
     const key = `${row.client} ${row.version}`;
-    byVersion.set(key, together(byVersion.get(key), row));
+    byVersion.set(key, mergeRow(byVersion.get(key), row));
   }
   return clients.flatMap(({ name, versions }) =>
     versions.flatMap(({ version }) => {
@@ -35,7 +35,7 @@ export function merge(before: readonly Row[], news: readonly Row[]): Row[] {
 }
 
 /** Merges two rows. A partial run updates only the features that it tested, and keeps the older date. */
-function together(before: Row | undefined, row: Row): Row {
+function mergeRow(before: Row | undefined, row: Row): Row {
   const isWhole = Object.keys(before?.features ?? {}).every((name) => name in row.features);
   if (before === undefined || isWhole) return row;
   return { ...before, features: { ...before.features, ...row.features } };

@@ -27,7 +27,7 @@ const firstVersions: ReadonlyMap<string, string> = new Map([
   ['sarama', '1.23'],
 ]);
 
-export function canLogIn({ client, version }: Chosen): boolean {
+export function canAuthenticate({ client, version }: Chosen): boolean {
   const first = firstVersions.get(client.name);
   return first !== undefined && version.localeCompare(first, 'en', { numeric: true }) >= 0;
 }

@@ -38,7 +38,7 @@ export type Choice = Pick<ProgramOptions, 'only' | 'versions' | 'isSlice'>;
 /** Returns the versions selected by `--only`, `--versions` and `--slice`. Throws if an argument matches nothing. */
 export function choose({ only, versions, isSlice }: Choice): Chosen[] {
   const names = clients.map(({ name }) => name);
-  const unknown = only.find((word) => !names.includes(word));
+  const unknown = only.find((arg) => !names.includes(arg));
   if (unknown !== undefined) throw new RangeError(`--only ${unknown}: no such client; there are ${names.join(', ')}`);
   const chosen = clients
     .filter(({ name }) => only.length === 0 || only.includes(name))

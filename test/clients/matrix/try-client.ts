@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import type { Client, Command, Feature, Outcome, Row } from './client.ts';
 import { runProgram, type Ended } from './run-program.ts';
 
-const defaultPatienceMs = 100_000;
+const defaultSilenceTimeoutMs = 100_000;
 
 export interface Trial {
   readonly client: Client;
@@ -50,19 +50,19 @@ async function runDriver(
   const prefix = `matrix-${Date.now().toString(36)}${Math.random().toString(36).slice(2, 6)}`;
   const names = left.map(({ name }) => name);
   // Use a private temporary directory, because a killed driver leaves unpacked libraries and other files behind.
-  const place = mkdtempSync(join(tmpdir(), 'jackdaw-client-'));
+  const tempDirectory = mkdtempSync(join(tmpdir(), 'jackdaw-client-'));
   try {
     return await runProgram(file, [...args, bootstrapServers, prefix, ...names], {
       cwd,
-      env: { ...env, ...login, TMPDIR: place, JAVA_TOOL_OPTIONS: `-Djava.io.tmpdir=${place}` },
-      silenceMs: client.patienceMs ?? defaultPatienceMs,
+      env: { ...env, ...login, TMPDIR: tempDirectory, JAVA_TOOL_OPTIONS: `-Djava.io.tmpdir=${tempDirectory}` },
+      silenceMs: client.silenceTimeoutMs ?? defaultSilenceTimeoutMs,
       onLine: (line) => {
         const reported = reportOf(line);
         if (reported !== null && names.includes(reported.feature)) found.set(reported.feature, reported.outcome);
       },
     });
   } finally {
-    rmSync(place, { recursive: true, force: true, maxRetries: 3 });
+    rmSync(tempDirectory, { recursive: true, force: true, maxRetries: 3 });
   }
 }
 
@@ -79,6 +79,6 @@ function reportOf(line: string): { feature: string; outcome: Outcome } | null {
 function reasonOf({ code, isSilent, errors }: Ended): string {
   if (isSilent) return 'nothing happened before the deadline';
   const lines = errors.trim().split('\n');
-  const said = lines.findLast((line) => /(error|exception|panic)\b.*:/i.test(line)) ?? lines.at(-1) ?? '';
-  return `the client's process ended with ${code ?? 'a signal'}: ${said.trim()}`;
+  const errorLine = lines.findLast((line) => /(error|exception|panic)\b.*:/i.test(line)) ?? lines.at(-1) ?? '';
+  return `the client's process ended with ${code ?? 'a signal'}: ${errorLine.trim()}`;
 }

@@ -17,7 +17,7 @@ import type {
 } from '@jackdaw/console';
 import { hostile } from './hostile.ts';
 import { areas, nameOf, nouns } from './names.ts';
-import { chance } from './random.ts';
+import { seededRandom } from './random.ts';
 
 export interface MockTopic {
   readonly name: string;
@@ -56,7 +56,7 @@ export class MockCluster {
 
   constructor({ seed = 1, topics = 5000, groups = 1000, brokers = 3, secondConsole }: ClusterOptions = {}) {
     this.#secondConsole = secondConsole;
-    const random = chance(seed);
+    const random = seededRandom(seed);
     this.brokerIds = Array.from({ length: brokers }, (_none, index) => index + 1);
     for (let index = 0; index < topics; index++) {
       const name = topics < 30 ? (nouns[index] ?? `topic-${index}`) : nameOf(index);
@@ -78,10 +78,10 @@ export class MockCluster {
         isShare: index % 10 === 9,
       });
     }
-    this.tell('topic-created', { text: 'topic orders created with 12 partitions', at: Date.now() - 1_500_000 });
+    this.addEvent('topic-created', { text: 'topic orders created with 12 partitions', at: Date.now() - 1_500_000 });
   }
 
-  addTopic({ name, partitions, seed = 0, random = chance(seed) }: NewMockTopic): void {
+  addTopic({ name, partitions, seed = 0, random = seededRandom(seed) }: NewMockTopic): void {
     const ids = this.brokerIds;
     const cells = Array.from({ length: partitions }, (_none, partition): PartitionCell => {
       const replicas = Array.from(
@@ -99,18 +99,18 @@ export class MockCluster {
     const isController = this.controllerId === id;
     const story = ++this.#story;
     const at = Date.now();
-    const tell = (kind: TimelineKind, more: Partial<TimelineEvent> & { text: string }) =>
-      this.tell(kind, { ...more, story, at: at + (more.sinceMs ?? 0) });
+    const addEvent = (kind: TimelineKind, more: Partial<TimelineEvent> & { text: string }) =>
+      this.addEvent(kind, { ...more, story, at: at + (more.sinceMs ?? 0) });
     if (isController) {
       this.controllerId = this.brokerIds.find((one) => !this.gone.has(one)) ?? -1;
       this.term++;
-      tell('controller-elected', {
+      addEvent('controller-elected', {
         text: `broker ${this.controllerId} is the new controller`,
         brokerId: this.controllerId,
         sinceMs: 0,
       });
     }
-    tell('broker-fenced', { text: `broker ${id} is gone`, brokerId: id, sinceMs: isController ? 41 : 0 });
+    addEvent('broker-fenced', { text: `broker ${id} is gone`, brokerId: id, sinceMs: isController ? 41 : 0 });
     let moved = 0;
     for (const topic of this.topics.values()) {
       topic.partitions = topic.partitions.map((cell) => {
@@ -121,13 +121,13 @@ export class MockCluster {
         return [partition, leader === id ? (left[0] ?? -1) : leader, replicas, left, adding];
       });
     }
-    tell('leaders-moved', {
+    addEvent('leaders-moved', {
       text: `${moved} leaders moved from broker ${id}`,
       count: moved,
       brokerId: id,
       sinceMs: isController ? 58 : 17,
     });
-    tell('isr-shrunk', {
+    addEvent('isr-shrunk', {
       text: `${this.#underReplicated()} partitions have a replica less`,
       count: this.#underReplicated(),
       sinceMs: 64,
@@ -145,11 +145,11 @@ export class MockCluster {
       ]);
     }
     const sinceMs = Date.now() - began;
-    this.tell('broker-unfenced', { text: `broker ${id} is back`, brokerId: id, story, sinceMs });
-    this.tell('isr-restored', { text: 'all replicas are in sync again', story, sinceMs: sinceMs + 12 });
+    this.addEvent('broker-unfenced', { text: `broker ${id} is back`, brokerId: id, story, sinceMs });
+    this.addEvent('isr-restored', { text: 'all replicas are in sync again', story, sinceMs: sinceMs + 12 });
   }
 
-  tell(kind: TimelineKind, more: Partial<TimelineEvent> & { text: string }): void {
+  addEvent(kind: TimelineKind, more: Partial<TimelineEvent> & { text: string }): void {
     const event: TimelineEvent = {
       ...{ id: this.events.length + 1, at: Date.now(), kind, story: more.story ?? ++this.#story, sinceMs: 0 },
       ...{ brokerId: null, count: null, lastMs: more.sinceMs ?? 0 },

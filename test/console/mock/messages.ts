@@ -36,7 +36,7 @@ export function text(value: string): Bytes {
   return { text: value, size: Buffer.byteLength(value) };
 }
 
-export function contains({ key, value, headers }: Message, words: string): boolean {
+export function contains({ key, value, headers }: Message, searchText: string): boolean {
   const parts = [key, value, ...headers.flatMap((header) => [text(header.key), header.value])];
-  return parts.some((part) => part?.text?.toLowerCase().includes(words.toLowerCase()) === true);
+  return parts.some((part) => part?.text?.toLowerCase().includes(searchText.toLowerCase()) === true);
 }

@@ -10,7 +10,7 @@ import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ConsoleEvent, Session } from '@jackdaw/console';
 import { MockCluster, type ClusterOptions } from './cluster.ts';
-import { answer, MockProblem, type Asked } from './answers.ts';
+import { handleRequest, MockProblem, type MockRequest } from './handlers.ts';
 import { messageAt } from './messages.ts';
 
 export interface MockOptions extends ClusterOptions {
@@ -38,7 +38,7 @@ const overviewMs = 1000;
 export class MockServer {
   readonly cluster: MockCluster;
   /** All API requests received so far, in the form `POST /topics`. */
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
   readonly #options: MockOptions;
   readonly #streams = new Set<ServerResponse>();
   /** All open event streams, including live tails. */
@@ -118,10 +118,10 @@ export class MockServer {
 
   async #answer({ path, url, request, response }: Call): Promise<void> {
     const method = request.method ?? 'GET';
-    this.asked.push(`${method} /${decodeURIComponent(path)}${url.search}`);
+    this.requests.push(`${method} /${decodeURIComponent(path)}${url.search}`);
     if (method !== 'GET' && request.headers['x-jackdaw-console'] !== '1')
       throw new MockProblem(403, 'BAD_REQUEST', 'the header is missing');
-    const body = method === 'GET' ? null : ((await readBody(request)) as Asked['body']);
+    const body = method === 'GET' ? null : ((await readBody(request)) as MockRequest['body']);
     if (path === 'session') {
       reply(response, 200, this.#session(method, body));
       return;
@@ -137,11 +137,11 @@ export class MockServer {
       reply(
         response,
         200,
-        answer(this.cluster, { method, parts: path.split('/').map(decodeURIComponent), query: url.searchParams, body }),
+        handleRequest(this.cluster, { method, parts: path.split('/').map(decodeURIComponent), query: url.searchParams, body }),
       );
   }
 
-  #session(method: string, body: Asked['body']): Session {
+  #session(method: string, body: MockRequest['body']): Session {
     const { login, session } = this.#options;
     if (method === 'DELETE') this.#isLoggedIn = false;
     if (method === 'POST') {

@@ -7,7 +7,7 @@
 import { TcpProxy, type LinkFault } from './tcp-proxy.ts';
 
 /** A command from the parent: sets the fault for connections from `source`, or clears all faults if `source` is omitted. */
-export interface LinkOrder {
+export interface LinkCommand {
   readonly source?: string;
   readonly fault?: LinkFault;
 }
@@ -19,7 +19,7 @@ const proxies = await Promise.all(
     return TcpProxy.listen({ host: '0.0.0.0', port: proxyPort }, { target: { host, port } });
   }),
 );
-process.on('message', ({ source, fault }: LinkOrder) => {
+process.on('message', ({ source, fault }: LinkCommand) => {
   for (const proxy of proxies) {
     if (source === undefined) proxy.heal();
     else proxy.setFault(source, fault);

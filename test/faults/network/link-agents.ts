@@ -6,7 +6,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { LaunchCommand } from '../node-process.ts';
-import type { LinkOrder } from './link-agent.ts';
+import type { LinkCommand } from './link-agent.ts';
 import type { Namespaces } from './namespaces.ts';
 import type { ClusterNetwork, Party } from './network.ts';
 import type { LinkFault } from './tcp-proxy.ts';
@@ -86,7 +86,7 @@ export class LinkAgents implements ClusterNetwork {
     ended.catch(() => {});
   }
 
-  #tell(nodeId: number, order: LinkOrder): void {
+  #tell(nodeId: number, order: LinkCommand): void {
     this.#agents.get(nodeId)?.send(order);
   }
 }

@@ -28,17 +28,17 @@ export interface ClusterNetwork {
   close(): void;
 }
 
-const refusal = 'a network on loopback has no links that could be broken';
+const unsupportedMessage = 'a network on loopback has no links that could be broken';
 
 export const loopback: ClusterNetwork = {
   kind: 'loopback',
   addressOf: () => '127.0.0.1',
   enter: (_nodeId, command) => command,
   drop() {
-    throw new Error(refusal);
+    throw new Error(unsupportedMessage);
   },
   disturb() {
-    throw new Error(refusal);
+    throw new Error(unsupportedMessage);
   },
   heal: () => {},
   close: () => {},

@@ -21,7 +21,7 @@ export function topicsOf(language: Language) {
 
 export class Billing {
   readonly language: Language;
-  readonly ledger: Ledger = { delaysMs, sent: 0, payments: [], retries: [], letters: [], paid: [], restarts: 0 };
+  readonly ledger: Ledger = { delaysMs, sent: 0, payments: [], retries: [], deadLetters: [], paid: [], restarts: 0 };
   readonly #command: LaunchCommand;
   readonly #outputFile: string;
   readonly #tries = new Map<number, number>();
@@ -74,8 +74,8 @@ export class Billing {
   #pays(payment: number): boolean {
     const before = this.#tries.get(payment) ?? 0;
     this.#tries.set(payment, before + 1);
-    const refusals = payment % (delaysMs.length + 2);
-    if (refusals > delaysMs.length || before < refusals) return false;
+    const rejections = payment % (delaysMs.length + 2);
+    if (rejections > delaysMs.length || before < rejections) return false;
     this.ledger.paid.push(payment);
     return true;
   }
@@ -85,7 +85,7 @@ export class Billing {
     const { ledger } = this;
     while (!this.#isClosed) {
       for (const record of await this.#consumer.poll(1_000)) {
-        const list = record.topic === payments ? ledger.payments : record.topic === retry ? ledger.retries : ledger.letters;
+        const list = record.topic === payments ? ledger.payments : record.topic === retry ? ledger.retries : ledger.deadLetters;
         list.push(seen(record));
       }
     }

@@ -18,7 +18,7 @@ export interface Ledger {
   sent: number;
   readonly payments: Seen[];
   readonly retries: Seen[];
-  readonly letters: Seen[];
+  readonly deadLetters: Seen[];
   /** The payment number of every successful bank transaction, including duplicates. */
   readonly paid: number[];
   /** The number of program restarts. Each may repeat the payment that was in progress. */
@@ -26,7 +26,7 @@ export interface Ledger {
 }
 
 /** A failed payment that the retry topic has redelivered. */
-export interface Return {
+export interface Redelivery {
   /** When the program wrote the payment to the retry topic. */
   readonly failedMs: number;
   readonly dueMs: number;
@@ -35,7 +35,7 @@ export interface Return {
 
 const nameOf = ({ payment, attempt }: Pick<Seen, 'payment' | 'attempt'>): string => `payment ${payment}, attempt ${attempt}`;
 
-export function returnsOf({ delaysMs, payments, retries }: Ledger): Return[] {
+export function redeliveriesOf({ delaysMs, payments, retries }: Ledger): Redelivery[] {
   const arrived = new Map(payments.map((record) => [nameOf(record), record]));
   return retries.flatMap(({ payment, attempt, writtenMs }) => {
     const back = arrived.get(nameOf({ payment, attempt: attempt + 1 }));
@@ -46,7 +46,7 @@ export function returnsOf({ delaysMs, payments, retries }: Ledger): Return[] {
 /** Describes the deliveries and payments that are still outstanding. At the end of a run, they count as lost. */
 export function missingIn(ledger: Ledger): string[] {
   const arrived = new Set(ledger.payments.map(nameOf));
-  const dead = new Set(ledger.letters.map(({ payment }) => payment));
+  const dead = new Set(ledger.deadLetters.map(({ payment }) => payment));
   const paid = new Set(ledger.paid);
   const waiting = ledger.retries.filter(({ payment, attempt }) => {
     return attempt < ledger.delaysMs.length ? !arrived.has(nameOf({ payment, attempt: attempt + 1 })) : !dead.has(payment);
@@ -59,9 +59,9 @@ export function missingIn(ledger: Ledger): string[] {
 }
 
 export function faultsOf(ledger: Ledger): string[] {
-  const { payments, retries, letters, paid, restarts, delaysMs } = ledger;
+  const { payments, retries, deadLetters: letters, paid, restarts, delaysMs } = ledger;
   const failed = new Set(retries.map(nameOf));
-  const early = returnsOf(ledger).filter(({ dueMs, back }) => Math.min(back.writtenMs, back.readMs) < dueMs);
+  const early = redeliveriesOf(ledger).filter(({ dueMs, back }) => Math.min(back.writtenMs, back.readMs) < dueMs);
   const unasked = [
     ...payments.filter(({ payment, attempt }) => attempt > 0 && !failed.has(nameOf({ payment, attempt: attempt - 1 }))),
     ...letters.filter(({ payment }) => !failed.has(nameOf({ payment, attempt: delaysMs.length }))),
@@ -71,7 +71,7 @@ export function faultsOf(ledger: Ledger): string[] {
     ...missingIn(ledger),
     ...early.map(({ back }) => `early: ${nameOf(back)}`),
     ...unasked.map((record) => `without a committed failure before it: ${nameOf(record)}`),
-    ...Object.entries({ payments, retries, letters }).flatMap(([topic, records]) => {
+    ...Object.entries({ payments, retries, deadLetters: letters }).flatMap(([topic, records]) => {
       return repeated(records.map(nameOf)).map((name) => `twice among the ${topic}: ${name}`);
     }),
     ...(paidAgain.length > restarts ? [`paid twice, with ${restarts} restarts: ${paidAgain.join(', ')}`] : []),

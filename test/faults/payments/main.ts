@@ -18,7 +18,7 @@ import { FaultCluster } from '../cluster.ts';
 import type { LaunchCommand } from '../node-process.ts';
 import { waitFor } from '../wait.ts';
 import { Billing, delaysMs, topicsOf } from './billing.ts';
-import { faultsOf, missingIn, returnsOf, type Return } from './ledger.ts';
+import { faultsOf, missingIn, redeliveriesOf, type Redelivery } from './ledger.ts';
 import { install, languages, writeProgram, type Language } from './programs.ts';
 
 const { values } = parseArgs({
@@ -38,7 +38,7 @@ if (!Number.isInteger(kills) || kills < 0 || !(calmMs >= 0) || chosen.length < v
 const paymentEveryMs = 250;
 /** The maximum number of unfinished payments per program. This backpressure reduces the load on a slow machine. */
 const maxOpen = 20;
-const patienceMs = 180_000;
+const timeoutMs = 180_000;
 const skippedCode = 77;
 
 /** The period from a broker's kill until it is back in sync. */
@@ -81,7 +81,7 @@ async function sendOne(producer: Producer, { language, ledger }: Billing): Promi
 async function sendUntil(signal: AbortSignal, producer: Producer, billing: Billing): Promise<void> {
   const { ledger } = billing;
   while (!signal.aborted) {
-    if (ledger.sent - ledger.paid.length - ledger.letters.length < maxOpen) await sendOne(producer, billing);
+    if (ledger.sent - ledger.paid.length - ledger.deadLetters.length < maxOpen) await sendOne(producer, billing);
     await sleep(paymentEveryMs);
   }
 }
@@ -109,8 +109,8 @@ async function killInTurn(cluster: FaultCluster, billings: readonly Billing[]): 
     await cluster.kill(nodeId);
     await sleep(1_000);
     cluster.start(nodeId);
-    for (const { language } of billings) await cluster.waitForIsrFull(topicsOf(language).retry, patienceMs);
-    for (const topic of ['__consumer_offsets', '__transaction_state']) await cluster.waitForIsrFull(topic, patienceMs);
+    for (const { language } of billings) await cluster.waitForIsrFull(topicsOf(language).retry, timeoutMs);
+    for (const topic of ['__consumer_offsets', '__transaction_state']) await cluster.waitForIsrFull(topic, timeoutMs);
     failOvers.push({ fromMs, untilMs: Date.now() });
     console.log(`broker ${nodeId} killed, and in sync again after ${Date.now() - fromMs} ms`);
   }
@@ -118,7 +118,7 @@ async function killInTurn(cluster: FaultCluster, billings: readonly Billing[]): 
   return failOvers;
 }
 
-function latenessText(returns: readonly Return[]): string {
+function latenessText(returns: readonly Redelivery[]): string {
   const late = returns.map(({ dueMs, back }) => back.readMs - dueMs).toSorted((one, other) => one - other);
   const at = (share: number): number | undefined => late[Math.ceil(share * late.length) - 1];
   return late.length === 0 ? 'none' : `${late.length} late by p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, at most ${at(1)} ms`;
@@ -127,10 +127,10 @@ function latenessText(returns: readonly Return[]): string {
 /** Prints a program's results and returns whether it met all guarantees. */
 function report({ language, ledger }: Billing, failOvers: readonly FailOver[]): boolean {
   const faults = faultsOf(ledger);
-  const returns = returnsOf(ledger);
-  const isHit = ({ failedMs, back }: Return): boolean =>
+  const returns = redeliveriesOf(ledger);
+  const isHit = ({ failedMs, back }: Redelivery): boolean =>
     failOvers.some(({ fromMs, untilMs }) => failedMs <= untilMs && back.readMs >= fromMs);
-  const { sent, paid, letters, restarts } = ledger;
+  const { sent, paid, deadLetters: letters, restarts } = ledger;
   console.log(`${language}: ${sent} payments, ${paid.length} paid, ${letters.length} dead letters, ${restarts} restarts`);
   console.log(`  retries outside fail-overs: ${latenessText(returns.filter((one) => !isHit(one)))}`);
   console.log(`  retries in fail-overs:      ${latenessText(returns.filter(isHit))}`);
@@ -142,7 +142,7 @@ function report({ language, ledger }: Billing, failOvers: readonly FailOver[]): 
 async function run(cluster: FaultCluster, billings: readonly Billing[]): Promise<boolean> {
   const client = await cluster.client();
   const whenSettled = (billing: Billing): Promise<true> =>
-    waitFor(`the end of the payments of ${billing.language}`, () => isSettled(client, billing), patienceMs);
+    waitFor(`the end of the payments of ${billing.language}`, () => isSettled(client, billing), timeoutMs);
   const producer = new Producer(client);
   // Wait for one payment per program, to be sure that it has started.
   for (const billing of billings) await sendOne(producer, billing);

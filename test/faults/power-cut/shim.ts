@@ -26,7 +26,7 @@ export interface ShimOptions {
 
 /** Returns the broker's command with the library preloaded. */
 export function underShim({ library, isLying }: ShimOptions, broker: BrokerLayout, command: LaunchCommand): LaunchCommand {
-  const { journal, stash } = placesOf(broker);
+  const { journal, stash } = pathsOf(broker);
   mkdirSync(stash, { recursive: true });
   return withLibrary(command, library, {
     POWERFAIL_ROOT: broker.dataDir,
@@ -38,7 +38,7 @@ export function underShim({ library, isLying }: ShimOptions, broker: BrokerLayou
 
 /** Simulates a power failure for a killed broker by discarding some of its unsynced writes. */
 export function cutPowerOf(broker: BrokerLayout, prng: Prng): UndoReport {
-  const { journal, stash } = placesOf(broker);
+  const { journal, stash } = pathsOf(broker);
   if (!existsSync(journal)) throw new Error(`${journal} is not there: the library did not get under the broker`);
   const report = cutPower(readJournal(journal), filesBelow(broker.dataDir), prng);
   // Everything that remains on disk counts as durable, so the next power cut starts with an empty journal.
@@ -47,7 +47,7 @@ export function cutPowerOf(broker: BrokerLayout, prng: Prng): UndoReport {
   return report;
 }
 
-function placesOf({ dataDir }: BrokerLayout): { readonly journal: string; readonly stash: string } {
+function pathsOf({ dataDir }: BrokerLayout): { readonly journal: string; readonly stash: string } {
   return { journal: join(dirname(dataDir), 'powerfail.journal'), stash: join(dirname(dataDir), 'powerfail.stash') };
 }
 

@@ -22,24 +22,24 @@ export async function createDeadLetterTopic(client: Cluster): Promise<void> {
 
 /** Counts the dead-letter records for each job, keyed by `partition:offset`. */
 export async function deadLetters(client: Cluster): Promise<ReadonlyMap<string, number>> {
-  const letters = new Map<string, number>();
+  const counts = new Map<string, number>();
   const consumer = new Consumer(client, { autoOffsetReset: 'none' });
   try {
-    const places = [0, 1, 2].map((partition) => ({ topic, partition }));
+    const topicPartitions = [0, 1, 2].map((partition) => ({ topic, partition }));
     const ends = await listOffsets(
       client,
-      places.map((place) => ({ ...place, at: 'latest' as const })),
+      topicPartitions.map((topicPartition) => ({ ...topicPartition, at: 'latest' as const })),
     );
-    consumer.assign(places.map((place) => ({ ...place, start: 'earliest' as const })));
+    consumer.assign(topicPartitions.map((topicPartition) => ({ ...topicPartition, start: 'earliest' as const })));
     while (ends.some(({ partition, offset }) => (consumer.position(topic, partition) ?? 0) < offset)) {
       for (const { headers } of await consumer.poll(pollMs)) {
         const texts = new Map(headers.map(({ key, value }) => [key, Buffer.from(value ?? []).toString()]));
         const job = `${texts.get('__dlq.errors.partition')}:${texts.get('__dlq.errors.offset')}`;
-        letters.set(job, (letters.get(job) ?? 0) + 1);
+        counts.set(job, (counts.get(job) ?? 0) + 1);
       }
     }
   } finally {
     await consumer.close();
   }
-  return letters;
+  return counts;
 }

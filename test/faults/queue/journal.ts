@@ -5,7 +5,7 @@
  */
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 
-export type JournalWord = 'got' | 'worked' | 'done';
+export type JournalEvent = 'got' | 'worked' | 'done';
 
 /** Allows for a record that sat in a busy worker while its leader died and another worker completed it. */
 const slackMs = 2_000;
@@ -48,19 +48,19 @@ export class Journal {
       if (!existsSync(source.path)) continue;
       const lines = (source.rest + readOn(source)).split('\n');
       source.rest = lines.pop() ?? '';
-      for (const line of lines) this.#note(line);
+      for (const line of lines) this.#applyLine(line);
     }
   }
 
-  #note(line: string): void {
-    const [word, atText, ...records] = line.split(' ');
+  #applyLine(line: string): void {
+    const [event, atText, ...records] = line.split(' ');
     const atMs = Number(atText);
     for (const record of records) {
       const seen = this.#records.get(record) ?? { deliveries: 0, isWorkedOn: false, lastAskedMs: -Infinity, doneMs: Infinity };
       this.#records.set(record, seen);
-      if (word === 'got') seen.deliveries++;
-      if (word === 'got') seen.lastAskedMs = Math.max(seen.lastAskedMs, atMs);
-      else if (word === 'worked') seen.isWorkedOn = true;
+      if (event === 'got') seen.deliveries++;
+      if (event === 'got') seen.lastAskedMs = Math.max(seen.lastAskedMs, atMs);
+      else if (event === 'worked') seen.isWorkedOn = true;
       else seen.doneMs = Math.min(seen.doneMs, atMs);
       if (seen.lastAskedMs > seen.doneMs + slackMs) this.repeated.add(record);
     }

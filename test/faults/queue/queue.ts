@@ -17,7 +17,7 @@ const partitions = 6;
 const processes = 5;
 const workersOfEach = 4;
 const restartMs = 200;
-const toldMissing = 5;
+const maxReportedMissing = 5;
 
 /**
  * A job with this many journaled deliveries may have reached the limit of ten, because killed workers do not journal
@@ -75,8 +75,8 @@ export class Queue {
   start(i: number): void {
     const one = this.#processes[i];
     if (one === undefined || one.isRunning || this.#isStopped) return;
-    const words = [this.#cluster.bootstrap.join(','), topic, groupId, this.#journals[i] ?? '', String(workersOfEach)];
-    one.start({ file: process.execPath, args: [program, ...words], env: process.env });
+    const args = [this.#cluster.bootstrap.join(','), topic, groupId, this.#journals[i] ?? '', String(workersOfEach)];
+    one.start({ file: process.execPath, args: [program, ...args], env: process.env });
   }
 
   /** Kills a worker process with SIGKILL. It is not restarted until `start` is called. */
@@ -106,21 +106,23 @@ export class Queue {
     };
     await waitFor('all jobs are done', isDone, timeoutMs).catch(() => {
       const left = missing();
-      throw new Error(`after ${timeoutMs} ms nobody has worked on ${left.length} jobs: ${left.slice(0, toldMissing).join(', ')}`);
+      throw new Error(
+        `after ${timeoutMs} ms nobody has worked on ${left.length} jobs: ${left.slice(0, maxReportedMissing).join(', ')}`,
+      );
     });
     const { repeated } = this.#journal;
     if (repeated.size > 0) {
-      const some = [...repeated].slice(0, toldMissing).join(', ');
+      const some = [...repeated].slice(0, maxReportedMissing).join(', ');
       throw new Error(`${repeated.size} jobs came again after they were done: ${some}`);
     }
-    return { done: ends.reduce((sum, { offset }) => sum + offset, 0), ...(await this.#expectLetters(ends, timeoutMs)) };
+    return { done: ends.reduce((sum, { offset }) => sum + offset, 0), ...(await this.#expectDeadLetters(ends, timeoutMs)) };
   }
 
   /**
    * Checks that each rejected job has a dead-letter record, possibly duplicated by a leader failure, and that other jobs have
    * none.
    */
-  async #expectLetters(ends: readonly FoundOffset[], timeoutMs: number): Promise<Omit<Done, 'done'>> {
+  async #expectDeadLetters(ends: readonly FoundOffset[], timeoutMs: number): Promise<Omit<Done, 'done'>> {
     const due = ends.flatMap(({ partition, offset: end }) =>
       Array.from({ length: end }, (_, offset) => offset)
         .filter(isRejected)
@@ -134,12 +136,17 @@ export class Queue {
     };
     await waitFor('each rejected job has its dead letter', areThere, timeoutMs).catch((cause: unknown) => {
       const left = missing();
-      const text = `after ${timeoutMs} ms ${left.length} dead letters are missing: ${left.slice(0, toldMissing).join(', ')}`;
+      const sample = left.slice(0, maxReportedMissing).join(', ');
+      const text = `after ${timeoutMs} ms ${left.length} dead letters are missing: ${sample}`;
       throw new Error(text, { cause });
     });
-    const strangers = [...letters.keys()].filter((job) => !due.includes(job) && this.#journal.deliveriesOf(job) < manyDeliveries);
-    if (strangers.length > 0) {
-      throw new Error(`${strangers.length} jobs have dead letters for no reason: ${strangers.slice(0, toldMissing).join(', ')}`);
+    const unexpected = [...letters.keys()].filter(
+      (job) => !due.includes(job) && this.#journal.deliveriesOf(job) < manyDeliveries,
+    );
+    if (unexpected.length > 0) {
+      throw new Error(
+        `${unexpected.length} jobs have dead letters for no reason: ${unexpected.slice(0, maxReportedMissing).join(', ')}`,
+      );
     }
     return { letters: letters.size, twice: [...letters.values()].filter((count) => count > 1).length };
   }

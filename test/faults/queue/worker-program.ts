@@ -11,7 +11,7 @@ import { openSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, ShareConsumer, type SharedRecord } from '@jackdaw/client';
 import { isRejected } from './dead-letters.ts';
-import type { JournalWord } from './journal.ts';
+import type { JournalEvent } from './journal.ts';
 
 const [bootstrap = '', topic = '', groupId = '', journal = '', workers = '1'] = process.argv.slice(2);
 const file = openSync(journal, 'a');
@@ -24,9 +24,9 @@ function nowMs(): number {
   return Math.round(Number(process.hrtime.bigint() / 1_000_000n));
 }
 
-function note(word: JournalWord, atMs: number, records: readonly SharedRecord[]): void {
+function writeJournal(event: JournalEvent, atMs: number, records: readonly SharedRecord[]): void {
   if (records.length === 0) return;
-  writeSync(file, `${word} ${atMs} ${records.map(({ partition, offset }) => `${partition}:${offset}`).join(' ')}\n`);
+  writeSync(file, `${event} ${atMs} ${records.map(({ partition, offset }) => `${partition}:${offset}`).join(' ')}\n`);
 }
 
 async function work(number: number): Promise<never> {
@@ -44,19 +44,19 @@ async function work(number: number): Promise<never> {
   for (let polls = 1; ; polls++) {
     const askedMs = nowMs();
     const records = await consumer.poll(1_000);
-    note('got', askedMs, records);
+    writeJournal('got', askedMs, records);
     await sleep(workMs);
     if (polls % releaseEvery === 0) await consumer.acknowledge(records, 'release');
     else {
-      note('worked', nowMs(), records);
+      writeJournal('worked', nowMs(), records);
       const bad = records.filter(({ offset }) => isRejected(offset));
-      const refusals = await consumer.acknowledge(records.filter((record) => !bad.includes(record)));
-      refusals.push(...(await consumer.acknowledge(bad, 'reject')));
-      const refused = new Set(refusals.map(({ record }) => record));
-      note(
+      const failures = await consumer.acknowledge(records.filter((record) => !bad.includes(record)));
+      failures.push(...(await consumer.acknowledge(bad, 'reject')));
+      const failed = new Set(failures.map(({ record }) => record));
+      writeJournal(
         'done',
         nowMs(),
-        records.filter((record) => !refused.has(record)),
+        records.filter((record) => !failed.has(record)),
       );
     }
   }

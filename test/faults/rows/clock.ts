@@ -16,7 +16,7 @@ import type { FaultRun } from '../fault-run.ts';
 import { Members } from '../members.ts';
 import { whyNoLibraries } from '../preload/compile.ts';
 import { buildMisbehaviour, shiftClock, underMisbehaviour } from '../preload/misbehave.ts';
-import type { FaultRow, Figures, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { leaders, watchFenced } from './watching.ts';
 
 const hourMs = 3_600_000;
@@ -60,14 +60,14 @@ function prepareJump(options: RowOptions): PreparedRow {
         'message.timestamp.after.max.ms': String(3 * hourMs),
       },
     },
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       members ??= await Members.join(run);
       await members.settle();
       before = await leaders(run);
       return jump(run, kinds[next++ % kinds.length] as Kind, prng);
     },
-    whileStruck: async (run) => ({ fenced: await watchFenced(run, performance.now() + wrongForMs) }),
-    afterwards: async (run): Promise<Figures> => {
+    whileActive: async (run) => ({ fenced: await watchFenced(run, performance.now() + wrongForMs) }),
+    afterwards: async (run): Promise<Metrics> => {
       const now = await leaders(run);
       await expectAllThere(run);
       const expelled = members?.rejoined() ?? 0;
@@ -80,7 +80,7 @@ function prepareJump(options: RowOptions): PreparedRow {
   };
 }
 
-function jump({ cluster }: FaultRun, kind: Kind, prng: Prng): Struck {
+function jump({ cluster }: FaultRun, kind: Kind, prng: Prng): ActiveFaultHandle {
   const victim = cluster.nodeIds[prng.below(cluster.nodeIds.length)] as number;
   const broker = cluster.layoutOf(victim);
   const direction = kind === 'back' ? -1 : 1;

@@ -15,7 +15,7 @@ import { RawConnection } from '../../hardening/raw-connection.ts';
 import type { FaultCluster } from '../cluster.ts';
 import type { FaultRun } from '../fault-run.ts';
 import { createProbeTopic, Probe, type Latencies } from '../probe.ts';
-import type { FaultRow, Figures, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { waitFor } from '../wait.ts';
 import { anyBroker } from './victims.ts';
 
@@ -33,7 +33,7 @@ const largeRecordBytes = 900_000;
 const openWithinMs = 60_000;
 /** The broker's file descriptor limit in the row that exhausts it. */
 const fewDescriptors = 700;
-const eaters = 900;
+const excessConnections = 900;
 
 export const connectionRows: readonly FaultRow[] = [
   {
@@ -61,7 +61,7 @@ export const connectionRows: readonly FaultRow[] = [
   {
     name: 'descriptors',
     family: 'resource',
-    fault: `clients open ${eaters} connections to a broker that may have ${fewDescriptors} files open`,
+    fault: `clients open ${excessConnections} connections to a broker that may have ${fewDescriptors} files open`,
     expected: `${nothingLost}; connections are turned away, those that are there are served, logs go on rolling, no send fails`,
     statements: ['F11'],
     cycles: 2,
@@ -86,16 +86,16 @@ type Load = (
   run: FaultRun,
   victim: number,
   options: RowOptions,
-) => Promise<{ readonly text: string; readonly end: () => Promise<void>; readonly figures: (grownBytes: number) => Figures }>;
+) => Promise<{ readonly text: string; readonly end: () => Promise<void>; readonly figures: (grownBytes: number) => Metrics }>;
 
 /** Measures the broker's memory and a well-behaved client's latency, before and during the load. */
 function prepareLoad(options: RowOptions, load: Load): PreparedRow {
   let before: Latencies | undefined;
   let memoryBefore = 0;
-  let figures: (grownBytes: number) => Figures = () => ({});
+  let figures: (grownBytes: number) => Metrics = () => ({});
   let probe: Probe | undefined;
   return {
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       const { cluster } = run;
       const victim = anyBroker(run, prng);
       await createProbeTopic(cluster);
@@ -103,15 +103,15 @@ function prepareLoad(options: RowOptions, load: Load): PreparedRow {
       probe = await Probe.open(cluster, victim);
       // Warm up the broker's JIT compiler.
       await probe.measure(measureMs);
-      before = await probe.measureInStretches(measureMs);
+      before = await probe.measureInIntervals(measureMs);
       memoryBefore = residentBytes(cluster, victim);
       const { text, end, figures: measured } = await load(run, victim, options);
       figures = measured;
       return { text, victims: [victim], heal: end };
     },
-    whileStruck: async (run, { victims: [victim = 0] }) => {
+    whileActive: async (run, { victims: [victim = 0] }) => {
       const burst = await highestMemory(run.cluster, victim, settleMs);
-      const measured = probe?.measureInStretches(measureMs);
+      const measured = probe?.measureInIntervals(measureMs);
       const [during, settled] = await Promise.all([measured, highestMemory(run.cluster, victim, measureMs)]);
       const highest = Math.max(burst, settled);
       if (before === undefined || during === undefined) return {};
@@ -124,7 +124,7 @@ function prepareLoad(options: RowOptions, load: Load): PreparedRow {
   };
 }
 
-function compared(before: Latencies, during: Latencies): Figures {
+function compared(before: Latencies, during: Latencies): Metrics {
   return {
     produceP99BeforeMs: before.produceP99Ms,
     produceP99Ms: during.produceP99Ms,
@@ -135,7 +135,7 @@ function compared(before: Latencies, during: Latencies): Figures {
   };
 }
 
-function memory(before: number, highest: number): Figures {
+function memory(before: number, highest: number): Metrics {
   return { memoryBeforeMiB: Math.round(before / mebibyte), memoryMiB: Math.round(highest / mebibyte) };
 }
 
@@ -159,10 +159,10 @@ const holderProgram = fileURLToPath(new URL('../connection-holder.js', import.me
 
 async function holdIdle({ cluster }: FaultRun, victim: number, { text }: RowOptions) {
   const count = Number(text('connections', String(idleConnections)));
-  const { held, letGo } = await holdConnections(cluster, victim, count);
+  const { held, letGo: release } = await holdConnections(cluster, victim, count);
   assert.equal(held, count, 'the broker has taken every connection');
-  const figures = (grownBytes: number): Figures => ({ connections: held, perConnectionKiB: grownBytes / count / 1024 });
-  return { text: `${held} connections to broker ${victim}`, end: letGo, figures };
+  const figures = (grownBytes: number): Metrics => ({ connections: held, perConnectionKiB: grownBytes / count / 1024 });
+  return { text: `${held} connections to broker ${victim}`, end: release, figures };
 }
 
 /** Opens connections from child processes, and reports how many of them the broker kept open. */
@@ -181,8 +181,8 @@ async function holdConnections(cluster: FaultCluster, nodeId: number, count: num
     holder.disconnect();
     await ended;
   };
-  const letGo = async (): Promise<void> => void (await Promise.all(holders.map(end)));
-  return { held, letGo };
+  const release = async (): Promise<void> => void (await Promise.all(holders.map(end)));
+  return { held, letGo: release };
 }
 
 async function heldBy(holder: ChildProcess): Promise<number> {
@@ -216,7 +216,7 @@ async function stallConsumers({ cluster }: FaultRun, victim: number) {
     for (const connection of stalled) connection.close();
     return Promise.resolve();
   };
-  const figures = (grownBytes: number): Figures => ({ grownMiB: Math.round(grownBytes / mebibyte) });
+  const figures = (grownBytes: number): Metrics => ({ grownMiB: Math.round(grownBytes / mebibyte) });
   return { text: `${stalled.length} stalled consumers of broker ${victim}`, end, figures };
 }
 
@@ -237,18 +237,18 @@ function prepareDescriptors(_options: RowOptions): PreparedRow {
       launch: (_broker, { file, args, env }) => ({ file: 'prlimit', args: [`--nofile=${fewDescriptors}`, file, ...args], env }),
       topicConfigs: { 'min.insync.replicas': '2', 'segment.ms': '1000' },
     },
-    strike: async ({ cluster }, prng) => {
+    inject: async ({ cluster }, prng) => {
       await createProbeTopic(cluster);
       const victim = cluster.nodeIds[prng.below(cluster.nodeIds.length)] as number;
       const early = await Probe.open(cluster, victim);
       const before = descriptorsOf(cluster, victim);
-      const { held: kept, letGo } = await holdConnections(cluster, victim, eaters);
+      const { held: kept, letGo: release } = await holdConnections(cluster, victim, excessConnections);
       held = kept;
       await early.measure(1_000).finally(() => early.close());
-      const text = `broker ${victim}, ${before} of ${fewDescriptors} files open, gets ${eaters} connections`;
-      return { text, victims: [victim], heal: letGo };
+      const text = `broker ${victim}, ${before} of ${fewDescriptors} files open, gets ${excessConnections} connections`;
+      return { text, victims: [victim], heal: release };
     },
-    whileStruck: (run, struck) => expectServed(run, struck, held),
+    whileActive: (run, struck) => expectServed(run, struck, held),
     afterwards: async ({ cluster }, { victims: [victim = 0] }) => {
       const isServed = async (): Promise<true | undefined> => {
         const probe = await Probe.open(cluster, victim);
@@ -266,14 +266,18 @@ function descriptorsOf(cluster: FaultCluster, nodeId: number): number {
 }
 
 /** Checks that the broker keeps serving the workload's existing connections and can still roll segments. */
-async function expectServed({ cluster, topic }: FaultRun, { victims: [victim = 0] }: Struck, held: number): Promise<Figures> {
+async function expectServed(
+  { cluster, topic }: FaultRun,
+  { victims: [victim = 0] }: ActiveFaultHandle,
+  held: number,
+): Promise<Metrics> {
   const before = segmentsOf(cluster, topic, victim);
   await sleep(measureMs);
   const rolled = segmentsOf(cluster, topic, victim) - before;
   assert.ok(cluster.isRunning(victim), 'the broker goes on');
   assert.ok(rolled > 0, 'logs roll');
-  assert.ok(held > 0 && held < eaters, `${held} of ${eaters} connections were kept`);
-  return { held, turnedAway: eaters - held, descriptors: descriptorsOf(cluster, victim), rolled };
+  assert.ok(held > 0 && held < excessConnections, `${held} of ${excessConnections} connections were kept`);
+  return { held, turnedAway: excessConnections - held, descriptors: descriptorsOf(cluster, victim), rolled };
 }
 
 function segmentsOf(cluster: FaultCluster, topic: string, nodeId: number): number {

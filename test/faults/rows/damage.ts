@@ -12,7 +12,7 @@ import { cp, rm } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import type { Prng } from '@jackdaw/base';
 import { steadyLoad, waitForIsrFull, type FaultRun } from '../fault-run.ts';
-import type { FaultRow, Figures, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { waitFor } from '../wait.ts';
 import { expectReadable } from './reading.ts';
 import { anyBroker } from './victims.ts';
@@ -93,7 +93,7 @@ function prepareFlip({ text }: RowOptions): PreparedRow {
   let damaged: number | undefined;
   return {
     cluster: { topicConfigs: smallSegments, settings: [...settings, ...shortTiming] },
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       const target = only[next++ % only.length] as Target;
       const victim = anyBroker(run, prng);
       const partitions = await leadsByPreference(run, victim);
@@ -112,7 +112,7 @@ function prepareFlip({ text }: RowOptions): PreparedRow {
       damaged = flipped.partition;
       return stopped(run, victim, `a bit of ${flipped.text} of broker ${victim}`);
     },
-    whileStruck: startOrRefuse,
+    whileActive: startOrExpectError,
     afterwards: async (run, { victims: [victim = 0] }) => expectReadable(run, victim, damaged),
   };
 }
@@ -122,7 +122,7 @@ function prepareDeletion(_options: RowOptions): PreparedRow {
   let next = 0;
   return {
     cluster: { topicConfigs: smallSegments, settings: [...settings, ...shortTiming] },
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       const kind = kinds[next++ % kinds.length] as RegExp;
       const victim = anyBroker(run, prng);
       await stopSomehow(run, victim, prng.chance(0.5));
@@ -131,7 +131,7 @@ function prepareDeletion(_options: RowOptions): PreparedRow {
       for (const file of files) rmSync(join(dataDir, file));
       return stopped(run, victim, `${files.length} files of broker ${victim} gone`);
     },
-    whileStruck: startOrRefuse,
+    whileActive: startOrExpectError,
     afterwards: async (run, { victims: [victim = 0] }) => expectReadable(run, victim, undefined),
   };
 }
@@ -139,7 +139,7 @@ function prepareDeletion(_options: RowOptions): PreparedRow {
 function prepareOldDirectory(_options: RowOptions): PreparedRow {
   return {
     cluster: { topicConfigs: smallSegments, settings: [...settings, ...shortTiming] },
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       const { cluster } = run;
       const victim = anyBroker(run, prng);
       const { dataDir } = cluster.layoutOf(victim);
@@ -157,7 +157,7 @@ function prepareOldDirectory(_options: RowOptions): PreparedRow {
       renameSync(copy, dataDir);
       return stopped(run, victim, `broker ${victim} has its directory of ${Math.round(ageMs / 1_000)} s ago`);
     },
-    whileStruck: startOrRefuse,
+    whileActive: startOrExpectError,
     afterwards: async (run, { victims: [victim = 0] }) => expectReadable(run, victim, undefined),
   };
 }
@@ -167,7 +167,7 @@ async function stopSomehow({ cluster }: FaultRun, victim: number, isClean: boole
   else await cluster.kill(victim);
 }
 
-function stopped(run: FaultRun, victim: number, text: string): Struck {
+function stopped(run: FaultRun, victim: number, text: string): ActiveFaultHandle {
   const heal = (): Promise<void> => {
     run.cluster.start(victim);
     return Promise.resolve();
@@ -176,21 +176,21 @@ function stopped(run: FaultRun, victim: number, text: string): Struck {
 }
 
 /** Starts the broker. If it fails to start, checks the error message and gives the broker an empty directory. */
-async function startOrRefuse({ cluster }: FaultRun, { victims: [victim = 0] }: Struck): Promise<Figures> {
+async function startOrExpectError({ cluster }: FaultRun, { victims: [victim = 0] }: ActiveFaultHandle): Promise<Metrics> {
   const { dataDir, outputFile } = cluster.layoutOf(victim);
   const outputBefore = statSync(outputFile).size;
   cluster.allowEnd(victim, true);
   cluster.start(victim);
-  const said = (): string => readFileSync(outputFile).subarray(outputBefore).toString();
+  const newOutput = (): string => readFileSync(outputFile).subarray(outputBefore).toString();
   const decide = async (): Promise<boolean | undefined> => {
     if (!cluster.isRunning(victim)) return true;
-    return said().includes('clients are served') ? false : undefined;
+    return newOutput().includes('clients are served') ? false : undefined;
   };
-  const isRefused = await waitFor(`broker ${victim} starts or refuses to`, decide, startsWithinMs);
+  const hasFailedToStart = await waitFor(`broker ${victim} starts or refuses to`, decide, startsWithinMs);
   cluster.allowEnd(victim, false);
-  if (!isRefused) return { refused: 0 };
-  const [error = '', hint = ''] = [/^error: .*$/m.exec(said())?.[0], /^hint: .*$/m.exec(said())?.[0]];
-  assert.match(error, /^error: [A-Z_]+: /, `broker ${victim} says why it does not start: ${said().slice(-2_000)}`);
+  if (!hasFailedToStart) return { refused: 0 };
+  const [error = '', hint = ''] = [/^error: .*$/m.exec(newOutput())?.[0], /^hint: .*$/m.exec(newOutput())?.[0]];
+  assert.match(error, /^error: [A-Z_]+: /, `broker ${victim} says why it does not start: ${newOutput().slice(-2_000)}`);
   assert.ok(error.includes(dataDir), `the message names the place: ${error}`);
   assert.doesNotMatch(error, /INTERNAL|bug/, 'damage is no bug');
   assert.match(hint, /remove this directory|empty directory/, `a remedy follows: ${hint}`);
@@ -226,8 +226,8 @@ function flipBit(run: FaultRun, victim: number, kind: { files: readonly string[]
  * them.
  */
 async function leadsByPreference({ cluster, topic }: FaultRun, nodeId: number): Promise<ReadonlySet<number>> {
-  const led = (await cluster.partitions(topic)).filter(({ replicas }) => replicas[0] === nodeId);
-  return new Set(led.map(({ partition }) => partition));
+  const preferred = (await cluster.partitions(topic)).filter(({ replicas }) => replicas[0] === nodeId);
+  return new Set(preferred.map(({ partition }) => partition));
 }
 
 /** Whether the file belongs to one of these partitions. Always true for files outside the topic's partitions. */

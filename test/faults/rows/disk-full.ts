@@ -9,13 +9,13 @@ import { ErrorCode, errorName } from '@jackdaw/protocol';
 import { mountTmpfs, whyNoMounts, type Mount } from '../../hardening/mounts.ts';
 import type { FaultRun } from '../fault-run.ts';
 import { createProbeTopic, Probe } from '../probe.ts';
-import type { FaultRow, Figures, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { waitFor } from '../wait.ts';
 import { changeMetadata } from './metadata-change.ts';
 import { leaderNow } from './victims.ts';
 
 const diskMiB = 256;
-const refusedWithinMs = 20_000;
+const rejectedWithinMs = 20_000;
 const othersWithinMs = 30_000;
 const fullMs = 4_000;
 const writesAgainMs = 15_000;
@@ -49,14 +49,14 @@ function prepareDiskFull({ brokers }: RowOptions): PreparedRow {
       placeData: (nodeId) => join(mountOf(nodeId).path, 'data'),
       settings: [`replica.lag.time.max.ms=${lagMs}`],
     },
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       if (!isProbeReady) await createProbeTopic(run.cluster);
       isProbeReady = true;
       const struck = await fillDisk(run, mountOf, prng);
       pid = run.cluster.pidOf(struck.victims[0] as number);
       return struck;
     },
-    whileStruck: expectRefusals,
+    whileActive: expectWritesRejected,
     afterwards: async (run, { victims: [victim = 0] }) => {
       assert.equal(run.cluster.pidOf(victim), pid, 'the broker still runs as it was started');
       const beganMs = performance.now();
@@ -69,7 +69,7 @@ function prepareDiskFull({ brokers }: RowOptions): PreparedRow {
   };
 }
 
-async function fillDisk(run: FaultRun, mountOf: (nodeId: number) => Mount, prng: Prng): Promise<Struck> {
+async function fillDisk(run: FaultRun, mountOf: (nodeId: number) => Mount, prng: Prng): Promise<ActiveFaultHandle> {
   const victim = await leaderNow(run, prng);
   mountOf(victim).fill();
   return {
@@ -88,13 +88,13 @@ async function takesRecords({ cluster }: FaultRun, nodeId: number): Promise<true
   }
 }
 
-async function expectRefusals(run: FaultRun, { victims: [victim = 0] }: Struck): Promise<Figures> {
+async function expectWritesRejected(run: FaultRun, { victims: [victim = 0] }: ActiveFaultHandle): Promise<Metrics> {
   const { cluster } = run;
   const beganMs = performance.now();
   const probe = await Probe.open(cluster, victim);
   try {
-    const isRefused = async (): Promise<true | undefined> => ((await probe.write('full?')).error === 0 ? undefined : true);
-    await waitFor('records are refused', isRefused, refusedWithinMs);
+    const isRejected = async (): Promise<true | undefined> => ((await probe.write('full?')).error === 0 ? undefined : true);
+    await waitFor('records are refused', isRejected, rejectedWithinMs);
     const refusedMs = performance.now() - beganMs;
     await expectOthersGoOn(run, victim);
     const othersMs = performance.now() - beganMs;

@@ -11,7 +11,7 @@ import { Consumer, electLeaders } from '@jackdaw/client';
 import { steadyLoad, waitForIsrFull, type FaultRun } from '../fault-run.ts';
 import { whyNoLibraries } from '../preload/compile.ts';
 import { buildMisbehaviour, misbehave, struckOf, underMisbehaviour, type Rule } from '../preload/misbehave.ts';
-import type { FaultRow, Figures, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { HopelessError, waitFor } from '../wait.ts';
 import { changeMetadata } from './metadata-change.ts';
 import { anyBroker, leaderNow } from './victims.ts';
@@ -28,13 +28,13 @@ const progressWithinMs = 40_000;
 
 /** The kinds of files whose calls fail in turn, each identified by a substring of its path. */
 const places = { segment: '/faults-', quorum: '/raft/', checkpoint: 'checkpoint' } as const;
-type Place = keyof typeof places;
+type FileKind = keyof typeof places;
 
 interface Failure {
   readonly name: string;
   readonly call: Rule['call'];
   readonly what: string;
-  readonly places: readonly Place[];
+  readonly places: readonly FileKind[];
 }
 
 const failures: readonly Failure[] = [
@@ -74,11 +74,11 @@ function prepareSlow(_options: RowOptions): PreparedRow {
   return {
     ...withLibraryUnder(),
     scope: 'files',
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       ratedBefore = await rate(run, rateForMs);
       return slowDown(run, prng);
     },
-    whileStruck: async (run, { victims: [victim = 0] }) => {
+    whileActive: async (run, { victims: [victim = 0] }) => {
       const untilMs = performance.now() + slowForMs;
       const [rated, fenced] = await Promise.all([rate(run, slowForMs), watchFenced(run, untilMs)]);
       return { ratedBefore, rated, fenced, slowed: struckOf(run.cluster.layoutOf(victim)) };
@@ -86,7 +86,7 @@ function prepareSlow(_options: RowOptions): PreparedRow {
   };
 }
 
-function slowDown({ cluster }: FaultRun, prng: Prng): Struck {
+function slowDown({ cluster }: FaultRun, prng: Prng): ActiveFaultHandle {
   const victim = cluster.nodeIds[prng.below(cluster.nodeIds.length)] as number;
   const broker = cluster.layoutOf(victim);
   misbehave(broker, [
@@ -110,24 +110,24 @@ function failureRow({ name, call, what, places: turns }: Failure): FaultRow {
   };
 }
 
-function prepareFailure(call: Rule['call'], turns: readonly Place[]): PreparedRow {
+function prepareFailure(call: Rule['call'], turns: readonly FileKind[]): PreparedRow {
   let next = 0;
   let outputBefore = 0;
-  let place: Place = 'segment';
+  let fileKind: FileKind = 'segment';
   const { cluster, tearDown } = withLibraryUnder();
   return {
     cluster: { ...cluster, settings: ['log.flush.offset.checkpoint.interval.ms=2000'] },
     tearDown,
-    strike: async (run, prng) => {
-      place = turns[next++ % turns.length] as Place;
-      const victim = place === 'segment' ? await leaderNow(run, prng) : anyBroker(run, prng);
+    inject: async (run, prng) => {
+      fileKind = turns[next++ % turns.length] as FileKind;
+      const victim = fileKind === 'segment' ? await leaderNow(run, prng) : anyBroker(run, prng);
       // Restart the broker to empty its caches, so that it has to read from disk.
       if (call === 'read') await startAnew(run, victim);
       outputBefore = statSync(run.cluster.layoutOf(victim).outputFile).size;
-      return failOnce(run, victim, { call, error: 'EIO', times: 1, part: places[place] });
+      return failOnce(run, victim, { call, error: 'EIO', times: 1, part: places[fileKind] });
     },
-    whileStruck: (run, struck) =>
-      expectEnd(run, struck, { isReading: call === 'read', isOfQuorum: place === 'quorum', outputBefore }),
+    whileActive: (run, struck) =>
+      expectEnd(run, struck, { isReading: call === 'read', isOfQuorum: fileKind === 'quorum', outputBefore }),
   };
 }
 
@@ -140,7 +140,7 @@ async function startAnew(run: FaultRun, nodeId: number): Promise<void> {
   await electLeaders(await cluster.client(), 'preferred', null);
 }
 
-function failOnce({ cluster }: FaultRun, victim: number, rule: Rule): Struck {
+function failOnce({ cluster }: FaultRun, victim: number, rule: Rule): ActiveFaultHandle {
   const broker = cluster.layoutOf(victim);
   cluster.allowEnd(victim, true);
   misbehave(broker, [rule]);
@@ -156,9 +156,9 @@ function failOnce({ cluster }: FaultRun, victim: number, rule: Rule): Struck {
 /** Checks that the broker exits with a disk error message, and that the other brokers keep serving. */
 async function expectEnd(
   run: FaultRun,
-  { victims: [victim = 0] }: Struck,
+  { victims: [victim = 0] }: ActiveFaultHandle,
   { isReading, isOfQuorum, outputBefore }: { isReading: boolean; isOfQuorum: boolean; outputBefore: number },
-): Promise<Figures> {
+): Promise<Metrics> {
   const { cluster } = run;
   const broker = cluster.layoutOf(victim);
   const isStruck = async (): Promise<true | undefined> => {
@@ -172,8 +172,8 @@ async function expectEnd(
   const hasEnded = async (): Promise<true | undefined> => (cluster.isRunning(victim) ? undefined : true);
   await waitFor(`broker ${victim} ends`, hasEnded, endsWithinMs);
   const endMs = performance.now() - struckMs;
-  const said = readFileSync(broker.outputFile).subarray(outputBefore).toString();
-  assert.match(said, /EIO|(i\/o|input\/output) error/i, `broker ${victim} says why it ends`);
+  const output = readFileSync(broker.outputFile).subarray(outputBefore).toString();
+  assert.match(output, /EIO|(i\/o|input\/output) error/i, `broker ${victim} says why it ends`);
   return { endMs, progressMs: await timeToProgress(run, progressWithinMs) };
 }
 

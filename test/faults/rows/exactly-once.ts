@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
 import { Copiers } from '../copy/copiers.ts';
 import type { FaultRun } from '../fault-run.ts';
-import type { FaultRow, PreparedRow, Struck } from '../row.ts';
+import type { FaultRow, PreparedRow, ActiveFaultHandle } from '../row.ts';
 import { anyBroker } from './victims.ts';
 
 const copies = 'copies';
@@ -29,7 +29,7 @@ export const exactlyOnceRows: readonly FaultRow[] = [
 function prepare(): PreparedRow {
   let copiers: Copiers | undefined;
   return {
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       const { cluster, topic, partitions } = run;
       copiers ??= await Copiers.start(cluster, { source: topic, target: copies, partitions });
       return await strike(run, copiers, prng);
@@ -40,7 +40,7 @@ function prepare(): PreparedRow {
   };
 }
 
-async function strike(run: FaultRun, copiers: Copiers, prng: Prng): Promise<Struck> {
+async function strike(run: FaultRun, copiers: Copiers, prng: Prng): Promise<ActiveFaultHandle> {
   const { cluster } = run;
   const kind = prng.below(3);
   const broker = kind === 0 ? undefined : anyBroker(run, prng);

@@ -7,7 +7,7 @@ import type { FaultRun } from '../fault-run.ts';
 import { whyNoNamespaces } from '../network/namespaces.ts';
 import type { Party } from '../network/network.ts';
 import type { LinkFault } from '../network/tcp-proxy.ts';
-import type { FaultRow, Struck } from '../row.ts';
+import type { FaultRow, ActiveFaultHandle } from '../row.ts';
 import { anyBroker } from './victims.ts';
 
 interface BadLinks {
@@ -71,13 +71,13 @@ export const linkRows: readonly FaultRow[] = kinds.map((kind) => ({
   whyNot: whyNoNamespaces,
   prepare: () => ({
     cluster: { network: kind.connections === undefined ? 'namespaces' : 'links', settings: shortTiming },
-    strike: spoil.bind(undefined, kind),
+    inject: spoil.bind(undefined, kind),
     holdMs: kind.holdMs ?? [2_000, 4_000],
     scope: 'network',
   }),
 }));
 
-function spoil(kind: BadLinks, run: FaultRun, prng: Prng): Promise<Struck> {
+function spoil(kind: BadLinks, run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { network, nodeIds } = run.cluster;
   const victim = anyBroker(run, prng);
   const others = nodeIds.filter((nodeId) => nodeId !== victim);

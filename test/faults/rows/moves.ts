@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
 import { alterReassignments, listReassignments } from '@jackdaw/client';
 import type { FaultRun } from '../fault-run.ts';
-import type { Figures, FaultRow, Struck } from '../row.ts';
+import type { Metrics, FaultRow, ActiveFaultHandle } from '../row.ts';
 import { waitFor } from '../wait.ts';
 import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 
@@ -23,11 +23,11 @@ export const moveRows: readonly FaultRow[] = [
     statements: ['A24', 'A14', 'A19', 'A20', 'A21', 'F13'],
     cycles: 10,
     limits: [{ figure: 'gapMs', of: 'p50', atMost: 2_000 }],
-    prepare: () => ({ strike, holdMs: [0, maxDownMs], afterwards: untilMoved, scope: 'brokers' }),
+    prepare: () => ({ inject: strike, holdMs: [0, maxDownMs], afterwards: untilMoved, scope: 'brokers' }),
   },
 ];
 
-async function strike(run: FaultRun, prng: Prng): Promise<Struck> {
+async function strike(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { cluster } = run;
   const ids = cluster.nodeIds;
   await reassign(run, (partition) => shuffled(ids, prng).slice(0, Math.max(2, ids.length - 1 - (partition % 2))));
@@ -54,19 +54,23 @@ async function pick(run: FaultRun, prng: Prng): Promise<number> {
 
 /** Starts the reassignments, retrying because the controller may just have been killed. */
 async function reassign({ cluster, topic, partitions }: FaultRun, replicasOf: (partition: number) => number[]): Promise<void> {
-  const wanted = Array.from({ length: partitions }, (_, partition) => ({ topic, partition, replicas: replicasOf(partition) }));
-  const ask = async (): Promise<true | undefined> => {
-    const outcomes = await alterReassignments(await cluster.client(), wanted);
+  const reassignments = Array.from({ length: partitions }, (_, partition) => ({
+    topic,
+    partition,
+    replicas: replicasOf(partition),
+  }));
+  const check = async (): Promise<true | undefined> => {
+    const outcomes = await alterReassignments(await cluster.client(), reassignments);
     return outcomes.every(({ error }) => error === undefined) ? true : undefined;
   };
-  await waitFor('the moves are begun', ask, movesTimeoutMs);
+  await waitFor('the moves are begun', check, movesTimeoutMs);
 }
 
-async function untilMoved({ cluster }: FaultRun): Promise<Figures | undefined> {
+async function untilMoved({ cluster }: FaultRun): Promise<Metrics | undefined> {
   const beganMs = performance.now();
-  const ask = async (): Promise<true | undefined> =>
+  const check = async (): Promise<true | undefined> =>
     (await listReassignments(await cluster.client())).length === 0 ? true : undefined;
-  await waitFor('every move has ended', ask, movesTimeoutMs);
+  await waitFor('every move has ended', check, movesTimeoutMs);
   return { movedMs: performance.now() - beganMs };
 }
 

@@ -11,7 +11,7 @@ import type { Prng } from '@jackdaw/base';
 import type { FaultRun } from '../fault-run.ts';
 import { whyNoNamespaces } from '../network/namespaces.ts';
 import type { Party } from '../network/network.ts';
-import type { FaultRow, Figures, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 import { timeToProgress } from './watching.ts';
 
@@ -21,7 +21,7 @@ type Cut = readonly [from: Party, to: Party];
 interface Shape {
   readonly name: string;
   readonly fault: string;
-  readonly leastBrokers?: number;
+  readonly minBrokers?: number;
   /** Set if writes are not expected to resume while the network is partitioned. */
   readonly hasNoProgress?: boolean;
   /** Whether the links are cut and healed repeatedly. */
@@ -60,7 +60,7 @@ const shapes: readonly Shape[] = [
   {
     name: 'majority-ring',
     fault: 'every broker sees a majority, and no two see the same one',
-    leastBrokers: 4,
+    minBrokers: 4,
     cuts: (run, prng) => Promise.resolve(majorityRing(run, prng)),
   },
   {
@@ -108,13 +108,13 @@ export const partitionRows: readonly FaultRow[] = [
     whyNot: whyNoNamespaces,
     prepare: () => ({
       cluster: { network: 'namespaces', settings: shortTiming },
-      strike: isolateFromOne,
-      whileStruck: stopVictims,
+      inject: isolateFromOne,
+      whileActive: stopVictims,
     }),
   },
 ];
 
-function isolateFromOne({ cluster }: FaultRun, prng: Prng): Promise<Struck> {
+function isolateFromOne({ cluster }: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const [victim = 0, other = 0] = prng.shuffled(cluster.nodeIds);
   for (const [from, to] of bothWays([victim], [other])) cluster.network.drop(from, to);
   const heal = (): Promise<void> => {
@@ -125,7 +125,7 @@ function isolateFromOne({ cluster }: FaultRun, prng: Prng): Promise<Struck> {
   return Promise.resolve({ text: `broker ${victim}, cut from ${other}, is stopped`, victims: [victim], heal });
 }
 
-async function stopVictims({ cluster }: FaultRun, { victims }: Struck): Promise<Figures> {
+async function stopVictims({ cluster }: FaultRun, { victims }: ActiveFaultHandle): Promise<Metrics> {
   await sleep(cutMs[1]);
   const beganMs = performance.now();
   await Promise.all(victims.map((victim) => cluster.terminate(victim)));
@@ -133,7 +133,7 @@ async function stopVictims({ cluster }: FaultRun, { victims }: Struck): Promise<
 }
 
 function partitionRow(shape: Shape): FaultRow {
-  const { name, fault, leastBrokers = 3, hasNoProgress = false } = shape;
+  const { name, fault, minBrokers: leastBrokers = 3, hasNoProgress = false } = shape;
   const nothingLost = 'nothing acknowledged is lost, moved, changed, repeated or reordered';
   return {
     name,
@@ -152,16 +152,17 @@ function preparePartition(shape: Shape, options: RowOptions): PreparedRow {
   const timing = options.text('timing', 'short') === 'default' ? 'default' : 'short';
   const cluster = { network: 'namespaces' as const, settings: timing === 'short' ? shortTiming : [] };
   const strike = cutLinks.bind(undefined, shape);
-  if (shape.hasNoProgress === true || shape.isFlapping === true) return { cluster, strike, holdMs: cutMs, scope: 'network' };
+  if (shape.hasNoProgress === true || shape.isFlapping === true)
+    return { cluster, inject: strike, holdMs: cutMs, scope: 'network' };
   return {
     cluster,
-    strike,
-    whileStruck: async (run) => ({ progressMs: await timeToProgress(run, progressMs[timing]) }),
+    inject: strike,
+    whileActive: async (run) => ({ progressMs: await timeToProgress(run, progressMs[timing]) }),
     scope: 'network',
   };
 }
 
-async function cutLinks(shape: Shape, run: FaultRun, prng: Prng): Promise<Struck> {
+async function cutLinks(shape: Shape, run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { network } = run.cluster;
   const { victims, cuts } = await shape.cuts(run, prng);
   const cutAll = (): void => {

@@ -13,7 +13,7 @@ import type { Prng } from '@jackdaw/base';
 import type { FaultRun } from '../fault-run.ts';
 import { buildShim, cutPowerOf, underShim } from '../power-cut/shim.ts';
 import { whyNoLibraries } from '../preload/compile.ts';
-import type { FaultRow, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 
 /** The maximum load time before each power cut. It is randomized so that cuts hit different phases of a flush. */
 const maxLoadMs = 2_000;
@@ -38,12 +38,12 @@ function preparePowerCut(options: RowOptions): PreparedRow {
   return {
     cluster: { launch: underShim.bind(undefined, shim) },
     scope: 'brokers',
-    strike: (run, prng) => cut(run, count, prng),
+    inject: (run, prng) => cut(run, count, prng),
     tearDown: () => rmSync(directory, { recursive: true, force: true }),
   };
 }
 
-async function cut({ cluster }: FaultRun, count: number, prng: Prng): Promise<Struck> {
+async function cut({ cluster }: FaultRun, count: number, prng: Prng): Promise<ActiveFaultHandle> {
   await sleep(prng.below(maxLoadMs));
   const victims = prng.shuffled(cluster.brokers).slice(0, count);
   const nodeIds = victims.map(({ nodeId }) => nodeId);

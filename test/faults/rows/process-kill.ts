@@ -3,7 +3,7 @@
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultRun } from '../fault-run.ts';
-import type { FaultRow, Limit, PreparedRow, Struck } from '../row.ts';
+import type { FaultRow, Limit, PreparedRow, ActiveFaultHandle } from '../row.ts';
 import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 
 type Choose = (run: FaultRun, prng: Prng) => Promise<readonly number[]>;
@@ -52,7 +52,7 @@ function killRow(row: {
   readonly limits?: readonly Limit[];
 }): FaultRow {
   const { choose, ...words } = row;
-  const prepared: PreparedRow = { strike: kill.bind(undefined, choose), holdMs: [0, maxDownMs], scope: 'brokers' };
+  const prepared: PreparedRow = { inject: kill.bind(undefined, choose), holdMs: [0, maxDownMs], scope: 'brokers' };
   return {
     ...words,
     family: 'process',
@@ -62,7 +62,7 @@ function killRow(row: {
   };
 }
 
-async function kill(choose: Choose, run: FaultRun, prng: Prng): Promise<Struck> {
+async function kill(choose: Choose, run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { cluster } = run;
   const victims = await choose(run, prng);
   await cluster.kill(...victims);

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
 import { steadyLoad, waitForIsrFull, type FaultRun } from '../fault-run.ts';
-import type { FaultRow, Figures, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, Metrics, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { anyBroker, leaderNow } from './victims.ts';
 import { leaders, watchFenced } from './watching.ts';
 
@@ -25,7 +25,7 @@ export const signalRows: readonly FaultRow[] = [
     statements: ['A8', 'A7', 'A22', 'F10'],
     cycles: 2,
     limits: [{ figure: 'gapMs', of: 'p50', atMost: maxPauseGapMs }],
-    prepare: () => ({ strike: pauseLeader, holdMs: [pauseMs, pauseMs], scope: 'brokers' }),
+    prepare: () => ({ inject: pauseLeader, holdMs: [pauseMs, pauseMs], scope: 'brokers' }),
   },
   {
     name: 'stall',
@@ -66,15 +66,15 @@ export const signalRows: readonly FaultRow[] = [
       { figure: 'failed', of: 'max', atMost: 0 },
       { figure: 'gapMs', of: 'max', atMost: maxStopGapMs },
     ],
-    prepare: () => ({ strike: restartAll }),
+    prepare: () => ({ inject: restartAll }),
   },
 ];
 
-async function pauseLeader(run: FaultRun, prng: Prng): Promise<Struck> {
+async function pauseLeader(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   return pause(run, await leaderNow(run, prng));
 }
 
-function pause({ cluster }: FaultRun, victim: number): Struck {
+function pause({ cluster }: FaultRun, victim: number): ActiveFaultHandle {
   cluster.pause(victim);
   return { text: `broker ${victim} paused`, victims: [victim], heal: () => Promise.resolve(cluster.resume(victim)) };
 }
@@ -85,11 +85,11 @@ function prepareStall(_options: RowOptions): PreparedRow {
   let fenced = 0;
   return {
     scope: 'brokers',
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       before = await leaders(run);
       return pause(run, anyBroker(run, prng));
     },
-    whileStruck: async (run, { victims }) => {
+    whileActive: async (run, { victims }) => {
       const resumeAtMs = performance.now() + stallMs;
       await sleep(stallMs);
       for (const victim of victims) run.cluster.resume(victim);
@@ -97,7 +97,7 @@ function prepareStall(_options: RowOptions): PreparedRow {
       fenced = await watchFenced(run, resumeAtMs + stallMs);
       return undefined;
     },
-    afterwards: async (run): Promise<Figures> => {
+    afterwards: async (run): Promise<Metrics> => {
       const now = await leaders(run);
       return { fenced, moved: now.filter((line, i) => line !== before[i]).length };
     },
@@ -108,7 +108,7 @@ function prepareStop(_options: RowOptions): PreparedRow {
   let next = 0;
   return {
     scope: 'brokers',
-    strike: async ({ cluster }) => {
+    inject: async ({ cluster }) => {
       const victim = cluster.nodeIds[next++ % cluster.nodeIds.length] as number;
       const beganMs = performance.now();
       await cluster.terminate(victim);
@@ -118,7 +118,7 @@ function prepareStop(_options: RowOptions): PreparedRow {
   };
 }
 
-async function restartAll(run: FaultRun): Promise<Struck> {
+async function restartAll(run: FaultRun): Promise<ActiveFaultHandle> {
   const { cluster } = run;
   for (const nodeId of cluster.nodeIds) {
     await cluster.terminate(nodeId);

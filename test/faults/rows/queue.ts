@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '@jackdaw/base';
 import type { FaultRun } from '../fault-run.ts';
 import { Queue } from '../queue/queue.ts';
-import type { FaultRow, PreparedRow, RowOptions, Struck } from '../row.ts';
+import type { FaultRow, PreparedRow, RowOptions, ActiveFaultHandle } from '../row.ts';
 import { anyBroker } from './victims.ts';
 
 /** The number of jobs per cycle, for a total of 100,000 over all cycles. */
@@ -47,7 +47,7 @@ function prepare({ text }: RowOptions): PreparedRow {
   let queue: Queue | undefined;
   return {
     cluster: { settings },
-    strike: async (run, prng) => {
+    inject: async (run, prng) => {
       queue ??= await Queue.start(run.cluster);
       return await strike(run, { queue, jobsOfCycle }, prng);
     },
@@ -61,7 +61,7 @@ async function strike(
   run: FaultRun,
   { queue, jobsOfCycle }: { readonly queue: Queue; readonly jobsOfCycle: number },
   prng: Prng,
-): Promise<Struck> {
+): Promise<ActiveFaultHandle> {
   const { cluster } = run;
   await queue.add(jobsOfCycle);
   await sleep(prng.between(0, maxBeforeKillMs));

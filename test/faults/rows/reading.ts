@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { Consumer, electLeaders, listOffsets, partitionKey, type ConsumedRecord } from '@jackdaw/client';
 import { waitForIsrFull, type FaultRun } from '../fault-run.ts';
-import type { Figures } from '../row.ts';
+import type { Metrics } from '../row.ts';
 import { HopelessError, waitFor } from '../wait.ts';
 
 const readWithinMs = 30_000;
@@ -15,7 +15,7 @@ const lookups = 8;
  * Reads the damaged partition, or else one for which this broker is the preferred leader. If the broker is that partition's
  * preferred leader, it is elected first. The records go into the history for the final check.
  */
-export async function expectReadable(run: FaultRun, nodeId: number, damaged: number | undefined): Promise<Figures> {
+export async function expectReadable(run: FaultRun, nodeId: number, damaged: number | undefined): Promise<Metrics> {
   const { cluster, topic } = run;
   const client = await cluster.client();
   const preferred = (await cluster.partitions(topic)).filter(({ replicas }) => replicas[0] === nodeId);
@@ -52,8 +52,8 @@ async function readWhole({ cluster, topic, recorder }: FaultRun, partition: numb
       throw new HopelessError(`a repaired partition cannot be read: ${String(error)}`);
     });
     all.push(...records);
-    const told = records.map(({ offset, value, leaderEpoch }) => tell(offset, value, leaderEpoch));
-    if (told.length > 0) recorder.add({ op: 'poll', process, key, records: told, isFinal: false });
+    const entries = records.map(({ offset, value, leaderEpoch }) => historyEntryOf(offset, value, leaderEpoch));
+    if (entries.length > 0) recorder.add({ op: 'poll', process, key, records: entries, isFinal: false });
     return (consumer.position(topic, partition) ?? -1) >= (end?.offset ?? 0) ? true : undefined;
   };
   try {
@@ -66,7 +66,7 @@ async function readWhole({ cluster, topic, recorder }: FaultRun, partition: numb
 
 let readers = 0;
 
-function tell(offset: number, value: Uint8Array | null, leaderEpoch: number): [number, string, number] {
+function historyEntryOf(offset: number, value: Uint8Array | null, leaderEpoch: number): [number, string, number] {
   return [offset, Buffer.from(value ?? []).toString(), leaderEpoch];
 }
 

@@ -14,7 +14,7 @@ import {
   type Cluster,
 } from '@jackdaw/client';
 import type { FaultRun } from '../fault-run.ts';
-import type { FaultRow, Struck } from '../row.ts';
+import type { FaultRow, ActiveFaultHandle } from '../row.ts';
 import { waitFor } from '../wait.ts';
 import { anyBroker, controllerNow, leaderNow } from './victims.ts';
 
@@ -33,11 +33,11 @@ export const replacementRows: readonly FaultRow[] = [
     sides: ['jackdaw'],
     limits: [{ figure: 'gapMs', of: 'p50', atMost: 2_000 }],
     // Disable the balancer, which would start reassignments that conflict with this row's.
-    prepare: () => ({ cluster: { settings: ['jackdaw.balance.mode=off'] }, strike }),
+    prepare: () => ({ cluster: { settings: ['jackdaw.balance.mode=off'] }, inject: strike }),
   },
 ];
 
-async function strike(run: FaultRun, prng: Prng): Promise<Struck> {
+async function strike(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { cluster } = run;
   const [leaving = 0] = cluster.nodeIds;
   const coming = await cluster.join();
@@ -65,7 +65,7 @@ async function pick(run: FaultRun, prng: Prng): Promise<number> {
 
 /** Adds or removes a voter. Retries until the quorum shows the change, because a controller failure can lose the response. */
 async function changeVoters({ cluster }: FaultRun, nodeId: number, change: 'add' | 'remove'): Promise<void> {
-  const ask = async (): Promise<true | undefined> => {
+  const check = async (): Promise<true | undefined> => {
     const client = await cluster.client();
     const { voters, observers, nodes } = await describeQuorum(client);
     const voter = voters.find(({ replicaId }) => replicaId === nodeId);
@@ -76,24 +76,24 @@ async function changeVoters({ cluster }: FaultRun, nodeId: number, change: 'add'
     if (observer !== undefined) await addVoter(client, { nodeId, directoryId: observer.directoryId, listeners });
     return undefined;
   };
-  await waitFor(`${change} voter ${nodeId}`, ask, changeTimeoutMs);
+  await waitFor(`${change} voter ${nodeId}`, check, changeTimeoutMs);
 }
 
 /** Reassigns all replicas from one broker to another. */
 async function moveAll({ cluster }: FaultRun, from: number, to: number): Promise<void> {
-  const ask = async (): Promise<true | undefined> => {
+  const check = async (): Promise<true | undefined> => {
     const client = await cluster.client();
     // A partition whose reassignment has started already lists both brokers.
     const left = (await replicasOf(client, from)).filter(({ replicas }) => !replicas.includes(to));
-    const wanted = left.map(({ topic, partition, replicas }) => ({
+    const reassignments = left.map(({ topic, partition, replicas }) => ({
       topic,
       partition,
       replicas: replicas.map((id) => (id === from ? to : id)),
     }));
-    const outcomes = await alterReassignments(client, wanted);
+    const outcomes = await alterReassignments(client, reassignments);
     return outcomes.every(({ error }) => error === undefined) ? true : undefined;
   };
-  await waitFor('the moves are begun', ask, changeTimeoutMs);
+  await waitFor('the moves are begun', check, changeTimeoutMs);
 }
 
 async function hasMoved({ cluster }: FaultRun, from: number): Promise<true | undefined> {

@@ -9,7 +9,7 @@ import type { Prng } from '@jackdaw/base';
 import { alterQuotas, createAcls, deleteAcls, type Acl, type ClientOptions, type Cluster } from '@jackdaw/client';
 import { brokerSecurity, firstMechanism, newAuthority, newCertificate, newLogin } from '@jackdaw/client/security';
 import type { FaultRun } from '../fault-run.ts';
-import type { FaultRow, PreparedRow, Struck } from '../row.ts';
+import type { FaultRow, PreparedRow, ActiveFaultHandle } from '../row.ts';
 import { leaderNow } from './victims.ts';
 
 export const securedRows: readonly FaultRow[] = [
@@ -48,13 +48,13 @@ function prepare(): PreparedRow {
   ]);
   return {
     cluster: { settings: Array.from(settings, ([key, value]) => `${key}=${value}`), login },
-    strike,
+    inject: strike,
     holdMs: [0, 1_500],
-    afterwards: expectNoRefusal,
+    afterwards: expectNoDenial,
   };
 }
 
-async function strike(run: FaultRun, prng: Prng): Promise<Struck> {
+async function strike(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { cluster, topic } = run;
   const client = await cluster.client();
   const allow = (patternType: 'LITERAL' | 'PREFIXED', resourceName: string): Acl => ({
@@ -86,10 +86,10 @@ async function expectDone(outcomes: ReturnType<typeof createAcls>): Promise<void
   for (const { error } of await outcomes) if (error !== undefined) throw error;
 }
 
-function expectNoRefusal({ cluster }: FaultRun): Promise<undefined> {
+function expectNoDenial({ cluster }: FaultRun): Promise<undefined> {
   for (const { nodeId, outputFile } of cluster.brokers) {
-    const refusal = /"msg":"(?:denied|authentication failed for load)[^"]*"/.exec(readFileSync(outputFile, 'utf8'));
-    if (refusal !== null) throw new Error(`broker ${nodeId} says ${refusal[0]}`);
+    const denial = /"msg":"(?:denied|authentication failed for load)[^"]*"/.exec(readFileSync(outputFile, 'utf8'));
+    if (denial !== null) throw new Error(`broker ${nodeId} says ${denial[0]}`);
   }
   return Promise.resolve(undefined);
 }

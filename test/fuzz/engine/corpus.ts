@@ -18,18 +18,18 @@ const maxStoredInputBytes = 3 * 1024;
 
 export class Corpus {
   readonly #accepted: Uint8Array[] = [];
-  readonly #refused: Uint8Array[] = [];
+  readonly #rejected: Uint8Array[] = [];
 
   get size(): number {
-    return this.#accepted.length + this.#refused.length;
+    return this.#accepted.length + this.#rejected.length;
   }
 
   get inputs(): readonly Uint8Array[] {
-    return [...this.#accepted, ...this.#refused];
+    return [...this.#accepted, ...this.#rejected];
   }
 
   add(input: Uint8Array, { isAccepted, prng }: { isAccepted: boolean; prng: Prng }): void {
-    const inputs = isAccepted ? this.#accepted : this.#refused;
+    const inputs = isAccepted ? this.#accepted : this.#rejected;
     if (inputs.length < maxInputs / 2) inputs.push(input);
     else inputs[prng.below(inputs.length)] = input;
   }
@@ -39,7 +39,7 @@ export class Corpus {
    * one of the newest, which are the least explored.
    */
   pick(prng: Prng): Uint8Array {
-    const [first, second] = prng.chance(0.75) ? [this.#accepted, this.#refused] : [this.#refused, this.#accepted];
+    const [first, second] = prng.chance(0.75) ? [this.#accepted, this.#rejected] : [this.#rejected, this.#accepted];
     const inputs = first.length > 0 ? first : second;
     const { length } = inputs;
     const newest = Math.min(length, 32);

@@ -29,12 +29,14 @@ export function findingOf(target: string, input: Uint8Array, error: unknown): Fi
  * location.
  */
 function keyOf(error: unknown, message: string, stack: string): string {
-  const words = message.replaceAll(/\d+/g, '#').slice(0, 60);
-  if (error instanceof OracleError) return words;
+  const pattern = message.replaceAll(/\d+/g, '#').slice(0, 60);
+  if (error instanceof OracleError) return pattern;
   const frame = stack
     .split('\n')
     .map((line) => ourFrame.exec(line))
     .find((match) => match !== null && !throwers.test(match[2] ?? ''));
   const name = error instanceof Error ? error.constructor.name : typeof error;
-  return frame === undefined || frame === null ? `${name} ${words}` : `${name} in ${frame[1] ?? 'fuzz'}/${frame[2]}:${frame[3]}`;
+  return frame === undefined || frame === null
+    ? `${name} ${pattern}`
+    : `${name} in ${frame[1] ?? 'fuzz'}/${frame[2]}:${frame[3]}`;
 }

@@ -43,7 +43,7 @@ export function kafkaFields(
 ): Field[] {
   const fields: Field[] = [];
   const reader = new Reader(bytes, start);
-  const noting = new Proxy(reader, {
+  const recordingReader = new Proxy(reader, {
     get(target, name) {
       const value: unknown = Reflect.get(target, name, target);
       const kind = typeof name === 'string' ? kinds.get(name) : undefined;
@@ -58,7 +58,7 @@ export function kafkaFields(
     set: (target, name, value) => Reflect.set(target, name, value, target),
   });
   try {
-    interpretRead(schema, version, noting);
+    interpretRead(schema, version, recordingReader);
   } catch {
     // Keep the fields that were read before the error.
   }

@@ -23,7 +23,7 @@ export function mutateInput(target: Target, input: Uint8Array, { prng, other }: 
 }
 
 function mutateOnBytes(target: Target, input: Uint8Array, { prng, other }: { prng: Prng; other: Uint8Array }): Uint8Array {
-  if (target.words !== undefined && prng.chance(0.25)) return withWord(input, target.words, prng);
+  if (target.dictionary !== undefined && prng.chance(0.25)) return withWord(input, target.dictionary, prng);
   if (prng.chance(0.3)) return withArithmetic(input, prng);
   if (prng.chance(0.05)) return withRun(input, prng);
   return mutateBytes(input, prng, other);

@@ -23,7 +23,7 @@ export interface Target {
   /** Fixes checksums and outer lengths after a mutation. It is applied to most inputs, but not all. */
   readonly repair?: (input: Uint8Array) => Uint8Array;
   /** A dictionary of tokens that are meaningful to this target. */
-  readonly words?: readonly (string | Uint8Array)[];
+  readonly dictionary?: readonly (string | Uint8Array)[];
   /** Longer inputs are truncated. Defaults to 16,384. */
   readonly maxInputBytes?: number;
   /** The allocation limit per execution: a fixed amount plus an amount per input byte. */

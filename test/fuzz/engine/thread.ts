@@ -25,7 +25,7 @@ export type ThreadMessage =
 const heartbeat = new Heartbeat(workerData as SharedArrayBuffer);
 if (parentPort === null) throw new Error('this module is for a thread');
 const port = parentPort;
-const say = (message: ThreadMessage): void => port.postMessage(message);
+const post = (message: ThreadMessage): void => port.postMessage(message);
 let loop: Loop | null = null;
 
 async function fuzz(task: Task): Promise<void> {
@@ -39,13 +39,13 @@ async function fuzz(task: Task): Promise<void> {
     seed: task.seed,
     maxSeconds: task.maxSeconds,
     onExecution: beat,
-    onProgress: (progress) => say({ kind: 'progress', progress }),
-    onFinding: (finding) => say({ kind: 'finding', finding }),
+    onProgress: (progress) => post({ kind: 'progress', progress }),
+    onFinding: (finding) => post({ kind: 'finding', finding }),
   });
   const progress = await loop.run();
   const stored = task.saveCorpus ? saveCorpus(target.name, await distil(target, loop.corpus, beat)) : null;
   heartbeat.rest();
-  say({ kind: 'done', progress, stored });
+  post({ kind: 'done', progress, stored });
 }
 
 const onStray = (error: unknown): void => void loop?.onStray(error, heartbeat.input());

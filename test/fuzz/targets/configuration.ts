@@ -60,14 +60,14 @@ function outcomeOf(loaded: LoadedConfig): Outcome {
 function expectUsable(error: string): void {
   expectPrintable(error);
   const setting = /^([^=]*)=(.*?) \((?:the default|from [^)]*)\): (.+)$/u.exec(error);
-  const isPlaced =
+  const hasLocation =
     setting !== null ||
     /^configuration file[: ].*(line \d+|\(.+\)|must be a map|not a text file)/u.test(error) ||
     /^.* \(from .+\): \S/u.test(error) ||
     /^.*: no such key .+\(unset it/u.test(error) ||
     /^--set .*: expected key=value$/u.test(error) ||
     /^… and \d+ more/u.test(error);
-  expect(isPlaced, `an error names no place: ${error.slice(0, 80)}`);
+  expect(hasLocation, `an error names no place: ${error.slice(0, 80)}`);
   expect(
     !/(RangeError|TypeError|SyntaxError|stack size|undefined|\[object |\n? +at .*:\d+:\d+)/u.test(error),
     `an error of the program: ${error}`,
@@ -144,7 +144,7 @@ export const configurationTargets: readonly Target[] = [
       Buffer.from('node.id=1\nlog.dirs : a\\\n  b\n! c\n#d\nmessage.max.bytes 10\ncluster.id=${env:SECRET}${file:/secret}\n'),
     ],
     run: loadFile('server.properties'),
-    words,
+    dictionary: words,
     maxInputBytes: 8_192,
     cost: 4,
     maxMs: 1_000,
@@ -154,7 +154,7 @@ export const configurationTargets: readonly Target[] = [
     what: 'a configuration file in YAML, with substitutions',
     seeds: () => yaml.map((text) => Buffer.from(text)),
     run: loadFile('jackdaw.yaml'),
-    words,
+    dictionary: words,
     maxInputBytes: 8_192,
     cost: 4,
     maxMs: 1_000,
@@ -168,7 +168,7 @@ export const configurationTargets: readonly Target[] = [
       Buffer.from('KAFKA_LISTENERS=PLAINTEXT://:9092\nKAFKA_NODE_ID_FILE=/secret\nCLUSTER_ID=abc\nKAFKA_PORT=tcp://1.2.3.4:5\n'),
     ],
     run: loadVariables,
-    words: [...words, 'KAFKA_', 'JACKDAW_', 'KAFKA_CFG_', '_FILE=/secret', '--set ', '___', 'KAFKA_BROKER_ID=1\n'],
+    dictionary: [...words, 'KAFKA_', 'JACKDAW_', 'KAFKA_CFG_', '_FILE=/secret', '--set ', '___', 'KAFKA_BROKER_ID=1\n'],
     maxInputBytes: 2_048,
     cost: 4,
     maxMs: 1_000,

@@ -35,7 +35,7 @@ const image = sampleImage();
 const maxRequests = 6;
 
 /** Handles a sequence of length-prefixed requests, each with an int16 API key, an int16 version and a body. */
-function answerAll(input: Uint8Array): Outcome {
+function handleAll(input: Uint8Array): Outcome {
   const committed = image.clone();
   const controller = newController(committed);
   let outcome: Outcome = 'refused';
@@ -122,9 +122,9 @@ export const controllerTargets: readonly Target[] = [
     name: 'controller-requests',
     what: 'requests of brokers to the active controller: decoded, decided, replayed, answered',
     seeds,
-    run: answerAll,
+    run: handleAll,
     mutate: partsMutator({ ...lengthPrefixed, fieldsOf }),
-    words: ['orders', 'my.topic', 'new', 'retention.ms', 'cleanup.policy', 'min.insync.replicas', 'compact', '1', '-1'],
+    dictionary: ['orders', 'my.topic', 'new', 'retention.ms', 'cleanup.policy', 'min.insync.replicas', 'compact', '1', '-1'],
     cost: 8,
     maxMs: 1_000,
     allocation: { fixedBytes: 64 * 1_048_576, bytesPerInputByte: 512 },

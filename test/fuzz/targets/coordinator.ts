@@ -75,16 +75,16 @@ function load(input: Uint8Array): Outcome {
     }
   }
   shard.onLoaded(now);
-  live(shard);
+  exercise(shard);
   expectSnapshot(shard);
   return loaded > 0 ? 'accepted' : 'refused';
 }
 
 /** Exercises a loaded shard: lists and describes its groups, and advances time until sessions and offsets expire. */
-function live(shard: GroupShard): void {
+function exercise(shard: GroupShard): void {
   const { groups } = shard.listGroups({ statesFilter: [], typesFilter: [] }, context);
   const idsOf = (type: string): string[] => groups.filter(({ groupType }) => groupType === type).map(({ groupId }) => groupId);
-  liveTogether(shard, idsOf('consumer'));
+  exerciseConsumerGroups(shard, idsOf('consumer'));
   share(shard, idsOf('share'));
   for (const group of shard.describeGroups(idsOf('classic'), context)) {
     expect(group.errorCode === 0, `the listed group ${group.groupId} is described with error ${group.errorCode}`);
@@ -101,8 +101,8 @@ function live(shard: GroupShard): void {
 }
 
 /** Sends heartbeats for the loaded members of consumer groups, and lets a new member join. */
-function liveTogether(shard: GroupShard, ids: readonly string[]): void {
-  const said = {
+function exerciseConsumerGroups(shard: GroupShard, ids: readonly string[]): void {
+  const commonFields = {
     instanceId: null,
     rackId: null,
     subscribedTopicNames: ['orders'],
@@ -113,7 +113,7 @@ function liveTogether(shard: GroupShard, ids: readonly string[]): void {
     expect(errorCode === 0, `the listed group ${groupId} is described with error ${errorCode}`);
     const known = members.slice(0, 3).map(({ memberId, memberEpoch }) => ({ memberId, memberEpoch }));
     for (const { memberId, memberEpoch } of [...known, { memberId: 'new', memberEpoch: 0 }, ...known]) {
-      const request = { ...said, groupId, memberId, memberEpoch, rebalanceTimeoutMs: 1_000, topicPartitions: [] };
+      const request = { ...commonFields, groupId, memberId, memberEpoch, rebalanceTimeoutMs: 1_000, topicPartitions: [] };
       shard.consumerGroupHeartbeat(request, { ...context, apiVersion: 1 }, () => undefined);
     }
   }
@@ -296,7 +296,7 @@ export const coordinatorTargets: readonly Target[] = [
     seeds,
     run: load,
     mutate: partsMutator({ ...lengthPrefixed, fieldsOf }),
-    words: ['member-1', 'member-2', 'consumer', 'range', 'orders', '__proto__'],
+    dictionary: ['member-1', 'member-2', 'consumer', 'range', 'orders', '__proto__'],
     maxInputBytes: 4_096,
     cost: 3,
   },

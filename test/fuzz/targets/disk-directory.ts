@@ -34,11 +34,11 @@ function changesOf(input: Uint8Array): Change[] {
   return changes;
 }
 
-function bytesOf(circumstances: number, changes: readonly Change[]): Uint8Array {
+function bytesOf(flags: number, changes: readonly Change[]): Uint8Array {
   const parts = changes.map(({ kind, file, bytes }) =>
     Buffer.concat([Uint8Array.of(kinds.indexOf(kind), file, Math.min(bytes.length, 255)), bytes.subarray(0, 255)]),
   );
-  return Buffer.concat([Uint8Array.of(circumstances), ...parts]);
+  return Buffer.concat([Uint8Array.of(flags), ...parts]);
 }
 
 /** Applies one change to the files. */
@@ -179,7 +179,7 @@ export const directoryTargets: readonly Target[] = [
     ],
     run: start,
     mutate,
-    words: names,
+    dictionary: names,
     maxInputBytes: 1_024,
     cost: 6,
     maxMs: 1_000,

@@ -15,7 +15,7 @@ import { batchFields, nowMs, repairBatch, sampleBatch, splitBatches } from './ba
 import { diskOf, makeFixture, managerOptions, partitionDirectory, put, root, topic, type Fixture } from './disk-fixture.ts';
 import type * as RuntimeLastRegistrationModule from '../../../packages/broker/src/quorum/last-registration.ts';
 
-const { formerRun } = await internal<typeof RuntimeLastRegistrationModule>('broker/quorum/last-registration');
+const { previousRun } = await internal<typeof RuntimeLastRegistrationModule>('broker/quorum/last-registration');
 
 export const fixtures: readonly Fixture[] = [await makeFixture('crashed'), await makeFixture('clean')];
 const crashed = fixtures[0] as Fixture;
@@ -43,14 +43,14 @@ interface DiskFile {
 
 /** Replaces one file of the fixture with the input, then opens, checks, uses, closes and reopens the log. */
 async function start(file: DiskFile, input: Uint8Array): Promise<Outcome> {
-  const circumstances = input[0] ?? 0;
-  const fixture = fixtures[circumstances & 1] as Fixture;
+  const flags = input[0] ?? 0;
+  const fixture = fixtures[flags & 1] as Fixture;
   const fs = diskOf(fixture.files);
   const damaged = Uint8Array.from(input.subarray(1));
   put(fs, file.path, damaged);
   const manager = await open(fs);
   if (manager === null) return 'refused';
-  const { brokerEpoch, incarnationIds } = formerRun(fs, manager);
+  const { brokerEpoch, incarnationIds } = previousRun(fs, manager);
   expect(Number.isSafeInteger(brokerEpoch) && incarnationIds.every(isUuid), 'a former run is named by a number and by uuids');
   const log = manager.get(topic, 0);
   if (log === undefined) {
@@ -58,7 +58,7 @@ async function start(file: DiskFile, input: Uint8Array): Promise<Outcome> {
     manager.abandon();
     return 'refused';
   }
-  const isClean = (circumstances & 1) === 1;
+  const isClean = (flags & 1) === 1;
   const content = await readAll(log, { mayBeCorrupt: isClean || file.cost !== 'records' });
   expectPrefix(file, { fixture, damaged, content, isClean });
   if (file.cost === 'nothing') {
@@ -337,9 +337,7 @@ const files: readonly DiskFile[] = [
 function seedsOf(file: DiskFile): Uint8Array[] {
   const original = crashed.files.get(file.path) ?? null;
   const contents = [...(file.seeds ?? []), ...(original === null ? [] : [original])];
-  return contents.flatMap((content) =>
-    [0, 1].map((circumstances) => Buffer.concat([Uint8Array.of(circumstances), Buffer.from(content)])),
-  );
+  return contents.flatMap((content) => [0, 1].map((flags) => Buffer.concat([Uint8Array.of(flags), Buffer.from(content)])));
 }
 
 function mutatorOf({ fieldsOf, partition }: DiskFile): NonNullable<Target['mutate']> | undefined {

@@ -37,13 +37,13 @@ interface Append {
   readonly onResult: (errorCode: number) => void;
 }
 
-type Answer = (response: unknown) => void;
+type Respond = (response: unknown) => void;
 
 /** Drives a shard, and tracks its clock, its log and the requests that await a response. */
-class Day {
+class ShardHarness {
   readonly shard: GroupShard;
   readonly #appended: CoordinatorRecord[] = [];
-  readonly #answers: { count: number; readonly apiKey: number }[] = [];
+  readonly #responses: { count: number; readonly apiKey: number }[] = [];
   #waiting: Append[] = [];
   #nowMs = 1_000;
   #hasFailed = false;
@@ -84,14 +84,14 @@ class Day {
     const definition = apiDefinitions.get(apiKey);
     if (definition === undefined) return;
     const asked = { count: 0, apiKey };
-    this.#answers.push(asked);
-    const answer: Answer = (response) => {
+    this.#responses.push(asked);
+    const respond: Respond = (response) => {
       asked.count++;
       expect(asked.count === 1, `API ${apiKey} is answered ${asked.count} times`);
       encodeBody(definition.response, apiVersion, response);
     };
     const context = { ...this.#now(), clientId: 'c', clientHost: '/1.2.3.4', apiVersion };
-    dispatch(this.shard, { apiKey, body, context, answer });
+    dispatch(this.shard, { apiKey, body, context, answer: respond });
   }
 
   end(): void {
@@ -101,7 +101,7 @@ class Day {
     this.settle(0);
     if (!this.#hasFailed) this.#expectReplayed();
     this.shard.onResigned();
-    const silent = this.#answers.find(({ count }) => count !== 1);
+    const silent = this.#responses.find(({ count }) => count !== 1);
     expect(silent === undefined, `API ${silent?.apiKey} is never answered`);
   }
 
@@ -129,67 +129,67 @@ function offsetsOf(shard: GroupShard): string {
   return lines.toSorted().join('\n');
 }
 
-interface Question {
+interface ShardRequest {
   readonly apiKey: number;
   readonly body: unknown;
   readonly context: RequestContext;
-  readonly answer: Answer;
+  readonly answer: Respond;
 }
 
 /** Dispatches a request to the shard as the broker's handlers do. */
-function dispatch(shard: GroupShard, { apiKey, body, context, answer }: Question): void {
+function dispatch(shard: GroupShard, { apiKey, body, context, answer: respond }: ShardRequest): void {
   switch (apiKey) {
     case ApiKey.JoinGroup:
-      return shard.joinGroup(body as messages.JoinGroupRequest, context, answer);
+      return shard.joinGroup(body as messages.JoinGroupRequest, context, respond);
     case ApiKey.SyncGroup:
-      return shard.syncGroup(body as messages.SyncGroupRequest, context, answer);
+      return shard.syncGroup(body as messages.SyncGroupRequest, context, respond);
     case ApiKey.Heartbeat:
-      return shard.heartbeat(body as messages.HeartbeatRequest, context, answer);
+      return shard.heartbeat(body as messages.HeartbeatRequest, context, respond);
     case ApiKey.LeaveGroup:
-      return shard.leaveGroup(body as messages.LeaveGroupRequest, context, answer);
+      return shard.leaveGroup(body as messages.LeaveGroupRequest, context, respond);
     case ApiKey.OffsetCommit:
-      return shard.offsetCommit(body as messages.OffsetCommitRequest, context, answer);
+      return shard.offsetCommit(body as messages.OffsetCommitRequest, context, respond);
     case ApiKey.OffsetDelete:
-      return shard.offsetDelete(body as messages.OffsetDeleteRequest, context, answer);
+      return shard.offsetDelete(body as messages.OffsetDeleteRequest, context, respond);
     case ApiKey.DescribeGroups: {
       const { groups } = body as messages.DescribeGroupsRequest;
-      return answer({ groups: shard.describeGroups(groups, context) });
+      return respond({ groups: shard.describeGroups(groups, context) });
     }
     case ApiKey.ConsumerGroupHeartbeat:
-      return shard.consumerGroupHeartbeat(body as messages.ConsumerGroupHeartbeatRequest, context, answer);
+      return shard.consumerGroupHeartbeat(body as messages.ConsumerGroupHeartbeatRequest, context, respond);
     case ApiKey.ConsumerGroupDescribe: {
       const { groupIds } = body as messages.ConsumerGroupDescribeRequest;
-      return answer({ groups: shard.describeConsumerGroups(groupIds, context) });
+      return respond({ groups: shard.describeConsumerGroups(groupIds, context) });
     }
     case ApiKey.ShareGroupHeartbeat:
-      return shard.shareGroupHeartbeat(body as messages.ShareGroupHeartbeatRequest, context, answer);
+      return shard.shareGroupHeartbeat(body as messages.ShareGroupHeartbeatRequest, context, respond);
     case ApiKey.ShareGroupDescribe: {
       const { groupIds } = body as messages.ShareGroupDescribeRequest;
-      return answer({ groups: shard.describeShareGroups(groupIds, context) });
+      return respond({ groups: shard.describeShareGroups(groupIds, context) });
     }
     case ApiKey.ListGroups:
-      return answer(shard.listGroups(body as messages.ListGroupsRequest, context));
+      return respond(shard.listGroups(body as messages.ListGroupsRequest, context));
     case ApiKey.DeleteGroups:
-      return shard.deleteGroups((body as messages.DeleteGroupsRequest).groupsNames, context, (results) => answer({ results }));
+      return shard.deleteGroups((body as messages.DeleteGroupsRequest).groupsNames, context, (results) => respond({ results }));
     case ApiKey.OffsetFetch:
-      return fetchOffsets(shard, { body: body as messages.OffsetFetchRequest, context, answer });
+      return fetchOffsets(shard, { body: body as messages.OffsetFetchRequest, context, answer: respond });
     default:
-      answer({});
+      respond({});
   }
 }
 
 function fetchOffsets(
   shard: GroupShard,
-  { body, context, answer }: { body: messages.OffsetFetchRequest; context: RequestContext; answer: Answer },
+  { body, context, answer: respond }: { body: messages.OffsetFetchRequest; context: RequestContext; answer: Respond },
 ): void {
-  const wanted = offsetFetchGroupsOf(body, context.apiVersion).slice(0, 8);
-  const answers: OffsetFetchResponseGroup[] = [];
-  const onAnswer = (response: OffsetFetchResponseGroup): void => {
-    answers.push(response);
-    if (answers.length === wanted.length) answer(offsetFetchResponseOf(answers, context.apiVersion));
+  const requestedGroups = offsetFetchGroupsOf(body, context.apiVersion).slice(0, 8);
+  const responses: OffsetFetchResponseGroup[] = [];
+  const onResponse = (response: OffsetFetchResponseGroup): void => {
+    responses.push(response);
+    if (responses.length === requestedGroups.length) respond(offsetFetchResponseOf(responses, context.apiVersion));
   };
-  if (wanted.length === 0) answer(offsetFetchResponseOf([], context.apiVersion));
-  for (const group of wanted) shard.offsetFetch({ group, requireStable: body.requireStable }, context, onAnswer);
+  if (requestedGroups.length === 0) respond(offsetFetchResponseOf([], context.apiVersion));
+  for (const group of requestedGroups) shard.offsetFetch({ group, requireStable: body.requireStable }, context, onResponse);
 }
 
 const apiKeys = [
@@ -210,25 +210,25 @@ const apiKeys = [
 ];
 
 function live(input: Uint8Array): Outcome {
-  const day = new Day();
+  const harness = new ShardHarness();
   let outcome: Outcome = 'refused';
   for (const part of lengthPrefixed.split(input).slice(0, maxMessages)) {
-    if (part.length === 0) day.settle(0);
-    else if (part.length === 1 && (part[0] as number) >= failing) day.settle(notLeader);
-    else if (part.length === 1) day.pass(part[0] as number);
+    if (part.length === 0) harness.settle(0);
+    else if (part.length === 1 && (part[0] as number) >= failing) harness.settle(notLeader);
+    else if (part.length === 1) harness.pass(part[0] as number);
     else {
-      const question = questionOf(part);
-      if (question === null) continue;
-      day.ask(question.apiKey, question.apiVersion, question.body);
+      const request = decodeRequest(part);
+      if (request === null) continue;
+      harness.ask(request.apiKey, request.apiVersion, request.body);
       outcome = 'accepted';
     }
   }
-  day.end();
+  harness.end();
   return outcome;
 }
 
 /** Decodes a request. Returns null if the broker's dispatcher would reject it. */
-function questionOf(part: Uint8Array): { apiKey: number; apiVersion: number; body: unknown } | null {
+function decodeRequest(part: Uint8Array): { apiKey: number; apiVersion: number; body: unknown } | null {
   if (part.length < 4) return null;
   const given = Buffer.from(part.buffer, part.byteOffset, part.length);
   const apiKey = given.readInt16BE(0);
@@ -257,7 +257,7 @@ function messageOf(apiKey: number, apiVersion: number, body: unknown): Uint8Arra
 }
 
 /** A seed in which two classic members join, commit and leave. */
-function story(prng: Prng): Uint8Array[] {
+function classicGroupSeed(prng: Prng): Uint8Array[] {
   const group = { groupId: 'g', protocolType: 'consumer', protocolName: 'range', reason: null };
   const instance = prng.chance(0.5) ? 'static' : null;
   const join = (memberId: string, groupInstanceId: string | null): Uint8Array | null =>
@@ -313,7 +313,7 @@ function story(prng: Prng): Uint8Array[] {
 }
 
 /** A seed with two KIP-848 members and a classic member in the same group. */
-function storyOfBoth(prng: Prng): Uint8Array[] {
+function mixedGroupSeed(prng: Prng): Uint8Array[] {
   const beat = (memberId: string, memberEpoch: number, owned: readonly number[] | null): Uint8Array | null =>
     messageOf(ApiKey.ConsumerGroupHeartbeat, 1, {
       ...{ groupId: 'g', memberId, memberEpoch, instanceId: prng.chance(0.2) ? 'static' : null, rebalanceTimeoutMs: 10_000 },
@@ -325,14 +325,22 @@ function storyOfBoth(prng: Prng): Uint8Array[] {
   const settle = new Uint8Array(0);
   const parts = [
     ...[beat('m1', 0, []), settle, beat('m2', 0, []), settle, beat('m1', 2, [0, 1, 2, 3]), settle, beat('m1', 2, [0, 1]), settle],
-    ...[beat('m2', 3, []), settle, ...story(prng).slice(0, 7), beat('m1', 3, [0, 1]), settle, beat('m1', -1, null), settle],
-    ...[beat('m2', prng.chance(0.5) ? -1 : -2, null), settle, ...story(prng).slice(0, 7), settle, Uint8Array.of(15)],
+    ...[
+      beat('m2', 3, []),
+      settle,
+      ...classicGroupSeed(prng).slice(0, 7),
+      beat('m1', 3, [0, 1]),
+      settle,
+      beat('m1', -1, null),
+      settle,
+    ],
+    ...[beat('m2', prng.chance(0.5) ? -1 : -2, null), settle, ...classicGroupSeed(prng).slice(0, 7), settle, Uint8Array.of(15)],
   ];
   return parts.filter((part) => part !== null);
 }
 
 /** A seed with two share group members and a third member of another group type. */
-function storyOfShares(prng: Prng): Uint8Array[] {
+function shareGroupSeed(prng: Prng): Uint8Array[] {
   const beat = (memberId: string, memberEpoch: number): Uint8Array | null => {
     const subscribedTopicNames = memberEpoch === 0 || prng.chance(0.3) ? ['orders'] : null;
     return messageOf(ApiKey.ShareGroupHeartbeat, 1, { groupId: 'g', memberId, memberEpoch, rackId: null, subscribedTopicNames });
@@ -340,7 +348,7 @@ function storyOfShares(prng: Prng): Uint8Array[] {
   const settle = new Uint8Array(0);
   const parts = [
     ...[beat('m1', 0), settle, beat('m2', 0), settle, beat('m1', 2), settle, beat('m2', 3), beat('m1', 3), settle],
-    ...[...story(prng).slice(0, 2), beat('m1', -1), settle, Uint8Array.of(16), beat('m2', 4), settle],
+    ...[...classicGroupSeed(prng).slice(0, 2), beat('m1', -1), settle, Uint8Array.of(16), beat('m2', 4), settle],
   ];
   return parts.filter((part) => part !== null);
 }
@@ -361,7 +369,9 @@ function seeds(prng: Prng): Uint8Array[] {
     });
     return messagesOfApi.filter((message) => message !== null);
   });
-  const stories = Array.from({ length: 12 }, (_, i) => ([story, storyOfBoth, storyOfShares][i % 3] ?? story)(prng));
+  const stories = Array.from({ length: 12 }, (_, i) =>
+    ([classicGroupSeed, mixedGroupSeed, shareGroupSeed][i % 3] ?? classicGroupSeed)(prng),
+  );
   return [...stories, ...drafted.map((message) => [message, new Uint8Array(0)])].map((parts) => lengthPrefixed.join(parts));
 }
 
@@ -392,7 +402,7 @@ export const groupTargets: readonly Target[] = [
     seeds,
     run: live,
     mutate,
-    words: ['m1', 'm2', 'c-u1', 'c-u2', 'c-u3', 'static', 'g', 'range', 'consumer', 'orders', '__proto__'],
+    dictionary: ['m1', 'm2', 'c-u1', 'c-u2', 'c-u3', 'static', 'g', 'range', 'consumer', 'orders', '__proto__'],
     maxInputBytes: 4_096,
     cost: 3,
     maxMs: 500,

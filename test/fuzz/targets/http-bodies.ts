@@ -31,7 +31,7 @@ function compact(bytes: Uint8Array): string | null {
   }
 }
 
-async function orRefused(run: () => void | Promise<void>): Promise<Outcome> {
+async function outcomeOf(run: () => void | Promise<void>): Promise<Outcome> {
   try {
     await run();
     return 'accepted';
@@ -46,7 +46,7 @@ export const httpTargets: readonly Target[] = [
     name: 'http-json',
     what: 'JSON values in requests to the HTTP gateway, and in records that it shows',
     seeds: () => [text('{"a": [1, -2.5e3, true, null], "b": {"c": "d\\n\\u00e9"}}'), text(' [ "x" , {} , [] ] '), text('12')],
-    words,
+    dictionary: words,
     run: (input) => {
       // Decode as Latin-1, because UTF-8 validation happens elsewhere.
       const characters = Buffer.from(input).toString('latin1');
@@ -74,7 +74,7 @@ export const httpTargets: readonly Target[] = [
       text('{"value_schema_id": 1, "records": [{"key": "a", "value": {"b": [1]}, "partition": 2}, {"value": null}]}'),
       text('{"value":{"type":"JSON","data":1}} {"value":{"type":"STRING","data":"}"}}'),
     ],
-    words,
+    dictionary: words,
     run: async (input) => {
       const bytes = Buffer.from(input);
       const cut = (size: number): string[] => {
@@ -85,10 +85,10 @@ export const httpTargets: readonly Target[] = [
         }
         return objects;
       };
-      const whole = await orRefused(() => {
+      const whole = await outcomeOf(() => {
         expect(isDeepStrictEqual(cut(bytes.length + 1), cut(3)), 'objects are cut elsewhere when they come in pieces');
       });
-      const asRequest = await orRefused(async () => {
+      const asRequest = await outcomeOf(async () => {
         const { records } = await recordRequestOf(bytes, slices, unlimited);
         expect(records.length > 0, 'a request without records');
       });
@@ -100,7 +100,7 @@ export const httpTargets: readonly Target[] = [
     what: 'ids of events, as a browser sends them back',
     seeds: () => [text('456789ab.12..7'), text('456789ab'), text('00000000.1')],
     run: (input) =>
-      orRefused(() => {
+      outcomeOf(() => {
         const offsets = offsetsIn(Buffer.from(input).toString('latin1'), topic);
         const again = offsetsIn(positionText(topic, offsets), topic);
         expect(isDeepStrictEqual(again, offsets), 'a position changes on its way');

@@ -27,7 +27,7 @@ const image = sampleImage();
 const changes = sampleChanges(image);
 
 function replayEntry(input: Uint8Array): Outcome {
-  return refusing(() => {
+  return outcomeOf(() => {
     const records = decodeRecordBatch(input);
     const changed = image.clone();
     changed.applyEntry({ index: image.appliedIndex + 1, term: image.appliedTerm, records }, new MetadataDelta());
@@ -36,7 +36,7 @@ function replayEntry(input: Uint8Array): Outcome {
 }
 
 function restoreSnapshot(input: Uint8Array): Outcome {
-  return refusing(() => expectWhole(decodeSnapshot(input, { index: 10, term: 2 })));
+  return outcomeOf(() => expectWhole(decodeSnapshot(input, { index: 10, term: 2 })));
 }
 
 /** Checks that an accepted image survives a snapshot round trip. */
@@ -46,7 +46,7 @@ function expectWhole(accepted: MetadataImage): void {
   expect(Buffer.compare(encodeSnapshot(again), bytes) === 0, 'the image and the image of its snapshot differ');
 }
 
-function refusing(run: () => void): Outcome {
+function outcomeOf(run: () => void): Outcome {
   try {
     run();
     return 'accepted';
@@ -94,7 +94,7 @@ export const metadataTargets: readonly Target[] = [
     seeds: () => [...changes, changes.flat()].map((list) => encodeRecordBatch(list)),
     run: replayEntry,
     mutate: partsMutator(records),
-    words: ['orders', 'my.topic', 'my_topic', '__proto__', 'cluster.id'],
+    dictionary: ['orders', 'my.topic', 'my_topic', '__proto__', 'cluster.id'],
   },
   {
     name: 'metadata-snapshot',
@@ -102,6 +102,6 @@ export const metadataTargets: readonly Target[] = [
     seeds: () => [encodeSnapshot(image), encodeRecordBatch([])],
     run: restoreSnapshot,
     mutate: partsMutator(records),
-    words: ['orders', 'my.topic', 'my_topic', '__proto__', 'cluster.id'],
+    dictionary: ['orders', 'my.topic', 'my_topic', '__proto__', 'cluster.id'],
   },
 ];

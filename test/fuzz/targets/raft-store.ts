@@ -62,7 +62,7 @@ async function start(input: Uint8Array): Promise<Outcome> {
   const db = databaseOf(pairs);
   try {
     const store = await RaftStore.open(db, new Prng(1));
-    live(store);
+    exercise(store);
     return 'accepted';
   } catch (error) {
     const isDeclared =
@@ -74,7 +74,7 @@ async function start(input: Uint8Array): Promise<Outcome> {
 }
 
 /** Uses the store as the quorum driver does: restores the snapshot, creates a node and applies the committed entries. */
-function live(store: Store): void {
+function exercise(store: Store): void {
   const { storage } = store;
   const snapshot = storage.snapshot();
   const image = snapshot === null ? sampleImage() : restored(snapshot);
@@ -192,7 +192,7 @@ export const raftStoreTargets: readonly Target[] = [
     seeds: () => seeds,
     run: start,
     mutate: partsMutator(lengthPrefixed),
-    words,
+    dictionary: words,
     maxInputBytes: 4_096,
     cost: 4,
   },

@@ -91,9 +91,9 @@ class LiveNode {
 /** Runs an input: a role byte, then length-prefixed frames. A one-byte frame advances time, and an empty one is a proposal. */
 function stepAll(input: Uint8Array): Outcome {
   const live = new LiveNode();
-  const circumstances = input[0] ?? 0;
-  if (circumstances % 3 === 1) live.becomeLeader();
-  if (circumstances % 3 === 2) live.node.campaign();
+  const roleByte = input[0] ?? 0;
+  if (roleByte % 3 === 1) live.becomeLeader();
+  if (roleByte % 3 === 2) live.node.campaign();
   live.drain();
   let outcome: Outcome = 'refused';
   let { term } = live.node.status();

@@ -126,16 +126,16 @@ async function lead(input: Uint8Array): Promise<Outcome> {
   const scheduler = new ManualScheduler();
   const clock = new ManualClock();
   const desired = { state: stateOf(1), isRecovering: false, isLost: false, isOnlyCandidate: false, directoryId: null };
-  const hosted = new Partition({ topicName: 'orders', topicId, partition: 0 }, desired, quietHost);
+  const replica = new Partition({ topicName: 'orders', topicId, partition: 0 }, desired, quietHost);
   const log = leaderLog();
-  hosted.open(log, 0);
+  replica.open(log, 0);
   const config = {
     minInsyncReplicas: () => 1,
     replicaLagTimeMaxMs: () => 30_000,
     broker: (id: number) => (id <= 3 ? { brokerEpoch: 100 + id, isFenced: false, isShuttingDown: false } : undefined),
   };
   const leader = new PartitionLeader({ nodeId: 1, state: stateOf(1), log, highWatermark: 0, config, nowMs: 0 });
-  hosted.changeRole({ kind: 'leader', leader });
+  replica.changeRole({ kind: 'leader', leader });
   let isEnded = false;
   const stream = new FollowerStream({
     clusterId: 'cluster',
@@ -150,7 +150,7 @@ async function lead(input: Uint8Array): Promise<Outcome> {
       },
       close: () => (isEnded = true),
     },
-    find: (id, partition) => (id === topicId && partition === 0 ? hosted : undefined),
+    find: (id, partition) => (id === topicId && partition === 0 ? replica : undefined),
     onPosition: () => undefined,
     onBytesSent: () => undefined,
     onCorrupt: () => undefined,
@@ -188,14 +188,14 @@ async function follow(input: Uint8Array): Promise<Outcome> {
   const scheduler = new ManualScheduler();
   const fs = new MemoryFs({ nowMs: () => nowMs });
   const log = await openLog(fs);
-  const hosted = new Partition(
+  const replica = new Partition(
     { topicName: 'orders', topicId, partition: 0 },
     { state: stateOf(2), isRecovering: false, isLost: false, isOnlyCandidate: false, directoryId: null },
     quietHost,
   );
-  hosted.open(log, 0);
+  replica.open(log, 0);
   const follower = new PartitionFollower({ state: stateOf(2), log, highWatermark: 0 });
-  hosted.changeRole({ kind: 'follower', follower });
+  replica.changeRole({ kind: 'follower', follower });
   const failures: Error[] = [];
   let onPush: ((pushes: PartitionPush[]) => void) | null = null;
   const link = new LeaderLink({
@@ -214,7 +214,7 @@ async function follow(input: Uint8Array): Promise<Outcome> {
     onStreamEnd: () => undefined,
     pauseAfter: () => 0,
   });
-  link.follow(hosted, follower);
+  link.follow(replica, follower);
   scheduler.run();
   let outcome: Outcome = 'refused';
   for (const part of lengthPrefixed.split(input).slice(0, maxMessages)) {

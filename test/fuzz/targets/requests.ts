@@ -39,24 +39,24 @@ const { handlers } = await internal<typeof ApiHandlersModule>('broker/api/handle
 
 const maxFrameBytes = 65_536;
 /** The limit on a response's size per request byte. A fixed allowance is added for messages and fixed fields. */
-const maxAnswerRatio = 40;
-const maxAnswerBytes = 16_384;
+const maxResponseRatio = 40;
+const maxResponseBytes = 16_384;
 
 /** Thrown by every handler, so that the dispatcher returns an error for each item in the request. */
-class Refusal extends Error {
+class HandlerFailure extends Error {
   override readonly name = 'Refusal';
 }
 
-interface Answer {
+interface ResponseInfo {
   readonly bytes: number;
-  readonly isAnswered: boolean;
+  readonly hasResponse: boolean;
 }
 
 const failures: Error[] = [];
 const failing = handlers.map((handler) => ({
   ...handler,
   handle: () => {
-    throw new Refusal();
+    throw new HandlerFailure();
   },
 }));
 const services = {
@@ -68,7 +68,7 @@ const services = {
 const dispatcher = new Dispatcher(services, failing, {
   onResponse: () => undefined,
   onError: (_apiKey, error) => {
-    if (!(error instanceof Refusal)) failures.push(error instanceof Error ? error : new Error(String(error)));
+    if (!(error instanceof HandlerFailure)) failures.push(error instanceof Error ? error : new Error(String(error)));
   },
   onRejected: () => undefined,
   onClosed: () => undefined,
@@ -80,10 +80,10 @@ function receive(input: Uint8Array): Outcome {
   if (frames === null) return 'refused';
   let outcome: Outcome = 'refused';
   for (const frame of frames) {
-    const answer = answerTo(frame);
-    if (!answer.isAnswered) return outcome;
-    const maxBytes = maxAnswerBytes + maxAnswerRatio * frame.length;
-    expect(answer.bytes <= maxBytes, `${answer.bytes} bytes answer a request of ${frame.length}`);
+    const response = responseTo(frame);
+    if (!response.hasResponse) return outcome;
+    const maxBytes = maxResponseBytes + maxResponseRatio * frame.length;
+    expect(response.bytes <= maxBytes, `${response.bytes} bytes answer a request of ${frame.length}`);
     expectRoundTrip(frame);
     outcome = 'accepted';
   }
@@ -110,26 +110,26 @@ function framesOf(input: Uint8Array): Buffer[] | null {
   return frames;
 }
 
-function answerTo(frame: Buffer): Answer {
-  let answers = 0;
-  let answer: Answer = { bytes: 0, isAnswered: false };
+function responseTo(frame: Buffer): ResponseInfo {
+  let responseCount = 0;
+  let response: ResponseInfo = { bytes: 0, hasResponse: false };
   const slot = {
     send: (chunks: readonly Uint8Array[]) => {
-      answers++;
-      answer = { bytes: chunks.reduce((sum, chunk) => sum + chunk.length, 0), isAnswered: true };
+      responseCount++;
+      response = { bytes: chunks.reduce((sum, chunk) => sum + chunk.length, 0), hasResponse: true };
     },
     skip: () => {
-      answers++;
-      answer = { bytes: 0, isAnswered: true };
+      responseCount++;
+      response = { bytes: 0, hasResponse: true };
     },
-    abort: () => void answers++,
+    abort: () => void responseCount++,
   };
   dispatcher.isLarge(frame);
   dispatcher.onRequest(connection, frame, slot);
-  expect(answers === 1, `${answers} answers to one request`);
+  expect(responseCount === 1, `${responseCount} answers to one request`);
   const failure = failures.shift();
   if (failure !== undefined) throw failure;
-  return answer;
+  return response;
 }
 
 /** Checks that a decoded request survives re-encoding. This is the most expensive check, so it runs on one request in eight. */
@@ -205,7 +205,7 @@ export const requestTargets: readonly Target[] = [
     seeds,
     run: receive,
     mutate: partsMutator({ ...lengthPrefixed, fieldsOf }),
-    words: ['orders', '__proto__', 'constructor', Uint8Array.of(0xff, 0xff), Uint8Array.of(0, 18, 0, 99)],
+    dictionary: ['orders', '__proto__', 'constructor', Uint8Array.of(0xff, 0xff), Uint8Array.of(0, 18, 0, 99)],
     maxInputBytes: 8_192,
   },
 ];

@@ -54,7 +54,7 @@ function receive(input: Uint8Array): Outcome {
   const version = given.readInt16BE(2);
   const { versions } = api.response;
   if (version < versions[0] || version > versions[1]) return 'refused';
-  return refusing(() => {
+  return outcomeOf(() => {
     const decoder = new FrameDecoder('broker:9092');
     const middle = prefixBytes + ((given.length - prefixBytes) >> 1);
     const frames = [...decoder.push(given.subarray(prefixBytes, middle)), ...decoder.push(given.subarray(middle))];
@@ -79,7 +79,7 @@ function use(api: AnyApi, body: unknown): void {
 
 /** Reads concatenated batches, as they appear in a Fetch response. */
 function readBatches(input: Uint8Array): Outcome {
-  return refusing(() => {
+  return outcomeOf(() => {
     const aborted = [{ producerId: 7, firstOffset: 0 }];
     const { records, nextOffset } = readFetched({ topic: 't', partition: 0, bytes: input, fromOffset: 2, aborted }, nodeCodecs);
     expect(
@@ -94,14 +94,14 @@ function readBatches(input: Uint8Array): Outcome {
 /** Decodes a consumer protocol subscription or assignment, as the coordinator and the client do. */
 function readConsumerProtocol(input: Uint8Array): Outcome {
   const topics = subscribedTopicsOf(input);
-  return refusing(() => {
+  return outcomeOf(() => {
     readAssignment(input);
     decodeSubscription(input);
     return topics !== null;
   });
 }
 
-function refusing(run: () => boolean): Outcome {
+function outcomeOf(run: () => boolean): Outcome {
   try {
     return run() ? 'accepted' : 'refused';
   } catch (error) {

@@ -110,7 +110,7 @@ function target({ type, text, values, words }: Example): Target {
     what: `records with a schema of the type ${type}, decoded as JSON`,
     seeds: () => values.map((value) => codec.encode(value)),
     run,
-    words: words.map((word) => Buffer.from(word, 'latin1')),
+    dictionary: words.map((word) => Buffer.from(word, 'latin1')),
     maxInputBytes: 4_096,
     allocation: { fixedBytes: 32 * 1_048_576, bytesPerInputByte: 4_096 },
   };

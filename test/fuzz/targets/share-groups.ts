@@ -137,7 +137,7 @@ const hiddenOffset = 16;
 const newLeader = 240;
 const failing = 250;
 
-interface Said {
+interface PendingAcknowledgement {
   readonly write: ShareWrite;
   readonly ranges: readonly Acknowledgement[];
 }
@@ -154,7 +154,7 @@ class Delivery {
   #partition: SharePartition;
   #leaderEpoch = 0;
   #nowMs = 1_000;
-  #said: Said[] = [];
+  #pending: PendingAcknowledgement[] = [];
 
   constructor() {
     this.#shard.onLoaded(now);
@@ -182,13 +182,13 @@ class Delivery {
 
   #write(write: ShareWrite | null, ranges: readonly Acknowledgement[]): void {
     if (write === null) this.#onDone(ranges);
-    else this.#said.push({ write, ranges });
+    else this.#pending.push({ write, ranges });
   }
 
   settle(isWritten: boolean): void {
-    const said = this.#said;
-    this.#said = [];
-    for (const { write, ranges } of said) {
+    const pending = this.#pending;
+    this.#pending = [];
+    for (const { write, ranges } of pending) {
       if (isWritten) this.#persist(write);
       this.#partition.onWritten(write, isWritten);
       if (isWritten) this.#onDone(ranges);
@@ -289,14 +289,14 @@ function live(input: Uint8Array): Outcome {
     else if (part.length === 1 && first >= failing) delivery.settle(false);
     else if (part.length === 1 && first >= newLeader) delivery.onNewLeader();
     else if (part.length === 1) delivery.pass(first);
-    else if (ask(delivery, part)) outcome = 'accepted';
+    else if (handleRequest(delivery, part)) outcome = 'accepted';
   }
   delivery.end();
   return outcome;
 }
 
 /** Decodes and handles a request. Returns false if the broker's dispatcher would reject it. */
-function ask(delivery: Delivery, part: Uint8Array): boolean {
+function handleRequest(delivery: Delivery, part: Uint8Array): boolean {
   if (part.length < 4) return false;
   const given = Buffer.from(part.buffer, part.byteOffset, part.length);
   const isFetch = given.readInt16BE(0) === ApiKey.ShareFetch;
@@ -375,7 +375,7 @@ export const shareTargets: readonly Target[] = [
     seeds: requestSeeds,
     run: live,
     mutate: mutateRequests,
-    words: ['m1', 'm2', 'g'],
+    dictionary: ['m1', 'm2', 'g'],
     maxInputBytes: 4_096,
     cost: 3,
   },

@@ -15,7 +15,7 @@ const { securityOptions } = await internal<typeof SecurityModule>('cli/input/sec
 const { parseState } = await internal<typeof StateModule>('cli/dev/state');
 
 function readProperties(input: Uint8Array): Outcome {
-  return refusing(() => {
+  return outcomeOf(() => {
     const properties = parseProperties(Buffer.from(input).toString('utf8'));
     // Remove the properties that name files, so that the fuzzer does not read from the local disk.
     for (const name of ['ssl.truststore.location', 'ssl.keystore.location', 'ssl.certificate.location', 'ssl.key.location'])
@@ -29,13 +29,13 @@ function readProperties(input: Uint8Array): Outcome {
 }
 
 function readState(input: Uint8Array): Outcome {
-  return refusing(() => {
+  return outcomeOf(() => {
     const { brokers } = parseState(Buffer.from(input).toString('utf8'), 'dev.json');
     for (const { process } of brokers) expect(process === null || process.pid > 0, 'a process has a positive id');
   });
 }
 
-function refusing(run: () => void): Outcome {
+function outcomeOf(run: () => void): Outcome {
   try {
     run();
     return 'accepted';
@@ -68,7 +68,7 @@ export const toolTargets: readonly Target[] = [
       Buffer.from('security.protocol: SSL\nssl.truststore.certificates=-----BEGIN\nssl.endpoint.identification.algorithm=\n'),
     ],
     run: readProperties,
-    words: ['sasl.jaas.config=', 'username="', 'password=', '\\\\', '\\\n', '\\u00', 'SASL_SSL', 'PLAIN', '__proto__='],
+    dictionary: ['sasl.jaas.config=', 'username="', 'password=', '\\\\', '\\\n', '\\u00', 'SASL_SSL', 'PLAIN', '__proto__='],
     maxInputBytes: 8_192,
   },
   {
@@ -78,7 +78,7 @@ export const toolTargets: readonly Target[] = [
       Buffer.from(JSON.stringify({ version: 1, clusterId: 'c', sets: ['a=b'], brokers: [broker, { ...broker, process: null }] })),
     ],
     run: readState,
-    words: ['"process":', '"pid":-1', 'null', '[]', '{}', '1e400', '"__proto__":'],
+    dictionary: ['"process":', '"pid":-1', 'null', '[]', '{}', '1e400', '"__proto__":'],
     maxInputBytes: 4_096,
   },
 ];

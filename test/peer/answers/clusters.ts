@@ -90,7 +90,11 @@ export async function startKafkaBrokers(running: RunningSide[], more: Settings =
       const file = join(directory, `${id}.properties`);
       const own = [
         `node.id=${id}`,
-        ...placeOf(voterIds.includes(id), `PLAINTEXT://127.0.0.1:${ports[i]}`, `CONTROLLER://127.0.0.1:${controllers[i]}`),
+        ...listenerSettings(
+          voterIds.includes(id),
+          `PLAINTEXT://127.0.0.1:${ports[i]}`,
+          `CONTROLLER://127.0.0.1:${controllers[i]}`,
+        ),
         `controller.quorum.voters=${voters}`,
         `log.dirs=${logDirs[i]}`,
         'group.consumer.assignor.offload.enable=false',
@@ -111,7 +115,7 @@ export async function startKafkaBrokers(running: RunningSide[], more: Settings =
   return { ports: clientPorts, logDirs, stopBroker, killBroker: (brokerId) => end(brokerId, 'SIGKILL'), startBroker };
 }
 
-function placeOf(isVoter: boolean, clients: string, controller: string): string[] {
+function listenerSettings(isVoter: boolean, clients: string, controller: string): string[] {
   return isVoter ? [`listeners=${clients},${controller}`] : [`listeners=${clients}`, 'process.roles=broker'];
 }
 

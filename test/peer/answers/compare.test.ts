@@ -1,14 +1,14 @@
 /** Tests which differences between responses the comparison reports, and which it ignores. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { differences, plain } from './compare.ts';
+import { differences, normalize } from './compare.ts';
 import { Side } from './side.ts';
 
 const kafka = new Side('Kafka', { clusterId: 'kafka-id', ports: [1_001, 1_002], logDirs: ['/k1', '/k2'] });
 const jackdaw = new Side('Jackdaw', { clusterId: 'jackdaw-id', ports: [2_001, 2_002], logDirs: ['/j1', '/j2'] });
 
 function compare(theirs: unknown, ours: unknown): string[] {
-  return differences(plain(kafka, theirs), plain(jackdaw, ours)).map(({ path }) => path);
+  return differences(normalize(kafka, theirs), normalize(jackdaw, ours)).map(({ path }) => path);
 }
 
 test('cluster-specific values and the order of struct lists are ignored', () => {

@@ -28,15 +28,15 @@ const texts: ReadonlySet<string> = new Set(['errorMessage', 'batchIndexErrorMess
 const firstWallMs = 1_700_000_000_000;
 const uuidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 
-export function plain(side: Side, value: unknown, field = ''): unknown {
+export function normalize(side: Side, value: unknown, field = ''): unknown {
   if (value instanceof Uint8Array) return `hex ${Buffer.from(value).toString('hex')}`;
   if (Array.isArray(value)) {
-    return sorted(value.filter((one) => !isOfTransactions(one)).map((one: unknown) => plain(side, one, field)));
+    return sorted(value.filter((one) => !isOfTransactions(one)).map((one: unknown) => normalize(side, one, field)));
   }
   if (typeof value === 'object' && value !== null) {
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, plain(side, one, name)]));
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, normalize(side, one, name)]));
   }
-  if (typeof value === 'string') return texts.has(field) && value !== '' ? 'a text' : plainText(side, value, field);
+  if (typeof value === 'string') return texts.has(field) && value !== '' ? 'a text' : normalizeText(side, value, field);
   if (typeof value !== 'number') return value;
   if (field === 'port' && value > 0) return `port of broker ${side.ports.indexOf(value) + 1}`;
   if (value >= firstWallMs && value < 2 * firstWallMs) return 'a time';
@@ -49,7 +49,7 @@ function isOfTransactions(one: unknown): boolean {
   return isObject(one) && (one['name'] === '__transaction_state' || one['resourceName'] === '__transaction_state');
 }
 
-function plainText(side: Side, text: string, field: string): string {
+function normalizeText(side: Side, text: string, field: string): string {
   if (field === 'topicId' && !side.knows(text)) return 'an id';
   let result = text.replaceAll(side.clusterId, '<cluster id>').replaceAll(uuidPattern, '<uuid>');
   for (const [name, id] of side.topicIds) result = result.replaceAll(id, `<id of ${name}>`);

@@ -3,7 +3,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { apiDefinitions, apiVersionsRequest, type apiVersionsResponse, type Body } from '@jackdaw/protocol';
-import { differences, plain, type FieldDifference } from './compare.ts';
+import { differences, normalize, type FieldDifference } from './compare.ts';
 import type { Question } from './question.ts';
 import type { Side } from './side.ts';
 
@@ -17,9 +17,9 @@ export interface Found extends FieldDifference {
 }
 
 /** How long to retry a request while background work completes or metadata propagates. */
-const patienceMs = 3_000;
+const settleTimeoutMs = 3_000;
 /** API keys from this value upward are Jackdaw-specific. */
-const firstOwnKey = 20_000;
+const firstCustomKey = 20_000;
 
 type Range = readonly [first: number, last: number];
 
@@ -64,7 +64,7 @@ export class Comparison {
   /** Returns the Kafka APIs that Jackdaw advertises but that no request has covered. */
   async unasked(): Promise<string[]> {
     const [, ours] = await this.#ranges();
-    const ofKafka = [...ours.keys()].filter((key) => key < firstOwnKey);
+    const ofKafka = [...ours.keys()].filter((key) => key < firstCustomKey);
     return ofKafka.filter((key) => !this.#asked.has(key)).map((key) => apiDefinitions.get(key)?.name ?? String(key));
   }
 
@@ -75,7 +75,7 @@ export class Comparison {
 
   async #askBoth(question: Question, version: number): Promise<void> {
     const { request, label } = question;
-    const answers = this.#sides.map(async (side) => plain(side, await settledAnswer(side, question, version)));
+    const answers = this.#sides.map(async (side) => normalize(side, await settledResponse(side, question, version)));
     const [theirs, ours] = await Promise.all(answers);
     this.answers++;
     const api = request.name.replace(/Request$/, '');
@@ -89,17 +89,17 @@ export class Comparison {
   }
 }
 
-async function settledAnswer(side: Side, { request, body, to, until }: Question, version: number): Promise<unknown> {
-  const deadline = performance.now() + patienceMs;
+async function settledResponse(side: Side, { request, body, to, until }: Question, version: number): Promise<unknown> {
+  const deadline = performance.now() + settleTimeoutMs;
   for (;;) {
-    const answer = await side.ask(to(side), { request, version, body: body(side) });
-    if (typeof answer === 'string' || until(answer) || performance.now() > deadline) return answer;
+    const response = await side.request(to(side), { request, version, body: body(side) });
+    if (typeof response === 'string' || until(response) || performance.now() > deadline) return response;
     await sleep(100);
   }
 }
 
 async function advertised(side: Side): Promise<ReadonlyMap<number, Range>> {
-  const answer = await side.ask(1, { request: apiVersionsRequest, version: 0, body: {} });
-  const { apiKeys } = answer as Body<typeof apiVersionsResponse>;
+  const response = await side.request(1, { request: apiVersionsRequest, version: 0, body: {} });
+  const { apiKeys } = response as Body<typeof apiVersionsResponse>;
   return new Map(apiKeys.map(({ apiKey, minVersion, maxVersion }) => [apiKey, [minVersion, maxVersion]]));
 }

@@ -116,11 +116,11 @@ export const identities: readonly Identity[] = [
   },
 ];
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const version = 3;
 
 /** Creates all identities' ACLs and waits until every broker has them. */
-export async function giveRights(side: Side): Promise<void> {
+export async function createIdentityAcls(side: Side): Promise<void> {
   for (const { address, rules } of [brokers, ...identities]) {
     const creations = rules.map(([resource, resourceName, operation, kind]) => ({
       resourceType: AclResource[resource],
@@ -131,15 +131,15 @@ export async function giveRights(side: Side): Promise<void> {
       operation: AclOperation[operation],
       permissionType: kind === 'not' ? AclPermission.DENY : AclPermission.ALLOW,
     }));
-    const answer = await side.ask(1, { request: createAclsRequest, version, body: { creations } });
-    const { results } = answer as Body<typeof createAclsResponse>;
+    const response = await side.request(1, { request: createAclsRequest, version, body: { creations } });
+    const { results } = response as Body<typeof createAclsResponse>;
     const failed = results.find(({ errorCode }) => errorCode !== 0);
     if (failed !== undefined) throw new Error(`${side.title} takes no entry for ${address}: ${JSON.stringify(failed)}`);
   }
-  const wanted = [brokers, ...identities].reduce((sum, { rules }) => sum + rules.length, 0);
-  const deadline = performance.now() + patienceMs;
+  const expectedCount = [brokers, ...identities].reduce((sum, { rules }) => sum + rules.length, 0);
+  const deadline = performance.now() + timeoutMs;
   for (const broker of side.ports.keys()) {
-    while ((await countAt(side, broker + 1)) < wanted) {
+    while ((await countAt(side, broker + 1)) < expectedCount) {
       if (performance.now() > deadline) throw new Error(`${side.title}: broker ${broker + 1} does not learn of the entries`);
       await sleep(100);
     }
@@ -151,7 +151,7 @@ async function countAt(side: Side, broker: number): Promise<number> {
     ...{ resourceTypeFilter: AclResource.ANY, resourceNameFilter: null, patternTypeFilter: AclPattern.ANY },
     ...{ principalFilter: null, hostFilter: null, operation: AclOperation.ANY, permissionType: AclPermission.ANY },
   };
-  const answer = await side.ask(broker, { request: describeAclsRequest, version, body });
-  const { resources } = answer as Body<typeof describeAclsResponse>;
+  const response = await side.request(broker, { request: describeAclsRequest, version, body });
+  const { resources } = response as Body<typeof describeAclsResponse>;
   return resources.reduce((sum, { acls }) => sum + acls.length, 0);
 }

@@ -97,7 +97,7 @@ const isEmpty = 'null is an empty list or text here';
 const rightsFirst = 'Jackdaw asks for the right before it looks at the request';
 
 /** Differences in the responses to unauthorized clients. The authorization decisions themselves are identical. */
-export const knownRefusals: readonly KnownDifference[] = [
+export const knownAuthorizationDifferences: readonly KnownDifference[] = [
   { api: 'AlterConfigs', path: 'responses.errorMessage', reason: hasText },
   { api: 'ConsumerGroupHeartbeat', path: 'errorMessage', reason: hasText },
   { api: 'CreateAcls', path: 'results.errorMessage', reason: isEmpty },

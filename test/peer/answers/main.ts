@@ -12,7 +12,7 @@ import { kafkaVersion } from '../java.ts';
 import { MissingProgramError } from '../missing-program.ts';
 import { startJackdaw, startKafka, type RunningSide } from './clusters.ts';
 import { Comparison, type Found } from './comparison.ts';
-import { aclSettings, giveRights, identities } from './identities.ts';
+import { aclSettings, createIdentityAcls, identities } from './identities.ts';
 import type { Question } from './question.ts';
 import { clusterQuestions } from './questions/cluster.ts';
 import { consumerGroupQuestions } from './questions/consumer-groups.ts';
@@ -22,7 +22,7 @@ import { recordQuestions } from './questions/records.ts';
 import { shareGroupQuestions } from './questions/share-groups.ts';
 import { shareStateQuestions } from './questions/share-states.ts';
 import { missingBrokerQuestions, topicQuestions } from './questions/topics.ts';
-import { knownDifferences, knownRefusals } from './known-differences.ts';
+import { knownDifferences, knownAuthorizationDifferences } from './known-differences.ts';
 import { isKnown, report } from './report.ts';
 import { prepare, whenGone } from './world.ts';
 
@@ -31,7 +31,7 @@ const skippedCode = 77;
 const leaving = 3;
 
 const hasAcls = process.argv.includes('--acls');
-const words = process.argv.slice(2).flatMap((word) => (word.startsWith('-') ? [] : [word.toLowerCase()]));
+const apiFilters = process.argv.slice(2).flatMap((filter) => (filter.startsWith('-') ? [] : [filter.toLowerCase()]));
 const running: RunningSide[] = [];
 const stopAll = (): Promise<unknown> => Promise.all(running.splice(0).map(({ stop }) => stop()));
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void stopAll().finally(() => process.exit(1)));
@@ -49,7 +49,7 @@ const allQuestions = [
 ];
 
 /** APIs whose effects would disturb the other requests. The transaction, quorum and feature tests cover them instead. */
-const askedElsewhere: ReadonlySet<string> = new Set(['WriteTxnMarkers', 'UpdateFeatures', 'AddRaftVoter', 'RemoveRaftVoter']);
+const testedElsewhere: ReadonlySet<string> = new Set(['WriteTxnMarkers', 'UpdateFeatures', 'AddRaftVoter', 'RemoveRaftVoter']);
 
 try {
   process.exitCode = hasAcls ? await runWithAcls() : await run();
@@ -69,8 +69,8 @@ async function run(): Promise<number> {
   await Promise.all(running.map(({ stopBroker }) => stopBroker(leaving)));
   await Promise.all([whenGone(kafka, leaving), whenGone(jackdaw, leaving)]);
   await comparison.ask(chosen(missingBrokerQuestions));
-  const isWhole = words.length === 0;
-  const unasked = isWhole ? (await comparison.unasked()).filter((name) => !askedElsewhere.has(name)) : [];
+  const isWhole = apiFilters.length === 0;
+  const unasked = isWhole ? (await comparison.unasked()).filter((name) => !testedElsewhere.has(name)) : [];
   for (const name of unasked) console.log(`${name} is served, and no question is about it`);
   const hasDifferences = report(comparison, { kafkaVersion, isWhole });
   return hasDifferences || unasked.length > 0 ? 1 : 0;
@@ -81,8 +81,8 @@ async function runWithAcls(): Promise<number> {
   const [kafka, jackdaw] = [await startKafka(running, aclSettings), await startJackdaw(running, aclSettings)];
   const sides = [kafka, jackdaw] as const;
   await Promise.all(sides.map(prepare));
-  await Promise.all(sides.map(giveRights));
-  const questions = allQuestions.filter(({ request: { key } }) => key !== ApiKey.DeleteAcls || words.length > 0);
+  await Promise.all(sides.map(createIdentityAcls));
+  const questions = allQuestions.filter(({ request: { key } }) => key !== ApiKey.DeleteAcls || apiFilters.length > 0);
   const found: Found[] = [];
   let answers = 0;
   for (const { name, address } of identities) {
@@ -95,9 +95,16 @@ async function runWithAcls(): Promise<number> {
   }
   // Some requests are denied here before their known differences can occur, so those are allowed but not required.
   const others = found.filter((one) => !isKnown(one, knownDifferences));
-  return report({ found: others, answers }, { kafkaVersion, isWhole: words.length === 0, expected: knownRefusals }) ? 1 : 0;
+  return report(
+    { found: others, answers },
+    { kafkaVersion, isWhole: apiFilters.length === 0, expected: knownAuthorizationDifferences },
+  )
+    ? 1
+    : 0;
 }
 
 function chosen(questions: readonly Question[]): Question[] {
-  return questions.filter(({ request }) => words.length === 0 || words.some((word) => request.name.toLowerCase().includes(word)));
+  return questions.filter(
+    ({ request }) => apiFilters.length === 0 || apiFilters.some((filter) => request.name.toLowerCase().includes(filter)),
+  );
 }

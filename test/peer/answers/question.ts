@@ -13,7 +13,7 @@ export interface Question {
   /** The range of versions in which the request is meaningful. */
   readonly versions: readonly [first: number, last: number];
   /** The request is retried until its response satisfies this predicate or a timeout expires. */
-  readonly until: (answer: unknown) => boolean;
+  readonly until: (response: unknown) => boolean;
   /** The names of fields to ignore at any depth of the response. */
   readonly without: readonly string[];
 }

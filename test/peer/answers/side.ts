@@ -11,7 +11,7 @@ const chosenIds: ReadonlySet<string> = new Set([unknownId, zeroUuid, '']);
 const closed = 'the connection is closed';
 const silent = 'no answer comes';
 
-export interface Asked {
+export interface ApiRequest {
   readonly request: MessageSchema;
   readonly version: number;
   readonly body: unknown;
@@ -65,7 +65,7 @@ export class Side {
   }
 
   /** Sends a request to a broker. Returns the decoded response, or a marker if the connection closes or times out. */
-  async ask(brokerId: number, { request, version, body }: Asked): Promise<unknown> {
+  async request(brokerId: number, { request, version, body }: ApiRequest): Promise<unknown> {
     const definition = apiDefinitions.get(request.key ?? -1);
     if (definition === undefined) throw new Error(`${request.name} is no request to a broker`);
     const connection = await this.#connectionTo(brokerId);
@@ -83,8 +83,8 @@ export class Side {
     }
     if (frame === null) return closed;
     // ApiVersions responds to an unsupported version in version 0. All other APIs close the connection.
-    const answered = definition.key === ApiKey.ApiVersions && version > versions[1] ? 0 : version;
-    return connection.decode(frame, { response: definition.response, version: answered, correlationId: version });
+    const responseVersion = definition.key === ApiKey.ApiVersions && version > versions[1] ? 0 : version;
+    return connection.decode(frame, { response: definition.response, version: responseVersion, correlationId: version });
   }
 
   async #connectionTo(brokerId: number): Promise<RawConnection> {

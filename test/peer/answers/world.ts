@@ -31,7 +31,7 @@ export const producerId = 7_777;
 /** The id of the share group. */
 export const queue = 'queue';
 export const firstTimestamp = 1_000_000_000_000;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const groupResource = 32;
 
 /** The replica assignment of each topic's partitions. The first replica is the leader. */
@@ -58,19 +58,19 @@ export async function prepare(side: Side): Promise<void> {
   for (const { topic, records } of written) await produce(side, topic, records);
   await until('a coordinator of groups', async () => {
     const body = { key: 'g', keyType: 0 };
-    const found = await ask<typeof findCoordinatorResponse>(side, findCoordinatorRequest, { version: 3, body });
+    const found = await send<typeof findCoordinatorResponse>(side, findCoordinatorRequest, { version: 3, body });
     side.coordinator = found.nodeId;
     return found.errorCode === ErrorCode.NONE && (await commit(side)) === ErrorCode.NONE;
   });
   await until('an answer about transactions', async () => {
     const body = { key: 'x', keyType: 1 };
-    const found = await ask<typeof findCoordinatorResponse>(side, findCoordinatorRequest, { version: 3, body });
+    const found = await send<typeof findCoordinatorResponse>(side, findCoordinatorRequest, { version: 3, body });
     side.transactionCoordinator = Math.max(1, found.nodeId);
     return found.errorCode !== ErrorCode.COORDINATOR_NOT_AVAILABLE;
   });
   await until('producer ids', async () => {
     const body = { transactionalId: null, transactionTimeoutMs: 1_000 };
-    const given = await ask<typeof initProducerIdResponse>(side, initProducerIdRequest, { version: 2, body });
+    const given = await send<typeof initProducerIdResponse>(side, initProducerIdRequest, { version: 2, body });
     return given.errorCode === ErrorCode.NONE;
   });
   await joinBusyGroup(side);
@@ -81,7 +81,7 @@ export async function prepare(side: Side): Promise<void> {
 export async function whenGone(side: Side, brokerId: number): Promise<void> {
   await until(`broker ${brokerId} is gone`, async () => {
     const request = { version: 9, body: { topics: [{ name: 'led' }] } };
-    const { topics: found } = await ask<typeof metadataResponse>(side, metadataRequest, request);
+    const { topics: found } = await send<typeof metadataResponse>(side, metadataRequest, request);
     const partitions = found.flatMap((topic) => topic.partitions);
     return partitions.every(
       ({ isrNodes, offlineReplicas }) => !isrNodes.includes(brokerId) && offlineReplicas.includes(brokerId),
@@ -98,7 +98,7 @@ export function batch(baseSequence: number): Uint8Array {
 }
 
 async function createTopics(side: Side): Promise<void> {
-  const wanted = Object.entries(topics).map(([name, replicas]) => ({
+  const newTopics = Object.entries(topics).map(([name, replicas]) => ({
     name,
     numPartitions: -1,
     replicationFactor: -1,
@@ -109,14 +109,14 @@ async function createTopics(side: Side): Promise<void> {
       { name: 'compression.type', value: name === 'com.pressed' ? 'zstd' : 'producer' },
     ],
   }));
-  const body = { topics: wanted, timeoutMs: 30_000 };
-  const created = await ask<typeof createTopicsResponse>(side, createTopicsRequest, { version: 7, body });
+  const body = { topics: newTopics, timeoutMs: 30_000 };
+  const created = await send<typeof createTopicsResponse>(side, createTopicsRequest, { version: 7, body });
   for (const { name, topicId } of created.topics) if (name !== null) side.topicIds.set(name, topicId);
   for (const brokerId of side.ports.keys()) {
     await until(`leaders known to broker ${brokerId + 1}`, async () => {
       const names = Object.keys(topics).map((name) => ({ name }));
       const request = { version: 9, body: { topics: names }, to: brokerId + 1 };
-      const found = await ask<typeof metadataResponse>(side, metadataRequest, request);
+      const found = await send<typeof metadataResponse>(side, metadataRequest, request);
       const partitions = found.topics.flatMap((topic) => topic.partitions);
       return (
         partitions.length === partitionCount &&
@@ -132,7 +132,7 @@ async function produce(side: Side, topic: string, records: Uint8Array): Promise<
   await until(`records in ${topic}`, async () => {
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
     const request = { version: 9, body: { acks: -1, timeoutMs: 10_000, topicData } };
-    const { responses } = await ask<typeof produceResponse>(side, produceRequest, request);
+    const { responses } = await send<typeof produceResponse>(side, produceRequest, request);
     return responses[0]?.partitionResponses[0]?.errorCode === ErrorCode.NONE;
   });
 }
@@ -141,7 +141,7 @@ async function commit(side: Side): Promise<number> {
   const partitions = [{ partitionIndex: 0, committedOffset: 2, committedLeaderEpoch: 0, committedMetadata: 'here' }];
   const body = { groupId: 'simple', memberId: '', topics: [{ name: 'led', partitions }] };
   const request = { version: 8, body, to: side.coordinator };
-  const { topics: answers } = await ask<typeof offsetCommitResponse>(side, offsetCommitRequest, request);
+  const { topics: answers } = await send<typeof offsetCommitResponse>(side, offsetCommitRequest, request);
   return answers[0]?.partitions[0]?.errorCode ?? -1;
 }
 
@@ -149,16 +149,16 @@ async function joinBusyGroup(side: Side): Promise<void> {
   const joining = { groupId: 'busy', sessionTimeoutMs: 1_800_000, rebalanceTimeoutMs: 10_000, protocolType: 'consumer' };
   const protocols = [{ name: 'range', metadata: new Uint8Array(8) }];
   const request = { version: 2, body: { ...joining, memberId: '', protocols }, to: side.coordinator };
-  const { memberId, generationId } = await ask<typeof joinGroupResponse>(side, joinGroupRequest, request);
+  const { memberId, generationId } = await send<typeof joinGroupResponse>(side, joinGroupRequest, request);
   const body = { groupId: 'busy', generationId, memberId, assignments: [{ memberId, assignment: new Uint8Array(4) }] };
-  await ask(side, syncGroupRequest, { version: 2, body, to: side.coordinator });
+  await send(side, syncGroupRequest, { version: 2, body, to: side.coordinator });
 }
 
 /** Configures the share group to start at the earliest offset, so that it gets the existing records. */
 async function startQueue(side: Side): Promise<void> {
   const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }];
   const resources = [{ resourceType: groupResource, resourceName: queue, configs }];
-  await ask(side, incrementalAlterConfigsRequest, { version: 1, body: { resources, validateOnly: false } });
+  await send(side, incrementalAlterConfigsRequest, { version: 1, body: { resources, validateOnly: false } });
 }
 
 interface Preparation<D> {
@@ -167,18 +167,18 @@ interface Preparation<D> {
   readonly to?: number;
 }
 
-async function ask<R, D = unknown>(
+async function send<R, D = unknown>(
   side: Side,
   request: MessageSchema<unknown, D>,
   { version, body, to = 1 }: Preparation<D>,
 ): Promise<Body<R>> {
-  return (await side.ask(to, { request, version, body })) as Body<R>;
+  return (await side.request(to, { request, version, body })) as Body<R>;
 }
 
 async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + timeoutMs;
   while (!(await isTrue())) {
-    if (performance.now() > deadline) throw new Error(`waited ${patienceMs} ms for ${what}`);
+    if (performance.now() > deadline) throw new Error(`waited ${timeoutMs} ms for ${what}`);
     await sleep(100);
   }
 }

@@ -11,7 +11,7 @@ import { Prng } from '@jackdaw/base';
 import { assignors, type AssignorMember } from '@jackdaw/coordinator';
 import { root } from '../../tidy/source-tree.ts';
 import { hasKafka, kafkaLibraries, kafkaVersion } from '../java.ts';
-import { lifeOfGroup, sorted, type Question } from './groups.ts';
+import { groupHistory, sorted, type AssignorCase } from './groups.ts';
 
 const groups = Number(process.env['ASSIGNOR_GROUPS'] ?? 100);
 const seed = Number(process.env['ASSIGNOR_SEED'] ?? 848);
@@ -21,23 +21,23 @@ if (!isHere) console.log(absent);
 
 test('random groups get the same assignments as from the assignors of Kafka', { skip: isHere ? false : absent }, () => {
   const random = new Prng(seed);
-  const questions = Array.from({ length: groups }, () => lifeOfGroup(random)).flat();
-  const answers = askKafka(questions);
-  assert.equal(answers.length, questions.length);
-  questions.forEach(({ assignor, input }, index) => {
+  const cases = Array.from({ length: groups }, () => groupHistory(random)).flat();
+  const expected = runKafkaAssignors(cases);
+  assert.equal(expected.length, cases.length);
+  cases.forEach(({ assignor, input }, index) => {
     const ours = assignors.get(assignor)?.assign(input);
     const readable = Object.fromEntries(
       Array.from(ours ?? [], ([id, partitions]) => [id, Object.fromEntries(sorted(partitions))]),
     );
-    assert.deepEqual(readable, answers[index], `seed ${seed}, question ${index}: ${lineOf({ assignor, input })}`);
+    assert.deepEqual(readable, expected[index], `seed ${seed}, question ${index}: ${lineOf({ assignor, input })}`);
   });
 });
 
-function askKafka(questions: readonly Question[]): unknown[] {
+function runKafkaAssignors(cases: readonly AssignorCase[]): unknown[] {
   const source = `${root}test/peer/assignors/KafkaAssignors.java`;
   const { status, stdout, stderr } = spawnSync('java', ['-cp', kafkaLibraries(), source], {
     encoding: 'utf8',
-    input: questions.map((question) => `${lineOf(question)}\n`).join(''),
+    input: cases.map((question) => `${lineOf(question)}\n`).join(''),
     maxBuffer: 1 << 30,
   });
   assert.equal(status, 0, stderr);
@@ -47,7 +47,7 @@ function askKafka(questions: readonly Question[]): unknown[] {
     .map((line) => JSON.parse(line) as unknown);
 }
 
-function lineOf({ assignor, input }: Question): string {
+function lineOf({ assignor, input }: AssignorCase): string {
   const members = [...input.members].toSorted(byIdentity).map(([id, { instanceId, rackId, topicIds, assignment }]) => {
     return { id, instanceId, rackId, topicIds: [...topicIds], assignment: sorted(assignment) };
   });

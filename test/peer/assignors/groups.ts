@@ -8,7 +8,7 @@ import { uuidOf } from '@jackdaw/protocol';
 
 type Members = Map<string, AssignorMember>;
 
-export interface Question {
+export interface AssignorCase {
   readonly assignor: string;
   readonly input: AssignorInput;
 }
@@ -25,7 +25,7 @@ interface World {
 const racks = ['r0', 'r1', 'r2'];
 
 /** Generates the history of one group, as up to ten assignor inputs. */
-export function lifeOfGroup(random: Prng): Question[] {
+export function groupHistory(random: Prng): AssignorCase[] {
   const isHomogeneous = random.float() < 0.5;
   const assignor = pick(random, ['uniform', 'uniform', 'range']);
   const world: World = { random, topics: new Map(), members: new Map(), isHomogeneous };
@@ -33,17 +33,17 @@ export function lifeOfGroup(random: Prng): Question[] {
   for (const id of ids) world.topics.set(id, 1 + random.below(12));
   for (let count = 1 + random.below(8); count > 0; count--) join(world);
 
-  const questions: Question[] = [];
+  const cases: AssignorCase[] = [];
   for (let step = 0; step < 10; step++) {
     const input = inputOf(world);
-    if (isDeterministic(world, assignor)) questions.push({ assignor, input });
+    if (isDeterministic(world, assignor)) cases.push({ assignor, input });
     for (const [memberId, assignment] of assignors.get(assignor)?.assign(input) ?? []) {
       const member = world.members.get(memberId);
       if (member !== undefined) world.members.set(memberId, { ...member, assignment });
     }
     for (let changes = random.below(3); changes >= 0; changes--) change(world);
   }
-  return questions;
+  return cases;
 }
 
 /**

@@ -21,7 +21,7 @@ interface Written {
 }
 
 /** API keys from this value upward are Jackdaw-specific, so Kafka cannot encode them. */
-const firstOwnKey = 20_000;
+const firstCustomKey = 20_000;
 const path = `${root}packages/protocol/test/testdata/golden-messages.json`;
 const source = `${root}test/peer/golden/GoldenMessages.java`;
 const known = JSON.parse(readFileSync(path, 'utf8')) as { name: string; version: number }[];
@@ -31,23 +31,25 @@ const schemas = new Map(
     .filter(isSchema)
     .map((schema) => [schema.name, schema]),
 );
-const missing = [...schemas.values()].filter(({ name, key }) => !names.has(name) && (key ?? 0) < firstOwnKey);
+const missing = [...schemas.values()].filter(({ name, key }) => !names.has(name) && (key ?? 0) < firstCustomKey);
 
 if (missing.length === 0) console.log('nothing is missing');
-else add(missing.flatMap(wantedVersions));
+else add(missing.flatMap(versionsToEncode));
 
 function isSchema(value: unknown): value is protocol.MessageSchema {
   return typeof value === 'object' && value !== null && 'flexibleFrom' in value && 'versions' in value && 'shape' in value;
 }
 
-function wantedVersions({ name, versions: [first, last], flexibleFrom }: protocol.MessageSchema): string[] {
-  const wanted = new Set([first, Math.max(first, flexibleFrom ?? first), last]);
-  return [...wanted].map((version) => `${name}:${version}`);
+function versionsToEncode({ name, versions: [first, last], flexibleFrom }: protocol.MessageSchema): string[] {
+  const selectedVersions = new Set([first, Math.max(first, flexibleFrom ?? first), last]);
+  return [...selectedVersions].map((version) => `${name}:${version}`);
 }
 
-function add(wanted: readonly string[]): void {
+function add(selectedVersions: readonly string[]): void {
   installJava();
-  const { status, stdout, stderr } = spawnSync('java', ['-cp', kafkaLibraries(), source, ...wanted], { encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync('java', ['-cp', kafkaLibraries(), source, ...selectedVersions], {
+    encoding: 'utf8',
+  });
   assert.equal(status, 0, stderr);
   const lines = stdout
     .trim()
@@ -60,7 +62,7 @@ function add(wanted: readonly string[]): void {
   const nameOf = (line: string): string => /"name":"(\w+)"/.exec(line)?.[1] ?? '';
   const all = [...rest, ...lines].toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : nameOf(a) > nameOf(b) ? 1 : 0));
   writeFileSync(path, `[\n${all.join(',\n')}\n]\n`);
-  console.log(`added: ${wanted.join(' ')}`);
+  console.log(`added: ${selectedVersions.join(' ')}`);
 }
 
 function goldenLine({ name, version, hex, json }: Written): string {

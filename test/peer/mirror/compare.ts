@@ -132,8 +132,8 @@ async function batchesOf(cluster: Cluster, { topic, partition }: TopicPartition)
   ]);
   const batches = new Map<number, Buffer>();
   for (let offset = start?.offset ?? 0; offset < (end?.offset ?? 0);) {
-    const wanted = { topic, from: [{ partition, offset }], isolationLevel: 'read_uncommitted', maxBytes: 1 << 20 } as const;
-    const [stretch] = await fetchBatches(cluster, wanted);
+    const fetchParams = { topic, from: [{ partition, offset }], isolationLevel: 'read_uncommitted', maxBytes: 1 << 20 } as const;
+    const [stretch] = await fetchBatches(cluster, fetchParams);
     const before = offset;
     const bytes = stretch?.bytes ?? new Uint8Array(0);
     for (const position of eachBatch(bytes)) {

@@ -28,7 +28,7 @@ import {
 } from './message-copier.ts';
 import { isAtLeast } from './older-kafka.ts';
 import { group, Programs } from './programs.ts';
-import { createAtSource, setStage, type, type Stage } from './stage.ts';
+import { createAtSource, setStage, runCommand, type Stage } from './stage.ts';
 import { compactAtSource, createAgain, electUncleanly, killOnBothSides } from './troubles.ts';
 import { makeUsers, moveUsers } from './users.ts';
 
@@ -52,14 +52,14 @@ if (hasKills && version !== kafkaVersion)
 const [hasUsers, hasCopier] = [isAtLeast(version, 3, 5), isAtLeast(version, 3, 0)];
 const workMs = Number(process.env['MIRROR_WORK_MS'] ?? 20_000);
 
-const ofManual = pages
+const manualCommands = pages
   .filter(({ path }) => path === 'docs/coming-from-kafka.md')
   .flatMap(blocksOf)
   .flatMap(commandsOf)
   .map(({ text }) => text);
-const ofMove = ofManual.filter((text) => text.startsWith('jackdaw mirror '));
-assert.equal(ofMove.length, 5, 'the manual has a move in five commands');
-const [preview = '', create = '', status = '', promote = '', remove = ''] = ofMove;
+const mirrorCommands = manualCommands.filter((text) => text.startsWith('jackdaw mirror '));
+assert.equal(mirrorCommands.length, 5, 'the manual has a move in five commands');
+const [preview = '', create = '', status = '', promote = '', remove = ''] = mirrorCommands;
 
 const running: RunningSide[] = [];
 try {
@@ -78,8 +78,8 @@ try {
 
 async function move(stage: Stage): Promise<string[]> {
   await fillSource(stage);
-  await type(stage, preview);
-  await type(stage, create);
+  await runCommand(stage, preview);
+  await runCommand(stage, create);
   if (values.recreated) await createAgain(stage, 'returns');
   if (values.unclean) await electUncleanly(stage, 'audit');
 
@@ -90,20 +90,20 @@ async function move(stage: Stage): Promise<string[]> {
   if (values.kill) for (const brokerId of [1, 2, 3]) await killOnBothSides(stage, brokerId);
   else await Promise.all([stage.jackdaw.terminate(3), ...(version === kafkaVersion ? [stage.kafka.stopBroker(3)] : [])]);
   await sleep(workMs / 2);
-  const ofUsers = ofManual.filter((text) => text.startsWith('jackdaw user import '));
+  const ofUsers = manualCommands.filter((text) => text.startsWith('jackdaw user import '));
   const problems = hasUsers ? await moveUsers(stage, ofUsers) : [];
-  await type(stage, status);
+  await runCommand(stage, status);
 
   const beganMs = performance.now();
   const sent = await programs.stop();
   if (copier !== null) await stopCopier(stage, copier);
   const stoppedMs = performance.now();
-  await type(stage, promote);
+  await runCommand(stage, promote);
   const [stopping, promoting] = [stoppedMs - beganMs, performance.now() - stoppedMs].map((ms) => (ms / 1_000).toFixed(1));
   console.log(
     `${sent} records were sent during the copy. The pause: ${stopping} s to stop the programs, ${promoting} s to promote`,
   );
-  await type(stage, remove);
+  await runCommand(stage, remove);
   problems.push(...(await compare(stage)));
   if (hasCopier) problems.push(...(await finishCopying(stage)));
   const producer = new Producer(stage.to);

@@ -54,15 +54,19 @@ export async function startOlderKafka(
     writeFileSync(zooKeeper, `${ofZooKeeper.join('\n')}\n`);
     run('org.apache.zookeeper.server.quorum.QuorumPeerMain', zooKeeper);
     await whenListening(metadataPort, children);
-    const place = ['broker.id=1', `listeners=PLAINTEXT://127.0.0.1:${port}`, `zookeeper.connect=127.0.0.1:${metadataPort}`];
-    writeFileSync(file, `${[...own, ...place].join('\n')}\n`);
+    const nodeSettings = [
+      'broker.id=1',
+      `listeners=PLAINTEXT://127.0.0.1:${port}`,
+      `zookeeper.connect=127.0.0.1:${metadataPort}`,
+    ];
+    writeFileSync(file, `${[...own, ...nodeSettings].join('\n')}\n`);
   } else {
-    const place = [
+    const nodeSettings = [
       'node.id=1',
       `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${metadataPort}`,
       `controller.quorum.voters=1@127.0.0.1:${metadataPort}`,
     ];
-    writeFileSync(file, kafkaProperties(1, [...own, ...place]));
+    writeFileSync(file, kafkaProperties(1, [...own, ...nodeSettings]));
     const [code] = (await once(run('kafka.tools.StorageTool', 'format', '-t', clusterId, '-c', file), 'exit')) as [number | null];
     if (code !== 0) throw new Error(`the storage tool of Kafka ${version} ended with ${code}`);
   }

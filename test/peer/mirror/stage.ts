@@ -42,16 +42,16 @@ export interface StageOptions {
 
 const program = fileURLToPath(new URL('../../../../packages/cli/bin/jackdaw.js', import.meta.url));
 /** A timeout that only a failure can reach, even on a busy machine. */
-const patienceMs = 300_000;
-const ofSource = { 'log.cleaner.backoff.ms': '500', 'metadata.log.max.snapshot.interval.ms': '5000' };
+const timeoutMs = 300_000;
+const sourceSettings = { 'log.cleaner.backoff.ms': '500', 'metadata.log.max.snapshot.interval.ms': '5000' };
 
 export async function setStage(running: RunningSide[], { version, hasKills }: StageOptions): Promise<Stage> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-move-'));
   stopWith(running, async () => rmSync(directory, { recursive: true }));
   const kafka =
     version === kafkaVersion
-      ? await startKafkaBrokers(running, { ...ofSource, ...(hasKills ? { 'broker.session.timeout.ms': '20000' } : {}) })
-      : await startOlderKafka(running, version, ofSource);
+      ? await startKafkaBrokers(running, { ...sourceSettings, ...(hasKills ? { 'broker.session.timeout.ms': '20000' } : {}) })
+      : await startOlderKafka(running, version, sourceSettings);
   const loginPorts = await freePorts(3);
   const jackdaw = await FaultCluster.start({
     // A mirrored topic gets its source's replication factor, or the default one if that is higher.
@@ -71,7 +71,7 @@ export async function setStage(running: RunningSide[], { version, hasKills }: St
   const jackdawAddress = jackdaw.bootstrap.join(',');
   writeFileSync(join(directory, 'kafka.properties'), `bootstrap.servers=${kafkaAddress}\n`);
   const connect = async (bootstrapServers: string): Promise<Cluster> => {
-    const cluster = await Cluster.connect({ bootstrapServers, codecs: nodeCodecs, deadlineMs: patienceMs });
+    const cluster = await Cluster.connect({ bootstrapServers, codecs: nodeCodecs, deadlineMs: timeoutMs });
     stopWith(running, () => cluster.close());
     return cluster;
   };
@@ -87,13 +87,13 @@ export function stopWith(running: RunningSide[], stop: () => Promise<void>): voi
 }
 
 /** Runs a `jackdaw` command line, and echoes and returns its output. Throws if it fails. */
-export async function type({ directory, jackdawAddress }: Stage, line: string): Promise<string> {
+export async function runCommand({ directory, jackdawAddress }: Stage, line: string): Promise<string> {
   console.log(`$ ${line}`);
   const child = spawn(process.execPath, [program, ...line.split(' ').slice(1)], {
     cwd: directory,
     env: { ...process.env, JACKDAW_BOOTSTRAP_SERVER: jackdawAddress },
     stdio: ['ignore', 'pipe', 'inherit'],
-    timeout: patienceMs,
+    timeout: timeoutMs,
   });
   let printed = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
@@ -106,7 +106,7 @@ export async function type({ directory, jackdawAddress }: Stage, line: string): 
 }
 
 export async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  await waitFor(what, async () => (await isTrue()) || undefined, patienceMs);
+  await waitFor(what, async () => (await isTrue()) || undefined, timeoutMs);
 }
 
 export async function createAtSource({ from, replicationFactor }: Stage, topic: NewTopic): Promise<void> {

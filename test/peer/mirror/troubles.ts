@@ -14,7 +14,7 @@ import {
   type Cluster,
 } from '@jackdaw/client';
 import { recordsOf } from './compare.ts';
-import { createAtSource, type, until, type Stage } from './stage.ts';
+import { createAtSource, runCommand, until, type Stage } from './stage.ts';
 
 /**
  * Prepares a log with offset gaps before mirroring starts, by having Kafka compact away records, tombstones and aborted
@@ -65,19 +65,19 @@ export async function electUncleanly(stage: Stage, topic: string): Promise<void>
   const { from, kafka } = stage;
   const configs = { 'unclean.leader.election.enable': 'true', 'min.insync.replicas': '1' };
   await createAtSource(stage, { name: topic, assignments: [[2, 3]], configs });
-  const whenLed = (leader: number, inSync: number): Promise<void> =>
+  const whenLeaderIs = (leader: number, inSync: number): Promise<void> =>
     until(`broker ${leader} as the leader of ${topic}, with ${inSync} in sync`, async () => {
       const [partition] = (await from.topic(topic, { isFresh: true })).partitions;
       return partition?.leaderId === leader && partition.isr.length === inSync;
     });
   await write(from, topic, { value: 'on both replicas', count: 10 });
   await kafka.stopBroker(3);
-  await whenLed(2, 1);
+  await whenLeaderIs(2, 1);
   await write(from, topic, { value: 'lost', count: 10 });
   await whenCopied(stage, topic);
   await kafka.killBroker(2);
   await kafka.startBroker(3);
-  await whenLed(3, 1);
+  await whenLeaderIs(3, 1);
   await write(from, topic, { value: 'of the new leader', count: 25 });
   await kafka.startBroker(2);
   await expectStopAndCopyAgain(stage, topic, { problem: /has lost records|no longer has offset|another batch/, copied: 20 });
@@ -108,9 +108,9 @@ async function expectStopAndCopyAgain(
     await sleep(500);
     return (await mirroredTopics(to, null)).some((one) => one.topic === topic && problem.test(problemOf(one) ?? ''));
   });
-  await type(stage, 'jackdaw mirror status kafka');
+  await runCommand(stage, 'jackdaw mirror status kafka');
   assert.equal(await endOf(to, topic), copied, `${topic} keeps what was copied, and gets nothing else`);
-  await type(stage, `jackdaw topic delete ${topic} --yes`);
+  await runCommand(stage, `jackdaw topic delete ${topic} --yes`);
   to.forgetTopic(topic);
   await whenCopied(stage, topic);
 }

@@ -5,7 +5,7 @@ import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { apis, Cluster, deleteUser, listUsers, scramMechanismNames, setPassword, type ScramMechanismName } from '@jackdaw/client';
 import { startTool } from './kafka-tool.ts';
-import { type, until, type Stage } from './stage.ts';
+import { runCommand, until, type Stage } from './stage.ts';
 
 const metadata = '__cluster_metadata-0';
 
@@ -30,7 +30,7 @@ export async function moveUsers(stage: Stage, commands: readonly string[]): Prom
   const newestSnapshot = (): string => join(original, snapshots().sort().at(-1) ?? '');
   await until('a snapshot with users', async () => readFileSync(newestSnapshot()).includes('gone'));
   const problems: string[] = [];
-  const names = await type(stage, `jackdaw user import ${newestSnapshot()} --dry-run -o name`);
+  const names = await runCommand(stage, `jackdaw user import ${newestSnapshot()} --dry-run -o name`);
   if (names !== 'alice\nbob\ngone\n') problems.push(`the users of the snapshot are: ${names}`);
 
   // These changes are only in the log after the snapshot.
@@ -41,7 +41,7 @@ export async function moveUsers(stage: Stage, commands: readonly string[]): Prom
     return results.length === 2;
   });
   cpSync(original, join(directory, metadata), { recursive: true, filter: (path) => !/\.(part|tmp|\w*index)$/.test(path) });
-  for (const command of commands) await type(stage, command);
+  for (const command of commands) await runCommand(stage, command);
   const logins = [
     ['alice', 'hers', 'SCRAM-SHA-512', true],
     ['bob', 'his', 'SCRAM-SHA-256', true],

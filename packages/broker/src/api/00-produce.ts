@@ -22,25 +22,32 @@ import {
 } from '@jackdaw/protocol';
 import type { ProduceRequest, ProduceResponseDraft, RecordError, ValidBatches } from '@jackdaw/protocol';
 import { isInternalTopic, type TopicImage } from '@jackdaw/metadata';
-import { isForDeadLetters } from '../share/dead-letter-place.ts';
+import { isDeadLetterTopic } from '../share/dead-letter-target.ts';
 import { readOnlyText } from '../replica/topic-configs.ts';
 import type { AppendResult, Verification } from '@jackdaw/log';
 import type { BrokerServices } from './broker-services.ts';
 import type { Connection } from '../net/connection.ts';
 import { sleep } from '../time/sleep.ts';
-import { cannotAcknowledge } from '../replica/cut-off.ts';
+import { cannotAcknowledge } from '../replica/isolated-leader.ts';
 import { to } from '../security/access-guard.ts';
 import { naming } from './access-rules.ts';
-import { produceErrorOf } from '../transactions/enlist.ts';
+import { produceErrorOf } from '../transactions/verify-transaction.ts';
 import type { FirstBatch } from '../transactions/first-batches.ts';
-import { closeConnection, defineHandler, noResponse, type Answer, type Outcome } from './handler.ts';
-import { endpointsOf, findLedPartition, findTopic, leaderHint, topicNameOf, type LedPartition } from '../replica/topic-lookup.ts';
-import { whenLed } from './new-leaderships.ts';
+import { closeConnection, defineHandler, noResponse, type HandlerResponse, type Outcome } from './handler.ts';
+import {
+  endpointsOf,
+  findLeaderPartition,
+  findTopic,
+  leaderHint,
+  topicNameOf,
+  type LeaderPartition,
+} from '../replica/topic-lookup.ts';
+import { whenLeaderReady } from './pending-leadership.ts';
 import { LargeBatchError, ProduceWork } from './produce-work.ts';
-import { schemaCheck, schemaRefusalOf } from './schema-checks.ts';
+import { schemaCheck, schemaRejectionOf } from './schema-checks.ts';
 import { planSchedules, type SchedulingClient } from './schedule-plans.ts';
 import { producesInTransaction } from './transaction-access.ts';
-import { transactionsRefused } from './transaction-requests.ts';
+import { checkTransactionsEnabled } from './transaction-requests.ts';
 import { whenAllReplicated, type ReplicationWait } from './when-replicated.ts';
 
 type TopicData = ProduceRequest['topicData'][number];
@@ -76,16 +83,17 @@ const maxRecordErrorsPerResponse = 10_000;
 
 export const produceHandler = defineHandler({
   api: apis.produce,
-  access: ({ requiresOfEach, inTurn }) =>
+  access: ({ requiresOfEach, allOf: inTurn }) =>
     inTurn(producesInTransaction, requiresOfEach('topicData', 'responses', naming(to('WRITE', 'TOPIC'), topicNameOf))),
-  begin: (broker, { body: request, context: { connection }, proceed }) => whenLed(broker, { request, connection, proceed }),
+  begin: (broker, { body: request, context: { connection }, proceed }) =>
+    whenLeaderReady(broker, { request, connection, proceed }),
   handle: (broker, request, context) => handleProduce(broker, request, context),
-  refuse: (request, refusal) => {
+  errorResponse: (request, rejection) => {
     if (request.acks === 0) return closeConnection;
     const outcomes = request.topicData.map((topic) => ({
       name: topic.name,
       topicId: topic.topicId,
-      partitions: topic.partitionData.map(({ index }) => failed(index, refusal.errorCode, refusal.errorMessage)),
+      partitions: topic.partitionData.map(({ index }) => failed(index, rejection.errorCode, rejection.errorMessage)),
     }));
     return { responses: outcomes.map((topic) => toResponse(topic)) };
   },
@@ -106,8 +114,8 @@ export async function produceForBroker(
     addCloseListener: () => undefined,
     removeCloseListener: () => undefined,
   };
-  const answered = await handleProduce(broker, { ...request, acks: acksAll }, { version, connection, isBroker: true });
-  return answered === closeConnection || answered === noResponse ? { responses: [] } : answered;
+  const result = await handleProduce(broker, { ...request, acks: acksAll }, { version, connection, isBroker: true });
+  return result === closeConnection || result === noResponse ? { responses: [] } : result;
 }
 
 /** Identifies the sender of a Produce request: a client or another broker. */
@@ -122,44 +130,44 @@ function handleProduce(
   broker: BrokerServices,
   request: ProduceRequest,
   context: ProduceContext,
-): Answer<ProduceResponseDraft> | Promise<Answer<ProduceResponseDraft>> {
+): HandlerResponse<ProduceResponseDraft> | Promise<HandlerResponse<ProduceResponseDraft>> {
   const work = new ProduceWork(broker.codecs, broker.produceQueues, context.connection.owner);
   const progress = { isDeferring: broker.produceQueues.isBusy(context.connection), recordErrors: 0 };
   const append: TopicAppend = { request, context, work, progress, deferred: [], waiting: [], firstBatches: [] };
   const outcomes = request.topicData.map((topic) => appendTopic(broker, topic, append));
   if (append.deferred.length === 0) return afterAppends(broker, append, outcomes);
-  const appended = broker.produceQueues.inOrder<{ answered: Outcome<ProduceResponseDraft> }>(context.connection, async () => {
+  const appended = broker.produceQueues.inOrder<{ result: Outcome<ProduceResponseDraft> }>(context.connection, async () => {
     for (const partition of append.deferred) await appendDeferred(broker, append, partition);
     // Wrap the promise, so that the connection's next request does not wait for this one's replication.
-    return { answered: afterAppends(broker, append, outcomes) };
+    return { result: afterAppends(broker, append, outcomes) };
   });
-  return appended.then<Answer<ProduceResponseDraft>>(({ answered }) => answered);
+  return appended.then<HandlerResponse<ProduceResponseDraft>>(({ result }) => result);
 }
 
 function afterAppends(
   broker: BrokerServices,
   append: TopicAppend,
   outcomes: readonly TopicOutcome[],
-): Answer<ProduceResponseDraft> | Promise<Answer<ProduceResponseDraft>> {
+): HandlerResponse<ProduceResponseDraft> | Promise<HandlerResponse<ProduceResponseDraft>> {
   const { request, context } = append;
   for (const { name, isKnown, partitions } of outcomes) {
     if (isKnown && partitions.some(({ errorCode }) => errorCode !== ErrorCode.NONE))
       broker.traffic.of(name).failedProduceRequests++;
   }
-  if (append.firstBatches.length === 0) return answer(broker, append, outcomes);
+  if (append.firstBatches.length === 0) return respond(broker, append, outcomes);
   const transaction = {
     transactionalId: request.transactionalId ?? '',
     mayAdd: context.version >= firstVersionThatAddsPartitions,
   };
   const appended = broker.firstBatches.append(broker, transaction, append.firstBatches);
-  return appended.then(() => answer(broker, append, outcomes));
+  return appended.then(() => respond(broker, append, outcomes));
 }
 
-function answer(
+function respond(
   broker: BrokerServices,
   { request, context, waiting }: TopicAppend,
   outcomes: readonly TopicOutcome[],
-): Answer<ProduceResponseDraft> | Promise<Answer<ProduceResponseDraft>> {
+): HandlerResponse<ProduceResponseDraft> | Promise<HandlerResponse<ProduceResponseDraft>> {
   if (request.acks === 0) {
     const hasError = outcomes.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode !== ErrorCode.NONE));
     return hasError ? closeConnection : noResponse;
@@ -249,7 +257,7 @@ function appendOrDefer(broker: BrokerServices, append: TopicAppend, partition: P
 function hasSchemaCheck(broker: BrokerServices, found: TopicImage, context: ProduceContext): boolean {
   const config = broker.topicConfigs.of(found.name);
   if (!config.areKeySchemasChecked && !config.areValueSchemasChecked) return false;
-  return context.isBroker !== true || !isForDeadLetters(found.name, broker.image());
+  return context.isBroker !== true || !isDeadLetterTopic(found.name, broker.image());
 }
 
 async function appendDeferred(
@@ -291,13 +299,14 @@ function appendPartition(broker: BrokerServices, append: PartitionAppend): Parti
   if (isInternalTopic(found.name)) {
     return failed(index, ErrorCode.INVALID_TOPIC_EXCEPTION, `clients cannot write to the internal topic ${found.name}`);
   }
-  const led = findLedPartition(broker, found, index);
-  if (typeof led === 'number') return failed(index, led);
+  const leaderPartition = findLeaderPartition(broker, found, index);
+  if (typeof leaderPartition === 'number') return failed(index, leaderPartition);
   if (buggify('broker: produce refused as if another led')) return failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  const refusal = led.leader.checkAppend(request.acks);
-  if (refusal === ErrorCode.NOT_LEADER_OR_FOLLOWER) return failed(index, refusal, broker.lifecycle.whyOut);
-  if (refusal !== ErrorCode.NONE) return failed(index, refusal);
-  if (request.acks === acksAll && cannotAcknowledge(broker, led.leader)) return failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  const rejection = leaderPartition.leader.checkAppend(request.acks);
+  if (rejection === ErrorCode.NOT_LEADER_OR_FOLLOWER) return failed(index, rejection, broker.lifecycle.writeRejectionReason);
+  if (rejection !== ErrorCode.NONE) return failed(index, rejection);
+  if (request.acks === acksAll && cannotAcknowledge(broker, leaderPartition.leader))
+    return failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER);
 
   const config = broker.topicConfigs.of(found.name);
   if (config.mirrored !== null) return failed(index, ErrorCode.INVALID_REQUEST, readOnlyText(found.name, config.mirrored));
@@ -320,22 +329,22 @@ function appendPartition(broker: BrokerServices, append: PartitionAppend): Parti
     traffic.bytesRejected += records.length;
     return rejected(append, valid);
   }
-  const refused = config.areValueSchemasChecked || config.areKeySchemasChecked ? schemaRefusalOf(records) : null;
-  if (refused !== null) {
+  const schemaError = config.areValueSchemasChecked || config.areKeySchemasChecked ? schemaRejectionOf(records) : null;
+  if (schemaError !== null) {
     traffic.bytesRejected += records.length;
-    return rejected(append, { ...refused, error: refused.errorCode });
+    return rejected(append, { ...schemaError, error: schemaError.errorCode });
   }
   const settings = broker.topicConfigs.scheduledOf(found.name);
-  if (settings === null) return appendChecked(broker, append, { led, valid });
+  if (settings === null) return appendChecked(broker, append, { leaderPartition, valid });
   work.addScheduledRecords(valid.recordsCount);
   const uncompressed = uncompressedRecords(records, work, { maxDecompressedBytes: config.maxDecompressedMessageBytes });
   const schedules = planSchedules(broker, valid.batches, {
-    hosted: led.hosted,
+    replica: leaderPartition.replica,
     settings,
     client: context,
     records: uncompressed,
   });
-  if (schedules instanceof Uint8Array) return appendChecked(broker, { ...append, schedules }, { led, valid });
+  if (schedules instanceof Uint8Array) return appendChecked(broker, { ...append, schedules }, { leaderPartition, valid });
   traffic.bytesRejected += records.length;
   return rejected(append, schedules);
 }
@@ -346,64 +355,79 @@ function appendChecked(broker: BrokerServices, append: PartitionAppend, ready: V
 }
 
 interface ValidAppend {
-  readonly led: LedPartition;
+  readonly leaderPartition: LeaderPartition;
   readonly valid: ValidBatches;
 }
 
 function appendValid(
   broker: BrokerServices,
   append: PartitionAppend,
-  { led, valid, verification }: ValidAppend & { readonly verification?: Verification | undefined },
+  { leaderPartition, valid, verification }: ValidAppend & { readonly verification?: Verification | undefined },
 ): PartitionOutcome {
-  if (append.schedules !== undefined) led.hosted.append(led.leader, append.schedules);
-  const result = led.hosted.append(led.leader, valid.batches, verification === undefined ? {} : { verification });
+  if (append.schedules !== undefined) leaderPartition.replica.append(leaderPartition.leader, append.schedules);
+  const result = leaderPartition.replica.append(
+    leaderPartition.leader,
+    valid.batches,
+    verification === undefined ? {} : { verification },
+  );
   if (result.kind === 'appended') {
     const traffic = broker.traffic.of(append.found.name);
     traffic.messagesIn += valid.recordsCount;
     traffic.bytesIn += valid.batches.length;
   }
-  return afterAppend(append, { led, result, logAppendTimeMs: valid.logAppendTimeMs });
+  return afterAppend(append, { leaderPartition, result, logAppendTimeMs: valid.logAppendTimeMs });
 }
 
 /**
  * Appends immediately if the transaction is already open in this partition. Otherwise the outcome is filled in once the
  * coordinator has responded.
  */
-function appendTransactional(broker: BrokerServices, append: PartitionAppend, { led, valid }: ValidAppend): PartitionOutcome {
+function appendTransactional(
+  broker: BrokerServices,
+  append: PartitionAppend,
+  { leaderPartition, valid }: ValidAppend,
+): PartitionOutcome {
   const { request, context, index, firstBatches } = append;
   const isAbortableKnown = context.version >= firstVersionWithAbortable;
-  const refusal = transactionsRefused(broker);
-  if (refusal !== null) return failed(index, produceErrorOf(refusal.errorCode, { isAbortableKnown }), refusal.errorMessage);
+  const rejection = checkTransactionsEnabled(broker);
+  if (rejection !== null) return failed(index, produceErrorOf(rejection.errorCode, { isAbortableKnown }), rejection.errorMessage);
   // Kafka returns this error for a transactional batch without a transactional id.
   if (request.transactionalId === null) return failed(index, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   const producerId = batchProducerId(valid.batches, 0);
   const producerEpoch = batchProducerEpoch(valid.batches, 0);
   const mayAdd = context.version >= firstVersionThatAddsPartitions;
   const isChecked = mayAdd || broker.config.view.boolean('transaction.partition.verification.enable');
-  if (!isChecked || !broker.firstBatches.mustWait({ led, producerId, producerEpoch })) {
-    return appendValid(broker, append, { led, valid });
+  if (!isChecked || !broker.firstBatches.mustWait({ leaderPartition, producerId, producerEpoch })) {
+    return appendValid(broker, append, { leaderPartition, valid });
   }
   if (firstBatches.some((other) => other.producerId !== producerId)) return failed(index, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   const outcome = append.outcome ?? failed(index, ErrorCode.NONE);
   const baseSequence = batchBaseSequence(valid.batches, 0);
   const settle = (errorCode: number, verification: Verification | undefined): void => {
     const error =
-      errorCode === ErrorCode.NONE ? led.leader.checkAppend(request.acks) : produceErrorOf(errorCode, { isAbortableKnown });
+      errorCode === ErrorCode.NONE
+        ? leaderPartition.leader.checkAppend(request.acks)
+        : produceErrorOf(errorCode, { isAbortableKnown });
     const text = errorCode === ErrorCode.NONE ? null : `the transaction coordinator returned ${errorName(errorCode)}`;
-    if (led.hosted.leader !== led.leader) Object.assign(outcome, failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER));
+    if (leaderPartition.replica.leader !== leaderPartition.leader)
+      Object.assign(outcome, failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER));
     else if (error !== ErrorCode.NONE) Object.assign(outcome, failed(index, error, text));
-    else appendValid(broker, { ...append, outcome }, { led, valid, verification });
+    else appendValid(broker, { ...append, outcome }, { leaderPartition, valid, verification });
   };
-  firstBatches.push({ led, producerId, producerEpoch, baseSequence, settle });
+  firstBatches.push({ leaderPartition, producerId, producerEpoch, baseSequence, settle });
   return outcome;
 }
 
 function afterAppend(
-  { index, request, waiting, outcome: promised }: PartitionAppend,
-  { led, result, logAppendTimeMs }: { led: LedPartition; result: AppendResult; logAppendTimeMs: number },
+  { index, request, waiting, outcome: existingOutcome }: PartitionAppend,
+  {
+    leaderPartition,
+    result,
+    logAppendTimeMs,
+  }: { leaderPartition: LeaderPartition; result: AppendResult; logAppendTimeMs: number },
 ): PartitionOutcome {
-  if (result.kind === 'error') return Object.assign(promised ?? {}, failed(index, result.error, result.message));
-  const outcome: PartitionOutcome = Object.assign(promised ?? {}, {
+  if (result.kind === 'error') return Object.assign(existingOutcome ?? {}, failed(index, result.error, result.message));
+  const outcome: PartitionOutcome = Object.assign(existingOutcome ?? {}, {
     index,
     errorCode: ErrorCode.NONE,
     errorMessage: null,
@@ -415,7 +439,7 @@ function afterAppend(
   });
   if (request.acks === acksAll) {
     waiting.push({
-      leader: led.leader,
+      leader: leaderPartition.leader,
       requiredOffset: result.lastOffset + 1,
       onSettled: (error) => {
         if (error !== ErrorCode.NONE) fail(outcome, error);
@@ -475,8 +499,8 @@ function toResponse(topic: Omit<TopicOutcome, 'isKnown'>, hint?: Hint): ProduceR
       const { index, errorCode, errorMessage, baseOffset, logAppendTimeMs, logStartOffset } = outcome;
       const recordErrors = outcome.recordErrors === noRecordErrors ? [] : outcome.recordErrors.map(toRecordError);
       const response = { index, errorCode, baseOffset, logAppendTimeMs, logStartOffset, recordErrors, errorMessage };
-      const isElsewhere = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH;
-      return isElsewhere && hint !== undefined ? { ...response, currentLeader: hint(index) } : response;
+      const hasLeaderMoved = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH;
+      return hasLeaderMoved && hint !== undefined ? { ...response, currentLeader: hint(index) } : response;
     }),
   };
 }

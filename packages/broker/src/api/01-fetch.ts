@@ -17,10 +17,10 @@ import { firstBatchLimitOf } from '../fetch/first-batch-limit.ts';
 import { failed, readPartition, type PartitionRead } from '../fetch/read-partition.ts';
 import { withinMemory } from '../fetch/within-memory.ts';
 import type { Connection } from '../net/connection.ts';
-import { mayMissRecords } from '../replica/cut-off.ts';
+import { mayMissRecords } from '../replica/isolated-leader.ts';
 import type { Partition, PartitionListener } from '../replica/partition.ts';
 import { to } from '../security/access-guard.ts';
-import { closeConnection, defineHandler, type Answer, type RequestContext } from './handler.ts';
+import { closeConnection, defineHandler, type HandlerResponse, type RequestContext } from './handler.ts';
 import { endpointsOf, leaderHint, topicNameOf } from '../replica/topic-lookup.ts';
 
 /** Older clients do not know KAFKA_STORAGE_ERROR. They get NOT_LEADER_OR_FOLLOWER, which makes them look up the leader again. */
@@ -35,7 +35,7 @@ const readTopic = to('READ', 'TOPIC');
 type PartitionResponse = FetchResponseDraft['responses'][number]['partitions'][number];
 
 interface Read {
-  readonly wanted: FetchPartition;
+  readonly requested: FetchPartition;
   readonly read: PartitionRead;
 }
 
@@ -47,9 +47,9 @@ interface Fetch {
 
 export const fetchHandler = defineHandler({
   api: apis.fetch,
-  access: ({ askedByHandler }) => askedByHandler(readTopic, seeDelayed),
+  access: ({ checkedByHandler }) => checkedByHandler(readTopic, seeDelayed),
   handle: (broker, request, context) => handleFetch(broker, request, context),
-  refuse: (request, { errorCode }, context) => ({
+  errorResponse: (request, { errorCode }, context) => ({
     throttleTimeMs: 0,
     errorCode,
     responses: context.version >= 7 ? [] : errorsFor(request, errorCode, context.version),
@@ -60,7 +60,7 @@ function handleFetch(
   broker: BrokerServices,
   request: FetchRequest,
   context: RequestContext,
-): Answer<FetchResponseDraft> | Promise<Answer<FetchResponseDraft>> {
+): HandlerResponse<FetchResponseDraft> | Promise<HandlerResponse<FetchResponseDraft>> {
   if (request.replicaId >= 0 || request.replicaState.replicaId >= 0) return closeConnection;
   const plan = broker.fetchSessions.plan(request, context.version >= firstVersionWithTopicIds, context.connection.owner);
   if ('error' in plan) return { throttleTimeMs: 0, errorCode: plan.error, responses: [] };
@@ -71,58 +71,58 @@ async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<F
   const maxWaitMs = broker.admission.limitFetchWait(fetch.request.maxWaitMs);
   const deadline = broker.clock.monotonicMs() + Math.max(0, maxWaitMs);
   // Cap minBytes at the maximum response size, as Kafka's KafkaApis does.
-  const minBytes = Math.min(fetch.request.minBytes, maxAnswerBytes(broker, fetch));
+  const minBytes = Math.min(fetch.request.minBytes, maxResponseBytes(broker, fetch));
   for (;;) {
     const reads = await readWithinMemory(broker, fetch);
     const leftMs = deadline - broker.clock.monotonicMs();
     if (fetch.context.connection.isClosed) sometimes('broker: fetch ended with its connection');
     if (isEnough(reads, minBytes) || fetch.context.connection.isClosed) return toResponse(broker, fetch, reads);
-    if (leftMs <= 0) return toResponse(broker, fetch, reads.map(sendAwayFromCutOff.bind(undefined, broker)));
+    if (leftMs <= 0) return toResponse(broker, fetch, reads.map(redirectIfLeaderIsolated.bind(undefined, broker)));
     if (buggify('broker: fetch answered early')) return toResponse(broker, fetch, reads);
     const { withDelayed } = fetch.request;
-    await somethingChanged(broker, { reads, leftMs, withDelayed, connection: fetch.context.connection });
+    await waitForChange(broker, { reads, leftMs, withDelayed, connection: fetch.context.connection });
   }
 }
 
-function maxAnswerBytes(broker: BrokerServices, { request, context: { budget } }: Fetch): number {
-  const mostBytes = budget?.mostFetchBytes ?? Number.POSITIVE_INFINITY;
-  return Math.min(request.maxBytes, broker.config.view.number('fetch.max.bytes'), mostBytes);
+function maxResponseBytes(broker: BrokerServices, { request, context: { quota } }: Fetch): number {
+  const quotaBytes = quota?.maxFetchBytes ?? Number.POSITIVE_INFINITY;
+  return Math.min(request.maxBytes, broker.config.view.number('fetch.max.bytes'), quotaBytes);
 }
 
 /**
  * Redirects a consumer whose fetch timed out empty on a leader that has lost the controller. A newer leader may have more
  * records.
  */
-function sendAwayFromCutOff(broker: BrokerServices, one: Read): Read {
-  const leader = one.read.hosted?.leader;
+function redirectIfLeaderIsolated(broker: BrokerServices, one: Read): Read {
+  const leader = one.read.replica?.leader;
   if (one.read.sizeBytes > 0 || leader === null || leader === undefined || !mayMissRecords(broker, leader)) return one;
-  return { wanted: one.wanted, read: failed(ErrorCode.NOT_LEADER_OR_FOLLOWER) };
+  return { requested: one.requested, read: failed(ErrorCode.NOT_LEADER_OR_FOLLOWER) };
 }
 
 function readWithinMemory(broker: BrokerServices, fetch: Fetch): Promise<Read[]> {
   const { partitions } = fetch.plan;
-  let askedBytes = 0;
-  for (const { maxBytes } of partitions) askedBytes += Math.max(0, maxBytes);
-  const wantedBytes = Math.min(maxAnswerBytes(broker, fetch), askedBytes);
+  let partitionMaxBytes = 0;
+  for (const { maxBytes } of partitions) partitionMaxBytes += Math.max(0, maxBytes);
+  const requestedBytes = Math.min(maxResponseBytes(broker, fetch), partitionMaxBytes);
   const { connection } = fetch.context;
-  return withinMemory(broker, { connection, wantedBytes, partitions }, (maxBytes) => readAll(broker, fetch, maxBytes));
+  return withinMemory(broker, { connection, requestedBytes, partitions }, (maxBytes) => readAll(broker, fetch, maxBytes));
 }
 
 async function readAll(broker: BrokerServices, { plan, request, context }: Fetch, maxBytes: number): Promise<Read[]> {
   const isCommittedOnly = request.isolationLevel === readCommitted;
   const mayRead = readableTopics(broker, context);
-  const place = { rack: request.rackId, listenerName: context.connection.listenerName };
-  const consumer = context.version >= firstVersionWithRacks ? place : undefined;
+  const location = { rack: request.rackId, listenerName: context.connection.listenerName };
+  const consumer = context.version >= firstVersionWithRacks ? location : undefined;
   const delayedReader = request.withDelayed ? context.access : null;
   const maxFirstBatchBytes = firstBatchLimitOf(context.connection, request.maxBytes);
   let leftBytes = maxBytes;
   let hasData = false;
   const reads: Read[] = [];
   const slices = slicesFor(broker, context, plan.partitions);
-  for (const wanted of plan.partitions) {
+  for (const requested of plan.partitions) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
-    const result = mayRead(wanted)
-      ? readPartition(broker, wanted, {
+    const result = mayRead(requested)
+      ? readPartition(broker, requested, {
           maxBytes: leftBytes,
           minOneBatch: !hasData,
           maxFirstBatchBytes,
@@ -134,7 +134,7 @@ async function readAll(broker: BrokerServices, { plan, request, context }: Fetch
     const read = result instanceof Promise ? await result : result;
     leftBytes -= read.sizeBytes;
     if (read.sizeBytes > 0) hasData = true;
-    reads.push({ wanted, read });
+    reads.push({ requested, read });
   }
   return reads;
 }
@@ -145,7 +145,7 @@ function slicesFor(broker: BrokerServices, { connection }: RequestContext, { len
 }
 
 /** Authorizes topics for one read attempt. It is repeated for each attempt, because ACLs may change while a fetch waits. */
-function readableTopics(broker: BrokerServices, { access }: RequestContext): (wanted: FetchPartition) => boolean {
+function readableTopics(broker: BrokerServices, { access }: RequestContext): (requested: FetchPartition) => boolean {
   if (access.isOpen) return () => true;
   const known = new Map<string, boolean>();
   return ({ topic, topicId }) => {
@@ -179,21 +179,21 @@ interface FetchWait {
 }
 
 /** Resolves when a partition has new data or changes role, the wait times out, or the client disconnects. */
-function somethingChanged(broker: BrokerServices, { reads, leftMs, withDelayed, connection }: FetchWait): Promise<void> {
+function waitForChange(broker: BrokerServices, { reads, leftMs, withDelayed, connection }: FetchWait): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       timer.cancel();
       connection.removeCloseListener(finish);
-      for (const { read } of reads) read.hosted?.unlisten(listener);
+      for (const { read } of reads) read.replica?.unlisten(listener);
       resolve();
     };
     const listener: PartitionListener = { onHighWatermark: finish, onRoleChanged: finish };
     const timer = broker.timers.setTimer(leftMs, finish);
-    for (const { read } of reads) read.hosted?.listen(listener);
+    for (const { read } of reads) read.replica?.listen(listener);
     connection.addCloseListener(finish);
     // The listeners miss any change that happened between the read and their registration.
-    const endOf = (hosted: Partition): number | null => (withDelayed ? hosted.highWatermark : hosted.readableEnd);
-    if (reads.some(({ read }) => read.hosted !== null && endOf(read.hosted) !== read.highWatermark)) finish();
+    const endOf = (replica: Partition): number | null => (withDelayed ? replica.highWatermark : replica.readableEnd);
+    if (reads.some(({ read }) => read.replica !== null && endOf(read.replica) !== read.highWatermark)) finish();
   });
 }
 
@@ -203,20 +203,21 @@ async function toResponse(broker: BrokerServices, fetch: Fetch, reads: readonly 
   const image = broker.image();
   const newLeaders = new Set<number>();
   const topics = new Map<string, { topic: string; topicId: string; partitions: PartitionResponse[] }>();
-  const told: Read[] = [];
+  const included: Read[] = [];
   for (const one of reads) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
-    const { wanted, read } = one;
-    if (!isNew(plan, wanted, read)) continue;
-    told.push(one);
-    const key = `${wanted.topicId}/${wanted.topic}`;
+    const { requested, read } = one;
+    if (!isNew(plan, requested, read)) continue;
+    included.push(one);
+    const key = `${requested.topicId}/${requested.topic}`;
     let topic = topics.get(key);
-    if (topic === undefined) topics.set(key, (topic = { topic: wanted.topic, topicId: wanted.topicId, partitions: [] }));
-    let partition = partitionResponse(wanted.partition, read, context.version);
-    const isElsewhere = read.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || read.errorCode === ErrorCode.FENCED_LEADER_EPOCH;
-    if (isElsewhere && context.version >= firstVersionWithLeaderHints) {
-      const topicId = image.topicIdsByName.get(wanted.topic) ?? wanted.topicId;
-      const currentLeader = leaderHint(image, topicId, wanted.partition);
+    if (topic === undefined) topics.set(key, (topic = { topic: requested.topic, topicId: requested.topicId, partitions: [] }));
+    let partition = partitionResponse(requested.partition, read, context.version);
+    const hasLeaderMoved =
+      read.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || read.errorCode === ErrorCode.FENCED_LEADER_EPOCH;
+    if (hasLeaderMoved && context.version >= firstVersionWithLeaderHints) {
+      const topicId = image.topicIdsByName.get(requested.topic) ?? requested.topicId;
+      const currentLeader = leaderHint(image, topicId, requested.partition);
       newLeaders.add(currentLeader.leaderId);
       partition = { ...partition, currentLeader };
     }
@@ -230,37 +231,37 @@ async function toResponse(broker: BrokerServices, fetch: Fetch, reads: readonly 
     nodeEndpoints: endpointsOf(image, newLeaders, context.connection.listenerName),
   };
   // As in Kafka, the whole response counts toward the quota, including its length prefix.
-  const pauseMs = context.budget?.fetched(() => 4 + bodySize(apis.fetch.response, context.version, response)) ?? 0;
-  if (pauseMs > 0) return nothingYet(plan, pauseMs);
-  remember(plan, told);
-  for (const { wanted, read } of reads) {
+  const throttleTimeMs = context.quota?.recordFetch(() => 4 + bodySize(apis.fetch.response, context.version, response)) ?? 0;
+  if (throttleTimeMs > 0) return throttledResponse(plan, throttleTimeMs);
+  updateSession(plan, included);
+  for (const { requested, read } of reads) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
-    count(broker, wanted, read);
+    recordMetrics(broker, requested, read);
   }
   return response;
 }
 
 /** Records in the fetch session what was sent to the client. */
-function remember(plan: FetchPlan, told: readonly Read[]): void {
+function updateSession(plan: FetchPlan, included: readonly Read[]): void {
   const withData: string[] = [];
-  for (const { wanted, read } of told) {
-    wanted.sentHighWatermark = read.highWatermark;
-    wanted.sentLogStartOffset = read.logStartOffset;
-    if (read.sizeBytes > 0) withData.push(partitionKey(wanted, wanted.partition));
+  for (const { requested, read } of included) {
+    requested.sentHighWatermark = read.highWatermark;
+    requested.sentLogStartOffset = read.logStartOffset;
+    if (read.sizeBytes > 0) withData.push(partitionKey(requested, requested.partition));
   }
   plan.moveToEnd(withData);
 }
 
 /** An empty response for a consumer that has exceeded its quota. It repeats the fetch after the throttle time. */
-function nothingYet({ isIncremental, sessionId }: FetchPlan, throttleTimeMs: number): FetchResponseDraft {
+function throttledResponse({ isIncremental, sessionId }: FetchPlan, throttleTimeMs: number): FetchResponseDraft {
   return { throttleTimeMs, errorCode: ErrorCode.NONE, sessionId: isIncremental ? sessionId : 0, responses: [] };
 }
 
 /** Whether to include the partition in the response. An incremental response omits unchanged partitions. */
-function isNew(plan: FetchPlan, wanted: FetchPartition, read: PartitionRead): boolean {
+function isNew(plan: FetchPlan, requested: FetchPartition, read: PartitionRead): boolean {
   if (!plan.isIncremental || read.errorCode !== ErrorCode.NONE || read.diverging !== null || read.sizeBytes > 0) return true;
   if (read.preferredReadReplica >= 0) return true;
-  return wanted.sentHighWatermark !== read.highWatermark || wanted.sentLogStartOffset !== read.logStartOffset;
+  return requested.sentHighWatermark !== read.highWatermark || requested.sentLogStartOffset !== read.logStartOffset;
 }
 
 function partitionResponse(partitionIndex: number, read: PartitionRead, version: number): PartitionResponse {
@@ -278,8 +279,8 @@ function partitionResponse(partitionIndex: number, read: PartitionRead, version:
   };
 }
 
-function count(broker: BrokerServices, wanted: FetchPartition, read: PartitionRead): void {
-  const topicName = read.hosted?.topicName ?? broker.image().topicsById.get(wanted.topicId)?.name ?? wanted.topic;
+function recordMetrics(broker: BrokerServices, requested: FetchPartition, read: PartitionRead): void {
+  const topicName = read.replica?.topicName ?? broker.image().topicsById.get(requested.topicId)?.name ?? requested.topic;
   if (broker.image().topicByName(topicName) === null) return;
   const traffic = broker.traffic.of(topicName);
   traffic.fetchRequests++;

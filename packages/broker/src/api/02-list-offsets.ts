@@ -14,14 +14,14 @@ import { apis, batchMaxTimestamp, ErrorCode } from '@jackdaw/protocol';
 import type { ListOffsetsRequest, ListOffsetsResponseDraft } from '@jackdaw/protocol';
 import type { TimestampOffset } from '@jackdaw/log';
 import type { BrokerServices } from './broker-services.ts';
-import { refusalOfDelayed, type DelayedReader } from '../fetch/delayed-records.ts';
-import { findLedPartitionInEpoch } from '../replica/epoch-lookup.ts';
+import { authorizeDelayedRead, type DelayedReader } from '../fetch/delayed-records.ts';
+import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
 import { closeConnection, defineHandler } from './handler.ts';
 import { readCommitted } from './01-fetch.ts';
 import { segmentOffsets } from './segment-offsets.ts';
-import { findTopic, type LedPartition } from '../replica/topic-lookup.ts';
+import { findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
 
 const timestamps = {
   latest: -1,
@@ -43,7 +43,7 @@ const offsetNotAvailableVersion = 5;
 /** Each search by timestamp reads and decompresses a batch. */
 const maxConcurrentSearches = 4;
 
-type WantedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
+type RequestedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
 type Result = ListOffsetsResponseDraft['topics'][number]['partitions'][number];
 
 export const listOffsetsHandler = defineHandler({
@@ -58,7 +58,7 @@ export const listOffsetsHandler = defineHandler({
     request.replicaId >= 0
       ? closeConnection
       : listOffsets(broker, request, { version, owner, delayedReader: request.withDelayed ? access : null }),
-  refuse: (request, { errorCode }) => ({
+  errorResponse: (request, { errorCode }) => ({
     topics: request.topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ partitionIndex }) => failed(partitionIndex, errorCode)),
@@ -70,9 +70,9 @@ export const listOffsetsHandler = defineHandler({
 export async function listOffsets(
   broker: BrokerServices,
   request: ListOffsetsRequest,
-  { version, delayedReader, owner }: Pick<Asked, 'version' | 'delayedReader'> & { readonly owner?: string },
+  { version, delayedReader, owner }: Pick<LookupParams, 'version' | 'delayedReader'> & { readonly owner?: string },
 ): Promise<ListOffsetsResponseDraft> {
-  const asked = {
+  const params = {
     version,
     delayedReader,
     isDuplicate: duplicatesOf(request),
@@ -83,12 +83,12 @@ export async function listOffsets(
   const topics: { name: string; partitions: Result[] }[] = [];
   for (const { name, partitions } of request.topics) {
     const results: Result[] = [];
-    const ofTopic = { topic: name, ...asked };
+    const ofTopic = { topic: name, ...params };
     topics.push({ name, partitions: results });
-    for (const [i, wanted] of partitions.entries()) {
+    for (const [i, requested] of partitions.entries()) {
       if (searches.length === maxConcurrentSearches) await Promise.all(searches.splice(0));
       if (slices.isOver) await new Promise<void>(slices.next);
-      const result = offsetOf(broker, wanted, ofTopic);
+      const result = offsetOf(broker, requested, ofTopic);
       if (!(result instanceof Promise)) {
         results[i] = result;
         continue;
@@ -115,7 +115,7 @@ function duplicatesOf(request: ListOffsetsRequest): (topic: string, partition: n
   return (topic, partition) => (counts.get(keyOf(topic, partition)) ?? 0) > 1;
 }
 
-interface Asked {
+interface LookupParams {
   readonly topic: string;
   readonly version: number;
   readonly isDuplicate: ReturnType<typeof duplicatesOf>;
@@ -125,47 +125,47 @@ interface Asked {
 
 function offsetOf(
   broker: BrokerServices,
-  wanted: WantedPartition,
-  { topic: name, version, isDuplicate, isCommittedOnly, delayedReader }: Asked,
+  requested: RequestedPartition,
+  { topic: name, version, isDuplicate, isCommittedOnly, delayedReader }: LookupParams,
 ): Result | Promise<Result> {
-  const { partitionIndex, currentLeaderEpoch, timestamp } = wanted;
+  const { partitionIndex, currentLeaderEpoch, timestamp } = requested;
   if (isDuplicate(name, partitionIndex)) return failed(partitionIndex, ErrorCode.INVALID_REQUEST);
   const isKnownTimestamp = timestamp >= timestamps.earliestPendingUpload && version >= (firstVersions.get(timestamp) ?? 0);
   if (!isKnownTimestamp) return failed(partitionIndex, ErrorCode.UNSUPPORTED_VERSION);
   const topic = findTopic(broker.image(), { name, id: '' });
   if (typeof topic === 'number') return failed(partitionIndex, topic);
-  const led = findLedPartitionInEpoch(broker, topic, { partition: partitionIndex, currentLeaderEpoch });
-  if (typeof led === 'number') return failed(partitionIndex, led);
-  const refusal = refusalOfDelayed(delayedReader, led.hosted);
-  if (refusal !== ErrorCode.NONE) return failed(partitionIndex, refusal);
+  const leaderPartition = findLeaderPartitionInEpoch(broker, topic, { partition: partitionIndex, currentLeaderEpoch });
+  if (typeof leaderPartition === 'number') return failed(partitionIndex, leaderPartition);
+  const error = authorizeDelayedRead(delayedReader, leaderPartition.replica);
+  if (error !== ErrorCode.NONE) return failed(partitionIndex, error);
   const notReady = version >= offsetNotAvailableVersion ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
   if (version === 0) {
-    const oldStyleOffsets = segmentOffsets(led, wanted, broker.clock.wallMs());
+    const oldStyleOffsets = segmentOffsets(leaderPartition, requested, broker.clock.wallMs());
     return oldStyleOffsets === null
       ? failed(partitionIndex, notReady)
       : { partitionIndex, errorCode: ErrorCode.NONE, oldStyleOffsets };
   }
-  const found = led.hosted.read(led.leader, () =>
-    lookUp(led, wanted, { notReady, isCommittedOnly, withDelayed: delayedReader !== null }),
+  const found = leaderPartition.replica.read(leaderPartition.leader, () =>
+    lookUp(leaderPartition, requested, { notReady, isCommittedOnly, withDelayed: delayedReader !== null }),
   );
   const resultOf = (one: Result | number): Result => (typeof one === 'number' ? failed(partitionIndex, one) : one);
   return found instanceof Promise ? found.then(resultOf) : resultOf(found);
 }
 
 function lookUp(
-  { hosted, leader, log }: LedPartition,
-  wanted: WantedPartition,
+  { replica, leader, log }: LeaderPartition,
+  requested: RequestedPartition,
   { notReady, isCommittedOnly, withDelayed }: { notReady: number; isCommittedOnly: boolean; withDelayed: boolean },
 ): Result | Promise<Result> {
   const endOffset = (): number => {
     const { highWatermark } = leader;
     return Math.min(
-      withDelayed ? highWatermark : (hosted.readableUpTo(highWatermark) ?? 0),
+      withDelayed ? highWatermark : (replica.readableUpTo(highWatermark) ?? 0),
       isCommittedOnly ? log.lastStableOffset(highWatermark) : highWatermark,
     );
   };
-  const isReady = leader.isHighWatermarkReady && (withDelayed || hosted.readableEnd !== null);
-  const { partitionIndex, timestamp } = wanted;
+  const isReady = leader.isHighWatermarkReady && (withDelayed || replica.readableEnd !== null);
+  const { partitionIndex, timestamp } = requested;
   const found = (offset: number, leaderEpoch: number, at = -1): Result => {
     return { partitionIndex, errorCode: ErrorCode.NONE, timestamp: at, offset, leaderEpoch };
   };
@@ -186,7 +186,7 @@ function lookUp(
     return isReady ? found(-1, -1) : failed(partitionIndex, notReady);
   };
   const isMax = timestamp === timestamps.max;
-  const isDelaying = (hosted.readableUpTo(log.logEndOffset) ?? 0) < log.logEndOffset;
+  const isDelaying = (replica.readableUpTo(log.logEndOffset) ?? 0) < log.logEndOffset;
   if (isMax && isDelaying) return newestBefore(log, endOffset()).then(resultOf);
   return (isMax ? log.maxTimestampOffset() : log.offsetForTimestamp(timestamp, endOffset())).then(resultOf);
 }
@@ -195,7 +195,7 @@ function lookUp(
  * Finds the max timestamp while some records are still delayed. Such topics use LogAppendTime, so the last visible batch has
  * it.
  */
-async function newestBefore(log: LedPartition['log'], endOffset: number): Promise<TimestampOffset | null> {
+async function newestBefore(log: LeaderPartition['log'], endOffset: number): Promise<TimestampOffset | null> {
   if (endOffset <= log.logStartOffset) return null;
   const read = await log.read({ fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });
   const [batch] = read.kind === 'data' ? read.chunks : [];

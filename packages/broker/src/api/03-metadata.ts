@@ -39,12 +39,12 @@ type TopicResponse = Topics[number];
 
 export const metadataHandler = defineHandler({
   api: apis.metadata,
-  access: ({ askedByHandler }) => askedByHandler(describeTopic, createInCluster, createTopic, describeCluster),
+  access: ({ checkedByHandler }) => checkedByHandler(describeTopic, createInCluster, createTopic, describeCluster),
   handle: handleMetadata,
-  refuse: (request, { errorCode }) => refuseAll(request, errorCode),
+  errorResponse: (request, { errorCode }) => rejectAll(request, errorCode),
 });
 
-function refuseAll(request: MetadataRequest, errorCode: number): MetadataResponseDraft {
+function rejectAll(request: MetadataRequest, errorCode: number): MetadataResponseDraft {
   // Not every version can encode a null name, so write '' as Kafka does.
   const topics = (request.topics ?? []).map(({ name, topicId }) => topicError({ name: name ?? '', topicId, errorCode }));
   return { throttleTimeMs: 0, brokers: [], topics, errorCode };
@@ -55,14 +55,14 @@ async function handleMetadata(
   request: MetadataRequest,
   context: RequestContext,
 ): Promise<MetadataResponseDraft> {
-  if (context.version < firstVersionWithTopicIds && hasTopicIds(request)) return refuseAll(request, ErrorCode.INVALID_REQUEST);
+  if (context.version < firstVersionWithTopicIds && hasTopicIds(request)) return rejectAll(request, ErrorCode.INVALID_REQUEST);
   const wantsAll = request.topics === null || (context.version === 0 && request.topics.length === 0);
   const mayCreate = request.allowAutoTopicCreation && broker.config.view.boolean('auto.create.topics.enable');
   const { access } = context;
   const missing = wantsAll || !mayCreate ? [] : missingNames(broker, request);
   const creatable = new Set(missing.filter((name) => mayBeCreated(broker, name, access)));
   if (creatable.size > 0) {
-    context.budget?.changed(creatable.size * broker.config.view.number('num.partitions'));
+    context.quota?.chargeMutations(creatable.size * broker.config.view.number('num.partitions'));
     await broker.topicCreation.create([...creatable]);
   }
 
@@ -77,8 +77,8 @@ async function handleMetadata(
   const inSlices = { work: 'Metadata', loop: broker };
   const topics = wantsAll
     ? (await mapInSlices(inSlices, image.topicsById.values(), allowed)).filter((topic) => topic !== null)
-    : await mapInSlices(inSlices, distinct(request.topics ?? []), (wanted) =>
-        findOrFail(image, wanted, { describe, access, uncreatable }),
+    : await mapInSlices(inSlices, distinct(request.topics ?? []), (requested) =>
+        findOrFail(image, requested, { describe, access, uncreatable }),
       );
   const aliveIds = [...image.brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId);
   const listedIds = [...aliveIds, ...broker.recentlyFenced.listedFor(context.connection.clientSoftware)];
@@ -99,14 +99,14 @@ function hasTopicIds(request: MetadataRequest): boolean {
 }
 
 /** Removes duplicate topics, as Kafka does, so that repeating one name cannot inflate the response. */
-function distinct(wanted: NonNullable<MetadataRequest['topics']>): NonNullable<MetadataRequest['topics']> {
-  const byKey = new Map(wanted.map((topic) => [topic.topicId === zeroUuid ? `name ${topic.name}` : topic.topicId, topic]));
+function distinct(requested: NonNullable<MetadataRequest['topics']>): NonNullable<MetadataRequest['topics']> {
+  const byKey = new Map(requested.map((topic) => [topic.topicId === zeroUuid ? `name ${topic.name}` : topic.topicId, topic]));
   return [...byKey.values()];
 }
 
 /** Returns the requested topic names that do not exist or are still being created. */
 function missingNames(broker: BrokerServices, request: MetadataRequest): string[] {
-  const isMissing = (name: string): boolean => broker.image().topicByName(name) === null || broker.topicCreation.isUnderWay(name);
+  const isMissing = (name: string): boolean => broker.image().topicByName(name) === null || broker.topicCreation.isPending(name);
   const names = new Set<string>();
   for (const { name, topicId } of request.topics ?? []) {
     if (topicId === zeroUuid && name !== null && isMissing(name)) names.add(name);
@@ -117,7 +117,7 @@ function missingNames(broker: BrokerServices, request: MetadataRequest): string[
 /** Whether the client may auto-create the topic. If it exists or is already being created, no CREATE permission is needed. */
 function mayBeCreated(broker: BrokerServices, name: string, access: AccessGuard): boolean {
   if (!access.wouldAllow(describeTopic, name)) return false;
-  if (broker.image().topicByName(name) !== null || broker.topicCreation.isUnderWay(name)) return true;
+  if (broker.image().topicByName(name) !== null || broker.topicCreation.isPending(name)) return true;
   return access.wouldAllow(createInCluster, clusterResourceName) || access.allows(createTopic, name);
 }
 
@@ -178,11 +178,11 @@ function partitionResponse(
 ): TopicResponse['partitions'][number] {
   const { leader, leaderEpoch, replicas, isr } = registration;
   const isLeaderAlive = image.brokers.get(leader)?.fenced === false;
-  const isReachable = isAt(image, leader, context.connection.listenerName);
+  const isReachable = isReachableOn(image, leader, context.connection.listenerName);
   // From v6, a leader that lacks this listener is distinguished from having no leader.
   const noListener = isLeaderAlive && context.version >= 6 ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE;
   // v0 clients look up every replica in the broker list, so list only live replicas and report REPLICA_NOT_AVAILABLE.
-  const isNamed = (id: number): boolean => context.version > 0 || isAt(image, id, context.connection.listenerName);
+  const isNamed = (id: number): boolean => context.version > 0 || isReachableOn(image, id, context.connection.listenerName);
   const replicaNodes = replicas.filter(isNamed);
   const noReplica = replicaNodes.length < replicas.length ? ErrorCode.REPLICA_NOT_AVAILABLE : ErrorCode.NONE;
   return {
@@ -197,7 +197,7 @@ function partitionResponse(
 }
 
 /** Whether the broker is unfenced and has an endpoint on this listener. */
-function isAt(image: MetadataImage, brokerId: number, listenerName: string): boolean {
+function isReachableOn(image: MetadataImage, brokerId: number, listenerName: string): boolean {
   return image.brokers.get(brokerId)?.fenced === false && endpointOf(image, brokerId, listenerName) !== null;
 }
 

@@ -18,17 +18,17 @@ import { checkGroupGrowth } from './state-growth.ts';
 
 export const offsetCommitHandler = defineHandler({
   api: apis.offsetCommit,
-  access: ({ requires, requiresOfEach, inTurn }) =>
+  access: ({ requires, requiresOfEach, allOf: inTurn }) =>
     inTurn(
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
       requiresOfEach('topics', 'topics', naming(to('READ', 'TOPIC'), topicNameOf)),
     ),
   handle: (broker, request, context) => {
-    const refusal = checkGroupGrowth(broker, context, { kind: 'commit', request });
-    if (refusal !== null) return offsetCommitError(request, refusal.errorCode);
+    const error = checkGroupGrowth(broker, context, { kind: 'commit', request });
+    if (error !== null) return offsetCommitError(request, error.errorCode);
     return commit(broker, request, coordinatorContext(broker, context));
   },
-  refuse: (request, { errorCode }) => offsetCommitError(request, errorCode),
+  errorResponse: (request, { errorCode }) => offsetCommitError(request, errorCode),
 });
 
 /** Commits offsets for a group that is mirrored from another cluster and has no members here. */

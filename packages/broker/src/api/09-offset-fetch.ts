@@ -13,7 +13,7 @@ import { to } from '../security/access-guard.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { topicNameOf } from '../replica/topic-lookup.ts';
 
-type GroupAnswer = OffsetFetchResponse['groups'][number];
+type GroupResponse = OffsetFetchResponse['groups'][number];
 
 const describeGroup = to('DESCRIBE', 'GROUP');
 const describeTopic = to('DESCRIBE', 'TOPIC');
@@ -25,21 +25,21 @@ const maxConcurrentGroups = 256;
 
 export const offsetFetchHandler = defineHandler({
   api: apis.offsetFetch,
-  access: ({ askedByHandler }) => askedByHandler(describeGroup, describeTopic),
+  access: ({ checkedByHandler }) => checkedByHandler(describeGroup, describeTopic),
   handle: async (broker, request, context) => {
     const { requireStable } = request;
     const groups = offsetFetchGroupsOf(request, context.version);
-    const answers: GroupAnswer[] = [];
+    const results: GroupResponse[] = [];
     const { owner } = context.connection;
     const slices = groups.length > maxConcurrentGroups ? new Slices('OffsetFetch', broker, { owner }) : null;
     for (let start = 0; start < groups.length; start += maxConcurrentGroups) {
       if (slices?.isOver === true) await new Promise<void>(slices.next);
       const some = groups.slice(start, start + maxConcurrentGroups);
-      answers.push(...(await Promise.all(some.map((group) => fetchAllowed(broker, { group, requireStable }, context)))));
+      results.push(...(await Promise.all(some.map((group) => fetchAllowed(broker, { group, requireStable }, context)))));
     }
-    return offsetFetchResponseOf(answers, context.version);
+    return offsetFetchResponseOf(results, context.version);
   },
-  refuse: (request, { errorCode }, { version }) => {
+  errorResponse: (request, { errorCode }, { version }) => {
     const groups = offsetFetchGroupsOf(request, version);
     return offsetFetchResponseOf(
       groups.map((group) => groupError(group, errorCode, version)),
@@ -49,16 +49,20 @@ export const offsetFetchHandler = defineHandler({
 });
 
 /** Fetches a group's offsets. Unauthorized topics are omitted, or get an error if the client requested them by name. */
-async function fetchAllowed(broker: BrokerServices, wanted: OffsetFetchOfGroup, context: RequestContext): Promise<GroupAnswer> {
+async function fetchAllowed(
+  broker: BrokerServices,
+  requested: OffsetFetchOfGroup,
+  context: RequestContext,
+): Promise<GroupResponse> {
   const { access, version } = context;
-  const { group } = wanted;
-  if (access.isOpen) return fetchGroup(broker, wanted, context);
+  const { group } = requested;
+  if (access.isOpen) return fetchGroup(broker, requested, context);
   if (!access.allows(describeGroup, group.groupId)) return groupError(group, ErrorCode.GROUP_AUTHORIZATION_FAILED, version);
   const nameOf = (topic: { name: string; topicId: string }): string | null => topicNameOf(topic, broker);
   if (group.topics === null) {
-    const answer = await fetchGroup(broker, wanted, context);
+    const response = await fetchGroup(broker, requested, context);
     const isSeen = (name: string | null): boolean => name === null || access.wouldAllow(describeTopic, name);
-    return { ...answer, topics: answer.topics.filter((topic) => isSeen(nameOf(topic))) };
+    return { ...response, topics: response.topics.filter((topic) => isSeen(nameOf(topic))) };
   }
   const hidden = new Set(
     group.topics.filter((topic) => {
@@ -66,28 +70,31 @@ async function fetchAllowed(broker: BrokerServices, wanted: OffsetFetchOfGroup, 
       return name !== null && !access.allows(describeTopic, name);
     }),
   );
-  if (hidden.size === 0) return fetchGroup(broker, wanted, context);
+  if (hidden.size === 0) return fetchGroup(broker, requested, context);
   const seen = group.topics.filter((topic) => !hidden.has(topic));
-  const answer = await fetchGroup(broker, { ...wanted, group: { ...group, topics: seen } }, context);
-  if (answer.errorCode !== ErrorCode.NONE) return answer;
-  return { ...answer, topics: [...answer.topics, ...refusedTopics([...hidden], ErrorCode.TOPIC_AUTHORIZATION_FAILED)] };
+  const response = await fetchGroup(broker, { ...requested, group: { ...group, topics: seen } }, context);
+  if (response.errorCode !== ErrorCode.NONE) return response;
+  return { ...response, topics: [...response.topics, ...unauthorizedTopics([...hidden], ErrorCode.TOPIC_AUTHORIZATION_FAILED)] };
 }
 
-function fetchGroup(broker: BrokerServices, wanted: OffsetFetchOfGroup, context: RequestContext): Promise<GroupAnswer> {
-  const shard = broker.groups.shardOf(wanted.group.groupId);
+function fetchGroup(broker: BrokerServices, requested: OffsetFetchOfGroup, context: RequestContext): Promise<GroupResponse> {
+  const shard = broker.groups.shardOf(requested.group.groupId);
   if (typeof shard === 'number') {
     const errorCode = shard === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : shard;
-    return Promise.resolve(groupError(wanted.group, errorCode, context.version));
+    return Promise.resolve(groupError(requested.group, errorCode, context.version));
   }
-  return new Promise((resolve) => shard.offsetFetch(wanted, coordinatorContext(broker, context), resolve));
+  return new Promise((resolve) => shard.offsetFetch(requested, coordinatorContext(broker, context), resolve));
 }
 
-function groupError({ groupId, topics }: OffsetFetchOfGroup['group'], errorCode: number, version: number): GroupAnswer {
+function groupError({ groupId, topics }: OffsetFetchOfGroup['group'], errorCode: number, version: number): GroupResponse {
   if (version >= groupErrorVersion) return { groupId, topics: [], errorCode };
-  return { groupId, topics: refusedTopics(topics ?? [], errorCode), errorCode: ErrorCode.NONE };
+  return { groupId, topics: unauthorizedTopics(topics ?? [], errorCode), errorCode: ErrorCode.NONE };
 }
 
-function refusedTopics(topics: NonNullable<OffsetFetchOfGroup['group']['topics']>, errorCode: number): GroupAnswer['topics'] {
+function unauthorizedTopics(
+  topics: NonNullable<OffsetFetchOfGroup['group']['topics']>,
+  errorCode: number,
+): GroupResponse['topics'] {
   const failed = { committedOffset: -1, committedLeaderEpoch: -1, metadata: '', errorCode };
   return topics.map(({ name, topicId, partitionIndexes }) => ({
     name,

@@ -19,7 +19,7 @@ import { naming, requires, requiresOfEach } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler, type AccessRule } from './handler.ts';
 import { hasShareGroups } from '../groups/share-groups.ts';
-import { transactionsRefused } from './transaction-requests.ts';
+import { checkTransactionsEnabled } from './transaction-requests.ts';
 
 const firstBatchedVersion = 4;
 const firstShareVersion = 6;
@@ -62,8 +62,8 @@ export const findCoordinatorHandler = defineHandler({
   access: () => findsCoordinator,
   handle: async (broker, request, { version, connection }) => {
     const keys = version >= firstBatchedVersion ? request.coordinatorKeys : [request.key];
-    const refusal = hasKeyType(request.keyType, version) ? refusalOf(broker, request.keyType) : failed(ErrorCode.INVALID_REQUEST);
-    if (refusal !== null) return toResponse(keys, version, () => refusal);
+    const error = hasKeyType(request.keyType, version) ? errorOf(broker, request.keyType) : failed(ErrorCode.INVALID_REQUEST);
+    if (error !== null) return toResponse(keys, version, () => error);
     const topicName = coordinatorOfType(request.keyType)?.name ?? '';
     if (broker.image().topicByName(topicName) === null) await broker.topicCreation.create([topicName]);
     const alive = new Map(aliveBrokers(broker.image(), connection.listenerName).map((address) => [address.brokerId, address]));
@@ -71,7 +71,7 @@ export const findCoordinatorHandler = defineHandler({
     const errorMessage = version >= firstBatchedVersion ? '' : errorName(ErrorCode.NONE);
     return toResponse(keys, version, (key) => coordinatorOf(broker, { key, topicName }, { alive, errorMessage }));
   },
-  refuse: (request, { errorCode, errorMessage }, { version }) => {
+  errorResponse: (request, { errorCode, errorMessage }, { version }) => {
     const keys = version >= firstBatchedVersion ? request.coordinatorKeys : [request.key];
     return toResponse(keys, version, () => failed(errorCode, errorMessage));
   },
@@ -86,13 +86,13 @@ function hasKeyType(keyType: number, version: number): boolean {
   return topic !== undefined && (topic !== coordinatorTopics.share || version >= firstShareVersion);
 }
 
-function refusalOf(broker: BrokerServices, keyType: number): Coordinator | null {
+function errorOf(broker: BrokerServices, keyType: number): Coordinator | null {
   const topic = coordinatorOfType(keyType);
   if (topic === coordinatorTopics.share)
     return hasShareGroups(broker.image()) ? null : failed(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   if (topic !== coordinatorTopics.transaction) return null;
-  const refusal = transactionsRefused(broker);
-  return refusal === null ? null : failed(refusal.errorCode, refusal.errorMessage);
+  const error = checkTransactionsEnabled(broker);
+  return error === null ? null : failed(error.errorCode, error.errorMessage);
 }
 
 function coordinatorOf(

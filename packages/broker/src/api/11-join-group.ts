@@ -5,7 +5,7 @@
  * group's partition returns NOT_COORDINATOR.
  */
 import { apis, type JoinGroupResponseDraft } from '@jackdaw/protocol';
-import { answerToMember, coordinatorContext, managedShardOf } from './group-requests.ts';
+import { awaitGroupResponse, coordinatorContext, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
 import { checkGroupGrowth } from './state-growth.ts';
@@ -19,15 +19,15 @@ export const joinGroupHandler = defineHandler({
   handle: (broker, request, context) => {
     const shard = managedShardOf(broker, request.groupId);
     if (typeof shard === 'number') return joinGroupError(shard, { memberId: request.memberId, version: context.version });
-    const refusal = checkGroupGrowth(broker, context, { kind: 'join', request, clientId: context.clientId });
-    if (refusal !== null) return joinGroupError(refusal.errorCode, { memberId: request.memberId, version: context.version });
+    const error = checkGroupGrowth(broker, context, { kind: 'join', request, clientId: context.clientId });
+    if (error !== null) return joinGroupError(error.errorCode, { memberId: request.memberId, version: context.version });
     // Copy the metadata, because the group retains it and a view would keep the whole request buffer alive.
     const protocols = request.protocols.map(({ name, metadata }) => ({ name, metadata: new Uint8Array(metadata) }));
-    return answerToMember<JoinGroupResponseDraft>(context, (reply) => {
+    return awaitGroupResponse<JoinGroupResponseDraft>(context, (reply) => {
       shard.joinGroup({ ...request, protocols }, coordinatorContext(broker, context), reply);
     });
   },
-  refuse: (_request, { errorCode }, { version }) => joinGroupError(errorCode, { memberId: '', version }),
+  errorResponse: (_request, { errorCode }, { version }) => joinGroupError(errorCode, { memberId: '', version }),
 });
 
 function joinGroupError(errorCode: number, { memberId, version }: { memberId: string; version: number }): JoinGroupResponseDraft {

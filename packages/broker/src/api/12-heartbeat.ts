@@ -18,5 +18,5 @@ export const heartbeatHandler = defineHandler({
       shard.heartbeat(request, coordinatorContext(broker, context), resolve);
     });
   },
-  refuse: (_request, { errorCode }) => ({ errorCode }),
+  errorResponse: (_request, { errorCode }) => ({ errorCode }),
 });

@@ -19,5 +19,5 @@ export const leaveGroupHandler = defineHandler({
       shard.leaveGroup(request, coordinatorContext(broker, context), resolve);
     });
   },
-  refuse: (_request, { errorCode }) => ({ errorCode }),
+  errorResponse: (_request, { errorCode }) => ({ errorCode }),
 });

@@ -5,7 +5,7 @@
  * check if it does not. The coordinator shard does the rest (`@jackdaw/coordinator`).
  */
 import { apis, ErrorCode, type SyncGroupResponseDraft } from '@jackdaw/protocol';
-import { answerToMember, coordinatorContext, managedShardOf } from './group-requests.ts';
+import { awaitGroupResponse, coordinatorContext, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
 import { checkGroupGrowth } from './state-growth.ts';
@@ -20,18 +20,18 @@ export const syncGroupHandler = defineHandler({
     if (context.version >= protocolVersion && isProtocolMissing) return syncGroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     const shard = managedShardOf(broker, request.groupId);
     if (typeof shard === 'number') return syncGroupError(shard);
-    const refusal = checkGroupGrowth(broker, context, { kind: 'sync', request });
-    if (refusal !== null) return syncGroupError(refusal.errorCode);
+    const error = checkGroupGrowth(broker, context, { kind: 'sync', request });
+    if (error !== null) return syncGroupError(error.errorCode);
     // Copy the assignments, because the group retains them and a view would keep the whole request buffer alive.
     const assignments = request.assignments.map(({ memberId, assignment }) => ({
       memberId,
       assignment: new Uint8Array(assignment),
     }));
-    return answerToMember<SyncGroupResponseDraft>(context, (reply) => {
+    return awaitGroupResponse<SyncGroupResponseDraft>(context, (reply) => {
       shard.syncGroup({ ...request, assignments }, coordinatorContext(broker, context), reply);
     });
   },
-  refuse: (_request, { errorCode }) => syncGroupError(errorCode),
+  errorResponse: (_request, { errorCode }) => syncGroupError(errorCode),
 });
 
 function syncGroupError(errorCode: number): SyncGroupResponseDraft {

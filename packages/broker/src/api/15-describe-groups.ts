@@ -34,7 +34,7 @@ export const describeGroupsHandler = defineHandler({
       ),
     };
   },
-  refuse: (request, { errorCode }) => ({ groups: request.groups.map((groupId) => groupError(groupId, errorCode)) }),
+  errorResponse: (request, { errorCode }) => ({ groups: request.groups.map((groupId) => groupError(groupId, errorCode)) }),
 });
 
 /** Describes groups for a broker's schema registry, which needs to know whether another registry is writing. */

@@ -12,17 +12,17 @@ import { defineHandler } from './handler.ts';
 
 const describeGroup = to('DESCRIBE', 'GROUP');
 /** Matches the valid group states and types. */
-const filterWords =
+const validFilterPattern =
   /^\s*(empty|preparingrebalance|completingrebalance|assigning|reconciling|stable|dead|classic|consumer|share)\s*$/i;
 
 export const listGroupsHandler = defineHandler({
   api: apis.listGroups,
-  access: ({ askedByHandler }) => askedByHandler(describeCluster, describeGroup),
+  access: ({ checkedByHandler }) => checkedByHandler(describeCluster, describeGroup),
   handle: (broker, request, context) => {
     const { access } = context;
     const seesAll = access.wouldAllow(describeCluster, clusterResourceName);
     const groups: ListGroupsResponseDraft['groups'][number][] = [];
-    const filters = { statesFilter: shortened(request.statesFilter), typesFilter: shortened(request.typesFilter) };
+    const filters = { statesFilter: normalizeFilter(request.statesFilter), typesFilter: normalizeFilter(request.typesFilter) };
     for (const shard of broker.groups.shards()) {
       const listed = shard.listGroups(filters, coordinatorContext(broker, context));
       if (listed.errorCode !== ErrorCode.NONE) return { errorCode: listed.errorCode, groups: [] };
@@ -32,10 +32,10 @@ export const listGroupsHandler = defineHandler({
     }
     return { errorCode: ErrorCode.NONE, groups };
   },
-  refuse: (_request, { errorCode }) => ({ errorCode, groups: [] }),
+  errorResponse: (_request, { errorCode }) => ({ errorCode, groups: [] }),
 });
 
 /** Normalizes a filter and collapses all invalid values into one, because every shard has to process the list. */
-function shortened(filter: readonly string[]): string[] {
-  return [...new Set(filter.map((word) => (filterWords.test(word) ? word.toLowerCase().trim() : 'unknown')))];
+function normalizeFilter(filter: readonly string[]): string[] {
+  return [...new Set(filter.map((value) => (validFilterPattern.test(value) ? value.toLowerCase().trim() : 'unknown')))];
 }

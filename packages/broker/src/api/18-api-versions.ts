@@ -27,13 +27,13 @@ const firstVersionWithLevelZero = 4;
 export const apiVersionsHandler = (served: () => readonly number[]): ApiHandler =>
   defineHandler({
     api: apis.apiVersions,
-    access: ({ everybody }) => everybody('clients send it before they authenticate'),
+    access: ({ allowAll: everybody }) => everybody('clients send it before they authenticate'),
     handle: (broker, request, context) => {
       if (context.version >= firstVersionWithSoftware) {
         if (!isValid(request)) return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };
         context.connection.clientSoftware = `${request.clientSoftwareName} ${request.clientSoftwareVersion}`.slice(0, 100);
       }
-      if (!isMeant(broker, request)) return { errorCode: ErrorCode.REBOOTSTRAP_REQUIRED, apiKeys: [] };
+      if (!isExpectedNode(broker, request)) return { errorCode: ErrorCode.REBOOTSTRAP_REQUIRED, apiKeys: [] };
       return {
         errorCode: ErrorCode.NONE,
         apiKeys: versionsOf(served()),
@@ -44,7 +44,7 @@ export const apiVersionsHandler = (served: () => readonly number[]): ApiHandler 
         supportedFeatures: featuresFor(context.version),
       };
     },
-    refuse: (_request, { errorCode }) => ({ errorCode, apiKeys: [] }),
+    errorResponse: (_request, { errorCode }) => ({ errorCode, apiKeys: [] }),
   });
 
 function isValid({ clientSoftwareName, clientSoftwareVersion, clusterId, nodeId }: ApiVersionsRequest): boolean {
@@ -53,7 +53,7 @@ function isValid({ clientSoftwareName, clientSoftwareVersion, clusterId, nodeId 
 }
 
 /** Whether this is the node and cluster that the client expected, if it named them. Addresses can be reused by other brokers. */
-function isMeant(broker: BrokerServices, { clusterId, nodeId }: ApiVersionsRequest): boolean {
+function isExpectedNode(broker: BrokerServices, { clusterId, nodeId }: ApiVersionsRequest): boolean {
   return clusterId === null || (clusterId === broker.clusterId() && nodeId === broker.nodeId);
 }
 

@@ -12,9 +12,9 @@ import { controllerApis } from '../quorum/controller-apis.ts';
 import { naming } from './access-rules.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
-import { boundedTimeoutMs, whenClientFinds } from './image-waits.ts';
+import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
 import { alterClusterConfigs, checkMirroredTopicKeys } from './mirror-access.ts';
-import { giveBack, overBudget, withinBudget } from './mutation-budget.ts';
+import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
 
 type CreatedTopic = CreateTopicsResponse['topics'][number];
 
@@ -22,32 +22,35 @@ const describeConfigs = to('DESCRIBE_CONFIGS', 'TOPIC');
 
 export const createTopicsHandler = defineHandler({
   api: apis.createTopics,
-  access: ({ askedByHandler, requiresOfEach, inTurn }) =>
+  access: ({ checkedByHandler, requiresOfEach, allOf: inTurn }) =>
     inTurn(
       requiresOfEach('topics', 'topics', {
         ...naming(to('CREATE', 'TOPIC'), ({ name }) => name),
         unless: to('CREATE', 'CLUSTER'),
       }),
-      askedByHandler(describeConfigs, alterClusterConfigs),
+      checkedByHandler(describeConfigs, alterClusterConfigs),
     ),
   handle: async (broker, request, context) => {
     const timeoutMs = boundedTimeoutMs(request.timeoutMs);
     const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
     const countOf = partitionsOf(broker);
     const { authorized, denied } = authorizeConfigs(request.topics, context.access);
-    const { allowed, refused, pauseMs } = request.validateOnly
-      ? { allowed: authorized, refused: [], pauseMs: () => 0 }
-      : withinBudget(context, { changes: authorized, partitionsOf: countOf, strictSince: 6 });
-    const refusals = [...denied, ...refused.map(({ name }) => failed(name, overBudget.errorCode, overBudget.errorMessage))];
-    if (allowed.length === 0 && refusals.length > 0) return { throttleTimeMs: pauseMs(), topics: refusals };
-    const answers = await createInParts(broker, { ...request, topics: [...allowed] }, deadlineMs);
-    if (!request.validateOnly) giveBack(context, { allowed, partitionsOf: countOf }, answers);
-    const told = answers.map((topic) => withoutHiddenConfigs(topic, context.access));
-    const response = { throttleTimeMs: pauseMs(), topics: [...told, ...refusals] };
+    const { allowed, rejected, throttleTimeMs } = request.validateOnly
+      ? { allowed: authorized, rejected: [], throttleTimeMs: () => 0 }
+      : chargeMutationQuota(context, { changes: authorized, partitionsOf: countOf, strictSince: 6 });
+    const rejections = [
+      ...denied,
+      ...rejected.map(({ name }) => failed(name, quotaExceeded.errorCode, quotaExceeded.errorMessage)),
+    ];
+    if (allowed.length === 0 && rejections.length > 0) return { throttleTimeMs: throttleTimeMs(), topics: rejections };
+    const results = await createInParts(broker, { ...request, topics: [...allowed] }, deadlineMs);
+    if (!request.validateOnly) refundMutationQuota(context, { allowed, partitionsOf: countOf }, results);
+    const visibleResults = results.map((topic) => withoutHiddenConfigs(topic, context.access));
+    const response = { throttleTimeMs: throttleTimeMs(), topics: [...visibleResults, ...rejections] };
     const created = response.topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
     if (request.validateOnly || created.length === 0) return response;
     const isThere = (image: MetadataImage): boolean => created.every(({ topicId }) => image.topicsById.has(topicId));
-    await whenClientFinds(broker, isThere, { deadlineMs, connection: context.connection });
+    await waitForImageWhileConnected(broker, isThere, { deadlineMs, connection: context.connection });
     const isLate = (topicId: string): boolean => !broker.image().topicsById.has(topicId);
     const topics = response.topics.map((topic) =>
       topic.errorCode === ErrorCode.NONE && isLate(topic.topicId)
@@ -56,7 +59,7 @@ export const createTopicsHandler = defineHandler({
     );
     return { ...response, topics };
   },
-  refuse: (request, { errorCode, errorMessage }) => ({
+  errorResponse: (request, { errorCode, errorMessage }) => ({
     throttleTimeMs: 0,
     topics: request.topics.map(({ name }) => failed(name, errorCode, errorMessage)),
   }),
@@ -90,8 +93,8 @@ async function createInParts(broker: BrokerServices, request: CreateTopicsReques
   const topics: CreatedTopic[] = [];
   for (const part of creationInParts.divide(broker.image(), request, () => broker.config.view)) {
     const leftMs = Math.max(1, deadlineMs - broker.clock.monotonicMs());
-    const answer = await broker.controller.call(controllerApis.createTopics, part, leftMs);
-    topics.push(...answer.topics);
+    const result = await broker.controller.call(controllerApis.createTopics, part, leftMs);
+    topics.push(...result.topics);
   }
   return topics;
 }

@@ -5,13 +5,20 @@
  * forward v6, so errors are mapped back here for older clients.
  */
 import type { MetadataImage } from '@jackdaw/metadata';
-import { apis, clusterResourceName, type DeleteTopicsRequest, ErrorCode, refusalFor, zeroUuid } from '@jackdaw/protocol';
+import {
+  apis,
+  clusterResourceName,
+  type DeleteTopicsRequest,
+  ErrorCode,
+  authorizationErrorFor,
+  zeroUuid,
+} from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
-import { boundedTimeoutMs, whenClientFinds } from './image-waits.ts';
-import { overBudget, withinBudget } from './mutation-budget.ts';
+import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
+import { quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
 import { findTopic, topicNameOf } from '../replica/topic-lookup.ts';
 
 const deleteTopic = to('DELETE', 'TOPIC');
@@ -19,35 +26,36 @@ const deleteInCluster = to('DELETE', 'CLUSTER');
 const describeTopic = to('DESCRIBE', 'TOPIC');
 
 type Targets = DeleteTopicsRequest['topics'];
-type Refused = Targets[number] & { readonly errorCode: number; readonly errorMessage?: string };
+type RejectedTarget = Targets[number] & { readonly errorCode: number; readonly errorMessage?: string };
 
 /** Clients understand TOPIC_DELETION_DISABLED from this version on. */
 const deletionDisabledVersion = 3;
 
 export const deleteTopicsHandler = defineHandler({
   api: apis.deleteTopics,
-  access: ({ askedByHandler }) => askedByHandler(deleteTopic, describeTopic, deleteInCluster),
+  access: ({ checkedByHandler }) => checkedByHandler(deleteTopic, describeTopic, deleteInCluster),
   handle: async (broker, request, context) => {
     const { version, access } = context;
     const timeoutMs = boundedTimeoutMs(request.timeoutMs);
     const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
-    const { allowed, refused } = permitted(broker, targetsOf(request), access);
-    const paid = withinBudget(context, { changes: allowed, partitionsOf: partitionsOf(broker), strictSince: 5 });
-    for (const target of paid.refused) refused.push({ ...target, ...overBudget });
-    if (paid.allowed.length === 0 && refused.length > 0) return { throttleTimeMs: paid.pauseMs(), responses: refused };
-    const asked = { topics: [...paid.allowed], timeoutMs: request.timeoutMs };
-    const response = await broker.controller.call(controllerApis.deleteTopics, asked, timeoutMs);
+    const { allowed, rejected } = permitted(broker, targetsOf(request), access);
+    const quotaResult = chargeMutationQuota(context, { changes: allowed, partitionsOf: partitionsOf(broker), strictSince: 5 });
+    for (const target of quotaResult.rejected) rejected.push({ ...target, ...quotaExceeded });
+    if (quotaResult.allowed.length === 0 && rejected.length > 0)
+      return { throttleTimeMs: quotaResult.throttleTimeMs(), responses: rejected };
+    const forwarded = { topics: [...quotaResult.allowed], timeoutMs: request.timeoutMs };
+    const response = await broker.controller.call(controllerApis.deleteTopics, forwarded, timeoutMs);
     const deleted = response.responses.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
     const isGone = (image: MetadataImage): boolean => !deleted.some(({ topicId }) => image.topicsById.has(topicId));
-    await whenClientFinds(broker, isGone, { deadlineMs, connection: context.connection });
+    await waitForImageWhileConnected(broker, isGone, { deadlineMs, connection: context.connection });
     const responses = response.responses.map((topic) =>
       topic.errorCode === ErrorCode.NONE && broker.image().topicsById.has(topic.topicId)
         ? { ...topic, errorCode: ErrorCode.REQUEST_TIMED_OUT }
         : { ...topic, errorCode: knownError(topic.errorCode, version) },
     );
-    return { throttleTimeMs: paid.pauseMs(), responses: [...responses, ...refused] };
+    return { throttleTimeMs: quotaResult.throttleTimeMs(), responses: [...responses, ...rejected] };
   },
-  refuse: (request, { errorCode }) => ({
+  errorResponse: (request, { errorCode }) => ({
     throttleTimeMs: 0,
     responses: targetsOf(request).map((target) => ({ ...target, errorCode })),
   }),
@@ -68,19 +76,23 @@ function partitionsOf(broker: BrokerServices): (target: Targets[number]) => numb
  * Splits the targets by authorization, like Kafka's `ControllerApis.deleteTopics`. A client needs DESCRIBE to learn that a
  * topic does not exist, or to learn the name of a topic that it gave by id.
  */
-function permitted(broker: BrokerServices, targets: Targets, access: AccessGuard): { allowed: Targets; refused: Refused[] } {
-  if (access.isOpen || access.wouldAllow(deleteInCluster, clusterResourceName)) return { allowed: targets, refused: [] };
+function permitted(
+  broker: BrokerServices,
+  targets: Targets,
+  access: AccessGuard,
+): { allowed: Targets; rejected: RejectedTarget[] } {
+  if (access.isOpen || access.wouldAllow(deleteInCluster, clusterResourceName)) return { allowed: targets, rejected: [] };
   const allowed: Targets = [];
-  const refused: Refused[] = [];
-  const refusal = refusalFor(deleteTopic.resourceType);
+  const rejected: RejectedTarget[] = [];
+  const error = authorizationErrorFor(deleteTopic.resourceType);
   for (const target of targets) {
     const name = topicNameOf({ name: target.name ?? '', topicId: target.topicId }, broker);
     if (name === null || access.allows(deleteTopic, name)) allowed.push(target);
-    else if (!access.wouldAllow(describeTopic, name)) refused.push({ ...target, ...refusal });
+    else if (!access.wouldAllow(describeTopic, name)) rejected.push({ ...target, ...error });
     else if (broker.image().topicByName(name) === null) allowed.push(target);
-    else refused.push({ name, topicId: target.topicId, ...refusal });
+    else rejected.push({ name, topicId: target.topicId, ...error });
   }
-  return { allowed, refused };
+  return { allowed, rejected };
 }
 
 function knownError(errorCode: number, version: number): number {

@@ -16,9 +16,9 @@ import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { boundedTimeoutMs } from './image-waits.ts';
-import { findLedPartition, findTopic, type LedPartition } from '../replica/topic-lookup.ts';
+import { findLeaderPartition, findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
 
-type WantedPartition = DeleteRecordsRequest['topics'][number]['partitions'][number];
+type RequestedPartition = DeleteRecordsRequest['topics'][number]['partitions'][number];
 type Result = DeleteRecordsResponseDraft['topics'][number]['partitions'][number];
 
 const highWatermarkOffset = -1;
@@ -37,19 +37,19 @@ export const deleteRecordsHandler = defineHandler({
     // Advance all log start offsets before waiting for any of them.
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map((wanted) => deleteBefore(broker, name, wanted)),
+      partitions: partitions.map((requested) => deleteBefore(broker, name, requested)),
     }));
-    const answers = topics.map(async ({ name, partitions }) => ({
+    const results = topics.map(async ({ name, partitions }) => ({
       name,
       partitions: await Promise.all(
         partitions.map(async (deletion) =>
-          'led' in deletion ? whenReplicated(broker, deletion, { deadlineMs, connection }) : deletion,
+          'leaderPartition' in deletion ? whenReplicated(broker, deletion, { deadlineMs, connection }) : deletion,
         ),
       ),
     }));
-    return { throttleTimeMs: 0, topics: await Promise.all(answers) };
+    return { throttleTimeMs: 0, topics: await Promise.all(results) };
   },
-  refuse: (request, { errorCode }) => ({
+  errorResponse: (request, { errorCode }) => ({
     throttleTimeMs: 0,
     topics: request.topics.map(({ name, partitions }) => ({
       name,
@@ -59,37 +59,38 @@ export const deleteRecordsHandler = defineHandler({
 });
 
 interface Deletion {
-  readonly led: LedPartition;
+  readonly leaderPartition: LeaderPartition;
   readonly partitionIndex: number;
   readonly startOffset: number;
 }
 
-function deleteBefore(broker: BrokerServices, name: string, { partitionIndex, offset }: WantedPartition): Deletion | Result {
+function deleteBefore(broker: BrokerServices, name: string, { partitionIndex, offset }: RequestedPartition): Deletion | Result {
   const topic = findTopic(broker.image(), { name, id: '' });
   if (typeof topic === 'number') return failed(partitionIndex, topic);
   if (!topic.partitions.has(partitionIndex)) return failed(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   if (isInternalTopic(name)) return failed(partitionIndex, ErrorCode.INVALID_TOPIC_EXCEPTION);
-  const led = findLedPartition(broker, topic, partitionIndex);
-  if (typeof led === 'number') return failed(partitionIndex, led);
+  const leaderPartition = findLeaderPartition(broker, topic, partitionIndex);
+  if (typeof leaderPartition === 'number') return failed(partitionIndex, leaderPartition);
   const { isDeleting, isCompacting, mirrored } = broker.topicConfigs.of(name);
   if ((isCompacting && !isDeleting) || mirrored !== null) return failed(partitionIndex, ErrorCode.POLICY_VIOLATION);
   // Delayed records that consumers cannot see yet are not deleted.
-  const startOffset = offset === highWatermarkOffset ? (led.hosted.readableEnd ?? -1) : offset;
+  const startOffset = offset === highWatermarkOffset ? (leaderPartition.replica.readableEnd ?? -1) : offset;
   if (startOffset < 0) return failed(partitionIndex, ErrorCode.OFFSET_OUT_OF_RANGE);
-  const error = led.hosted.deleteBefore(led.leader, startOffset);
-  return error === ErrorCode.NONE ? { led, partitionIndex, startOffset } : failed(partitionIndex, error);
+  const error = leaderPartition.replica.deleteBefore(leaderPartition.leader, startOffset);
+  return error === ErrorCode.NONE ? { leaderPartition, partitionIndex, startOffset } : failed(partitionIndex, error);
 }
 
 async function whenReplicated(
   broker: BrokerServices,
-  { led, partitionIndex, startOffset }: Deletion,
+  { leaderPartition, partitionIndex, startOffset }: Deletion,
   { deadlineMs, connection }: { readonly deadlineMs: number; readonly connection: RequestContext['connection'] },
 ): Promise<Result> {
   for (;;) {
-    if (led.hosted.storageFailure !== null) return failed(partitionIndex, ErrorCode.KAFKA_STORAGE_ERROR);
-    if (led.hosted.isRemoved) return failed(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-    if (led.hosted.leader !== led.leader) return failed(partitionIndex, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    const lowWatermark = lowWatermarkOf(broker, led);
+    if (leaderPartition.replica.storageFailure !== null) return failed(partitionIndex, ErrorCode.KAFKA_STORAGE_ERROR);
+    if (leaderPartition.replica.isRemoved) return failed(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    if (leaderPartition.replica.leader !== leaderPartition.leader)
+      return failed(partitionIndex, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    const lowWatermark = lowWatermarkOf(broker, leaderPartition);
     if (lowWatermark >= startOffset) return { partitionIndex, lowWatermark, errorCode: ErrorCode.NONE };
     const leftMs = deadlineMs - broker.clock.monotonicMs();
     if (leftMs <= 0 || connection.isClosed) return { partitionIndex, lowWatermark, errorCode: ErrorCode.REQUEST_TIMED_OUT };
@@ -98,7 +99,7 @@ async function whenReplicated(
 }
 
 /** Returns the lowest log start offset among live replicas. A follower that has not reported yet counts as -1. */
-function lowWatermarkOf(broker: BrokerServices, { leader, log }: LedPartition): number {
+function lowWatermarkOf(broker: BrokerServices, { leader, log }: LeaderPartition): number {
   const image = broker.image();
   return leader.replicas
     .filter((id) => id !== broker.nodeId && image.brokers.get(id)?.fenced === false)

@@ -10,7 +10,7 @@ import type { InitProducerIdRequest, InitProducerIdResponseDraft } from '@jackda
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { initialisesProducer } from './transaction-access.ts';
-import { fencedFor, transactionsRefused } from './transaction-requests.ts';
+import { fencedFor, checkTransactionsEnabled } from './transaction-requests.ts';
 
 const firstVersionWithFenced = 4;
 
@@ -23,7 +23,7 @@ export const initProducerIdHandler = defineHandler({
     if (transactionalId !== null) return await initTransactions(broker, { ...request, transactionalId }, context);
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, producerId: await broker.producerIds.next(), producerEpoch: 0 };
   },
-  refuse: (_request, { errorCode }) => failed(errorCode),
+  errorResponse: (_request, { errorCode }) => failed(errorCode),
 });
 
 function initTransactions(
@@ -32,17 +32,17 @@ function initTransactions(
   { version, connection }: RequestContext,
 ): Promise<InitProducerIdResponseDraft> | InitProducerIdResponseDraft {
   const { transactionalId, producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = request;
-  const refusal = transactionsRefused(broker);
-  if (refusal !== null) return failed(refusal.errorCode);
+  const error = checkTransactionsEnabled(broker);
+  if (error !== null) return failed(error.errorCode);
   const shard = broker.transactions.shardOf(transactionalId);
   if (typeof shard === 'number') return failed(shard);
   const growth = { kind: 'transaction', id: transactionalId, bytes: shard.growthOf(transactionalId, 0) } as const;
   if (broker.stateBudget.tryGrow(connection.owner, growth) !== null) return failed(ErrorCode.POLICY_VIOLATION);
   const expected = producerId === -1 ? null : { producerId, producerEpoch };
   return new Promise((resolve) => {
-    shard.initProducerId({ transactionalId, timeoutMs, expected }, broker.transactions.now(), (answer) => {
-      const errorCode = fencedFor(answer.errorCode, { version, firstVersion: firstVersionWithFenced });
-      resolve({ throttleTimeMs: 0, ...answer, errorCode });
+    shard.initProducerId({ transactionalId, timeoutMs, expected }, broker.transactions.now(), (response) => {
+      const errorCode = fencedFor(response.errorCode, { version, firstVersion: firstVersionWithFenced });
+      resolve({ throttleTimeMs: 0, ...response, errorCode });
     });
   });
 }

@@ -7,13 +7,13 @@
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponseDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import { findLedPartitionInEpoch } from '../replica/epoch-lookup.ts';
+import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
 import { closeConnection, defineHandler } from './handler.ts';
 import { findTopic } from '../replica/topic-lookup.ts';
 
-type WantedPartition = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
+type RequestedPartition = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number];
 type Result = OffsetForLeaderEpochResponseDraft['topics'][number]['partitions'][number];
 
 export const offsetForLeaderEpochHandler = defineHandler({
@@ -27,11 +27,11 @@ export const offsetForLeaderEpochHandler = defineHandler({
     if (request.replicaId >= 0) return closeConnection;
     const topics = request.topics.map(({ topic, partitions }) => ({
       topic,
-      partitions: partitions.map((wanted) => epochEndOf(broker, topic, wanted)),
+      partitions: partitions.map((requested) => epochEndOf(broker, topic, requested)),
     }));
     return { throttleTimeMs: 0, topics };
   },
-  refuse: (request, { errorCode }) => ({
+  errorResponse: (request, { errorCode }) => ({
     throttleTimeMs: 0,
     topics: request.topics.map(({ topic, partitions }) => ({
       topic,
@@ -40,12 +40,16 @@ export const offsetForLeaderEpochHandler = defineHandler({
   }),
 });
 
-function epochEndOf(broker: BrokerServices, name: string, wanted: WantedPartition): Result {
+function epochEndOf(broker: BrokerServices, name: string, requested: RequestedPartition): Result {
   const topic = findTopic(broker.image(), { name, id: '' });
-  if (typeof topic === 'number') return failed(wanted.partition, topic);
-  const led = findLedPartitionInEpoch(broker, topic, wanted);
-  if (typeof led === 'number') return failed(wanted.partition, led);
-  return { errorCode: ErrorCode.NONE, partition: wanted.partition, ...led.log.endOffsetForEpoch(wanted.leaderEpoch) };
+  if (typeof topic === 'number') return failed(requested.partition, topic);
+  const leaderPartition = findLeaderPartitionInEpoch(broker, topic, requested);
+  if (typeof leaderPartition === 'number') return failed(requested.partition, leaderPartition);
+  return {
+    errorCode: ErrorCode.NONE,
+    partition: requested.partition,
+    ...leaderPartition.log.endOffsetForEpoch(requested.leaderEpoch),
+  };
 }
 
 function failed(partition: number, errorCode: number): Result {

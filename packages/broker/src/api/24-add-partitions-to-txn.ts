@@ -26,7 +26,7 @@ export const addPartitionsToTxnHandler = defineHandler({
     }
     return responseOf([resultOf(transaction, () => ErrorCode.POLICY_VIOLATION)], version);
   },
-  refuse: (request, { errorCode }, { version }) => {
+  errorResponse: (request, { errorCode }, { version }) => {
     if (version >= firstBatchedVersion) return { throttleTimeMs: 0, errorCode };
     return responseOf(
       transactionsOf(request, version).map((one) => resultOf(one, () => errorCode)),

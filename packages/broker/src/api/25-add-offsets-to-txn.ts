@@ -12,28 +12,28 @@ const firstVersionWithFenced = 2;
 
 export const addOffsetsToTxnHandler = defineHandler({
   api: apis.addOffsetsToTxn,
-  access: ({ requires, inTurn }) =>
+  access: ({ requires, allOf: inTurn }) =>
     inTurn(
       requires(to('WRITE', 'TRANSACTIONAL_ID'), ({ transactionalId }) => transactionalId),
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
     ),
   handle: async (broker, { transactionalId, producerId, producerEpoch, groupId }, { version }) => {
     const shard = broker.transactions.shardOf(transactionalId);
-    if (typeof shard === 'number') return answer(shard);
+    if (typeof shard === 'number') return toResponse(shard);
     // The offsets topic does not exist yet if no client has looked up a group coordinator.
     if (broker.groups.partitionOf(groupId) === null) await broker.topicCreation.create([offsetsTopic]);
     const partition = broker.groups.partitionOf(groupId);
-    if (partition === null) return answer(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    if (partition === null) return toResponse(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     const partitions = [{ topic: offsetsTopic, partition }];
     const request = { transactionalId, producerId, producerEpoch, partitions, isVerifyOnly: false };
     const errors = await new Promise<readonly number[]>((resolve) => {
       shard.addPartitions(request, broker.transactions.now(), resolve);
     });
-    return answer(fencedFor(errors[0] ?? ErrorCode.NONE, { version, firstVersion: firstVersionWithFenced }));
+    return toResponse(fencedFor(errors[0] ?? ErrorCode.NONE, { version, firstVersion: firstVersionWithFenced }));
   },
-  refuse: (_request, { errorCode }) => answer(errorCode),
+  errorResponse: (_request, { errorCode }) => toResponse(errorCode),
 });
 
-function answer(errorCode: number): AddOffsetsToTxnResponseDraft {
+function toResponse(errorCode: number): AddOffsetsToTxnResponseDraft {
   return { throttleTimeMs: 0, errorCode };
 }

@@ -9,7 +9,7 @@ import { fencedFor } from './transaction-requests.ts';
 
 const firstVersionWithFenced = 2;
 /** From this version on, the producer epoch is bumped after every transaction. */
-const firstVersionWithOwnEpochs = 5;
+const firstVersionWithEpochBump = 5;
 
 export const endTxnHandler = defineHandler({
   api: apis.endTxn,
@@ -17,16 +17,16 @@ export const endTxnHandler = defineHandler({
   handle: (broker, { transactionalId, producerId, producerEpoch, committed: isCommit }, context) => {
     const shard = broker.transactions.shardOf(transactionalId);
     if (typeof shard === 'number') return failed(shard);
-    const version = context.version >= firstVersionWithOwnEpochs ? 2 : 0;
+    const version = context.version >= firstVersionWithEpochBump ? 2 : 0;
     const request = { transactionalId, producerId, producerEpoch, isCommit, version };
     return new Promise<EndTxnResponseDraft>((resolve) => {
-      shard.endTransaction(request, broker.transactions.now(), (answer) => {
-        const errorCode = fencedFor(answer.errorCode, { version: context.version, firstVersion: firstVersionWithFenced });
-        resolve({ throttleTimeMs: 0, ...answer, errorCode });
+      shard.endTransaction(request, broker.transactions.now(), (response) => {
+        const errorCode = fencedFor(response.errorCode, { version: context.version, firstVersion: firstVersionWithFenced });
+        resolve({ throttleTimeMs: 0, ...response, errorCode });
       });
     });
   },
-  refuse: (_request, { errorCode }) => failed(errorCode),
+  errorResponse: (_request, { errorCode }) => failed(errorCode),
 });
 
 function failed(errorCode: number): EndTxnResponseDraft {

@@ -11,7 +11,7 @@ export const writeTxnMarkersHandler = defineHandler({
   api: apis.writeTxnMarkers,
   access: () => writesMarkers,
   handle: (broker, request) => writeMarkers(broker, request),
-  refuse: ({ markers }, { errorCode }) => ({
+  errorResponse: ({ markers }, { errorCode }) => ({
     markers: markers.map(({ producerId, topics }) => ({
       producerId,
       topics: topics.map(({ name, partitionIndexes }) => ({

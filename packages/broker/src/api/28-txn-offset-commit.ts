@@ -9,7 +9,7 @@ import type { TxnOffsetCommitRequest, TxnOffsetCommitResponseDraft } from '@jack
 import type { BrokerServices } from './broker-services.ts';
 import { offsetsTopic } from '../groups/group-service.ts';
 import { to } from '../security/access-guard.ts';
-import { enlist } from '../transactions/enlist.ts';
+import { verifyTransaction } from '../transactions/verify-transaction.ts';
 import { naming } from './access-rules.ts';
 import { coordinatorContext } from './group-requests.ts';
 import { defineHandler } from './handler.ts';
@@ -23,7 +23,7 @@ const firstVersionWithLoading = 2;
 
 export const txnOffsetCommitHandler = defineHandler({
   api: apis.txnOffsetCommit,
-  access: ({ requires, requiresOfEach, inTurn }) =>
+  access: ({ requires, requiresOfEach, allOf: inTurn }) =>
     inTurn(
       inTurn(
         requires(to('WRITE', 'TRANSACTIONAL_ID'), ({ transactionalId }) => transactionalId),
@@ -33,12 +33,12 @@ export const txnOffsetCommitHandler = defineHandler({
     ),
   handle: async (broker, request, context) => {
     const { version } = context;
-    const refusal = await maybeEnlist(broker, request, version);
-    if (refusal !== ErrorCode.NONE) return offsetsRefused(request, errorFor(refusal, version));
+    const rejection = await maybeVerifyTransaction(broker, request, version);
+    if (rejection !== ErrorCode.NONE) return offsetsError(request, errorFor(rejection, version));
     const shard = broker.groups.shardOf(request.groupId);
-    if (typeof shard === 'number') return offsetsRefused(request, errorFor(shard, version));
+    if (typeof shard === 'number') return offsetsError(request, errorFor(shard, version));
     const overLimit = checkGroupGrowth(broker, context, { kind: 'transactionalCommit', request });
-    if (overLimit !== null) return offsetsRefused(request, overLimit.errorCode);
+    if (overLimit !== null) return offsetsError(request, overLimit.errorCode);
     return await new Promise<TxnOffsetCommitResponseDraft>((resolve) => {
       shard.transactionalCommit(request, coordinatorContext(broker, context), (response) => {
         for (const { partitions } of response.topics) {
@@ -48,14 +48,14 @@ export const txnOffsetCommitHandler = defineHandler({
       });
     });
   },
-  refuse: (request, { errorCode }) => offsetsRefused(request, errorCode),
+  errorResponse: (request, { errorCode }) => offsetsError(request, errorCode),
 });
 
 /**
  * Verifies that the offsets partition is in the transaction, or adds it, and returns an error code. The caller must append in
  * the same event-loop turn (C7).
  */
-async function maybeEnlist(broker: BrokerServices, request: TxnOffsetCommitRequest, version: number): Promise<number> {
+async function maybeVerifyTransaction(broker: BrokerServices, request: TxnOffsetCommitRequest, version: number): Promise<number> {
   const { transactionalId, producerId, producerEpoch, groupId } = request;
   const partition = broker.groups.partitionOf(groupId);
   const log = broker.groups.logOf(groupId);
@@ -67,7 +67,13 @@ async function maybeEnlist(broker: BrokerServices, request: TxnOffsetCommitReque
   const partitions = [{ topic: offsetsTopic, partition }];
   for (;;) {
     const verification = log.beginVerification(attempt);
-    const [error = ErrorCode.NONE] = await enlist(broker, { transactionalId, producerId, producerEpoch, partitions, mayAdd });
+    const [error = ErrorCode.NONE] = await verifyTransaction(broker, {
+      transactionalId,
+      producerId,
+      producerEpoch,
+      partitions,
+      mayAdd,
+    });
     if (error !== ErrorCode.NONE) return error;
     if (!verification.isOver || log.hasOpenTransaction(producerId, producerEpoch)) return ErrorCode.NONE;
     // A marker was written during verification. It may belong to the previous transaction: see `transactions/first-batches.ts`.
@@ -90,11 +96,11 @@ function errorFor(errorCode: number, version: number): number {
   }
 }
 
-function offsetsRefused({ topics }: TxnOffsetCommitRequest, errorCode: number): TxnOffsetCommitResponseDraft {
-  const answers = topics.map(({ name, topicId, partitions }) => ({
+function offsetsError({ topics }: TxnOffsetCommitRequest, errorCode: number): TxnOffsetCommitResponseDraft {
+  const results = topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
   }));
-  return { throttleTimeMs: 0, topics: answers };
+  return { throttleTimeMs: 0, topics: results };
 }

@@ -23,7 +23,7 @@ export const describeAclsHandler = defineHandler({
     const found = [...broker.image().access.acls.values()].filter((acl) => matchesFilter(acl, filter));
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, resources: byPattern(found) };
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal, resources: [] }),
+  errorResponse: (_request, rejection) => ({ throttleTimeMs: 0, ...rejection, resources: [] }),
 });
 
 function byPattern(acls: readonly AclEntry[]): DescribeAclsResponseDraft['resources'] {

@@ -8,7 +8,7 @@ import type { CreateAclsRequest } from '@jackdaw/protocol';
 import { apiError, type ApiError, type MetadataImage } from '@jackdaw/metadata';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to } from '../security/access-guard.ts';
-import { imageWaitMs, refusalOfAclChange } from './acl-changes.ts';
+import { imageWaitMs, checkAclChange } from './acl-changes.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
 
@@ -19,25 +19,25 @@ export const createAclsHandler = defineHandler({
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request) => {
     const { creations } = request;
-    const refusal = refusalOfAclChange(broker, request);
-    if (refusal !== null) return { throttleTimeMs: 0, results: creations.map(() => refusal) };
+    const rejection = checkAclChange(broker, request);
+    if (rejection !== null) return { throttleTimeMs: 0, results: creations.map(() => rejection) };
     const errors = creations.map(checkResource);
     const valid = creations.filter((_, i) => errors[i] === null);
     const timeoutMs = controllerTimeoutMs(broker);
-    const answer =
+    const response =
       valid.length === 0
         ? { results: [] }
         : await broker.controller.call(controllerApis.createAcls, { creations: valid }, timeoutMs);
-    const created = valid.filter((_, i) => answer.results[i]?.errorCode === ErrorCode.NONE);
+    const created = valid.filter((_, i) => response.results[i]?.errorCode === ErrorCode.NONE);
     await whenImageShows(
       broker,
       (image) => created.every((creation) => isThere(image, creation)),
       broker.clock.monotonicMs() + imageWaitMs,
     );
-    const results = [...answer.results];
+    const results = [...response.results];
     return { throttleTimeMs: 0, results: errors.map((error) => error ?? results.shift() ?? apiError('UNKNOWN_SERVER_ERROR')) };
   },
-  refuse: ({ creations }, refusal) => ({ throttleTimeMs: 0, results: creations.map(() => refusal) }),
+  errorResponse: ({ creations }, rejection) => ({ throttleTimeMs: 0, results: creations.map(() => rejection) }),
 });
 
 /** Validates the resource name, like Kafka's `AclApis`. The cluster resource has one fixed name. */

@@ -6,7 +6,7 @@
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to } from '../security/access-guard.ts';
-import { imageWaitMs, refusalOfAclChange } from './acl-changes.ts';
+import { imageWaitMs, checkAclChange } from './acl-changes.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
 
@@ -14,19 +14,22 @@ export const deleteAclsHandler = defineHandler({
   api: apis.deleteAcls,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request) => {
-    const refusal = refusalOfAclChange(broker, request);
-    if (refusal !== null) {
-      return { throttleTimeMs: 0, filterResults: request.filters.map(() => ({ ...refusal, matchingAcls: [] })) };
+    const error = checkAclChange(broker, request);
+    if (error !== null) {
+      return { throttleTimeMs: 0, filterResults: request.filters.map(() => ({ ...error, matchingAcls: [] })) };
     }
     const timeoutMs = controllerTimeoutMs(broker);
-    const answer = await broker.controller.call(controllerApis.deleteAcls, { filters: request.filters }, timeoutMs);
-    const deleted = answer.filterResults.flatMap(({ matchingAcls }) => matchingAcls);
+    const response = await broker.controller.call(controllerApis.deleteAcls, { filters: request.filters }, timeoutMs);
+    const deleted = response.filterResults.flatMap(({ matchingAcls }) => matchingAcls);
     await whenImageShows(
       broker,
       (image) => !deleted.some((acl) => image.access.hasAcl(acl)),
       broker.clock.monotonicMs() + imageWaitMs,
     );
-    return answer;
+    return response;
   },
-  refuse: ({ filters }, refusal) => ({ throttleTimeMs: 0, filterResults: filters.map(() => ({ ...refusal, matchingAcls: [] })) }),
+  errorResponse: ({ filters }, error) => ({
+    throttleTimeMs: 0,
+    filterResults: filters.map(() => ({ ...error, matchingAcls: [] })),
+  }),
 });

@@ -41,20 +41,20 @@ export const describeConfigsHandler = defineHandler({
   api: apis.describeConfigs,
   access: ({ requiresOfEach }) => requiresOfEach('resources', 'results', configAccess('DESCRIBE_CONFIGS')),
   handle: async (broker, request) => {
-    const strange = request.resources.find(({ resourceType }) => !knownTypes.has(resourceType));
-    if (strange !== undefined) {
-      const message = `Unexpected resource type ${strange.resourceType} for resource ${strange.resourceName}`;
-      return refuseAll(request, apiError('INVALID_REQUEST', message));
+    const unsupported = request.resources.find(({ resourceType }) => !knownTypes.has(resourceType));
+    if (unsupported !== undefined) {
+      const message = `Unexpected resource type ${unsupported.resourceType} for resource ${unsupported.resourceName}`;
+      return rejectAll(request, apiError('INVALID_REQUEST', message));
     }
-    const wanted = distinct(request.resources);
-    const unbounded = wanted.filter(({ resourceType }) => nameableTypes.has(resourceType));
+    const requested = distinct(request.resources);
+    const unbounded = requested.filter(({ resourceType }) => nameableTypes.has(resourceType));
     if (unbounded.length > maxNamedResources) {
       const message = `The request names ${unbounded.length} groups and metrics subscriptions; the limit is ${maxNamedResources}`;
-      return refuseAll(request, apiError('INVALID_REQUEST', message));
+      return rejectAll(request, apiError('INVALID_REQUEST', message));
     }
-    return { throttleTimeMs: 0, results: await describeAll(broker, wanted, request) };
+    return { throttleTimeMs: 0, results: await describeAll(broker, requested, request) };
   },
-  refuse: (request, refusal) => refuseAll(request, refusal),
+  errorResponse: (request, rejection) => rejectAll(request, rejection),
 });
 
 /** Removes duplicate resources, because a description can be ten thousand times larger than the resource's name. */
@@ -62,14 +62,14 @@ function distinct(resources: readonly Resource[]): Resource[] {
   return [...new Map(resources.map((resource) => [`${resource.resourceType}/${resource.resourceName}`, resource])).values()];
 }
 
-function refuseAll(request: DescribeConfigsRequest, error: ApiError): DescribeConfigsResponseDraft {
+function rejectAll(request: DescribeConfigsRequest, error: ApiError): DescribeConfigsResponseDraft {
   return { throttleTimeMs: 0, results: request.resources.map((resource) => failed(resource, error)) };
 }
 
 /** Describes the resources. Most topics have no overrides and identical entries, so those entries are built only once. */
-function describeAll(broker: BrokerServices, wanted: readonly Resource[], request: DescribeConfigsRequest): Promise<Result[]> {
+function describeAll(broker: BrokerServices, requested: readonly Resource[], request: DescribeConfigsRequest): Promise<Result[]> {
   let common: readonly ConfigEntry[] | null = null;
-  return mapInSlices({ work: 'DescribeConfigs', loop: broker }, wanted, (resource) => {
+  return mapInSlices({ work: 'DescribeConfigs', loop: broker }, requested, (resource) => {
     const { resourceType: type, resourceName: name, configurationKeys } = resource;
     const image = broker.image();
     const isPlain = type === configResourceTypes.topic && image.topicByName(name) !== null && configurationKeys === null;

@@ -6,7 +6,7 @@
  */
 import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
-import { alterResources, checkResource, refuseAlterations } from './config-alterations.ts';
+import { alterResources, checkResource, rejectAlterations } from './config-alterations.ts';
 import { configAccess } from './config-alterations.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
@@ -15,12 +15,12 @@ import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 
 export const alterConfigsHandler = defineHandler({
   api: apis.alterConfigs,
-  access: ({ askedByHandler, inTurn, requiresOfEach }) =>
-    inTurn(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), askedByHandler(alterCluster)),
+  access: ({ checkedByHandler, allOf: inTurn, requiresOfEach }) =>
+    inTurn(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster)),
   handle: async (broker, request, { access }) => ({
     throttleTimeMs: 0,
     responses: await alterResources(request.resources, {
-      settle: (resource) =>
+      handleLocally: (resource) =>
         checkResource(broker.nodeId, resource) ??
         checkMirrorChange(broker, resource, { access, replacesAll: true }) ??
         checkListenerChanges(broker, resource),
@@ -30,5 +30,5 @@ export const alterConfigsHandler = defineHandler({
       },
     }),
   }),
-  refuse: (request, refusal) => ({ throttleTimeMs: 0, responses: refuseAlterations(request.resources, refusal) }),
+  errorResponse: (request, error) => ({ throttleTimeMs: 0, responses: rejectAlterations(request.resources, error) }),
 });

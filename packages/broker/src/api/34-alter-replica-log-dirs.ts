@@ -17,13 +17,13 @@ export const alterReplicaLogDirsHandler = defineHandler({
   api: apis.alterReplicaLogDirs,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, { dirs }) => {
-    const answers = replicasIn(dirs).map(async (wanted) => ({ ...wanted, errorCode: await alter(broker, wanted) }));
-    return answerOf(await Promise.all(answers));
+    const responses = replicasIn(dirs).map(async (requested) => ({ ...requested, errorCode: await alter(broker, requested) }));
+    return toResponse(await Promise.all(responses));
   },
-  refuse: ({ dirs }, { errorCode }) => answerOf(replicasIn(dirs).map((wanted) => ({ ...wanted, errorCode }))),
+  errorResponse: ({ dirs }, { errorCode }) => toResponse(replicasIn(dirs).map((requested) => ({ ...requested, errorCode }))),
 });
 
-interface WantedPlace {
+interface RequestedMove {
   readonly path: string;
   readonly name: string;
   readonly index: number;
@@ -34,13 +34,13 @@ interface Dir {
   readonly topics: readonly { readonly name: string; readonly partitions: readonly number[] }[];
 }
 
-function replicasIn(dirs: readonly Dir[]): WantedPlace[] {
+function replicasIn(dirs: readonly Dir[]): RequestedMove[] {
   return dirs.flatMap(({ path, topics }) =>
     topics.flatMap(({ name, partitions }) => partitions.map((index) => ({ path, name, index }))),
   );
 }
 
-function answerOf(outcomes: readonly (WantedPlace & { readonly errorCode: number })[]) {
+function toResponse(outcomes: readonly (RequestedMove & { readonly errorCode: number })[]) {
   const results = new Map<string, { partitionIndex: number; errorCode: number }[]>();
   for (const { name, index: partitionIndex, errorCode } of outcomes) {
     const ofTopic = results.get(name) ?? [];
@@ -50,24 +50,24 @@ function answerOf(outcomes: readonly (WantedPlace & { readonly errorCode: number
   return { throttleTimeMs: 0, results: Array.from(results, ([topicName, partitions]) => ({ topicName, partitions })) };
 }
 
-async function alter(broker: BrokerServices, wanted: WantedPlace): Promise<number> {
-  const directory = findDirectory(broker, wanted);
+async function alter(broker: BrokerServices, requested: RequestedMove): Promise<number> {
+  const directory = findDirectory(broker, requested);
   if (typeof directory === 'number') return directory;
   const { logManager, directoryMoves } = broker;
-  const { name, index } = wanted;
+  const { name, index } = requested;
   const topic = broker.image().topicByName(name);
   if (topic?.partitions.has(index) !== true) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  const hosted = broker.replicas.getById(topic.id, index);
-  if (hosted !== undefined && hosted.storageFailure !== null) return ErrorCode.KAFKA_STORAGE_ERROR;
-  const log = hosted?.log ?? null;
+  const replica = broker.replicas.getById(topic.id, index);
+  if (replica !== undefined && replica.storageFailure !== null) return ErrorCode.KAFKA_STORAGE_ERROR;
+  const log = replica?.log ?? null;
   const isThere = log !== null && logManager.directoryOf(log) === directory;
   if (!isThere && isCordoned(broker, directory)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
-  if (hosted === undefined || log === null) {
+  if (replica === undefined || log === null) {
     logManager.prefer(name, index, directory);
     return ErrorCode.REPLICA_NOT_AVAILABLE;
   }
   try {
-    await directoryMoves.begin(hosted, log, directory);
+    await directoryMoves.begin(replica, log, directory);
     return ErrorCode.NONE;
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
@@ -75,11 +75,11 @@ async function alter(broker: BrokerServices, wanted: WantedPlace): Promise<numbe
   }
 }
 
-function findDirectory({ config, logManager }: BrokerServices, { path, name, index }: WantedPlace): LogDirectory | number {
+function findDirectory({ config, logManager }: BrokerServices, { path, name, index }: RequestedMove): LogDirectory | number {
   if (!hasRoomForFuture(name, index)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
-  const wanted = resolve(path);
-  if (!config.logDirs.includes(wanted)) return ErrorCode.LOG_DIR_NOT_FOUND;
-  const directory = logManager.directories.find((one) => one.path === wanted);
+  const requested = resolve(path);
+  if (!config.logDirs.includes(requested)) return ErrorCode.LOG_DIR_NOT_FOUND;
+  const directory = logManager.directories.find((one) => one.path === requested);
   return directory === undefined || directory.isOffline ? ErrorCode.KAFKA_STORAGE_ERROR : directory;
 }
 

@@ -28,7 +28,7 @@ export const describeLogDirsHandler = defineHandler({
   api: apis.describeLogDirs,
   access: ({ requires }) => requires(to('DESCRIBE', 'CLUSTER')),
   handle: (broker, request) => describeLogDirs(broker, request),
-  refuse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, results: [] }),
+  errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, results: [] }),
 });
 
 export async function describeLogDirs(
@@ -39,7 +39,7 @@ export async function describeLogDirs(
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
     results: await Promise.all(broker.config.logDirs.map((path) => describe(broker, path, request))),
-    ...(request.wantsMoveRate && { moveRate: broker.heldMoves().bytesPerSecond ?? -1 }),
+    ...(request.wantsMoveRate && { moveRate: broker.reassignmentThrottle().bytesPerSecond ?? -1 }),
   };
 }
 
@@ -71,15 +71,16 @@ function isSystemError(error: unknown): boolean {
 async function topicsIn(
   broker: BrokerServices,
   directory: Directory,
-  { topics: wanted, wantsMirrors }: DescribeLogDirsRequest,
+  { topics: requested, wantsMirrors }: DescribeLogDirsRequest,
 ): Promise<TopicResult[]> {
-  const wantedPartitions = wanted === null ? null : new Map(wanted.map(({ topic, partitions }) => [topic, new Set(partitions)]));
+  const requestedPartitions =
+    requested === null ? null : new Map(requested.map(({ topic, partitions }) => [topic, new Set(partitions)]));
   const byTopic = new Map<string, TopicResult['partitions'][number][]>();
-  const add = (hosted: Partition, { sizeBytes, offsetLag, isFutureKey }: Described): void => {
-    const { topicName, partition } = hosted;
-    if (wantedPartitions !== null && wantedPartitions.get(topicName)?.has(partition) !== true) return;
+  const add = (replica: Partition, { sizeBytes, offsetLag, isFutureKey }: Described): void => {
+    const { topicName, partition } = replica;
+    if (requestedPartitions !== null && requestedPartitions.get(topicName)?.has(partition) !== true) return;
     const ofTopic = byTopic.get(topicName) ?? [];
-    const mirror = wantsMirrors && !isFutureKey ? mirrorOf(broker, hosted) : null;
+    const mirror = wantsMirrors && !isFutureKey ? mirrorOf(broker, replica) : null;
     ofTopic.push({
       partitionIndex: partition,
       partitionSize: sizeBytes,
@@ -90,26 +91,26 @@ async function topicsIn(
     byTopic.set(topicName, ofTopic);
   };
   const slices = new Slices('DescribeLogDirs', broker);
-  for (const hosted of broker.replicas.partitions()) {
+  for (const replica of broker.replicas.partitions()) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    const { log } = hosted;
-    if (log === null || directory.logs.get(hosted.name) !== log) continue;
-    add(hosted, { sizeBytes: log.sizeBytes, offsetLag: lagOf(hosted), isFutureKey: false });
+    const { log } = replica;
+    if (log === null || directory.logs.get(replica.name) !== log) continue;
+    add(replica, { sizeBytes: log.sizeBytes, offsetLag: lagOf(replica), isFutureKey: false });
   }
   for (const { log, copy, to } of broker.logManager.moves.all()) {
-    const hosted = broker.replicas.ofLog(log);
-    if (hosted === undefined || to !== directory) continue;
+    const replica = broker.replicas.ofLog(log);
+    if (replica === undefined || to !== directory) continue;
     const offsetLag = Math.max(0, log.logEndOffset - copy.logEndOffset);
-    add(hosted, { sizeBytes: copy.sizeBytes, offsetLag, isFutureKey: true });
+    add(replica, { sizeBytes: copy.sizeBytes, offsetLag, isFutureKey: true });
   }
   return [...byTopic].map(([name, partitions]) => ({ name, partitions }));
 }
 
-function mirrorOf(broker: BrokerServices, hosted: Partition): TopicResult['partitions'][number]['mirror'] {
-  const progress = broker.mirrors.progressOf(hosted);
+function mirrorOf(broker: BrokerServices, replica: Partition): TopicResult['partitions'][number]['mirror'] {
+  const progress = broker.mirrors.progressOf(replica);
   if (progress === null) return null;
   const { sourceEnd: sourceEndOffset, timestamp, isFinished, problem } = progress;
-  return { logEndOffset: hosted.log?.logEndOffset ?? 0, sourceEndOffset, timestamp, isFinished, problem };
+  return { logEndOffset: replica.log?.logEndOffset ?? 0, sourceEndOffset, timestamp, isFinished, problem };
 }
 
 function lagOf({ highWatermark, log }: Partition): number {

@@ -10,29 +10,29 @@ import { principalText } from '../security/principal.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { imageWaitMs } from './acl-changes.ts';
 import { whenImageShows } from './image-waits.ts';
-import { askForClient, noTime, partsOf, refusalOfTokenRequest } from './token-requests.ts';
+import { forwardAsClient, noTimestamp, partsOf, checkTokenRequest } from './token-requests.ts';
 
 const createTokens = to('CREATE_TOKENS', 'USER');
 
 export const createDelegationTokenHandler = defineHandler({
   api: apis.createDelegationToken,
-  access: ({ askedByHandler }) => askedByHandler(createTokens),
+  access: ({ checkedByHandler }) => checkedByHandler(createTokens),
   handle: async (broker, request, context) => {
-    const refusal = refusalOfTokenRequest(broker, context);
-    if (refusal !== ErrorCode.NONE) return noToken(request, refusal, context);
+    const error = checkTokenRequest(broker, context);
+    if (error !== ErrorCode.NONE) return noToken(request, error, context);
     const owner = ownerOf(request, context);
     const isOwn = owner === principalText(context.connection.principal);
     if (!isOwn && !context.access.allows(createTokens, owner)) {
       return noToken(request, ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED, context);
     }
-    const answer = await askForClient(broker, context, { api: controllerApis.createDelegationToken, request });
-    if (answer.errorCode !== ErrorCode.NONE) return answer;
+    const response = await forwardAsClient(broker, context, { api: controllerApis.createDelegationToken, request });
+    if (response.errorCode !== ErrorCode.NONE) return response;
     // Wait until this broker knows the token, because the client may authenticate with it right away.
     const deadlineMs = broker.clock.monotonicMs() + imageWaitMs;
-    await whenImageShows(broker, (image) => image.access.tokens.has(answer.tokenId), deadlineMs);
-    return answer;
+    await whenImageShows(broker, (image) => image.access.tokens.has(response.tokenId), deadlineMs);
+    return response;
   },
-  refuse: (request, { errorCode }, context) => noToken(request, errorCode, context),
+  errorResponse: (request, { errorCode }, context) => noToken(request, errorCode, context),
 });
 
 function ownerOf({ ownerPrincipalType, ownerPrincipalName }: CreateDelegationTokenRequest, context: RequestContext): string {
@@ -51,9 +51,9 @@ function noToken(
     ...partsOf(ownerOf(request, context)),
     tokenRequesterPrincipalType: requester.principalType,
     tokenRequesterPrincipalName: requester.principalName,
-    issueTimestampMs: noTime,
-    expiryTimestampMs: noTime,
-    maxTimestampMs: noTime,
+    issueTimestampMs: noTimestamp,
+    expiryTimestampMs: noTimestamp,
+    maxTimestampMs: noTimestamp,
     tokenId: '',
     hmac: new Uint8Array(0),
     throttleTimeMs: 0,

@@ -4,15 +4,15 @@
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { defineHandler } from './handler.ts';
-import { askForClient, noTime, refusalOfTokenRequest } from './token-requests.ts';
+import { forwardAsClient, noTimestamp, checkTokenRequest } from './token-requests.ts';
 
 export const renewDelegationTokenHandler = defineHandler({
   api: apis.renewDelegationToken,
-  access: ({ everybody }) => everybody('the controller checks that the caller is the owner or a renewer'),
+  access: ({ allowAll: everybody }) => everybody('the controller checks that the caller is the owner or a renewer'),
   handle: (broker, request, context) => {
-    const errorCode = refusalOfTokenRequest(broker, context);
-    if (errorCode !== ErrorCode.NONE) return { errorCode, expiryTimestampMs: noTime, throttleTimeMs: 0 };
-    return askForClient(broker, context, { api: controllerApis.renewDelegationToken, request });
+    const errorCode = checkTokenRequest(broker, context);
+    if (errorCode !== ErrorCode.NONE) return { errorCode, expiryTimestampMs: noTimestamp, throttleTimeMs: 0 };
+    return forwardAsClient(broker, context, { api: controllerApis.renewDelegationToken, request });
   },
-  refuse: (_request, { errorCode }) => ({ errorCode, expiryTimestampMs: noTime, throttleTimeMs: 0 }),
+  errorResponse: (_request, { errorCode }) => ({ errorCode, expiryTimestampMs: noTimestamp, throttleTimeMs: 0 }),
 });

@@ -15,7 +15,7 @@ import type { BrokerServices } from './broker-services.ts';
 import { to } from '../security/access-guard.ts';
 import { principalText } from '../security/principal.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
-import { partsOf, refusalOfTokenRequest } from './token-requests.ts';
+import { partsOf, checkTokenRequest } from './token-requests.ts';
 
 type Described = DescribeDelegationTokenResponseDraft['tokens'][number];
 
@@ -24,16 +24,16 @@ const describeTokensOf = to('DESCRIBE_TOKENS', 'USER');
 
 export const describeDelegationTokenHandler = defineHandler({
   api: apis.describeDelegationToken,
-  access: ({ askedByHandler }) => askedByHandler(describeToken, describeTokensOf),
+  access: ({ checkedByHandler }) => checkedByHandler(describeToken, describeTokensOf),
   handle: (broker, request, context) => {
-    const refusal = refusalOfTokenRequest(broker, context);
-    if (refusal !== ErrorCode.NONE) return { errorCode: refusal, tokens: [], throttleTimeMs: 0 };
+    const error = checkTokenRequest(broker, context);
+    if (error !== ErrorCode.NONE) return { errorCode: error, tokens: [], throttleTimeMs: 0 };
     const { hmacOf } = broker.tokens;
     if (hmacOf === null) return { errorCode: ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED, tokens: [], throttleTimeMs: 0 };
     const tokens = visibleTokens(broker, request, context).map((token) => describe(token, hmacOf(token.tokenId)));
     return { errorCode: ErrorCode.NONE, tokens, throttleTimeMs: 0 };
   },
-  refuse: (_request, { errorCode }) => ({ errorCode, tokens: [], throttleTimeMs: 0 }),
+  errorResponse: (_request, { errorCode }) => ({ errorCode, tokens: [], throttleTimeMs: 0 }),
 });
 
 function visibleTokens(
@@ -42,12 +42,12 @@ function visibleTokens(
   { access, connection }: RequestContext,
 ): DelegationToken[] {
   const requester = principalText(connection.principal);
-  const wanted = owners?.map(({ principalType, principalName }) => `${principalType}:${principalName}`) ?? null;
+  const requested = owners?.map(({ principalType, principalName }) => `${principalType}:${principalName}`) ?? null;
   const isOf = ({ owner, renewers }: DelegationToken, principal: string): boolean => {
     return owner === principal || renewers.includes(principal);
   };
   return [...broker.image().access.tokens.values()].filter((token) => {
-    if (wanted !== null && !wanted.some((principal) => isOf(token, principal))) return false;
+    if (requested !== null && !requested.some((principal) => isOf(token, principal))) return false;
     if (isOf(token, requester)) return true;
     return access.wouldAllow(describeToken, token.tokenId) || access.wouldAllow(describeTokensOf, token.owner);
   });

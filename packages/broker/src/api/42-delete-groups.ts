@@ -30,7 +30,7 @@ export const deleteGroupsHandler = defineHandler({
     );
     return { throttleTimeMs: 0, results: results.flat() };
   },
-  refuse: (request, { errorCode }) => ({ throttleTimeMs: 0, results: groupErrors(request.groupsNames, errorCode) }),
+  errorResponse: (request, { errorCode }) => ({ throttleTimeMs: 0, results: groupErrors(request.groupsNames, errorCode) }),
 });
 
 function groupErrors(groupIds: readonly string[], errorCode: number): Result[] {

@@ -10,7 +10,7 @@ import type { ElectLeadersRequest, ElectLeadersResponseDraft } from '@jackdaw/pr
 import type { BrokerServices } from './broker-services.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to } from '../security/access-guard.ts';
-import { defineHandler, type Refusal } from './handler.ts';
+import { defineHandler, type RequestError } from './handler.ts';
 import { boundedTimeoutMs } from './image-waits.ts';
 
 /** The election types are 0 (preferred) and 1 (unclean). */
@@ -22,11 +22,14 @@ export const electLeadersHandler = defineHandler({
   handle: (broker, request) => {
     const { electionType, timeoutMs } = request;
     if (electionType < 0 || electionType > lastElectionType) {
-      return refuse(request, { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `Unknown election type ${electionType}` });
+      return errorResponse(request, {
+        errorCode: ErrorCode.INVALID_REQUEST,
+        errorMessage: `Unknown election type ${electionType}`,
+      });
     }
     return electInParts(broker, request, broker.clock.monotonicMs() + boundedTimeoutMs(timeoutMs));
   },
-  refuse,
+  errorResponse,
 });
 
 type Partitions = NonNullable<ElectLeadersRequest['topicPartitions']>;
@@ -40,15 +43,15 @@ async function electInParts(
   deadlineMs: number,
 ): Promise<ElectLeadersResponseDraft> {
   const parts = inParts(request.topicPartitions ?? (await partitionsToElect(broker, request.electionType)));
-  const call = (asked: ElectLeadersRequest): Promise<ElectLeadersResponseDraft> => {
+  const call = (requested: ElectLeadersRequest): Promise<ElectLeadersResponseDraft> => {
     const leftMs = Math.max(1, deadlineMs - broker.clock.monotonicMs());
-    return broker.controller.call(controllerApis.electLeaders, asked, leftMs);
+    return broker.controller.call(controllerApis.electLeaders, requested, leftMs);
   };
   // Forward a small request unchanged, because the controller has the newest metadata.
   if (parts.length <= 1) return call(request);
-  const answers: ElectLeadersResponseDraft[] = [];
-  for (const topicPartitions of parts) answers.push(await call({ ...request, topicPartitions }));
-  return electionInParts.join(answers, request);
+  const results: ElectLeadersResponseDraft[] = [];
+  for (const topicPartitions of parts) results.push(await call({ ...request, topicPartitions }));
+  return electionInParts.join(results, request);
 }
 
 async function partitionsToElect(broker: BrokerServices, electionType: number): Promise<Partitions> {
@@ -62,10 +65,10 @@ async function partitionsToElect(broker: BrokerServices, electionType: number): 
   return found;
 }
 
-function inParts(asked: Partitions): Partitions[] {
+function inParts(requested: Partitions): Partitions[] {
   const parts: Partitions[] = [];
   let left = 0;
-  for (const one of asked) {
+  for (const one of requested) {
     if (left <= 0) parts.push([]);
     if (left <= 0) left = maxElectionsInCall;
     parts.at(-1)?.push(one);
@@ -74,10 +77,10 @@ function inParts(asked: Partitions): Partitions[] {
   return parts;
 }
 
-function refuse(request: ElectLeadersRequest, refusal: Refusal): ElectLeadersResponseDraft {
+function errorResponse(request: ElectLeadersRequest, error: RequestError): ElectLeadersResponseDraft {
   const replicaElectionResults = (request.topicPartitions ?? []).map(({ topic, partitions }) => ({
     topic,
-    partitionResult: partitions.map((partitionId) => ({ partitionId, ...refusal })),
+    partitionResult: partitions.map((partitionId) => ({ partitionId, ...error })),
   }));
-  return { throttleTimeMs: 0, errorCode: refusal.errorCode, replicaElectionResults };
+  return { throttleTimeMs: 0, errorCode: error.errorCode, replicaElectionResults };
 }

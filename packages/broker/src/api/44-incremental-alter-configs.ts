@@ -16,7 +16,7 @@ import {
   checkNodeId,
   checkResource,
   configAccess,
-  refuseAlterations,
+  rejectAlterations,
 } from './config-alterations.ts';
 import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
@@ -25,13 +25,13 @@ import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 
 export const incrementalAlterConfigsHandler = defineHandler({
   api: apis.incrementalAlterConfigs,
-  access: ({ askedByHandler, inTurn, requiresOfEach }) =>
-    inTurn(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), askedByHandler(alterCluster)),
+  access: ({ checkedByHandler, allOf: inTurn, requiresOfEach }) =>
+    inTurn(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster)),
   handle: async (broker, request, { access }) => ({
     throttleTimeMs: 0,
     responses: await alterResources(request.resources, {
-      settle: (resource) =>
-        settle(broker, resource, request) ?? checkMirrorChange(broker, resource, { access, replacesAll: false }),
+      handleLocally: (resource) =>
+        handleLocally(broker, resource, request) ?? checkMirrorChange(broker, resource, { access, replacesAll: false }),
       forward: async (resources) => {
         const left = { ...request, resources };
         return (await broker.controller.call(controllerApis.incrementalAlterConfigs, left, controllerTimeoutMs(broker)))
@@ -39,17 +39,17 @@ export const incrementalAlterConfigsHandler = defineHandler({
       },
     }),
   }),
-  refuse: (request, refusal) => ({ throttleTimeMs: 0, responses: refuseAlterations(request.resources, refusal) }),
+  errorResponse: (request, error) => ({ throttleTimeMs: 0, responses: rejectAlterations(request.resources, error) }),
 });
 
-function settle(
+function handleLocally(
   broker: BrokerServices,
   resource: IncrementalAlterConfigsRequest['resources'][number],
   { validateOnly }: IncrementalAlterConfigsRequest,
 ): ApiError | null {
   if (resource.resourceType !== configResourceTypes.brokerLogger) {
-    const refusal = checkResource(broker.nodeId, resource) ?? checkCordon(resource, broker.config.logDirs);
-    return refusal ?? checkListenerChanges(broker, resource);
+    const error = checkResource(broker.nodeId, resource) ?? checkCordon(resource, broker.config.logDirs);
+    return error ?? checkListenerChanges(broker, resource);
   }
   const wrongNode = checkNodeId(broker.nodeId, resource.resourceName, 'node id. Expected');
   return wrongNode ?? alterLoggers(broker.loggers, resource.configs, { validateOnly });

@@ -18,10 +18,10 @@ type ResponseTopic = OffsetDeleteResponse['topics'][number];
 
 export const offsetDeleteHandler = defineHandler({
   api: apis.offsetDelete,
-  access: ({ askedByHandler, requires, inTurn }) =>
+  access: ({ checkedByHandler, requires, allOf: inTurn }) =>
     inTurn(
       requires(to('DELETE', 'GROUP'), ({ groupId }) => groupId),
-      askedByHandler(readTopic),
+      checkedByHandler(readTopic),
     ),
   handle: (broker, request, context) => {
     const shard = managedShardOf(broker, request.groupId);
@@ -33,7 +33,7 @@ export const offsetDeleteHandler = defineHandler({
       });
     });
   },
-  refuse: (_request, { errorCode }) => offsetDeleteError(errorCode),
+  errorResponse: (_request, { errorCode }) => offsetDeleteError(errorCode),
 });
 
 function offsetDeleteError(errorCode: number): OffsetDeleteResponseDraft {
@@ -61,9 +61,9 @@ function splitByExistence(
 }
 
 /** Merges the results for existing and missing partitions into one entry per topic. */
-function merged(answered: readonly ResponseTopic[], missing: readonly ResponseTopic[]): ResponseTopic[] {
+function merged(responseTopics: readonly ResponseTopic[], missing: readonly ResponseTopic[]): ResponseTopic[] {
   const byName = new Map<string, ResponseTopic>();
-  for (const { name, partitions } of [...missing, ...answered]) {
+  for (const { name, partitions } of [...missing, ...responseTopics]) {
     byName.set(name, { name, partitions: [...(byName.get(name)?.partitions ?? []), ...partitions] });
   }
   return [...byName.values()];

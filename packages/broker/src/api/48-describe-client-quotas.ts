@@ -23,7 +23,7 @@ export const describeClientQuotasHandler = defineHandler({
     }));
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: '', entries };
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal, entries: null }),
+  errorResponse: (_request, rejection) => ({ throttleTimeMs: 0, ...rejection, entries: null }),
 });
 
 /** Every component must match a part of the entity. With a strict filter, the entity must have no other parts. */

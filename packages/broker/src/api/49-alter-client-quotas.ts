@@ -6,21 +6,21 @@ import { apis } from '@jackdaw/protocol';
 import type { AlterClientQuotasRequest, AlterClientQuotasResponseDraft } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to } from '../security/access-guard.ts';
-import { refusalBelow } from '../quorum/feature-level.ts';
-import { defineHandler, type Refusal } from './handler.ts';
+import { checkFeatureLevel } from '../quorum/feature-level.ts';
+import { defineHandler, type RequestError } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 
 export const alterClientQuotasHandler = defineHandler({
   api: apis.alterClientQuotas,
   access: ({ requires }) => requires(to('ALTER_CONFIGS', 'CLUSTER')),
   handle: (broker, request) => {
-    const refusal = refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'changing quotas');
-    if (refusal !== null) return refuse(request, refusal);
+    const error = checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'changing quotas');
+    if (error !== null) return errorResponse(request, error);
     return broker.controller.call(controllerApis.alterClientQuotas, request, controllerTimeoutMs(broker));
   },
-  refuse,
+  errorResponse,
 });
 
-function refuse({ entries }: AlterClientQuotasRequest, refusal: Refusal): AlterClientQuotasResponseDraft {
-  return { throttleTimeMs: 0, entries: entries.map(({ entity }) => ({ ...refusal, entity })) };
+function errorResponse({ entries }: AlterClientQuotasRequest, error: RequestError): AlterClientQuotasResponseDraft {
+  return { throttleTimeMs: 0, entries: entries.map(({ entity }) => ({ ...error, entity })) };
 }

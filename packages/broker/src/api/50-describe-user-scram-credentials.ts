@@ -20,7 +20,7 @@ export const describeUserScramCredentialsHandler = defineHandler({
     const results = Array.from(counts, ([user, count]) => describe(broker, user, count));
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: '', results };
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal, results: [] }),
+  errorResponse: (_request, error) => ({ throttleTimeMs: 0, ...error, results: [] }),
 });
 
 function describe(broker: BrokerServices, user: string, count: number): Result {

@@ -13,8 +13,8 @@ import {
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to } from '../security/access-guard.ts';
 import { imageWaitMs } from './acl-changes.ts';
-import { refusalBelow } from '../quorum/feature-level.ts';
-import { defineHandler, type Refusal } from './handler.ts';
+import { checkFeatureLevel } from '../quorum/feature-level.ts';
+import { defineHandler, type RequestError } from './handler.ts';
 import { controllerTimeoutMs, whenImageShows } from './image-waits.ts';
 
 type Request = AlterUserScramCredentialsRequest;
@@ -23,21 +23,21 @@ export const alterUserScramCredentialsHandler = defineHandler({
   api: apis.alterUserScramCredentials,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request) => {
-    const refusal = refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'changing users');
-    if (refusal !== null) return refuse(request, refusal);
+    const error = checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'changing users');
+    if (error !== null) return errorResponse(request, error);
     // The controller accepts no bootstrap users after a deletion, so register this broker's first.
-    if (request.deletions.length > 0) await broker.configuredUsers.handOver();
-    const answer = await broker.controller.call(controllerApis.alterUserScramCredentials, request, controllerTimeoutMs(broker));
-    const done = new Set(answer.results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ user }) => user));
+    if (request.deletions.length > 0) await broker.configuredUsers.importUsers();
+    const response = await broker.controller.call(controllerApis.alterUserScramCredentials, request, controllerTimeoutMs(broker));
+    const done = new Set(response.results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ user }) => user));
     await whenImageShows(broker, (image) => shows(image, request, done), broker.clock.monotonicMs() + imageWaitMs);
-    return answer;
+    return response;
   },
-  refuse,
+  errorResponse,
 });
 
-function refuse({ deletions, upsertions }: Request, refusal: Refusal): AlterUserScramCredentialsResponseDraft {
+function errorResponse({ deletions, upsertions }: Request, error: RequestError): AlterUserScramCredentialsResponseDraft {
   const users = new Set([...deletions, ...upsertions].map(({ name }) => name));
-  return { throttleTimeMs: 0, results: Array.from(users, (user) => ({ user, ...refusal })) };
+  return { throttleTimeMs: 0, results: Array.from(users, (user) => ({ user, ...error })) };
 }
 
 function shows({ access }: MetadataImage, { deletions, upsertions }: Request, done: ReadonlySet<string>): boolean {

@@ -14,5 +14,5 @@ export const describeQuorumHandler = defineHandler({
   api: apis.describeQuorum,
   access: ({ requires }) => requires(to('DESCRIBE', 'CLUSTER')),
   handle: (broker, request) => broker.controller.call(controllerApis.describeQuorum, request, controllerTimeoutMs(broker)),
-  refuse: (_request, { errorCode }) => ({ errorCode, errorMessage: errorName(errorCode), topics: [], nodes: [] }),
+  errorResponse: (_request, { errorCode }) => ({ errorCode, errorMessage: errorName(errorCode), topics: [], nodes: [] }),
 });

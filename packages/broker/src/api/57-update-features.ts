@@ -31,7 +31,7 @@ export const updateFeaturesHandler = defineHandler({
     const forwarded = version === 0 ? withUpgradeTypes(request) : request;
     return await broker.controller.call(controllerApis.updateFeatures, forwarded, boundedTimeoutMs(request.timeoutMs));
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal, results: [] }),
+  errorResponse: (_request, error) => ({ throttleTimeMs: 0, ...error, results: [] }),
 });
 
 function brokerOfOldRelease(image: MetadataImage): number | null {

@@ -14,7 +14,7 @@ const endpointTypes = { broker: 1, controller: 2 } as const;
 
 export const describeClusterHandler = defineHandler({
   api: apis.describeCluster,
-  access: ({ askedByHandler }) => askedByHandler(describeCluster),
+  access: ({ checkedByHandler }) => checkedByHandler(describeCluster),
   handle: (broker, request, { connection, access }) => {
     const { endpointType } = request;
     if (endpointType === endpointTypes.controller) {
@@ -40,7 +40,7 @@ export const describeClusterHandler = defineHandler({
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? clusterOperations(access) : noOperations,
     };
   },
-  refuse: (_request, { errorCode, errorMessage }) => failed(errorCode, errorMessage),
+  errorResponse: (_request, { errorCode, errorMessage }) => failed(errorCode, errorMessage),
 });
 
 function failed(errorCode: number, errorMessage: string): DescribeClusterResponseDraft {

@@ -22,13 +22,13 @@ export const describeProducersHandler = defineHandler({
     ),
   handle: async (broker, request) => {
     // Deduplicate the partitions, because each may have thousands of producers.
-    const wanted = new Map<string, Set<number>>();
+    const requested = new Map<string, Set<number>>();
     for (const { name, partitionIndexes } of request.topics) {
-      const indexes = wanted.get(name) ?? new Set();
+      const indexes = requested.get(name) ?? new Set();
       for (const index of partitionIndexes) indexes.add(index);
-      wanted.set(name, indexes);
+      requested.set(name, indexes);
     }
-    const topics = await mapInSlices({ work: 'DescribeProducers', loop: broker }, wanted, ([name, indexes]) => {
+    const topics = await mapInSlices({ work: 'DescribeProducers', loop: broker }, requested, ([name, indexes]) => {
       const topic = broker.image().topicByName(name);
       return {
         name,
@@ -37,7 +37,7 @@ export const describeProducersHandler = defineHandler({
     });
     return { throttleTimeMs: 0, topics };
   },
-  refuse: (request, { errorCode, errorMessage }) => ({
+  errorResponse: (request, { errorCode, errorMessage }) => ({
     throttleTimeMs: 0,
     topics: request.topics.map(({ name, partitionIndexes }) => ({
       name,

@@ -11,5 +11,5 @@ export const unregisterBrokerHandler = defineHandler({
   api: apis.unregisterBroker,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: (broker, request) => broker.controller.call(controllerApis.unregisterBroker, request, controllerTimeoutMs(broker)),
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal }),
+  errorResponse: (_request, error) => ({ throttleTimeMs: 0, ...error }),
 });

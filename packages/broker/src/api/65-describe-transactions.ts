@@ -28,7 +28,7 @@ export const describeTransactionsHandler = defineHandler({
       return { ...state, topics: state.topics.filter(({ topic }) => access.wouldAllow(describeTopic, topic)) };
     }),
   }),
-  refuse: ({ transactionalIds }, { errorCode }) => ({
+  errorResponse: ({ transactionalIds }, { errorCode }) => ({
     throttleTimeMs: 0,
     transactionStates: transactionalIds.map((id) => transactionError(id, errorCode)),
   }),

@@ -17,10 +17,10 @@ const describeTransaction = to('DESCRIBE', 'TRANSACTIONAL_ID');
 
 export const listTransactionsHandler = defineHandler({
   api: apis.listTransactions,
-  access: ({ askedByHandler }) => askedByHandler(describeTransaction),
+  access: ({ checkedByHandler }) => checkedByHandler(describeTransaction),
   handle: async (broker, { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }, { access, connection }) => {
     const matchesId = idPattern(transactionalIdPattern ?? '');
-    if (matchesId === null) return answer(ErrorCode.INVALID_REGULAR_EXPRESSION);
+    if (matchesId === null) return emptyResponse(ErrorCode.INVALID_REGULAR_EXPRESSION);
     const filter = {
       statuses: new Set(stateFilters),
       producerIds: new Set(producerIdFilters),
@@ -29,21 +29,21 @@ export const listTransactionsHandler = defineHandler({
     };
     const listed = Array.from(broker.transactions.shards(), (shard) => shard.list(filter, broker.transactions.now()));
     const failed = listed.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-    if (failed !== undefined) return answer(failed.errorCode);
+    if (failed !== undefined) return emptyResponse(failed.errorCode);
     const matched = await mapInSlices(
       { work: 'ListTransactions', loop: broker },
       listed.flatMap(({ transactions }) => transactions),
       (transaction) => (!connection.isClosed && matchesId(transaction.transactionalId) ? transaction : null),
     );
     return {
-      ...answer(ErrorCode.NONE),
+      ...emptyResponse(ErrorCode.NONE),
       unknownStateFilters: stateFilters.filter((state) => !states.has(state)),
       transactionStates: matched.filter((transaction) => transaction !== null),
     };
   },
-  refuse: (_request, { errorCode }) => answer(errorCode),
+  errorResponse: (_request, { errorCode }) => emptyResponse(errorCode),
 });
 
-function answer(errorCode: number): ListTransactionsResponseDraft {
+function emptyResponse(errorCode: number): ListTransactionsResponseDraft {
   return { throttleTimeMs: 0, errorCode, unknownStateFilters: [], transactionStates: [] };
 }

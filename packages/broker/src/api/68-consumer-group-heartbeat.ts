@@ -6,7 +6,7 @@
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 import type { GroupShard } from '@jackdaw/coordinator';
-import { apis, ErrorCode, refusalFor, type ConsumerGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
+import { apis, ErrorCode, authorizationErrorFor, type ConsumerGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
 import { hasConsumerGroups } from '../groups/consumer-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { coordinatorContext } from './group-requests.ts';
@@ -20,21 +20,21 @@ const maxMatchingMs = 500;
 
 export const consumerGroupHeartbeatHandler = defineHandler({
   api: apis.consumerGroupHeartbeat,
-  access: ({ inTurn, requires, askedByHandler }) =>
+  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
     inTurn(
       requires(readGroup, ({ groupId }) => groupId),
-      askedByHandler(describeTopic),
+      checkedByHandler(describeTopic),
     ),
   handle: async (broker, request, context) => {
     const { access } = context;
     if (!hasConsumerGroups(broker.image(), broker.config.view))
       return heartbeatError({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
     const hidden = request.subscribedTopicNames?.filter((topic) => !access.allows(describeTopic, topic)) ?? [];
-    if (hidden.length > 0) return heartbeatError(refusalFor(describeTopic.resourceType));
+    if (hidden.length > 0) return heartbeatError(authorizationErrorFor(describeTopic.resourceType));
     const shard = broker.groups.shardOf(request.groupId);
     if (typeof shard === 'number') return heartbeatError({ errorCode: shard });
-    const refusal = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
-    if (refusal !== null) return heartbeatError(refusal);
+    const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
+    if (error !== null) return heartbeatError(error);
     const mayRead = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
     const call = { ...coordinatorContext(broker, context), ...(access.isOpen ? {} : { mayRead }) };
     const response = await new Promise<ConsumerGroupHeartbeatResponseDraft>((resolve) => {
@@ -43,7 +43,7 @@ export const consumerGroupHeartbeatHandler = defineHandler({
     if (response.errorCode === ErrorCode.NONE) await continueMatching(broker, shard, request.groupId);
     return response;
   },
-  refuse: (_request, refusal) => heartbeatError(refusal),
+  errorResponse: (_request, error) => heartbeatError(error),
 });
 
 /** Matches topics against the group's regular expressions between other requests. The next heartbeat applies the result. */

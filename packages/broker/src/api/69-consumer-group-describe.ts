@@ -12,14 +12,14 @@ type Group = ConsumerGroupDescribeResponseDraft['groups'][number];
 
 export const consumerGroupDescribeHandler = defineHandler({
   api: apis.consumerGroupDescribe,
-  access: ({ inTurn, requiresOfEach, askedByHandler }) =>
+  access: ({ allOf: inTurn, requiresOfEach, checkedByHandler }) =>
     inTurn(
       requiresOfEach(
         'groupIds',
         'groups',
         naming(to('DESCRIBE', 'GROUP'), (groupId) => groupId),
       ),
-      askedByHandler(describeTopic),
+      checkedByHandler(describeTopic),
     ),
   handle: (broker, request, context) =>
     describeGroupsOf<Group>({ broker, context }, request, {
@@ -34,7 +34,7 @@ export const consumerGroupDescribeHandler = defineHandler({
         ),
       ],
     }),
-  refuse: (request, { errorCode }) => ({
+  errorResponse: (request, { errorCode }) => ({
     throttleTimeMs: 0,
     groups: request.groupIds.map((groupId) => groupError(groupId, errorCode)),
   }),

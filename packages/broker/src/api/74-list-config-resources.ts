@@ -13,25 +13,25 @@ const { topic, broker: brokerType, brokerLogger, clientMetrics, group, mirror } 
 /** The standard resource types, in the order in which Kafka lists them. */
 const allTypes = [group, clientMetrics, brokerLogger, brokerType, topic];
 /** Jackdaw-specific resource types. They are listed only when requested explicitly, because other clients do not know them. */
-const ownTypes = [mirror];
+const customTypes = [mirror];
 
 export const listConfigResourcesHandler = defineHandler({
   api: apis.listConfigResources,
   access: ({ requires }) => requires(to('DESCRIBE_CONFIGS', 'CLUSTER')),
   handle: (broker, request, { version, connection }) => {
     const supported: readonly number[] = version === 0 ? [clientMetrics] : allTypes;
-    const wanted = request.resourceTypes.length === 0 ? supported : request.resourceTypes;
-    if (wanted.some((type) => ![...supported, ...(version === 0 ? [] : ownTypes)].includes(type))) {
+    const requested = request.resourceTypes.length === 0 ? supported : request.resourceTypes;
+    if (requested.some((type) => ![...supported, ...(version === 0 ? [] : customTypes)].includes(type))) {
       return { throttleTimeMs: 0, errorCode: ErrorCode.UNSUPPORTED_VERSION, configResources: [] };
     }
-    const configResources = [...allTypes, ...ownTypes]
-      .filter((type) => wanted.includes(type))
+    const configResources = [...allTypes, ...customTypes]
+      .filter((type) => requested.includes(type))
       .flatMap((resourceType) =>
         namesOf(broker.image(), resourceType, connection.listenerName).map((resourceName) => ({ resourceName, resourceType })),
       );
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, configResources };
   },
-  refuse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, configResources: [] }),
+  errorResponse: (_request, { errorCode }) => ({ throttleTimeMs: 0, errorCode, configResources: [] }),
 });
 
 function namesOf(image: MetadataImage, resourceType: number, listenerName: string): string[] {

@@ -20,7 +20,7 @@ type Cursor = NonNullable<DescribeTopicPartitionsRequest['cursor']>;
 
 export const describeTopicPartitionsHandler = defineHandler({
   api: apis.describeTopicPartitions,
-  access: ({ askedByHandler }) => askedByHandler(seeTopic),
+  access: ({ checkedByHandler }) => checkedByHandler(seeTopic),
   handle: async (broker, request, { connection, access }) => {
     const names = namesFrom(broker.image(), request);
     const isCursorValid = request.cursor === null || request.cursor.partitionIndex >= 0;
@@ -28,8 +28,10 @@ export const describeTopicPartitionsHandler = defineHandler({
     const limit = broker.config.view.number('max.request.partition.size.limit');
     const isForAll = request.topics.length === 0;
     const slices = new Slices(apis.describeTopicPartitions.name, broker, { owner: connection.owner });
-    const { seen, hidden } = access.isOpen ? { seen: names, hidden: [] } : await divide(names, { access, isForAll, slices });
-    const answer = await page(broker, seen, {
+    const { seen, hidden } = access.isOpen
+      ? { seen: names, hidden: [] }
+      : await splitByAuthorization(names, { access, isForAll, slices });
+    const response = await page(broker, seen, {
       access,
       cursor: request.cursor,
       limit: Math.max(1, Math.min(limit, request.responsePartitionLimit)),
@@ -37,13 +39,13 @@ export const describeTopicPartitionsHandler = defineHandler({
       skipsUnknown: isForAll,
       slices,
     });
-    return hidden.length === 0 ? answer : { ...answer, topics: [...answer.topics, ...hidden] };
+    return hidden.length === 0 ? response : { ...response, topics: [...response.topics, ...hidden] };
   },
-  refuse: (request, { errorCode }) => failedAll(request, errorCode),
+  errorResponse: (request, { errorCode }) => failedAll(request, errorCode),
 });
 
 /** Splits the names into authorized topics, and errors for unauthorized topics that were requested by name. */
-async function divide(
+async function splitByAuthorization(
   names: readonly string[],
   { access, isForAll, slices }: { access: AccessGuard; isForAll: boolean; slices: Slices },
 ): Promise<{ seen: string[]; hidden: Topic[] }> {
@@ -59,10 +61,10 @@ async function divide(
 
 /** Returns the requested names from the cursor onward, sorted. Returns null if the cursor's topic was not requested. */
 function namesFrom(image: MetadataImage, { topics, cursor }: DescribeTopicPartitionsRequest): string[] | null {
-  const asked = topics.length === 0 ? image.topicIdsByName.keys() : topics.map(({ name }) => name);
+  const requested = topics.length === 0 ? image.topicIdsByName.keys() : topics.map(({ name }) => name);
   const first = cursor?.topicName ?? '';
   // Java and JavaScript both order strings by UTF-16 code unit.
-  const names = [...new Set(asked)].filter((name) => name >= first).toSorted((a, b) => (a < b ? -1 : 1));
+  const names = [...new Set(requested)].filter((name) => name >= first).toSorted((a, b) => (a < b ? -1 : 1));
   return topics.length > 0 && cursor !== null && !names.includes(first) ? null : names;
 }
 

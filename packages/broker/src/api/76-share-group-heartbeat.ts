@@ -3,7 +3,7 @@
  *
  * The client needs DESCRIBE on every subscribed topic, or the whole request is rejected.
  */
-import { apis, ErrorCode, refusalFor, type ShareGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
+import { apis, ErrorCode, authorizationErrorFor, type ShareGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { describeTopic } from './described-groups.ts';
@@ -15,32 +15,33 @@ const unsupported = { errorCode: ErrorCode.UNSUPPORTED_VERSION };
 
 export const shareGroupHeartbeatHandler = defineHandler({
   api: apis.shareGroupHeartbeat,
-  access: ({ inTurn, requires, askedByHandler }) =>
+  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
     inTurn(
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
-      askedByHandler(describeTopic),
+      checkedByHandler(describeTopic),
     ),
   handle: (broker, request, context) => {
     const { access } = context;
     if (!hasShareGroups(broker.image())) return heartbeatError(unsupported);
     const mayDescribe = (topic: string): boolean => access.allows(describeTopic, topic);
-    if (request.subscribedTopicNames?.every(mayDescribe) === false) return heartbeatError(refusalFor(describeTopic.resourceType));
+    if (request.subscribedTopicNames?.every(mayDescribe) === false)
+      return heartbeatError(authorizationErrorFor(describeTopic.resourceType));
     const shard = broker.groups.shardOf(request.groupId);
     if (typeof shard === 'number') return heartbeatError({ errorCode: shard });
-    const refusal = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
-    if (refusal !== null) return heartbeatError(refusal);
+    const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
+    if (error !== null) return heartbeatError(error);
     return new Promise<ShareGroupHeartbeatResponseDraft>((resolve) => {
       shard.shareGroupHeartbeat(request, coordinatorContext(broker, context), resolve);
     });
   },
-  refuse: (_request, refusal) => heartbeatError(refusal),
+  errorResponse: (_request, error) => heartbeatError(error),
 });
 
-interface Refused {
+interface HeartbeatFailure {
   readonly errorCode: number;
   readonly errorMessage?: string | null;
 }
 
-function heartbeatError({ errorCode, errorMessage = null }: Refused): ShareGroupHeartbeatResponseDraft {
+function heartbeatError({ errorCode, errorMessage = null }: HeartbeatFailure): ShareGroupHeartbeatResponseDraft {
   return { throttleTimeMs: 0, errorCode, errorMessage, memberEpoch: 0, heartbeatIntervalMs: 0 };
 }

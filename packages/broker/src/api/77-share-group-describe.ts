@@ -12,14 +12,14 @@ type Group = ShareGroupDescribeResponseDraft['groups'][number];
 
 export const shareGroupDescribeHandler = defineHandler({
   api: apis.shareGroupDescribe,
-  access: ({ inTurn, requiresOfEach, askedByHandler }) =>
+  access: ({ allOf: inTurn, requiresOfEach, checkedByHandler }) =>
     inTurn(
       requiresOfEach(
         'groupIds',
         'groups',
         naming(to('DESCRIBE', 'GROUP'), (groupId) => groupId),
       ),
-      askedByHandler(describeTopic),
+      checkedByHandler(describeTopic),
     ),
   handle: (broker, request, context) =>
     describeGroupsOf<Group>({ broker, context }, request, {
@@ -30,7 +30,7 @@ export const shareGroupDescribeHandler = defineHandler({
         ...new Set(members.flatMap(({ assignment }) => assignment.topicPartitions.map(({ topicName }) => topicName))),
       ],
     }),
-  refuse: (request, { errorCode }) => ({
+  errorResponse: (request, { errorCode }) => ({
     throttleTimeMs: 0,
     groups: request.groupIds.map((groupId) => groupError(groupId, errorCode)),
   }),

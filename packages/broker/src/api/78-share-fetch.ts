@@ -8,7 +8,7 @@ import { maxMemberIdLength } from '@jackdaw/coordinator';
 import { apis, ErrorCode, type ShareFetchRequest, type ShareFetchResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { acknowledgeAll, type AcknowledgeResult } from '../share/acknowledge.ts';
-import { fetchRecords, type PartitionAnswer, type ShareAnswer } from '../share/fetch-records.ts';
+import { fetchRecords, type SharePartitionResult, type ShareFetchResult } from '../share/fetch-records.ts';
 import { finalEpoch, maxShareSessionPartitions, moveToEnd, type ShareSession } from '../share/share-sessions.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
@@ -19,10 +19,10 @@ const recordLimitMode = 1;
 
 export const shareFetchHandler = defineHandler({
   api: apis.shareFetch,
-  access: ({ inTurn, requires, askedByHandler }) =>
+  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
     inTurn(
       requires(readGroup, ({ groupId }) => groupId ?? ''),
-      askedByHandler(readTopic),
+      checkedByHandler(readTopic),
     ),
   handle: async (broker, request, context) => {
     if (!hasShareGroups(broker.image())) return failed({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
@@ -30,20 +30,20 @@ export const shareFetchHandler = defineHandler({
     if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED)
       return failed({ errorCode: session, errorMessage: limitMessage(broker) });
     if (typeof session === 'number') return failed({ errorCode: session });
-    const words = partitionsOf(request.topics).filter(({ batches }) => batches.length > 0);
+    const acknowledgements = partitionsOf(request.topics).filter(({ batches }) => batches.length > 0);
     const mayRead = readableTopics(broker, context);
     const options = { session, mayRead, mayRenew: request.isRenewAck, loop: broker, owner: context.connection.owner };
-    const acknowledging = acknowledgeAll(broker.shares, words, options);
-    const asksForNone = request.isRenewAck || request.shareSessionEpoch === finalEpoch;
-    const fetching = asksForNone ? nothing : fetchFor(broker, { request, session, context });
+    const acknowledging = acknowledgeAll(broker.shares, acknowledgements, options);
+    const skipsFetch = request.isRenewAck || request.shareSessionEpoch === finalEpoch;
+    const fetching = skipsFetch ? emptyResult : fetchFor(broker, { request, session, context });
     const [acknowledged, fetched] = await Promise.all([acknowledging, fetching]);
     if (request.shareSessionEpoch === finalEpoch) broker.shares.sessions.close(session);
     return toResponse(broker, { session, context, acknowledged, fetched });
   },
-  refuse: (_request, refusal) => failed(refusal),
+  errorResponse: (_request, error) => failed(error),
 });
 
-const nothing: ShareAnswer = { throttleTimeMs: 0, partitions: [] };
+const emptyResult: ShareFetchResult = { throttleTimeMs: 0, partitions: [] };
 
 function limitMessage({ shares: { sessions } }: BrokerServices): string {
   const usage = `This broker has ${sessions.size} share sessions with ${sessions.partitionCount} partitions`;
@@ -64,42 +64,42 @@ function sessionOf(broker: BrokerServices, request: ShareFetchRequest, context: 
   const forgotten = request.forgottenTopicsData.flatMap(({ topicId, partitions }) =>
     partitions.map((partition) => ({ topicId, partition })),
   );
-  const places = added.map(({ topicId, partition }) => ({ topicId, partition }));
-  return broker.shares.sessions.forFetch({ groupId, memberId, epoch }, { added: places, forgotten }, context.connection);
+  const topicPartitions = added.map(({ topicId, partition }) => ({ topicId, partition }));
+  return broker.shares.sessions.forFetch({ groupId, memberId, epoch }, { added: topicPartitions, forgotten }, context.connection);
 }
 
 async function fetchFor(
   broker: BrokerServices,
   { request, session, context }: { request: ShareFetchRequest; session: ShareSession; context: RequestContext },
-): Promise<ShareAnswer> {
+): Promise<ShareFetchResult> {
   const { minBytes, maxBytes, maxRecords, batchSize } = request;
   const maxWaitMs = broker.admission.limitFetchWait(request.maxWaitMs);
-  const { budget, connection } = context;
-  const answer = await fetchRecords(broker, broker.shares.partitions, {
+  const { quota, connection } = context;
+  const result = await fetchRecords(broker, broker.shares.partitions, {
     ...{ session, connection, maxWaitMs, minBytes, maxRecords, batchSize },
-    maxBytes: Math.min(maxBytes, budget?.mostFetchBytes ?? Infinity),
+    maxBytes: Math.min(maxBytes, quota?.maxFetchBytes ?? Infinity),
     isRecordLimit: request.shareAcquireMode === recordLimitMode,
     mayRead: readableTopics(broker, context),
-    pauseMs: (bytes) => budget?.fetched(() => bytes) ?? 0,
-    notSent: (bytes) => budget?.notSent(bytes),
+    chargeQuota: (bytes) => quota?.recordFetch(() => bytes) ?? 0,
+    refundQuota: (bytes) => quota?.refundFetch(bytes),
   });
   moveToEnd(
     session,
-    answer.partitions.filter(({ acquired }) => acquired.length > 0),
+    result.partitions.filter(({ acquired }) => acquired.length > 0),
   );
-  return answer;
+  return result;
 }
 
 interface Outcome {
   readonly session: ShareSession;
   readonly context: RequestContext;
   readonly acknowledged: readonly AcknowledgeResult[];
-  readonly fetched: ShareAnswer;
+  readonly fetched: ShareFetchResult;
 }
 
 /** Builds the response, merging the fetch result and the acknowledgement result of each partition. */
 function toResponse(broker: BrokerServices, { session, context, acknowledged, fetched }: Outcome): ShareFetchResponseDraft {
-  const parts = new Map<string, { read: PartitionAnswer; acknowledgeErrorCode: number }>();
+  const parts = new Map<string, { read: SharePartitionResult; acknowledgeErrorCode: number }>();
   for (const read of fetched.partitions) parts.set(`${read.topicId}-${read.partition}`, { read, acknowledgeErrorCode: 0 });
   for (const { topicId, partition, errorCode: acknowledgeErrorCode } of acknowledged) {
     const key = `${topicId}-${partition}`;
@@ -107,7 +107,10 @@ function toResponse(broker: BrokerServices, { session, context, acknowledged, fe
     parts.set(key, { read, acknowledgeErrorCode });
   }
   const all = [...parts.values()];
-  const places = all.map(({ read, acknowledgeErrorCode }) => ({ ...read, errorCode: read.errorCode || acknowledgeErrorCode }));
+  const topicPartitions = all.map(({ read, acknowledgeErrorCode }) => ({
+    ...read,
+    errorCode: read.errorCode || acknowledgeErrorCode,
+  }));
   const toPartition = (index: number, currentLeader: { leaderId: number; leaderEpoch: number }) => {
     const { read, acknowledgeErrorCode } = all[index] as (typeof all)[number];
     const { partition: partitionIndex, errorCode, records, acquired: acquiredRecords } = read;
@@ -124,11 +127,11 @@ function toResponse(broker: BrokerServices, { session, context, acknowledged, fe
     throttleTimeMs: fetched.throttleTimeMs,
     errorCode: ErrorCode.NONE,
     acquisitionLockTimeoutMs: broker.shares.partitions.configOf(session.groupId).recordLockDurationMs,
-    ...byTopic(broker, places, { context, toPartition }),
+    ...byTopic(broker, topicPartitions, { context, toPartition }),
   };
 }
 
-function failed(refusal: { readonly errorCode: number; readonly errorMessage?: string | null }): ShareFetchResponseDraft {
-  const { errorCode, errorMessage = null } = refusal;
+function failed(error: { readonly errorCode: number; readonly errorMessage?: string | null }): ShareFetchResponseDraft {
+  const { errorCode, errorMessage = null } = error;
   return { throttleTimeMs: 0, errorCode, errorMessage, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
 }

@@ -13,10 +13,10 @@ import { byTopic, partitionsOf, readableTopics, readGroup, readTopic } from './s
 
 export const shareAcknowledgeHandler = defineHandler({
   api: apis.shareAcknowledge,
-  access: ({ inTurn, requires, askedByHandler }) =>
+  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
     inTurn(
       requires(readGroup, ({ groupId }) => groupId ?? ''),
-      askedByHandler(readTopic),
+      checkedByHandler(readTopic),
     ),
   handle: async (broker, request, context) => {
     if (!hasShareGroups(broker.image())) return failed({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
@@ -41,10 +41,10 @@ export const shareAcknowledgeHandler = defineHandler({
       ...byTopic(broker, results, { context, toPartition }),
     };
   },
-  refuse: (_request, refusal) => failed(refusal),
+  errorResponse: (_request, error) => failed(error),
 });
 
-function failed(refusal: { readonly errorCode: number; readonly errorMessage?: string | null }): ShareAcknowledgeResponseDraft {
-  const { errorCode, errorMessage = null } = refusal;
+function failed(error: { readonly errorCode: number; readonly errorMessage?: string | null }): ShareAcknowledgeResponseDraft {
+  const { errorCode, errorMessage = null } = error;
   return { throttleTimeMs: 0, errorCode, errorMessage, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
 }

@@ -7,7 +7,7 @@ import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
-import { refusalOfVoterChange } from '../quorum/feature-level.ts';
+import { checkVoterChangeSupported } from '../quorum/feature-level.ts';
 import { boundedTimeoutMs } from './image-waits.ts';
 import { changeVoter } from './voter-changes.ts';
 
@@ -18,12 +18,12 @@ export const addRaftVoterHandler = defineHandler({
   api: apis.addRaftVoter,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: (broker, request) => {
-    const refusal = refusalOfVoterChange(broker.image());
-    if (refusal !== null) return { throttleTimeMs: 0, ...refusal };
+    const error = checkVoterChangeSupported(broker.image());
+    if (error !== null) return { throttleTimeMs: 0, ...error };
     const timeoutMs = boundedTimeoutMs(request.timeoutMs) + graceMs;
     return changeVoter(broker, { id: request.voterId, votes: true }, () =>
       broker.controller.call(controllerApis.addRaftVoter, request, timeoutMs),
     );
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal }),
+  errorResponse: (_request, error) => ({ throttleTimeMs: 0, ...error }),
 });

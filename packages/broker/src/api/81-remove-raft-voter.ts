@@ -5,7 +5,7 @@ import { apis } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
-import { refusalOfVoterChange } from '../quorum/feature-level.ts';
+import { checkVoterChangeSupported } from '../quorum/feature-level.ts';
 import { changeVoter } from './voter-changes.ts';
 
 /** Slightly longer than the leader's own timeout for the change. */
@@ -15,11 +15,11 @@ export const removeRaftVoterHandler = defineHandler({
   api: apis.removeRaftVoter,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: (broker, request) => {
-    const refusal = refusalOfVoterChange(broker.image());
-    if (refusal !== null) return { throttleTimeMs: 0, ...refusal };
+    const error = checkVoterChangeSupported(broker.image());
+    if (error !== null) return { throttleTimeMs: 0, ...error };
     return changeVoter(broker, { id: request.voterId, votes: false }, () =>
       broker.controller.call(controllerApis.removeRaftVoter, request, timeoutMs),
     );
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal }),
+  errorResponse: (_request, error) => ({ throttleTimeMs: 0, ...error }),
 });

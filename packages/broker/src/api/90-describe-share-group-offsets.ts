@@ -4,7 +4,7 @@
  * As in Kafka, the start offset is −1 if the group has no state for the partition or the state could not be read.
  */
 import { Slices } from '@jackdaw/base';
-import { apis, ErrorCode, errorName, refusalFor, zeroUuid } from '@jackdaw/protocol';
+import { apis, ErrorCode, errorName, authorizationErrorFor, zeroUuid } from '@jackdaw/protocol';
 import type { DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
@@ -15,7 +15,7 @@ import { endOffsetsOf, endOffsetKey } from './end-offsets.ts';
 import { coordinatorContext, withoutRepeatedListings } from './group-requests.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 
-type Asked = DescribeShareGroupOffsetsRequest['groups'][number];
+type RequestedGroup = DescribeShareGroupOffsetsRequest['groups'][number];
 type Group = DescribeShareGroupOffsetsResponseDraft['groups'][number];
 type Topic = Group['topics'][number];
 type Partition = Topic['partitions'][number];
@@ -25,27 +25,27 @@ const maxConcurrentGroups = 64;
 
 export const describeShareGroupOffsetsHandler = defineHandler({
   api: apis.describeShareGroupOffsets,
-  access: ({ inTurn, requiresOfEach, askedByHandler }) =>
+  access: ({ allOf: inTurn, requiresOfEach, checkedByHandler }) =>
     inTurn(
       requiresOfEach(
         'groups',
         'groups',
         naming(to('DESCRIBE', 'GROUP'), ({ groupId }) => groupId),
       ),
-      askedByHandler(describeTopic),
+      checkedByHandler(describeTopic),
     ),
   handle: async (broker, request, context) => {
-    const asked = withoutRepeatedListings(request.groups);
+    const requested = withoutRepeatedListings(request.groups);
     const slices = new Slices('DescribeShareGroupOffsets', broker, { owner: context.connection.owner });
     const groups: Group[] = [];
-    for (let start = 0; start < asked.length && !context.connection.isClosed; start += maxConcurrentGroups) {
+    for (let start = 0; start < requested.length && !context.connection.isClosed; start += maxConcurrentGroups) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      const some = asked.slice(start, start + maxConcurrentGroups);
+      const some = requested.slice(start, start + maxConcurrentGroups);
       groups.push(...(await Promise.all(some.map((group) => describeGroup(broker, group, context)))));
     }
     return { throttleTimeMs: 0, groups };
   },
-  refuse: ({ groups }, { errorCode }) => ({
+  errorResponse: ({ groups }, { errorCode }) => ({
     throttleTimeMs: 0,
     groups: groups.map(({ groupId }) => groupError(groupId, errorCode)),
   }),
@@ -55,24 +55,24 @@ function groupError(groupId: string, errorCode: number): Group {
   return { groupId, topics: [], errorCode, errorMessage: errorName(errorCode) };
 }
 
-async function describeGroup(broker: BrokerServices, asked: Asked, context: RequestContext): Promise<Group> {
-  const { groupId } = asked;
+async function describeGroup(broker: BrokerServices, requested: RequestedGroup, context: RequestContext): Promise<Group> {
+  const { groupId } = requested;
   if (!hasShareGroups(broker.image())) return groupError(groupId, ErrorCode.UNSUPPORTED_VERSION);
-  const wanted = asked.topics ?? allTopics(broker, groupId, context);
-  if (typeof wanted === 'number') return groupError(groupId, wanted);
+  const requestedTopics = requested.topics ?? allTopics(broker, groupId, context);
+  if (typeof requestedTopics === 'number') return groupError(groupId, requestedTopics);
   const mayDescribe = ({ topicName }: { readonly topicName: string }): boolean => context.access.allows(describeTopic, topicName);
-  const known = await describeTopics(broker, groupId, wanted.filter(mayDescribe));
+  const known = await describeTopics(broker, groupId, requestedTopics.filter(mayDescribe));
   // Unauthorized topics are reported only if the client requested them by name.
-  const hidden = asked.topics === null ? [] : wanted.filter((topic) => !mayDescribe(topic)).map(refusedTopic);
+  const hidden = requested.topics === null ? [] : requestedTopics.filter((topic) => !mayDescribe(topic)).map(unauthorizedTopic);
   return { groupId, topics: [...known, ...hidden], errorCode: ErrorCode.NONE };
 }
 
-interface WantedTopic {
+interface RequestedTopic {
   readonly topicName: string;
   readonly partitions: readonly number[];
 }
 
-function allTopics(broker: BrokerServices, groupId: string, context: RequestContext): WantedTopic[] | number {
+function allTopics(broker: BrokerServices, groupId: string, context: RequestContext): RequestedTopic[] | number {
   const shard = broker.groups.shardOf(groupId);
   const partitions = typeof shard === 'number' ? shard : shard.sharePartitions(groupId, coordinatorContext(broker, context));
   if (typeof partitions === 'number') return partitions;
@@ -82,15 +82,19 @@ function allTopics(broker: BrokerServices, groupId: string, context: RequestCont
   });
 }
 
-function refusedTopic({ topicName, partitions }: WantedTopic): Topic {
-  const { errorCode, errorMessage } = refusalFor(describeTopic.resourceType);
+function unauthorizedTopic({ topicName, partitions }: RequestedTopic): Topic {
+  const { errorCode, errorMessage } = authorizationErrorFor(describeTopic.resourceType);
   const nothing = { startOffset: -1, leaderEpoch: 0, errorCode, errorMessage };
   return { topicName, topicId: zeroUuid, partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...nothing })) };
 }
 
-async function describeTopics(broker: BrokerServices, groupId: string, wanted: readonly WantedTopic[]): Promise<Topic[]> {
+async function describeTopics(
+  broker: BrokerServices,
+  groupId: string,
+  requestedTopics: readonly RequestedTopic[],
+): Promise<Topic[]> {
   const ids = broker.image().topicIdsByName;
-  const partitions = wanted.flatMap(({ topicName, partitions: ofTopic }) => {
+  const partitions = requestedTopics.flatMap(({ topicName, partitions: ofTopic }) => {
     const topic = broker.image().topicByName(topicName);
     if (topic === null) return [];
     // Only partitions that exist can have state, so only those are worth a request to a share coordinator.
@@ -115,7 +119,7 @@ async function describeTopics(broker: BrokerServices, groupId: string, wanted: r
     const lag = end === undefined ? -1 : end - startOffset - deliveryCompleteCount;
     described.set(key, { partitionIndex, startOffset, leaderEpoch, lag, errorCode: ErrorCode.NONE });
   }
-  return wanted.map(({ topicName, partitions: ofTopic }) => ({
+  return requestedTopics.map(({ topicName, partitions: ofTopic }) => ({
     topicName,
     topicId: ids.get(topicName) ?? zeroUuid,
     partitions: ofTopic.map((partitionIndex) => {

@@ -20,29 +20,33 @@ export const unregisterControllerHandler = defineHandler({
   handle: async (broker, { controllerId }) => {
     // Only the quorum leader is sure to know the current voters.
     const quorum = await broker.controller.call(controllerApis.describeQuorum, metadataQuorum, controllerTimeoutMs(broker));
-    return { throttleTimeMs: 0, ...verdict(controllerId, quorum, broker.image().brokers) };
+    return { throttleTimeMs: 0, ...checkUnregister(controllerId, quorum, broker.image().brokers) };
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal }),
+  errorResponse: (_request, error) => ({ throttleTimeMs: 0, ...error }),
 });
 
-interface Verdict {
+interface UnregisterResult {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
-function verdict(id: number, { errorCode, topics }: DescribeQuorumResponse, brokers: ReadonlyMap<number, unknown>): Verdict {
+function checkUnregister(
+  id: number,
+  { errorCode, topics }: DescribeQuorumResponse,
+  brokers: ReadonlyMap<number, unknown>,
+): UnregisterResult {
   const quorum = topics[0]?.partitions[0];
   if (quorum === undefined) return { errorCode, errorMessage: errorName(errorCode) };
   const { leaderId, currentVoters, observers } = quorum;
-  if (id === leaderId) return refused(ErrorCode.INVALID_REQUEST, 'Controller cannot unregister itself while it is active.');
+  if (id === leaderId) return failed(ErrorCode.INVALID_REQUEST, 'Controller cannot unregister itself while it is active.');
   const has = (nodes: typeof observers): boolean => nodes.some(({ replicaId }) => replicaId === id);
   if (has(currentVoters)) {
-    return refused(ErrorCode.INVALID_REQUEST, `Controller ${id} is a quorum voter: remove it from the quorum to unregister it.`);
+    return failed(ErrorCode.INVALID_REQUEST, `Controller ${id} is a quorum voter: remove it from the quorum to unregister it.`);
   }
   if (has(observers) || brokers.has(id)) return { errorCode: ErrorCode.NONE, errorMessage: null };
-  return refused(ErrorCode.CONTROLLER_ID_NOT_REGISTERED, `Controller ID ${id} is not currently registered.`);
+  return failed(ErrorCode.CONTROLLER_ID_NOT_REGISTERED, `Controller ID ${id} is not currently registered.`);
 }
 
-function refused(errorCode: number, errorMessage: string): Verdict {
+function failed(errorCode: number, errorMessage: string): UnregisterResult {
   return { errorCode, errorMessage };
 }

@@ -6,64 +6,64 @@
  * rest, and the authorization errors are merged into its response. Handlers whose response depends on what the client may see
  * do their own checks.
  */
-import { clusterResourceName, refusalFor } from '@jackdaw/protocol';
+import { clusterResourceName, authorizationErrorFor } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import type { Need } from '../security/access-guard.ts';
-import { closeConnection, noResponse, type AccessRule, type Answer, type Outcome } from './request-context.ts';
-import type { Refusal } from '../quorum/feature-level.ts';
+import type { AclAction } from '../security/access-guard.ts';
+import { closeConnection, noResponse, type AccessRule, type HandlerResponse, type Outcome } from './request-context.ts';
+import type { RequestError } from '../quorum/feature-level.ts';
 
 /** The rule builders that are passed to a handler's declaration, typed for its request and response. */
 export interface AccessRules<B, RD> {
-  readonly everybody: (because: string) => AccessRule<B, RD>;
-  readonly askedByHandler: (...needs: readonly Need[]) => AccessRule<B, RD>;
-  readonly requires: (need: Need, nameOf?: (body: B) => string) => AccessRule<B, RD>;
+  readonly allowAll: (reason: string) => AccessRule<B, RD>;
+  readonly checkedByHandler: (...needs: readonly AclAction[]) => AccessRule<B, RD>;
+  readonly requires: (need: AclAction, nameOf?: (body: B) => string) => AccessRule<B, RD>;
   readonly requiresOfEach: <I extends keyof B, R extends keyof RD>(
     items: I,
     results: R,
     rule: ElementRule<ElementOf<B[I]>>,
   ) => AccessRule<B, RD>;
-  readonly inTurn: (first: AccessRule<B, RD>, then: AccessRule<B, RD>) => AccessRule<B, RD>;
+  readonly allOf: (first: AccessRule<B, RD>, then: AccessRule<B, RD>) => AccessRule<B, RD>;
 }
 
-export const accessRules = { everybody, askedByHandler, requires, requiresOfEach, inTurn };
+export const accessRules = { allowAll, checkedByHandler, requires, requiresOfEach, allOf };
 
 /** Allows any connected client. The argument only documents the reason. */
-export function everybody<B, RD>(_because: string): AccessRule<B, RD> {
+export function allowAll<B, RD>(_reason: string): AccessRule<B, RD> {
   return { needs: [], enforce: ({ body, proceed }) => proceed(body) };
 }
 
 /** Declares permissions that the handler checks itself, because its response depends on what the client may see. */
-export function askedByHandler<B, RD>(...needs: readonly Need[]): AccessRule<B, RD> {
+export function checkedByHandler<B, RD>(...needs: readonly AclAction[]): AccessRule<B, RD> {
   return { needs, enforce: ({ body, proceed }) => proceed(body) };
 }
 
 /** Requires one permission for the whole request, on the resource that `nameOf` returns (by default, the cluster). */
-export function requires<B, RD>(need: Need, nameOf: (body: B) => string = () => clusterResourceName): AccessRule<B, RD> {
+export function requires<B, RD>(need: AclAction, nameOf: (body: B) => string = () => clusterResourceName): AccessRule<B, RD> {
   return {
     needs: [need],
-    enforce: ({ body, context, proceed, refuse }) =>
-      context.access.allows(need, nameOf(body)) ? proceed(body) : refuse(body, refusalFor(need.resourceType)),
+    enforce: ({ body, context, proceed, reject }) =>
+      context.access.allows(need, nameOf(body)) ? proceed(body) : reject(body, authorizationErrorFor(need.resourceType)),
   };
 }
 
 /** The permission and resource name that one element of a request requires. */
-export interface Demand {
-  readonly need: Need;
+export interface RequiredAccess {
+  readonly need: AclAction;
   readonly name: string;
 }
 
 export interface ElementRule<E> {
-  readonly needs: readonly Need[];
+  readonly needs: readonly AclAction[];
   /** Returns null if there is no resource to authorize, such as for an unknown topic id. The handler reports that error. */
-  readonly demandOf: (element: E, broker: BrokerServices) => Demand | null;
+  readonly requiredAccessOf: (element: E, broker: BrokerServices) => RequiredAccess | null;
   /** A cluster-level permission that makes the per-element checks unnecessary. */
-  readonly unless?: Need;
+  readonly unless?: AclAction;
 }
 
-export function naming<E>(need: Need, nameOf: (element: E, broker: BrokerServices) => string | null): ElementRule<E> {
+export function naming<E>(need: AclAction, nameOf: (element: E, broker: BrokerServices) => string | null): ElementRule<E> {
   return {
     needs: [need],
-    demandOf: (element, broker) => {
+    requiredAccessOf: (element, broker) => {
       const name = nameOf(element, broker);
       return name === null ? null : { need, name };
     },
@@ -81,25 +81,27 @@ export function requiresOfEach<B, RD, I extends keyof B, R extends keyof RD>(
   type E = ElementOf<B[I]>;
   return {
     needs: rule.unless === undefined ? rule.needs : [...rule.needs, rule.unless],
-    enforce: ({ broker, body, context, proceed, refuse }) => {
+    enforce: ({ broker, body, context, proceed, reject }) => {
       if (rule.unless !== undefined && context.access.wouldAllow(rule.unless, clusterResourceName)) return proceed(body);
-      const refusalOf = (element: E): Refusal | null => {
-        const demand = rule.demandOf(element, broker);
-        if (demand === null || context.access.allows(demand.need, demand.name)) return null;
-        return refusalFor(demand.need.resourceType);
+      const errorOf = (element: E): RequestError | null => {
+        const required = rule.requiredAccessOf(element, broker);
+        if (required === null || context.access.allows(required.need, required.name)) return null;
+        return authorizationErrorFor(required.need.resourceType);
       };
-      const { allowed, denied } = divided(body[items] as readonly E[], refusalOf);
+      const { allowed, denied } = splitByAuthorization(body[items] as readonly E[], errorOf);
       if (denied.size === 0) return proceed(body);
-      const refusals = Array.from(denied, ([refusal, elements]) => refuse({ ...body, [items]: elements }, refusal));
+      const rejections = Array.from(denied, ([error, elements]) => reject({ ...body, [items]: elements }, error));
       const join = joinLists<RD, R>(results);
-      if (allowed.length === 0) return refusals.reduce<Answer<RD>>(join, refusals.shift() as Answer<RD>);
-      return afterwards(proceed({ ...body, [items]: allowed }), (answer) => refusals.reduce<Answer<RD>>(join, answer));
+      if (allowed.length === 0) return rejections.reduce<HandlerResponse<RD>>(join, rejections.shift() as HandlerResponse<RD>);
+      return mapOutcome(proceed({ ...body, [items]: allowed }), (response) =>
+        rejections.reduce<HandlerResponse<RD>>(join, response),
+      );
     },
   };
 }
 
 /** Applies the first rule, then applies the second to the part of the request that was allowed. */
-export function inTurn<B, RD>(first: AccessRule<B, RD>, then: AccessRule<B, RD>): AccessRule<B, RD> {
+export function allOf<B, RD>(first: AccessRule<B, RD>, then: AccessRule<B, RD>): AccessRule<B, RD> {
   return {
     needs: [...first.needs, ...then.needs],
     enforce: (attempt) => first.enforce({ ...attempt, proceed: (body) => then.enforce({ ...attempt, body }) }),
@@ -107,38 +109,43 @@ export function inTurn<B, RD>(first: AccessRule<B, RD>, then: AccessRule<B, RD>)
 }
 
 /** Splits the elements into allowed and denied. In the usual case that nothing is denied, the list is not copied. */
-function divided<E>(
+function splitByAuthorization<E>(
   elements: readonly E[],
-  refusalOf: (element: E) => Refusal | null,
-): { allowed: readonly E[]; denied: ReadonlyMap<Refusal, E[]> } {
-  const denied = new Map<Refusal, E[]>();
+  errorOf: (element: E) => RequestError | null,
+): { allowed: readonly E[]; denied: ReadonlyMap<RequestError, E[]> } {
+  const denied = new Map<RequestError, E[]>();
   let allowed: E[] | null = null;
   for (const [i, element] of elements.entries()) {
-    const refusal = refusalOf(element);
-    if (refusal === null) {
+    const error = errorOf(element);
+    if (error === null) {
       allowed?.push(element);
       continue;
     }
     allowed ??= elements.slice(0, i);
-    const others = denied.get(refusal);
-    if (others === undefined) denied.set(refusal, [element]);
+    const others = denied.get(error);
+    if (others === undefined) denied.set(error, [element]);
     else others.push(element);
   }
   return { allowed: allowed ?? elements, denied };
 }
 
-function joinLists<RD, R extends keyof RD>(results: R): (answer: Answer<RD>, refusal: Answer<RD>) => Answer<RD> {
-  return (answer, refusal) => {
-    if (isNone(answer) || isNone(refusal)) return answer === closeConnection ? answer : refusal;
-    return { ...answer, [results]: [...(answer[results] as unknown[]), ...(refusal[results] as unknown[])] };
+function joinLists<RD, R extends keyof RD>(
+  results: R,
+): (response: HandlerResponse<RD>, error: HandlerResponse<RD>) => HandlerResponse<RD> {
+  return (response, error) => {
+    if (isNone(response) || isNone(error)) return response === closeConnection ? response : error;
+    return { ...response, [results]: [...(response[results] as unknown[]), ...(error[results] as unknown[])] };
   };
 }
 
-function isNone<RD>(answer: Answer<RD>): answer is typeof noResponse | typeof closeConnection {
-  return answer === noResponse || answer === closeConnection;
+function isNone<RD>(response: HandlerResponse<RD>): response is typeof noResponse | typeof closeConnection {
+  return response === noResponse || response === closeConnection;
 }
 
 /** Transforms a response that may be synchronous or a promise. */
-export function afterwards<RD>(outcome: Outcome<RD>, finish: (answer: Answer<RD>) => Answer<RD>): Outcome<RD> {
+export function mapOutcome<RD>(
+  outcome: Outcome<RD>,
+  finish: (response: HandlerResponse<RD>) => HandlerResponse<RD>,
+): Outcome<RD> {
   return outcome instanceof Promise ? outcome.then(finish) : finish(outcome);
 }

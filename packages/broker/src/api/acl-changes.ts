@@ -6,8 +6,8 @@
 import { jackdawLevels } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import { refusalBelow } from '../quorum/feature-level.ts';
-import type { Refusal } from './handler.ts';
+import { checkFeatureLevel } from '../quorum/feature-level.ts';
+import type { RequestError } from './handler.ts';
 
 /** Bounds the wait for this broker's metadata, because another client may undo the change before it is seen here. */
 export const imageWaitMs = 5_000;
@@ -18,9 +18,9 @@ interface AclRequest {
 }
 
 /** Returns the reason why ACLs cannot be changed, or null if they can. */
-export function refusalOfAclChange(broker: BrokerServices, { withoutAuthorizer }: AclRequest): Refusal | null {
+export function checkAclChange(broker: BrokerServices, { withoutAuthorizer }: AclRequest): RequestError | null {
   if (!broker.access.isEnabled && !withoutAuthorizer) {
     return { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: 'No Authorizer is configured.' };
   }
-  return refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'changing ACLs');
+  return checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'changing ACLs');
 }

@@ -16,8 +16,8 @@ const operationNames: ReadonlyMap<number, string> = new Map<number, string>([
 ]);
 
 export function describeLoggers(loggers: Loggers, names: readonly string[] | null): ConfigEntry[] {
-  const wanted = names === null || names.length === 0 ? loggers.names : loggers.names.filter((name) => names.includes(name));
-  return wanted.map((name) => {
+  const requested = names === null || names.length === 0 ? loggers.names : loggers.names.filter((name) => names.includes(name));
+  return requested.map((name) => {
     const level = loggers.levelOf(name);
     return {
       name,

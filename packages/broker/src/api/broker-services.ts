@@ -27,7 +27,7 @@ import type { RequestAdmission } from './request-admission.ts';
 import type { StateBudget } from '../coordinators/state-budget.ts';
 import type { TopicCreation } from './topic-creation.ts';
 import type { AccessControl } from '../security/access-control.ts';
-import type { ClientBudgets } from '../security/client-budgets.ts';
+import type { ClientQuotaManager } from '../security/client-quotas.ts';
 import type { TokenSecrets } from '../security/token-secrets.ts';
 import type { Loggers } from '../logging/loggers.ts';
 import type { TrafficCounters } from '../replica/traffic-counters.ts';
@@ -40,7 +40,7 @@ import type { ConfiguredUsers } from '../security/configured-users.ts';
 import type { CredentialStore } from '../security/credentials.ts';
 import type { TlsIdentity } from '../security/tls-identity.ts';
 
-export interface HeldMoves {
+export interface ReassignmentThrottle {
   /** The rate that this broker allows for reassignment traffic. Null while producers are unaffected and no throttle applies. */
   readonly bytesPerSecond: number | null;
   /** The fraction of its allowed reassignments that the balancer starts. Null if the active controller is on another node. */
@@ -64,9 +64,9 @@ export interface BrokerServices extends EventLoop {
   readonly controller: ControllerClient;
   readonly quorum: QuorumDriver;
   /** The local controller's image, including uncommitted records, for inspection only. Null unless that controller is active. */
-  readonly decidedImage: () => MetadataImage | null;
+  readonly controllerImage: () => MetadataImage | null;
   /** How much reassignments are currently throttled to protect producer latency. */
-  readonly heldMoves: () => HeldMoves;
+  readonly reassignmentThrottle: () => ReassignmentThrottle;
   readonly lifecycle: BrokerLifecycle;
   readonly logManager: LogManager;
   readonly replicas: ReplicaManager;
@@ -104,7 +104,7 @@ export interface BrokerServices extends EventLoop {
   readonly configuredUsers: ConfiguredUsers;
   readonly access: AccessControl;
   /** Tracks clients' quota usage. */
-  readonly budgets: ClientBudgets;
+  readonly quotas: ClientQuotaManager;
   readonly tokens: TokenSecrets;
   /** Returns a listener's current certificates, or null if it does not use TLS. */
   readonly identityOf: (listener: string) => TlsIdentity | null;

@@ -7,12 +7,12 @@
 import { apiError, configKey, configResourceTypes, noError, type ApiError, type ConfigResource } from '@jackdaw/metadata';
 import type { NodeId } from '@jackdaw/base';
 import { clusterResourceName } from '@jackdaw/protocol';
-import { cordonedKey, wrongCordon } from '../config/cordoned-log-dirs.ts';
+import { cordonedKey, validateCordon } from '../config/cordoned-log-dirs.ts';
 import { to } from '../security/access-guard.ts';
 import type { ElementRule } from './access-rules.ts';
-import type { Refusal } from './handler.ts';
+import type { RequestError } from './handler.ts';
 
-const ofTheCluster: ReadonlySet<number> = new Set([
+const clusterResourceTypes: ReadonlySet<number> = new Set([
   configResourceTypes.broker,
   configResourceTypes.brokerLogger,
   configResourceTypes.clientMetrics,
@@ -27,10 +27,10 @@ export function configAccess(operation: 'ALTER_CONFIGS' | 'DESCRIBE_CONFIGS'): E
   const [ofTopic, ofGroup, ofCluster] = [to(operation, 'TOPIC'), to(operation, 'GROUP'), to(operation, 'CLUSTER')];
   return {
     needs: [ofTopic, ofGroup, ofCluster],
-    demandOf: ({ resourceType, resourceName }) => {
+    requiredAccessOf: ({ resourceType, resourceName }) => {
       if (resourceType === configResourceTypes.topic) return { need: ofTopic, name: resourceName };
       if (resourceType === configResourceTypes.group) return { need: ofGroup, name: resourceName };
-      return ofTheCluster.has(resourceType) ? { need: ofCluster, name: clusterResourceName } : null;
+      return clusterResourceTypes.has(resourceType) ? { need: ofCluster, name: clusterResourceName } : null;
     },
   };
 }
@@ -46,27 +46,29 @@ export interface ResourceOutcome extends ApiError {
 
 export interface AlterationRoute<R extends AlteredResource> {
   /** Returns the result if this broker handles the resource itself, or null to forward it to the controller. */
-  readonly settle: (resource: R) => ApiError | null;
+  readonly handleLocally: (resource: R) => ApiError | null;
   /** Forwards the remaining resources to the controller, and returns their results in the same order. */
   readonly forward: (left: readonly R[]) => Promise<readonly ApiError[]>;
 }
 
 export async function alterResources<R extends AlteredResource>(
   resources: readonly R[],
-  { settle, forward }: AlterationRoute<R>,
+  { handleLocally, forward }: AlterationRoute<R>,
 ): Promise<ResourceOutcome[]> {
   const repeated = repeatedKeys(resources);
   const outcomes = resources.map((resource) =>
-    repeated.has(keyOf(resource)) ? apiError('INVALID_REQUEST', 'Each resource must appear at most once.') : settle(resource),
+    repeated.has(keyOf(resource))
+      ? apiError('INVALID_REQUEST', 'Each resource must appear at most once.')
+      : handleLocally(resource),
   );
   const left = resources.filter((_, i) => outcomes[i] === null);
-  const answers = left.length === 0 ? [] : await forward(left);
+  const results = left.length === 0 ? [] : await forward(left);
   let next = 0;
-  return resources.map((resource, i) => outcomeOf(resource, outcomes[i] ?? answers[next++] ?? noError));
+  return resources.map((resource, i) => outcomeOf(resource, outcomes[i] ?? results[next++] ?? noError));
 }
 
-export function refuseAlterations(resources: readonly AlteredResource[], refusal: Refusal): ResourceOutcome[] {
-  return resources.map((resource) => outcomeOf(resource, refusal));
+export function rejectAlterations(resources: readonly AlteredResource[], error: RequestError): ResourceOutcome[] {
+  return resources.map((resource) => outcomeOf(resource, error));
 }
 
 /** Runs the checks that are common to both APIs. Returns null if the resource is valid. */
@@ -94,7 +96,7 @@ export function checkCordon(
 ): ApiError | null {
   if (resourceType !== configResourceTypes.broker || resourceName === '') return null;
   const value = configs.find(({ name }) => name === cordonedKey)?.value ?? '';
-  const wrong = wrongCordon(
+  const wrong = validateCordon(
     value.split(',').filter((path) => path !== ''),
     logDirs,
   );

@@ -3,7 +3,7 @@
  * may not describe one of a group's topics, the whole group gets an error, because a partial description would look complete.
  */
 import type { GroupShard, RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
-import { ErrorCode, refusalFor } from '@jackdaw/protocol';
+import { ErrorCode, authorizationErrorFor } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';
 import { groupOperations } from './authorized-operations.ts';
 import type { BrokerServices } from './broker-services.ts';
@@ -41,7 +41,7 @@ export function describeGroupsOf<Group extends DescribedGroup>(
   const { access } = context;
   const withoutHidden = (group: Group): Group => {
     if (access.isOpen || topicsOf(group).every((topic) => access.allows(describeTopic, topic))) return group;
-    const { errorCode } = refusalFor(describeTopic.resourceType);
+    const { errorCode } = authorizationErrorFor(describeTopic.resourceType);
     return {
       ...failed(group.groupId, errorCode),
       errorMessage: 'The group has topics that this client is not authorized to describe.',

@@ -30,7 +30,14 @@ import { ControllerError } from '../quorum/controller-driver.ts';
 import type { Admission } from './request-admission.ts';
 import { FairTaskQueue } from '../time/task-queue.ts';
 import { apiVersionsForUnknownVersion } from './18-api-versions.ts';
-import { closeConnection, noResponse, type Answer, type ApiHandler, type Refusal, type RequestContext } from './handler.ts';
+import {
+  closeConnection,
+  noResponse,
+  type HandlerResponse,
+  type ApiHandler,
+  type RequestError,
+  type RequestContext,
+} from './handler.ts';
 
 interface ReceivedRequest {
   readonly header: RequestHeader;
@@ -48,7 +55,7 @@ interface Call {
 }
 
 /** A completed request, as reported to metrics and logs. */
-export interface AnsweredRequest {
+export interface CompletedRequest {
   readonly apiKey: number;
   readonly version: number;
   /** The time spent in the handler before its first await. */
@@ -63,7 +70,7 @@ export interface AnsweredRequest {
 }
 
 export interface RequestObserver {
-  onResponse(request: AnsweredRequest): void;
+  onResponse(request: CompletedRequest): void;
   onError(apiKey: number, error: unknown): void;
   /** `header` is null if it could not be parsed. */
   onRejected(connection: Connection, reason: string, header: RequestHeader | null): void;
@@ -186,7 +193,7 @@ export class Dispatcher implements ConnectionHandler {
       version: header.apiVersion,
       receivedMs: this.#broker.clock.monotonicMs(),
       access: this.#broker.access.guardFor(connection, header.apiKey),
-      budget: this.#broker.budgets.of(connection.principal.name, header.clientId ?? ''),
+      quota: this.#broker.quotas.of(connection.principal.name, header.clientId ?? ''),
     };
     const outer = beginWork(definition.name);
     try {
@@ -228,8 +235,8 @@ export class Dispatcher implements ConnectionHandler {
     const { header, slot } = request;
     const errorMessage = `${error.message}: split the request, or raise jackdaw.max.request.elements`;
     const schema = this.#handlers.get(header?.apiKey ?? -1)?.response;
-    const refusal = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
-    const body = header === null || schema === undefined ? null : errorOnlyResponse(schema, header.apiVersion, refusal);
+    const rejection = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
+    const body = header === null || schema === undefined ? null : errorOnlyResponse(schema, header.apiVersion, rejection);
     this.#observer.onRejected(connection, errorMessage, header);
     if (header === null || schema === undefined || body === null) slot.abort(errorMessage);
     else slot.send(encodeResponseFrame({ schema, header, body }));
@@ -238,50 +245,50 @@ export class Dispatcher implements ConnectionHandler {
   #call(handler: ApiHandler, body: unknown, { context, slot, frameBytes }: Call): void {
     this.#open++;
     const { clock } = this.#broker;
-    const producePauseMs = this.#pauseAfterProduce(handler.apiKey, context, frameBytes);
+    const produceThrottleMs = this.#throttleProduce(handler.apiKey, context, frameBytes);
     let returnedMs: number | null = null;
     // Send the response before the bookkeeping: if encoding throws, `fail` completes the request instead.
-    const finish = (answer: Answer<unknown>, errorCode: number = ErrorCode.NONE, otherwise = fail): void => {
+    const finish = (handlerResponse: HandlerResponse<unknown>, errorCode: number = ErrorCode.NONE, otherwise = fail): void => {
       const { apiKey } = handler;
-      const answeredMs = clock.monotonicMs();
-      const busyMs = (returnedMs ?? answeredMs) - context.receivedMs;
-      const told = this.#slowedDown(answer, { context, producePauseMs, busyMs });
+      const respondedMs = clock.monotonicMs();
+      const busyMs = (returnedMs ?? respondedMs) - context.receivedMs;
+      const throttled = this.#applyThrottle(handlerResponse, { context, produceThrottleMs, busyMs });
       const onSent = (encodedMs?: number): void => {
         this.#open--;
         this.#waiting.delete(context);
         const nowMs = clock.monotonicMs();
-        context.budget?.alsoWorked(encodedMs ?? nowMs - answeredMs);
+        context.quota?.recordExtraRequestTime(encodedMs ?? nowMs - respondedMs);
         const localMs = (returnedMs ?? nowMs) - context.receivedMs;
         const remoteMs = returnedMs === null ? 0 : nowMs - returnedMs;
-        const throttleMs = throttleTimeOf(told);
+        const throttleMs = throttleTimeOf(throttled);
         this.#observer.onResponse({ apiKey, version: context.version, localMs, remoteMs, throttleMs, errorCode, context });
         if (returnedMs !== null) settleWork(apiName(apiKey));
       };
-      const sending = this.#answer(handler, told, { context, slot });
+      const sending = this.#sendResponse(handler, throttled, { context, slot });
       if (sending === null) onSent();
       else sending.then(onSent).catch(otherwise);
     };
-    const giveUp = (error: unknown): void => {
+    const abort = (error: unknown): void => {
       this.#open--;
       this.#waiting.delete(context);
       this.#observer.onError(handler.apiKey, error);
       slot.abort(`failed to send a response to ${apiName(handler.apiKey)}`);
     };
     const fail = (error: unknown): void => {
-      const refusal = this.#refusalOf(handler.apiKey, error);
+      const rejection = this.#toRequestError(handler.apiKey, error);
       try {
-        finish(handler.refuse(body, refusal, context), refusal.errorCode, giveUp);
+        finish(handler.errorResponse(body, rejection, context), rejection.errorCode, abort);
       } catch (second) {
-        giveUp(second);
+        abort(second);
       }
     };
     try {
-      const answer = (context.access.isOpen ? handler.handle : handler.admit)(this.#broker, body, context);
-      if (answer instanceof Promise) {
+      const handlerResponse = (context.access.isOpen ? handler.handle : handler.authorizeAndHandle)(this.#broker, body, context);
+      if (handlerResponse instanceof Promise) {
         returnedMs = clock.monotonicMs();
         this.#waiting.add(context);
-        answer.then((settled) => finish(settled), fail).catch(fail);
-      } else finish(answer);
+        handlerResponse.then((settled) => finish(settled), fail).catch(fail);
+      } else finish(handlerResponse);
     } catch (error) {
       fail(error);
     }
@@ -291,51 +298,55 @@ export class Dispatcher implements ConnectionHandler {
    * Charges the produce quota when the request arrives. Produce requests are pipelined, so if they were charged at response
    * time, a client could send everything before it is first throttled and would then face one long delay.
    */
-  #pauseAfterProduce(apiKey: number, { budget, connection }: RequestContext, frameBytes: number): number {
-    if (apiKey !== ApiKey.Produce || budget === null) return 0;
-    const pauseMs = budget.produced(frameBytes);
-    this.#pause(connection, pauseMs);
-    return pauseMs;
+  #throttleProduce(apiKey: number, { quota, connection }: RequestContext, frameBytes: number): number {
+    if (apiKey !== ApiKey.Produce || quota === null) return 0;
+    const throttleMs = quota.recordProduce(frameBytes);
+    this.#muteFor(connection, throttleMs);
+    return throttleMs;
   }
 
   /** Sets the throttle time in the response if the client has exceeded its quota, and mutes the connection for that long. */
-  #slowedDown(
-    answer: Answer<unknown>,
-    { context, producePauseMs, busyMs }: { context: RequestContext; producePauseMs: number; busyMs: number },
-  ): Answer<unknown> {
-    const { budget, connection } = context;
+  #applyThrottle(
+    handlerResponse: HandlerResponse<unknown>,
+    { context, produceThrottleMs, busyMs }: { context: RequestContext; produceThrottleMs: number; busyMs: number },
+  ): HandlerResponse<unknown> {
+    const { quota, connection } = context;
     // With acks=0 there is no response to carry a throttle time, so only the byte quota applies, as in Kafka.
-    if (budget === null || answer === closeConnection || answer === noResponse) return answer;
-    const pauseMs = Math.max(budget.worked(busyMs), throttleTimeOf(answer));
-    this.#pause(connection, pauseMs);
-    const toldMs = Math.max(pauseMs, producePauseMs);
-    return toldMs === 0 ? answer : { ...(answer as object), throttleTimeMs: toldMs };
+    if (quota === null || handlerResponse === closeConnection || handlerResponse === noResponse) return handlerResponse;
+    const throttleMs = Math.max(quota.recordRequestTime(busyMs), throttleTimeOf(handlerResponse));
+    this.#muteFor(connection, throttleMs);
+    const reportedMs = Math.max(throttleMs, produceThrottleMs);
+    return reportedMs === 0 ? handlerResponse : { ...(handlerResponse as object), throttleTimeMs: reportedMs };
   }
 
-  #pause(connection: Connection, pauseMs: number): void {
-    if (pauseMs === 0) return;
+  #muteFor(connection: Connection, throttleMs: number): void {
+    if (throttleMs === 0) return;
     connection.mute();
-    this.#broker.timers.setTimer(pauseMs, () => connection.unmute());
+    this.#broker.timers.setTimer(throttleMs, () => connection.unmute());
   }
 
-  #answer(
+  #sendResponse(
     handler: ApiHandler,
-    answer: Answer<unknown>,
+    handlerResponse: HandlerResponse<unknown>,
     { context, slot }: { context: RequestContext; slot: ResponseSlot },
   ): Promise<number> | null {
-    if (answer === noResponse) slot.skip();
-    else if (answer === closeConnection) slot.abort(`the ${apiName(handler.apiKey)} handler closed the connection`);
+    if (handlerResponse === noResponse) slot.skip();
+    else if (handlerResponse === closeConnection) slot.abort(`the ${apiName(handler.apiKey)} handler closed the connection`);
     else {
-      const frame = { schema: handler.response, header: context.header, body: answer };
+      const frame = { schema: handler.response, header: context.header, body: handlerResponse };
       const chunks = encodeShortResponseFrame(frame);
-      if (chunks === null) return this.#answerInSlices(frame, slot, context.connection);
+      if (chunks === null) return this.#sendResponseInSlices(frame, slot, context.connection);
       slot.send(chunks);
     }
     return null;
   }
 
   /** Returns the milliseconds spent encoding. */
-  async #answerInSlices(frame: ResponseFrame<unknown, unknown>, slot: ResponseSlot, connection: Connection): Promise<number> {
+  async #sendResponseInSlices(
+    frame: ResponseFrame<unknown, unknown>,
+    slot: ResponseSlot,
+    connection: Connection,
+  ): Promise<number> {
     const { responseMemory } = this.#broker;
     const slices = new Slices(apiName(frame.header.apiKey), this.#broker, { owner: connection.owner });
     const isFetch = frame.header.apiKey === ApiKey.Fetch || frame.header.apiKey === ApiKey.ShareFetch;
@@ -361,7 +372,7 @@ export class Dispatcher implements ConnectionHandler {
     });
   }
 
-  #refusalOf(apiKey: number, error: unknown): Refusal {
+  #toRequestError(apiKey: number, error: unknown): RequestError {
     if (error instanceof ControllerError) return { errorCode: error.errorCode, errorMessage: error.message };
     if (error instanceof MessageLimitError) {
       return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `${error.message}: request less data at a time` };
@@ -392,8 +403,8 @@ function releasingSlot(slot: ResponseSlot, admission: Admission): ResponseSlot {
 }
 
 /** Returns the throttle time that the handler set, for the fetch quota or the controller mutation quota. */
-function throttleTimeOf(answer: unknown): number {
-  const { throttleTimeMs } = answer as { readonly throttleTimeMs?: number };
+function throttleTimeOf(handlerResponse: unknown): number {
+  const { throttleTimeMs } = handlerResponse as { readonly throttleTimeMs?: number };
   return throttleTimeMs ?? 0;
 }
 

@@ -36,23 +36,23 @@ export async function endOffsetsOf(
     byLeader.set(leader, topics);
   }
   const ends = new Map<string, number>();
-  const asked = Array.from(byLeader, async ([leader, byTopic]) => {
+  const lookups = Array.from(byLeader, async ([leader, byTopic]) => {
     const topics = Array.from(byTopic, ([name, indexes]) => ({
       name,
       partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: latest })),
     }));
     const request = { replicaId: consumer, isolationLevel: 0, topics };
     const timeoutMs = broker.config.view.number('request.timeout.ms');
-    const answer = await broker.peers.call(leader, peerApis.listOffsets, { request, timeoutMs }).catch((error: unknown) => {
+    const response = await broker.peers.call(leader, peerApis.listOffsets, { request, timeoutMs }).catch((error: unknown) => {
       if (error instanceof PeerError) return { topics: [] };
       throw error;
     });
-    for (const { name, partitions: ofTopic } of answer.topics) {
+    for (const { name, partitions: ofTopic } of response.topics) {
       for (const { partitionIndex, errorCode, offset } of ofTopic) {
         if (errorCode === ErrorCode.NONE) ends.set(endOffsetKey(name, partitionIndex), offset);
       }
     }
   });
-  await Promise.all(asked);
+  await Promise.all(lookups);
   return ends;
 }

@@ -7,7 +7,7 @@
 import type { GroupShard, RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import { noResponse, type Answer, type RequestContext } from './handler.ts';
+import { noResponse, type HandlerResponse, type RequestContext } from './handler.ts';
 
 export function coordinatorContext(broker: BrokerServices, context: RequestContext): CoordinatorContext {
   return { ...broker.groups.now(), clientId: context.clientId, clientHost: context.clientHost, apiVersion: context.version };
@@ -17,31 +17,31 @@ export function coordinatorContext(broker: BrokerServices, context: RequestConte
  * Waits for a response that depends on the other group members, and resolves with `noResponse` if the client disconnects first.
  * The request still takes effect: a member that joined is part of the next generation until its session times out.
  */
-export function answerToMember<Response>(
+export function awaitGroupResponse<Response>(
   { connection }: RequestContext,
-  ask: (reply: (response: Response) => void) => void,
-): Promise<Answer<Response>> {
+  send: (reply: (response: Response) => void) => void,
+): Promise<HandlerResponse<Response>> {
   return new Promise((resolve) => {
-    const pending: PendingReply<Answer<Response>> = {
-      settle: (answer) => {
+    const pending: PendingReply<HandlerResponse<Response>> = {
+      settle: (result) => {
         pending.settle = null;
         connection.removeCloseListener(onGone);
-        resolve(answer);
+        resolve(result);
       },
     };
     const onGone = (): void => pending.settle?.(noResponse);
-    ask(replyTo(pending));
+    send(replyTo(pending));
     if (pending.settle !== null) connection.addCloseListener(onGone);
   });
 }
 
 interface PendingReply<T> {
-  settle: ((answer: T) => void) | null;
+  settle: ((result: T) => void) | null;
 }
 
 /** The group keeps this callback after the client has gone. It is created here so that its closure does not hold the request. */
-function replyTo<T>(pending: PendingReply<T>): (answer: T) => void {
-  return (answer) => pending.settle?.(answer);
+function replyTo<T>(pending: PendingReply<T>): (result: T) => void {
+  return (result) => pending.settle?.(result);
 }
 
 /** Finds the shard for a group with members. Unlike a group that only stores offsets, it must have a non-empty id. */

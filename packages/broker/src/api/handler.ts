@@ -8,33 +8,33 @@
 import { assert } from '@jackdaw/base';
 import type { Api, MessageSchema } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import type { Need } from '../security/access-guard.ts';
+import type { AclAction } from '../security/access-guard.ts';
 import { accessRules, type AccessRules } from './access-rules.ts';
-import type { AccessRule, Attempt, closeConnection, Outcome, RequestContext } from './request-context.ts';
-import type { Refusal } from '../quorum/feature-level.ts';
+import type { AccessRule, AccessCheck, closeConnection, Outcome, RequestContext } from './request-context.ts';
+import type { RequestError } from '../quorum/feature-level.ts';
 
 export {
   closeConnection,
   noResponse,
   type AccessRule,
-  type Answer,
+  type HandlerResponse,
   type Outcome,
   type RequestContext,
 } from './request-context.ts';
-export type { Refusal } from '../quorum/feature-level.ts';
+export type { RequestError } from '../quorum/feature-level.ts';
 
 export interface ApiHandler {
   readonly apiKey: number;
   readonly request: MessageSchema;
   readonly response: MessageSchema;
-  readonly needs: readonly Need[];
+  readonly needs: readonly AclAction[];
   /** Enforces the access rule, then calls the handler. */
-  readonly admit: (broker: BrokerServices, body: unknown, context: RequestContext) => Outcome<unknown>;
+  readonly authorizeAndHandle: (broker: BrokerServices, body: unknown, context: RequestContext) => Outcome<unknown>;
   readonly handle: (broker: BrokerServices, body: unknown, context: RequestContext) => Outcome<unknown>;
-  readonly refuse: (body: unknown, refusal: Refusal, context: RequestContext) => unknown;
+  readonly errorResponse: (body: unknown, error: RequestError, context: RequestContext) => unknown;
 }
 
-export interface Beginning<B, RD> {
+export interface PendingRequest<B, RD> {
   readonly body: B;
   readonly context: RequestContext;
   readonly proceed: () => Outcome<RD>;
@@ -45,13 +45,13 @@ export interface HandlerDefinition<B, RD> {
   /** The API's authorization rule. The broker fails to start if it is missing. */
   readonly access: (rules: AccessRules<B, RD>) => AccessRule<B, RD>;
   /** Can delay authorization and `handle`. By default the request proceeds immediately. */
-  readonly begin?: (broker: BrokerServices, attempt: Beginning<B, RD>) => Outcome<RD>;
+  readonly begin?: (broker: BrokerServices, attempt: PendingRequest<B, RD>) => Outcome<RD>;
   readonly handle: (broker: BrokerServices, body: B, context: RequestContext) => Outcome<RD>;
   /**
    * Builds a response with the same error for every item in the request, like Kafka's `getErrorResponse`. If the client expects
    * no response, the connection is closed instead.
    */
-  readonly refuse: (body: B, refusal: Refusal, context: RequestContext) => RD | typeof closeConnection;
+  readonly errorResponse: (body: B, error: RequestError, context: RequestContext) => RD | typeof closeConnection;
 }
 
 /**
@@ -59,7 +59,7 @@ export interface HandlerDefinition<B, RD> {
  * Throws if the handler declares no access rule, so that the broker cannot start with an unprotected API.
  */
 export function defineHandler<B, RD>(definition: HandlerDefinition<B, RD>): ApiHandler {
-  const { api, handle, refuse, begin = (_broker, { proceed }) => proceed() } = definition;
+  const { api, handle, errorResponse, begin = (_broker, { proceed }) => proceed() } = definition;
   const { key: apiKey, request, response } = api;
   assert(typeof definition.access === 'function', `the handler of api key ${apiKey} does not declare what access it requires`);
   const access = definition.access(accessRules);
@@ -68,12 +68,12 @@ export function defineHandler<B, RD>(definition: HandlerDefinition<B, RD>): ApiH
     request,
     response,
     needs: access.needs,
-    admit: (broker, given, context) => {
+    authorizeAndHandle: (broker, given, context) => {
       const body = given as B;
-      const attempt: Attempt<B, RD> = {
+      const attempt: AccessCheck<B, RD> = {
         ...{ broker, body, context },
         proceed: (allowed) => handle(broker, allowed, context),
-        refuse: (denied, refusal) => refuse(denied, refusal, context),
+        reject: (denied, error) => errorResponse(denied, error, context),
       };
       return begin(broker, { body, context, proceed: () => access.enforce(attempt) });
     },
@@ -81,6 +81,6 @@ export function defineHandler<B, RD>(definition: HandlerDefinition<B, RD>): ApiH
       const body = given as B;
       return begin(broker, { body, context, proceed: () => handle(broker, body, context) });
     },
-    refuse: (body, refusal, context) => refuse(body as B, refusal, context),
+    errorResponse: (body, error, context) => errorResponse(body as B, error, context),
   };
 }

@@ -21,14 +21,14 @@ type IsShown = (image: MetadataImage) => boolean;
 
 /** Resolves to true if the image satisfies `isShown` before the deadline, which is on the monotonic clock. */
 export function whenImageShows(broker: ImageWatcher, isShown: IsShown, deadlineMs: number): Promise<boolean> {
-  return whenClientFinds(broker, isShown, { deadlineMs, connection: null });
+  return waitForImageWhileConnected(broker, isShown, { deadlineMs, connection: null });
 }
 
 /**
  * Like `whenImageShows`, but also stops when the client disconnects. The timeout may be long, and the change may have been
  * undone.
  */
-export async function whenClientFinds(
+export async function waitForImageWhileConnected(
   broker: ImageWatcher,
   isShown: IsShown,
   { deadlineMs, connection }: { readonly deadlineMs: number; readonly connection: ClientPresence | null },

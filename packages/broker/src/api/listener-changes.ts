@@ -7,7 +7,7 @@
  */
 import { apiError, brokerKeyNamed, configResourceTypes, ConfigView, listenerKeyOf, type ApiError } from '@jackdaw/metadata';
 import { expectReplacement } from '../security/certificate-rules.ts';
-import { isPlaceKey, ListenerSettings } from '../security/listener-settings.ts';
+import { isLocationKey, ListenerSettings } from '../security/listener-settings.ts';
 import { readTlsIdentity, TlsSettingError, type TlsIdentity } from '../security/tls-identity.ts';
 import type { BrokerServices } from './broker-services.ts';
 import type { AlteredResource } from './config-alterations.ts';
@@ -42,7 +42,7 @@ export function checkListenerChanges(
     return found === null ? [] : [{ name, value, ...found }];
   });
   for (const { name, value, listener, key } of changes) {
-    if (!isPlaceKey(key.name) || value === null || new ListenerSettings(view, listener).text(key.name) === value) continue;
+    if (!isLocationKey(key.name) || value === null || new ListenerSettings(view, listener).text(key.name) === value) continue;
     return apiError(
       'INVALID_REQUEST',
       `${name}: a broker opens only files named in its static configuration; send the PEM text instead`,

@@ -5,7 +5,7 @@
 import { ApiKey, apiDefinitions, type RequestHeader } from '@jackdaw/protocol';
 
 /** The oldest clients that send Produce v3 and Fetch v4. Sarama does so only if it is configured for a new enough cluster. */
-export const clientsThatWork =
+export const supportedClients =
   'Java client 0.11, librdkafka 0.11, kafka-python 1.4, sarama 1.14 with Config.Version V0_11_0_0, or newer';
 
 export function isOutdated({ apiKey, apiVersion }: RequestHeader): boolean {

@@ -11,7 +11,7 @@ import { addPartitionsToTransactions } from './24-add-partitions-to-txn.ts';
 import { describeLogDirs } from './35-describe-log-dirs.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { writeMarkers } from '../transactions/write-markers.ts';
-import { goOnWithLetters } from '../share/dead-letter-reminder.ts';
+import { resumeDeadLetters } from '../share/dead-letter-reminder.ts';
 import { deleteStates, initializeStates, readStates, summarizeStates, writeStates } from '../share-state/share-state-requests.ts';
 import { peerApis } from '../peers/peer-apis.ts';
 import { peerHandler, PeerService } from '../peers/peer-service.ts';
@@ -31,7 +31,7 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       peerHandler(peerApis.writeShareGroupState, (request) => writeStates(broker.shareStates, request)),
       peerHandler(peerApis.deleteShareGroupState, (request) => deleteStates(broker.shareStates, request)),
       peerHandler(peerApis.readShareGroupStateSummary, (request) => summarizeStates(broker.shareStates, request)),
-      peerHandler(peerApis.shareAcknowledge, (request) => Promise.resolve(goOnWithLetters(broker.shares.partitions, request))),
+      peerHandler(peerApis.shareAcknowledge, (request) => Promise.resolve(resumeDeadLetters(broker.shares.partitions, request))),
       peerHandler(peerApis.produce, (request) => produceForBroker(broker, request, peerApis.produce.apiVersion)),
       peerHandler(peerApis.describeGroups, (request) =>
         describeGroupsForBroker(broker, request, peerApis.describeGroups.apiVersion),

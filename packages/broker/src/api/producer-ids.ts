@@ -24,7 +24,7 @@ export class ProducerIds {
   readonly #broker: () => IdOwner;
   #next = 0;
   #end = 0;
-  #asking: Promise<void> | null = null;
+  #pendingAllocation: Promise<void> | null = null;
 
   constructor(broker: () => IdOwner) {
     this.#broker = broker;
@@ -37,13 +37,13 @@ export class ProducerIds {
    */
   async next(): Promise<number> {
     while (this.#next >= this.#end) {
-      this.#asking ??= this.#ask().finally(() => (this.#asking = null));
-      await this.#asking;
+      this.#pendingAllocation ??= this.#allocateBlock().finally(() => (this.#pendingAllocation = null));
+      await this.#pendingAllocation;
     }
     return this.#next++;
   }
 
-  async #ask(): Promise<void> {
+  async #allocateBlock(): Promise<void> {
     const { controller, nodeId, lifecycle } = this.#broker();
     const request = { brokerId: nodeId, brokerEpoch: lifecycle.brokerEpoch };
     const block = await controller.call(controllerApis.allocateProducerIds, request, timeoutMs).catch((cause: unknown) => {

@@ -12,9 +12,9 @@ import {
   ErrorCode,
 } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
-import { refusalBelow } from '../quorum/feature-level.ts';
+import { checkFeatureLevel } from '../quorum/feature-level.ts';
 import { to } from '../security/access-guard.ts';
-import { defineHandler, type Refusal } from './handler.ts';
+import { defineHandler, type RequestError } from './handler.ts';
 import { boundedTimeoutMs, whenImageShows } from './image-waits.ts';
 
 /** The maximum time to wait for this broker's metadata to reflect the change. */
@@ -23,22 +23,22 @@ const maxImageWaitMs = 1_000;
 export const listPartitionReassignmentsHandler = defineHandler({
   api: apis.listPartitionReassignments,
   access: ({ requires }) => requires(to('DESCRIBE', 'CLUSTER')),
-  handle: (broker, { topics: wanted, wantsBalancePace }) => {
+  handle: (broker, { topics: requested, wantsBalancePace }) => {
     const image = broker.image();
-    const partitionsOf = new Map(wanted?.map(({ name, partitionIndexes }) => [name, new Set(partitionIndexes)]));
+    const partitionsOf = new Map(requested?.map(({ name, partitionIndexes }) => [name, new Set(partitionIndexes)]));
     const topics = [...image.topicsById.values()].flatMap((topic) => {
-      const partitions = movingPartitions(topic, wanted === null ? null : (partitionsOf.get(topic.name) ?? new Set()));
+      const partitions = movingPartitions(topic, requested === null ? null : (partitionsOf.get(topic.name) ?? new Set()));
       return partitions.length === 0 ? [] : [{ name: topic.name, partitions }];
     });
-    const pace = wantsBalancePace ? { balancePace: broker.heldMoves().share ?? -1 } : {};
+    const pace = wantsBalancePace ? { balancePace: broker.reassignmentThrottle().share ?? -1 } : {};
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, topics, ...pace };
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal, topics: [] }),
+  errorResponse: (_request, error) => ({ throttleTimeMs: 0, ...error, topics: [] }),
 });
 
-function movingPartitions({ partitions }: TopicImage, wanted: ReadonlySet<number> | null) {
+function movingPartitions({ partitions }: TopicImage, requested: ReadonlySet<number> | null) {
   return [...partitions].flatMap(([partitionIndex, registration]) => {
-    if (!isReassigning(registration) || wanted?.has(partitionIndex) === false) return [];
+    if (!isReassigning(registration) || requested?.has(partitionIndex) === false) return [];
     const { replicas, addingReplicas, removingReplicas } = registration;
     return [{ partitionIndex, replicas, addingReplicas, removingReplicas }];
   });
@@ -48,8 +48,8 @@ export const alterPartitionReassignmentsHandler = defineHandler({
   api: apis.alterPartitionReassignments,
   access: ({ requires }) => requires(to('ALTER', 'CLUSTER')),
   handle: async (broker, request) => {
-    const refusal = refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'reassigning partitions');
-    if (refusal !== null) return refused(request, refusal);
+    const error = checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'reassigning partitions');
+    if (error !== null) return alterError(request, error);
     const timeoutMs = boundedTimeoutMs(request.timeoutMs);
     const response = await broker.controller.call(controllerApis.alterPartitionReassignments, request, timeoutMs);
     const done = new Set(
@@ -63,7 +63,7 @@ export const alterPartitionReassignmentsHandler = defineHandler({
     await whenImageShows(broker, (image) => showsAll(image, request, done), deadlineMs);
     return response;
   },
-  refuse: refused,
+  errorResponse: alterError,
 });
 
 /** Whether the image reflects the requested reassignment or cancellation for every partition in `done`. */
@@ -78,13 +78,13 @@ function showsAll(image: MetadataImage, { topics }: AlterPartitionReassignmentsR
 }
 
 /** Builds an error response with an entry for every partition, because clients treat a missing entry as a broker bug. */
-function refused(
+function alterError(
   { allowReplicationFactorChange, topics }: AlterPartitionReassignmentsRequest,
-  refusal: Refusal,
+  error: RequestError,
 ): AlterPartitionReassignmentsResponseDraft {
   const responses = topics.map(({ name, partitions }) => ({
     name,
-    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...refusal })),
+    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...error })),
   }));
-  return { throttleTimeMs: 0, allowReplicationFactorChange, ...refusal, responses };
+  return { throttleTimeMs: 0, allowReplicationFactorChange, ...error, responses };
 }

@@ -20,8 +20,8 @@ export function registerFirstUsers(services: () => BrokerServices): ConfiguredUs
     const { nodeId: brokerId, lifecycle, controller, clock } = broker;
     for (let i = 0; i < users.length; i += maxUsersInRequest) {
       const request = { brokerId, brokerEpoch: lifecycle.brokerEpoch, users: users.slice(i, i + maxUsersInRequest) };
-      const answer = await controller.call(controllerApis.registerFirstUsers, request, controllerTimeoutMs(broker));
-      if (answer.errorCode !== 0) throw new Error(answer.errorMessage ?? errorName(answer.errorCode));
+      const response = await controller.call(controllerApis.registerFirstUsers, request, controllerTimeoutMs(broker));
+      if (response.errorCode !== 0) throw new Error(response.errorMessage ?? errorName(response.errorCode));
     }
     if (await whenImageShows(broker, isShown, clock.monotonicMs() + imageWaitMs)) return;
     throw new Error("the users are not in this broker's metadata yet");

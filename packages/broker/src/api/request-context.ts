@@ -4,9 +4,9 @@
 import type { RequestHeader } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import type { Connection } from '../net/connection.ts';
-import type { AccessGuard, Need } from '../security/access-guard.ts';
-import type { ClientBudget } from '../security/client-budgets.ts';
-import type { Refusal } from '../quorum/feature-level.ts';
+import type { AccessGuard, AclAction } from '../security/access-guard.ts';
+import type { ClientQuota } from '../security/client-quotas.ts';
+import type { RequestError } from '../quorum/feature-level.ts';
 
 export interface RequestContext {
   readonly connection: Connection;
@@ -21,30 +21,30 @@ export interface RequestContext {
   /** Authorizes this client's operations. */
   readonly access: AccessGuard;
   /** The client's quota, or null if none applies. */
-  readonly budget: ClientBudget | null;
+  readonly quota: ClientQuota | null;
 }
 
 /** Returned instead of a response, to send nothing (acks=0) or to close the connection. */
 export const noResponse = Symbol('no response');
 export const closeConnection = Symbol('close the connection');
 
-export type Answer<RD> = RD | typeof noResponse | typeof closeConnection;
-export type Outcome<RD> = Answer<RD> | Promise<Answer<RD>>;
+export type HandlerResponse<RD> = RD | typeof noResponse | typeof closeConnection;
+export type Outcome<RD> = HandlerResponse<RD> | Promise<HandlerResponse<RD>>;
 
 /** A request that is being authorized. */
-export interface Attempt<B, RD> {
+export interface AccessCheck<B, RD> {
   readonly broker: BrokerServices;
   readonly body: B;
   readonly context: RequestContext;
   /** Calls the handler with the authorized part of the request. */
   readonly proceed: (allowed: B) => Outcome<RD>;
   /** Builds the error response for the unauthorized part of the request. */
-  readonly refuse: (denied: B, refusal: Refusal) => RD | typeof closeConnection;
+  readonly reject: (denied: B, error: RequestError) => RD | typeof closeConnection;
 }
 
 /** An API's authorization rule. See access-rules.ts for the builders. */
 export interface AccessRule<B, RD> {
   /** Every permission that the rule may check. The documentation and the tests iterate over this list. */
-  readonly needs: readonly Need[];
-  readonly enforce: (attempt: Attempt<B, RD>) => Outcome<RD>;
+  readonly needs: readonly AclAction[];
+  readonly enforce: (attempt: AccessCheck<B, RD>) => Outcome<RD>;
 }

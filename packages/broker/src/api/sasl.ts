@@ -12,20 +12,20 @@ const noBytes = new Uint8Array(0);
 
 export const saslHandshakeHandler = defineHandler({
   api: apis.saslHandshake,
-  access: ({ everybody }) => everybody('it starts authentication'),
+  access: ({ allowAll: everybody }) => everybody('it starts authentication'),
   handle: (_broker, { mechanism }, { connection, version }) =>
     connection.login?.onHandshake(mechanism, version) ?? { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] },
-  refuse: (_request, { errorCode }) => ({ errorCode, mechanisms: [] }),
+  errorResponse: (_request, { errorCode }) => ({ errorCode, mechanisms: [] }),
 });
 
 export const saslAuthenticateHandler = defineHandler({
   api: apis.saslAuthenticate,
-  access: ({ everybody }) => everybody('it is part of authentication'),
+  access: ({ allowAll: everybody }) => everybody('it is part of authentication'),
   handle: (_broker, { authBytes }, { connection }) =>
     connection.login?.onAuthenticate(Buffer.from(authBytes)) ?? {
       errorCode: ErrorCode.ILLEGAL_SASL_STATE,
       errorMessage: 'SaslAuthenticate request received after successful authentication',
       authBytes: noBytes,
     },
-  refuse: (_request, refusal) => ({ ...refusal, authBytes: noBytes }),
+  errorResponse: (_request, error) => ({ ...error, authBytes: noBytes }),
 });

@@ -22,7 +22,7 @@ export interface SchedulingClient {
 }
 
 interface ScheduledBatch {
-  readonly hosted: Partition;
+  readonly replica: Partition;
   readonly settings: ScheduledTopic;
   readonly client: SchedulingClient;
   /** The batch's validated records, uncompressed. */
@@ -32,7 +32,7 @@ interface ScheduledBatch {
 /** Ids and targets are stored uncompressed ahead of the batch, so their total length is limited. */
 const maxPlannedTextLength = 4 * 1024 * 1024;
 
-export interface SchedulesRefused {
+export interface ScheduleRejection {
   readonly error: number;
   readonly message: string;
   readonly recordErrors: readonly RecordError[];
@@ -42,9 +42,9 @@ export interface SchedulesRefused {
 export function planSchedules(
   broker: Broker,
   batch: Uint8Array,
-  { hosted, settings, client, records }: ScheduledBatch,
-): Uint8Array | SchedulesRefused {
-  const topic = hosted.topicName;
+  { replica, settings, client, records }: ScheduledBatch,
+): Uint8Array | ScheduleRejection {
+  const topic = replica.topicName;
   const { access } = client;
   const { principal, remoteAddress } = client.connection;
   if (access === undefined || principal === undefined || remoteAddress === undefined) {
@@ -98,7 +98,7 @@ export function planSchedules(
   const [first] = errors;
   if (first !== undefined) return { error: ErrorCode.INVALID_RECORD, message: first.message, recordErrors: errors };
   const writer = { principal: principalText(principal), host: clientHost(remoteAddress).text };
-  const message = broker.schedules.tryReserve(hosted, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
+  const message = broker.schedules.tryReserve(replica, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
   if (message !== null) return { error: ErrorCode.POLICY_VIOLATION, message, recordErrors: [] };
   return encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs);
 }

@@ -4,14 +4,14 @@
  * delivery time.
  */
 import { jackdawLevels } from '@jackdaw/metadata';
-import { apis, ErrorCode, errorName, refusalFor, scheduledRecordActions } from '@jackdaw/protocol';
+import { apis, ErrorCode, errorName, authorizationErrorFor, scheduledRecordActions } from '@jackdaw/protocol';
 import type {
   AlterScheduledRecordsRequest,
   AlterScheduledRecordsResponseDraft,
   ListScheduledRecordsResponseDraft,
 } from '@jackdaw/protocol';
-import { refusalBelow, type Refusal } from '../quorum/feature-level.ts';
-import { findLedPartition, findTopic, type LedPartition } from '../replica/topic-lookup.ts';
+import { checkFeatureLevel, type RequestError } from '../quorum/feature-level.ts';
+import { findLeaderPartition, findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
 import type { WaitingRecords } from '../schedule/waiting-records.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
 import { naming } from './access-rules.ts';
@@ -30,25 +30,25 @@ const maxListed = 10_000;
 
 export const listScheduledRecordsHandler = defineHandler({
   api: apis.listScheduledRecords,
-  access: ({ askedByHandler }) => askedByHandler(describeTopic),
+  access: ({ checkedByHandler }) => checkedByHandler(describeTopic),
   handle: async (broker, request, { access }) => {
-    const refusal = refusalBelow(jackdawLevels.guarded, broker.image(), 'listing scheduled records');
-    if (refusal !== null) return { throttleTimeMs: 0, ...refusal, topics: [] };
+    const rejection = checkFeatureLevel(jackdawLevels.guarded, broker.image(), 'listing scheduled records');
+    if (rejection !== null) return { throttleTimeMs: 0, ...rejection, topics: [] };
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
     const limit = Math.min(Math.max(request.limit, 1), maxListed);
     const topics: ListedTopic[] = [];
-    for (const { name, partitions } of request.topics ?? ledSchedules(broker, access)) {
+    for (const { name, partitions } of request.topics ?? localSchedulePartitions(broker, access)) {
       const isAllowed = access.allows(describeTopic, name);
       const listed: ListedPartition[] = [];
       for (const index of new Set(partitions)) {
-        const found = isAllowed ? find(broker, name, index) : refusalFor(describeTopic.resourceType);
+        const found = isAllowed ? find(broker, name, index) : authorizationErrorFor(describeTopic.resourceType);
         listed.push('errorCode' in found ? failedList(index, found) : await list(index, found, { limit, deadlineMs }));
       }
       topics.push({ name, partitions: listed });
     }
     return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, topics };
   },
-  refuse: (_request, refusal) => ({ throttleTimeMs: 0, ...refusal, topics: [] }),
+  errorResponse: (_request, rejection) => ({ throttleTimeMs: 0, ...rejection, topics: [] }),
 });
 
 export const alterScheduledRecordsHandler = defineHandler({
@@ -60,12 +60,12 @@ export const alterScheduledRecordsHandler = defineHandler({
       naming(to('WRITE', 'TOPIC'), ({ name }) => name),
     ),
   handle: async (broker, request, { connection }) => {
-    const refusal = refusalBelow(jackdawLevels.guarded, broker.image(), 'altering scheduled records');
-    if (refusal !== null) return refused(request, refusal);
+    const rejection = checkFeatureLevel(jackdawLevels.guarded, broker.image(), 'altering scheduled records');
+    if (rejection !== null) return alterError(request, rejection);
     const kind = decisions.get(request.action);
     if (kind === undefined) {
       const errorMessage = `invalid action ${request.action}: expected 0 (deliver) or 1 (drop)`;
-      return refused(request, { errorCode: ErrorCode.INVALID_REQUEST, errorMessage });
+      return alterError(request, { errorCode: ErrorCode.INVALID_REQUEST, errorMessage });
     }
     const change = { kind, connection, timeoutMs: boundedTimeoutMs(request.timeoutMs) };
     const topics = request.topics.map(async ({ name, partitions }) => ({
@@ -81,7 +81,7 @@ export const alterScheduledRecordsHandler = defineHandler({
     }));
     return { throttleTimeMs: 0, topics: await Promise.all(topics) };
   },
-  refuse: refused,
+  errorResponse: alterError,
 });
 
 const decisions: ReadonlyMap<number, 'hastened' | 'cancelled'> = new Map([
@@ -89,7 +89,7 @@ const decisions: ReadonlyMap<number, 'hastened' | 'cancelled'> = new Map([
   [scheduledRecordActions.drop, 'cancelled'],
 ]);
 
-interface LedWaiting extends LedPartition {
+interface SchedulePartition extends LeaderPartition {
   readonly waiting: WaitingRecords;
 }
 
@@ -101,7 +101,7 @@ interface Change extends Pick<RequestContext, 'connection'> {
 }
 
 /** Returns the schedule partitions that this broker leads and the client may describe. */
-function ledSchedules(broker: BrokerServices, access: AccessGuard): { name: string; partitions: number[] }[] {
+function localSchedulePartitions(broker: BrokerServices, access: AccessGuard): { name: string; partitions: number[] }[] {
   const topics = new Map<string, number[]>();
   for (const { topicName, partition } of broker.schedules.stats()) {
     if (!access.wouldAllow(describeTopic, topicName)) continue;
@@ -112,44 +112,44 @@ function ledSchedules(broker: BrokerServices, access: AccessGuard): { name: stri
   return Array.from(topics, ([name, partitions]) => ({ name, partitions }));
 }
 
-function find(broker: BrokerServices, name: string, index: number): LedWaiting | Refusal {
+function find(broker: BrokerServices, name: string, index: number): SchedulePartition | RequestError {
   const topic = findTopic(broker.image(), { name, id: '' });
-  const led = typeof topic === 'number' ? topic : findLedPartition(broker, topic, index);
-  if (typeof led === 'number') return because(led);
+  const leaderPartition = typeof topic === 'number' ? topic : findLeaderPartition(broker, topic, index);
+  if (typeof leaderPartition === 'number') return errorOf(leaderPartition);
   if (broker.topicConfigs.scheduledOf(name) === null) {
     const errorMessage = `${name} is not a schedule topic: it has neither jackdaw.schedule.enable=true nor jackdaw.retry.to`;
     return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
   }
-  const waiting = broker.schedules.waitingIn(led.hosted);
-  return waiting === null ? because(ErrorCode.NOT_LEADER_OR_FOLLOWER) : { ...led, waiting };
+  const waiting = broker.schedules.waitingIn(leaderPartition.replica);
+  return waiting === null ? errorOf(ErrorCode.NOT_LEADER_OR_FOLLOWER) : { ...leaderPartition, waiting };
 }
 
-function because(errorCode: number): Refusal {
+function errorOf(errorCode: number): RequestError {
   return { errorCode, errorMessage: errorName(errorCode) };
 }
 
 async function list(
   partitionIndex: number,
-  { waiting, hosted, leader }: LedWaiting,
+  { waiting, replica, leader }: SchedulePartition,
   { limit, deadlineMs }: { readonly limit: number; readonly deadlineMs: number },
 ): Promise<ListedPartition> {
   try {
     const records = await waiting.list(limit, deadlineMs);
-    if (typeof records === 'number') return failedList(partitionIndex, because(records));
+    if (typeof records === 'number') return failedList(partitionIndex, errorOf(records));
     const listed = records.map(({ id: deliverId, ...record }) => ({ ...record, deliverId }));
     return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed };
   } catch (error) {
     // The read fails if this broker lost leadership in the meantime.
-    if (hosted.leader !== leader) return failedList(partitionIndex, because(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+    if (replica.leader !== leader) return failedList(partitionIndex, errorOf(ErrorCode.NOT_LEADER_OR_FOLLOWER));
     throw error;
   }
 }
 
-async function decide(broker: BrokerServices, { waiting, leader }: LedWaiting, change: Change): Promise<AlteredPartition> {
+async function decide(broker: BrokerServices, { waiting, leader }: SchedulePartition, change: Change): Promise<AlteredPartition> {
   const { partitionIndex, kind, offsets, timeoutMs, connection } = change;
   const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
   const decision = await waiting.decide(kind, offsets, deadlineMs);
-  if (typeof decision === 'number') return failedChange(partitionIndex, because(decision));
+  if (typeof decision === 'number') return failedChange(partitionIndex, errorOf(decision));
   let errorCode: number = ErrorCode.NONE;
   const onSettled = (error: number): void => {
     errorCode = error;
@@ -160,24 +160,24 @@ async function decide(broker: BrokerServices, { waiting, leader }: LedWaiting, c
     timers: broker.timers,
     connection,
   });
-  if (errorCode !== ErrorCode.NONE) return failedChange(partitionIndex, because(errorCode));
+  if (errorCode !== ErrorCode.NONE) return failedChange(partitionIndex, errorOf(errorCode));
   return { partitionIndex, errorCode, errorMessage: null, refused: [...decision.refused] };
 }
 
-function failedList(partitionIndex: number, refusal: Refusal): ListedPartition {
-  return { partitionIndex, ...refusal, records: [] };
+function failedList(partitionIndex: number, rejection: RequestError): ListedPartition {
+  return { partitionIndex, ...rejection, records: [] };
 }
 
-function failedChange(partitionIndex: number, refusal: Refusal): AlteredPartition {
-  return { partitionIndex, ...refusal, refused: [] };
+function failedChange(partitionIndex: number, rejection: RequestError): AlteredPartition {
+  return { partitionIndex, ...rejection, refused: [] };
 }
 
-function refused({ topics }: AlterScheduledRecordsRequest, refusal: Refusal): AlterScheduledRecordsResponseDraft {
+function alterError({ topics }: AlterScheduledRecordsRequest, rejection: RequestError): AlterScheduledRecordsResponseDraft {
   return {
     throttleTimeMs: 0,
     topics: topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map(({ partitionIndex }) => failedChange(partitionIndex, refusal)),
+      partitions: partitions.map(({ partitionIndex }) => failedChange(partitionIndex, rejection)),
     })),
   };
 }

@@ -24,7 +24,7 @@ import type { BrokerServices } from './broker-services.ts';
 
 type Broker = Pick<BrokerServices, 'image' | 'topicConfigs' | 'registry' | 'codecs' | 'clock' | 'scheduler'>;
 
-export interface SchemaRefusal {
+export interface SchemaRejection {
   readonly errorCode: number;
   readonly message: string;
   readonly recordErrors: readonly RecordError[];
@@ -35,7 +35,7 @@ const maxUnknownSchemas = 10;
 const recordsPerClockCheck = 256;
 
 /** Validation errors, keyed by a partition's record buffer. A missing entry means that the records are valid. */
-const refusals = new WeakMap<Uint8Array, SchemaRefusal>();
+const rejections = new WeakMap<Uint8Array, SchemaRejection>();
 
 /** Returns a function that validates the request's records, or null if none of its topics has schema validation enabled. */
 export function schemaCheck(broker: Broker, { topicData }: Pick<ProduceRequest, 'topicData'>): (() => Promise<void>) | null {
@@ -58,8 +58,8 @@ export function schemaCheck(broker: Broker, { topicData }: Pick<ProduceRequest, 
 }
 
 /** Returns the error that `schemaCheck` found for these records, or null. */
-export function schemaRefusalOf(records: Uint8Array): SchemaRefusal | null {
-  return refusals.get(records) ?? null;
+export function schemaRejectionOf(records: Uint8Array): SchemaRejection | null {
+  return rejections.get(records) ?? null;
 }
 
 interface CheckedTopic {
@@ -79,12 +79,12 @@ async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }:
       if (++batchIndex % recordsPerClockCheck === 0 || cursor.headersCount > recordsPerClockCheck) {
         if (slices.isOver) await new Promise<void>(slices.next);
       }
-      for (const { name, isMeant, isKnown } of parts) {
+      for (const { name, matchesSubject, isKnown } of parts) {
         const schema = schemaNamedBy(cursor, name);
         if (schema === '') errors.push({ batchIndex, message: `the ${name} does not begin with a zero byte and a schema id` });
         if (schema === '' || schema === null) continue;
         if (!isKnown.has(schema)) {
-          isKnown.set(schema, await registry.isRegistered(schema, isMeant));
+          isKnown.set(schema, await registry.isRegistered(schema, matchesSubject));
           if (isKnown.get(schema) === false) unknownSchemas++;
         }
         if (isKnown.get(schema) === true) continue;
@@ -97,7 +97,7 @@ async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }:
     }
     const [first] = errors;
     if (first === undefined) return;
-    refusals.set(data, {
+    rejections.set(data, {
       errorCode: ErrorCode.INVALID_RECORD,
       message: first.message,
       recordErrors: errors.slice(0, maxRecordErrors),
@@ -106,21 +106,21 @@ async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }:
     const reason = error instanceof Error ? error.message : String(error);
     const message = `failed to validate the records' schemas: ${reason}`;
     // Use an error code that producers retry.
-    refusals.set(data, { errorCode: ErrorCode.REQUEST_TIMED_OUT, message, recordErrors: [] });
+    rejections.set(data, { errorCode: ErrorCode.REQUEST_TIMED_OUT, message, recordErrors: [] });
   }
 }
 
 interface CheckedPart {
   readonly name: 'key' | 'value';
   /** Whether the subject belongs to this topic under its subject name strategy. */
-  readonly isMeant: (subject: string) => boolean;
+  readonly matchesSubject: (subject: string) => boolean;
 }
 
 function partsChecked(topic: string, config: TopicConfig): CheckedPart[] {
   const part = (name: CheckedPart['name'], strategy: string): CheckedPart => {
-    if (strategy.endsWith('.TopicNameStrategy')) return { name, isMeant: (subject) => subject === `${topic}-${name}` };
-    const isAnyOf = strategy.endsWith('.TopicRecordNameStrategy') ? `${topic}-` : '';
-    return { name, isMeant: (subject) => subject.startsWith(isAnyOf) };
+    if (strategy.endsWith('.TopicNameStrategy')) return { name, matchesSubject: (subject) => subject === `${topic}-${name}` };
+    const prefix = strategy.endsWith('.TopicRecordNameStrategy') ? `${topic}-` : '';
+    return { name, matchesSubject: (subject) => subject.startsWith(prefix) };
   };
   return [
     ...(config.areKeySchemasChecked ? [part('key', config.keySubjectStrategy)] : []),
@@ -172,11 +172,11 @@ function headerValue({ bytes, headersCount, headersPosition, recordEnd }: Record
   const reader = { bytes, position: headersPosition, end: recordEnd };
   for (let index = 0; index < headersCount; index++) {
     const keyLength = readVarint(reader);
-    const isWanted =
+    const isMatch =
       keyLength === name.length && utf8Decode(bytes.subarray(reader.position, reader.position + keyLength)) === name;
     reader.position += keyLength;
     const valueLength = readVarint(reader);
-    if (isWanted) return valueLength < 0 ? null : bytes.subarray(reader.position, reader.position + valueLength);
+    if (isMatch) return valueLength < 0 ? null : bytes.subarray(reader.position, reader.position + valueLength);
     reader.position += Math.max(valueLength, 0);
   }
   return null;

@@ -2,7 +2,7 @@
  * AlterShareGroupOffsets and DeleteShareGroupOffsets (API keys 91 and 92): reset or delete the start offsets of an empty share
  * group.
  */
-import { apis, ErrorCode, errorName, refusalFor, zeroUuid } from '@jackdaw/protocol';
+import { apis, ErrorCode, errorName, authorizationErrorFor, zeroUuid } from '@jackdaw/protocol';
 import type { AlterShareGroupOffsetsResponseDraft, DeleteShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
@@ -12,58 +12,61 @@ import { defineHandler, type RequestContext } from './handler.ts';
 import { checkGroupGrowth } from './state-growth.ts';
 
 const readTopic = to('READ', 'TOPIC');
-const refusal = refusalFor(readTopic.resourceType);
+const topicAuthorizationError = authorizationErrorFor(readTopic.resourceType);
 
 export const alterShareGroupOffsetsHandler = defineHandler({
   api: apis.alterShareGroupOffsets,
-  access: ({ inTurn, requires, askedByHandler }) =>
+  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
     inTurn(
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
-      askedByHandler(readTopic),
+      checkedByHandler(readTopic),
     ),
   handle: async (broker, request, context) => {
     const shard = shardOf(broker, request.groupId);
     if (typeof shard === 'number') return offsetsError({ errorCode: shard });
-    const { allowed, hidden } = byRights(request, context);
+    const { allowed, hidden } = splitByAuthorization(request, context);
     const overLimit = checkGroupGrowth(broker, context, { kind: 'shareOffsets', request: allowed });
     if (overLimit !== null) return offsetsError(overLimit);
-    const answer = await new Promise<AlterShareGroupOffsetsResponseDraft>((resolve) => {
+    const response = await new Promise<AlterShareGroupOffsetsResponseDraft>((resolve) => {
       shard.alterShareGroupOffsets(allowed, coordinatorContext(broker, context), resolve);
     });
-    const refused = hidden.map(({ topicName, partitions }) => ({
+    const rejected = hidden.map(({ topicName, partitions }) => ({
       topicName,
       topicId: broker.image().topicIdsByName.get(topicName) ?? zeroUuid,
-      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...refusal })),
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...topicAuthorizationError })),
     }));
-    return { ...answer, responses: [...answer.responses, ...refused] };
+    return { ...response, responses: [...response.responses, ...rejected] };
   },
-  refuse: (_request, reason) => offsetsError(reason),
+  errorResponse: (_request, reason) => offsetsError(reason),
 });
 
 export const deleteShareGroupOffsetsHandler = defineHandler({
   api: apis.deleteShareGroupOffsets,
-  access: ({ inTurn, requires, askedByHandler }) =>
+  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
     inTurn(
       requires(to('DELETE', 'GROUP'), ({ groupId }) => groupId),
-      askedByHandler(readTopic),
+      checkedByHandler(readTopic),
     ),
   handle: async (broker, request, context) => {
     const shard = shardOf(broker, request.groupId);
     if (typeof shard === 'number') return offsetsError({ errorCode: shard });
-    const { allowed, hidden } = byRights(request, context);
-    const answer = await new Promise<DeleteShareGroupOffsetsResponseDraft>((resolve) => {
+    const { allowed, hidden } = splitByAuthorization(request, context);
+    const response = await new Promise<DeleteShareGroupOffsetsResponseDraft>((resolve) => {
       shard.deleteShareGroupOffsets(allowed, coordinatorContext(broker, context), resolve);
     });
     // A group-level error has no per-topic results.
-    if (answer.errorCode !== undefined && answer.errorCode !== ErrorCode.NONE) return answer;
-    const refused = hidden.map(({ topicName }) => ({ topicName, topicId: zeroUuid, ...refusal }));
-    return { ...answer, responses: [...answer.responses, ...refused] };
+    if (response.errorCode !== undefined && response.errorCode !== ErrorCode.NONE) return response;
+    const rejected = hidden.map(({ topicName }) => ({ topicName, topicId: zeroUuid, ...topicAuthorizationError }));
+    return { ...response, responses: [...response.responses, ...rejected] };
   },
-  refuse: (_request, reason) => offsetsError(reason),
+  errorResponse: (_request, reason) => offsetsError(reason),
 });
 
 /** Splits the request into its authorized part and the topics that the client may not read. */
-function byRights<Topic extends { readonly topicName: string }, Request extends { readonly topics: readonly Topic[] }>(
+function splitByAuthorization<
+  Topic extends { readonly topicName: string },
+  Request extends { readonly topics: readonly Topic[] },
+>(
   request: Request & { readonly topics: readonly Topic[] },
   { access }: RequestContext,
 ): { readonly allowed: Request; readonly hidden: readonly Topic[] } {

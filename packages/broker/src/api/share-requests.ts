@@ -3,7 +3,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { AcknowledgementBatch } from '@jackdaw/share';
 import { endpointsOf, leaderHint, type LeaderHint, type NodeEndpoint } from '../replica/topic-lookup.ts';
 import { to } from '../security/access-guard.ts';
-import type { PartitionWords } from '../share/acknowledge.ts';
+import type { PartitionAcknowledgements } from '../share/acknowledge.ts';
 import type { TopicPartitionId } from '../share/share-partitions.ts';
 import type { BrokerServices } from './broker-services.ts';
 import type { RequestContext } from './handler.ts';
@@ -27,7 +27,7 @@ interface Topic {
   }[];
 }
 
-export function partitionsOf(topics: readonly Topic[]): PartitionWords[] {
+export function partitionsOf(topics: readonly Topic[]): PartitionAcknowledgements[] {
   return topics.flatMap(({ topicId, partitions }) =>
     partitions.map(({ partitionIndex: partition, acknowledgementBatches: batches }) => ({ topicId, partition, batches })),
   );
@@ -43,9 +43,9 @@ export function byTopic<T extends { readonly partitionIndex: number }>(
   const topics = new Map<string, T[]>();
   const newLeaders = new Set<number>();
   for (const [i, { topicId, partition, errorCode }] of results.entries()) {
-    const isElsewhere = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH;
-    const currentLeader = isElsewhere ? leaderHint(image, topicId, partition) : { leaderId: 0, leaderEpoch: 0 };
-    if (isElsewhere) newLeaders.add(currentLeader.leaderId);
+    const hasLeaderMoved = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH;
+    const currentLeader = hasLeaderMoved ? leaderHint(image, topicId, partition) : { leaderId: 0, leaderEpoch: 0 };
+    if (hasLeaderMoved) newLeaders.add(currentLeader.leaderId);
     const partitions = topics.get(topicId) ?? [];
     topics.set(topicId, partitions);
     partitions.push(toPartition(i, currentLeader));

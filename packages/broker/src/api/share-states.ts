@@ -9,7 +9,7 @@ import {
   deleteStates,
   initializeStates,
   readStates,
-  refuseStates,
+  shareStateErrorResponse,
   summarizeStates,
   writeStates,
 } from '../share-state/share-state-requests.ts';
@@ -21,33 +21,33 @@ export const initializeShareGroupStateHandler = defineHandler({
   api: apis.initializeShareGroupState,
   access: ({ requires }) => requires(actAsBroker),
   handle: ({ shareStates }, request) => initializeStates(shareStates, request),
-  refuse: (request, { errorCode }) => refuseStates(request, errorCode),
+  errorResponse: (request, { errorCode }) => shareStateErrorResponse(request, errorCode),
 });
 
 export const readShareGroupStateHandler = defineHandler({
   api: apis.readShareGroupState,
   access: ({ requires }) => requires(actAsBroker),
   handle: ({ shareStates }, request) => readStates(shareStates, request),
-  refuse: (request, { errorCode }) => refuseStates(request, errorCode),
+  errorResponse: (request, { errorCode }) => shareStateErrorResponse(request, errorCode),
 });
 
 export const writeShareGroupStateHandler = defineHandler({
   api: apis.writeShareGroupState,
   access: ({ requires }) => requires(actAsBroker),
   handle: ({ shareStates }, request) => writeStates(shareStates, request),
-  refuse: (request, { errorCode }) => refuseStates(request, errorCode),
+  errorResponse: (request, { errorCode }) => shareStateErrorResponse(request, errorCode),
 });
 
 export const deleteShareGroupStateHandler = defineHandler({
   api: apis.deleteShareGroupState,
   access: ({ requires }) => requires(actAsBroker),
   handle: ({ shareStates }, request) => deleteStates(shareStates, request),
-  refuse: (request, { errorCode }) => refuseStates(request, errorCode),
+  errorResponse: (request, { errorCode }) => shareStateErrorResponse(request, errorCode),
 });
 
 export const readShareGroupStateSummaryHandler = defineHandler({
   api: apis.readShareGroupStateSummary,
   access: ({ requires }) => requires(actAsBroker),
   handle: ({ shareStates }, request) => summarizeStates(shareStates, request),
-  refuse: (request, { errorCode }) => refuseStates(request, errorCode),
+  errorResponse: (request, { errorCode }) => shareStateErrorResponse(request, errorCode),
 });

@@ -4,10 +4,14 @@
 import type { GroupGrowth } from '@jackdaw/coordinator';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import type { Refusal, RequestContext } from './handler.ts';
+import type { RequestError, RequestContext } from './handler.ts';
 
 /** Returns an error if the request would exceed the budget, and otherwise null. */
-export function checkGroupGrowth(broker: BrokerServices, { connection }: RequestContext, growth: GroupGrowth): Refusal | null {
+export function checkGroupGrowth(
+  broker: BrokerServices,
+  { connection }: RequestContext,
+  growth: GroupGrowth,
+): RequestError | null {
   const { groupId } = growth.request;
   const bytes = broker.groups.growthOf(growth);
   const errorMessage = broker.stateBudget.tryGrow(connection.owner, { kind: 'group', id: groupId, bytes });

@@ -9,18 +9,18 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import type { ControllerApi } from '../quorum/controller-client.ts';
 import { anonymous, principalText } from '../security/principal.ts';
-import { refusalBelow } from '../quorum/feature-level.ts';
+import { checkFeatureLevel } from '../quorum/feature-level.ts';
 import type { RequestContext } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 
 /** Returns the error code to reject the request with, or NONE. */
-export function refusalOfTokenRequest(broker: BrokerServices, { connection: { principal } }: RequestContext): number {
+export function checkTokenRequest(broker: BrokerServices, { connection: { principal } }: RequestContext): number {
   if (principal === anonymous || principal.isTokenAuthenticated) return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
-  return refusalBelow(jackdawLevels.elasticAndSecure, broker.image(), 'delegation tokens')?.errorCode ?? ErrorCode.NONE;
+  return checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'delegation tokens')?.errorCode ?? ErrorCode.NONE;
 }
 
 /** Forwards the request to the controller with the client's principal. */
-export function askForClient<RequestDraft, Response>(
+export function forwardAsClient<RequestDraft, Response>(
   broker: BrokerServices,
   { connection }: RequestContext,
   { api, request }: { api: ControllerApi<RequestDraft, Response>; request: RequestDraft },
@@ -30,7 +30,7 @@ export function askForClient<RequestDraft, Response>(
 }
 
 /** The timestamp in error responses. */
-export const noTime = -1;
+export const noTimestamp = -1;
 
 export function partsOf(principal: string): { principalType: string; principalName: string } {
   const colon = principal.indexOf(':');

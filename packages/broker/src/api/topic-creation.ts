@@ -25,23 +25,23 @@ type NewTopic = CreateTopicsRequestDraft['topics'][number];
 /** The maximum time that a request waits for the topics that it auto-creates. */
 const waitMs = 1_000;
 /** A generous estimate of how long after this broker all other brokers learn of a new topic. */
-const spreadMs = 100;
+const propagationDelayMs = 100;
 const controllerTimeoutMs = 5_000;
 /** The maximum number of concurrent creations. Further ones are skipped until some complete. */
 const maxPending = 1_000;
 
 export class TopicCreation {
   readonly #broker: () => TopicCreator;
-  readonly #onRefused: (internalTopic: string, reason: string) => void;
+  readonly #onRejected: (internalTopic: string, reason: string) => void;
   readonly #pending = new Map<string, Promise<void>>();
 
   /** The callback reports why an internal topic could not be created. Clients only see COORDINATOR_NOT_AVAILABLE. */
-  constructor(broker: () => TopicCreator, onRefused: (internalTopic: string, reason: string) => void = () => undefined) {
+  constructor(broker: () => TopicCreator, onRejected: (internalTopic: string, reason: string) => void = () => undefined) {
     this.#broker = broker;
-    this.#onRefused = onRefused;
+    this.#onRejected = onRejected;
   }
 
-  isUnderWay(name: string): boolean {
+  isPending(name: string): boolean {
     return this.#pending.has(name);
   }
 
@@ -72,8 +72,12 @@ export class TopicCreation {
       const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = topics[0] ?? {};
       if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS)
         return errorMessage ?? errorName(errorCode);
-      const isLed = await whenImageShows(broker, (image) => hasLeaders(image, topic.name), broker.clock.monotonicMs() + waitMs);
-      return isLed ? null : 'it has no leader yet';
+      const hasLeader = await whenImageShows(
+        broker,
+        (image) => hasLeaders(image, topic.name),
+        broker.clock.monotonicMs() + waitMs,
+      );
+      return hasLeader ? null : 'it has no leader yet';
     } catch (error) {
       return error instanceof Error ? error.message : String(error);
     }
@@ -83,12 +87,12 @@ export class TopicCreation {
     const pending = this.#pending.get(name);
     if (pending !== undefined) return pending;
     if (invalidTopicName(name) !== null || this.#pending.size >= maxPending) return Promise.resolve();
-    const creation = this.#ask(name, configs).finally(() => this.#pending.delete(name));
+    const creation = this.#requestCreation(name, configs).finally(() => this.#pending.delete(name));
     this.#pending.set(name, creation);
     return creation;
   }
 
-  async #ask(name: string, configs: NewTopic['configs']): Promise<void> {
+  async #requestCreation(name: string, configs: NewTopic['configs']): Promise<void> {
     const broker = this.#broker();
     try {
       const response = await broker.controller.call(
@@ -103,12 +107,12 @@ export class TopicCreation {
       const { errorCode = ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage = null } = response.topics[0] ?? {};
       const isInternal = coordinatorTopicNamed(name) !== undefined;
       if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) {
-        if (isInternal) this.#onRefused(name, errorMessage ?? errorName(errorCode));
+        if (isInternal) this.#onRejected(name, errorMessage ?? errorName(errorCode));
         return;
       }
       await whenImageShows(broker, (image) => hasLeaders(image, name), broker.clock.monotonicMs() + waitMs);
       // No delay is needed for an internal topic, because clients retry FindCoordinator.
-      if (!isInternal) await sleep(broker.timers, spreadMs);
+      if (!isInternal) await sleep(broker.timers, propagationDelayMs);
     } catch {
       // The controller is unreachable. The next request for the topic retries.
     }
@@ -132,9 +136,9 @@ function newTopic(broker: TopicCreator, name: string): NewTopic {
   }
   const { settings, compressionType, cleanup } = coordinator;
   const overrides = broker.image().overridesOf(configResourceTypes.broker, '');
-  const wanted = Number(overrides.get(settings.replicationFactor) ?? view.number(settings.replicationFactor));
+  const configuredFactor = Number(overrides.get(settings.replicationFactor) ?? view.number(settings.replicationFactor));
   // Cap the replication factor at the cluster size, or a small cluster could never create the topic.
-  const replicationFactor = Math.min(wanted, Math.max(voters.length, broker.image().brokers.size));
+  const replicationFactor = Math.min(configuredFactor, Math.max(voters.length, broker.image().brokers.size));
   return {
     name,
     numPartitions: view.number(settings.numPartitions),
@@ -144,7 +148,7 @@ function newTopic(broker: TopicCreator, name: string): NewTopic {
       ...Object.entries(cleanup).map(([key, value]) => ({ name: key, value })),
       { name: 'compression.type', value: compressionType },
       { name: 'segment.bytes', value: String(Math.max(minCoordinatorSegmentBytes, view.number(settings.segmentBytes))) },
-      ...minIsrOf(settings, { replicationFactor, wanted, view }),
+      ...minIsrOf(settings, { replicationFactor, configuredFactor, view }),
     ],
   };
 }
@@ -152,9 +156,13 @@ function newTopic(broker: TopicCreator, name: string): NewTopic {
 /** Caps min.insync.replicas. If the replication factor was reduced but is at least 2, one replica may still be offline. */
 function minIsrOf(
   { minIsr }: CoordinatorTopic['settings'],
-  { replicationFactor, wanted, view }: { replicationFactor: number; wanted: number; view: BrokerConfig['view'] },
+  {
+    replicationFactor,
+    configuredFactor,
+    view,
+  }: { replicationFactor: number; configuredFactor: number; view: BrokerConfig['view'] },
 ): { name: string; value: string }[] {
   if (minIsr === undefined) return [];
-  const most = replicationFactor < wanted ? Math.max(1, replicationFactor - 1) : replicationFactor;
-  return [{ name: 'min.insync.replicas', value: String(Math.min(view.number(minIsr), most)) }];
+  const maxFactor = replicationFactor < configuredFactor ? Math.max(1, replicationFactor - 1) : replicationFactor;
+  return [{ name: 'min.insync.replicas', value: String(Math.min(view.number(minIsr), maxFactor)) }];
 }

@@ -5,7 +5,7 @@ import {
   clusterResourceName,
   ErrorCode,
   isTransactionalBatch,
-  refusalFor,
+  authorizationErrorFor,
   type AddPartitionsToTxnRequest,
   type AddPartitionsToTxnResponseDraft,
   type InitProducerIdRequest,
@@ -17,7 +17,7 @@ import {
 } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';
 import { requires } from './access-rules.ts';
-import type { AccessRule, Attempt, Outcome } from './request-context.ts';
+import type { AccessRule, AccessCheck, Outcome } from './request-context.ts';
 
 const writeTransactions = to('WRITE', 'TRANSACTIONAL_ID');
 const writeTopics = to('WRITE', 'TOPIC');
@@ -26,7 +26,7 @@ const actAsBroker = to('CLUSTER_ACTION', 'CLUSTER');
 /** A transactional batch requires a transactional id on which the client has WRITE. */
 export const producesInTransaction: AccessRule<ProduceRequest, ProduceResponseDraft> = {
   needs: [writeTransactions],
-  enforce: ({ body, context, proceed, refuse }) => {
+  enforce: ({ body, context, proceed, reject }) => {
     const hasTransactional = body.topicData.some(({ partitionData }) =>
       partitionData.some(({ records }) => records !== null && isTransactionalBatch(records, 0)),
     );
@@ -34,7 +34,7 @@ export const producesInTransaction: AccessRule<ProduceRequest, ProduceResponseDr
     if (!hasTransactional || (transactionalId !== null && context.access.allows(writeTransactions, transactionalId))) {
       return proceed(body);
     }
-    return refuse(body, refusalFor(writeTransactions.resourceType));
+    return reject(body, authorizationErrorFor(writeTransactions.resourceType));
   },
 };
 
@@ -43,18 +43,18 @@ const writeIdempotently = to('IDEMPOTENT_WRITE', 'CLUSTER');
 /** Without a transactional id, InitProducerId requires IDEMPOTENT_WRITE on the cluster or WRITE on any topic (KIP-679). */
 export const initialisesProducer: AccessRule<InitProducerIdRequest, InitProducerIdResponseDraft> = {
   needs: [writeTransactions, writeIdempotently, writeTopics],
-  enforce: ({ body, context: { access }, proceed, refuse }) => {
+  enforce: ({ body, context: { access }, proceed, reject }) => {
     const { transactionalId } = body;
     if (transactionalId !== null) {
       const isAllowed = access.allows(writeTransactions, transactionalId);
-      return isAllowed ? proceed(body) : refuse(body, refusalFor(writeTransactions.resourceType));
+      return isAllowed ? proceed(body) : reject(body, authorizationErrorFor(writeTransactions.resourceType));
     }
     const isAllowed = access.wouldAllow(writeIdempotently, clusterResourceName) || access.allowsSomewhere(writeTopics);
-    return isAllowed ? proceed(body) : refuse(body, refusalFor(writeIdempotently.resourceType));
+    return isAllowed ? proceed(body) : reject(body, authorizationErrorFor(writeIdempotently.resourceType));
   },
 };
 
-type PartitionsAttempt = Attempt<AddPartitionsToTxnRequest, AddPartitionsToTxnResponseDraft>;
+type PartitionsAttempt = AccessCheck<AddPartitionsToTxnRequest, AddPartitionsToTxnResponseDraft>;
 type PartitionsOutcome = Outcome<AddPartitionsToTxnResponseDraft>;
 
 const changeCluster = to('ALTER', 'CLUSTER');
@@ -78,7 +78,7 @@ export const addsPartitionsToTransaction: AccessRule<AddPartitionsToTxnRequest, 
     const { body, context } = attempt;
     if (context.version >= firstVersionOfBrokers) return asBroker.enforce(attempt);
     if (!context.access.allows(writeTransactions, body.v3AndBelowTransactionalId)) {
-      return attempt.refuse(body, refusalFor(writeTransactions.resourceType));
+      return attempt.reject(body, authorizationErrorFor(writeTransactions.resourceType));
     }
     return allOrNone(attempt);
   },

@@ -9,33 +9,33 @@ import { votingIds } from '@jackdaw/raft';
 import type { BrokerServices } from './broker-services.ts';
 
 /** How long to wait for this node to learn the new voter set. */
-const patienceMs = 500;
-const pauseMs = 20;
+const voterSetWaitMs = 500;
+const pollIntervalMs = 20;
 
-interface Verdict {
+interface VoterChangeResult {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
-export interface WantedVoter {
+export interface RequestedVoterChange {
   readonly id: NodeId;
   /** True to add the voter, false to remove it. */
   readonly votes: boolean;
 }
 
 /** Sends the request and returns its response. Turns the error into success if the change took effect during this call. */
-export async function changeVoter<Answer extends Verdict>(
+export async function changeVoter<Response extends VoterChangeResult>(
   { quorum, timers }: Pick<BrokerServices, 'timers'> & { readonly quorum: Pick<BrokerServices['quorum'], 'voters'> },
-  { id, votes }: WantedVoter,
-  ask: () => Promise<Answer>,
-): Promise<Answer> {
-  const isSo = (): boolean => votingIds(quorum.voters ?? new Map()).includes(id) === votes;
-  const wasSo = isSo();
-  const answer = await ask();
-  const isNothingToDo = answer.errorCode === (votes ? ErrorCode.DUPLICATE_VOTER : ErrorCode.VOTER_NOT_FOUND);
-  if (!isNothingToDo || wasSo) return answer;
-  for (let waitedMs = 0; !isSo() && waitedMs < patienceMs; waitedMs += pauseMs) {
-    await new Promise<void>((resolve) => void timers.setTimer(pauseMs, resolve));
+  { id, votes }: RequestedVoterChange,
+  send: () => Promise<Response>,
+): Promise<Response> {
+  const isApplied = (): boolean => votingIds(quorum.voters ?? new Map()).includes(id) === votes;
+  const wasApplied = isApplied();
+  const response = await send();
+  const isNothingToDo = response.errorCode === (votes ? ErrorCode.DUPLICATE_VOTER : ErrorCode.VOTER_NOT_FOUND);
+  if (!isNothingToDo || wasApplied) return response;
+  for (let waitedMs = 0; !isApplied() && waitedMs < voterSetWaitMs; waitedMs += pollIntervalMs) {
+    await new Promise<void>((resolve) => void timers.setTimer(pollIntervalMs, resolve));
   }
-  return isSo() ? { ...answer, errorCode: ErrorCode.NONE, errorMessage: null } : answer;
+  return isApplied() ? { ...response, errorCode: ErrorCode.NONE, errorMessage: null } : response;
 }

@@ -4,7 +4,7 @@
  * An unknown authorizer class prevents startup, because ignoring it would leave the cluster unprotected.
  */
 import { superUsersOf, type AuthorizerSettings, type ConfigView } from '@jackdaw/metadata';
-import type { Complaints } from './complaints.ts';
+import type { ConfigDiagnostics } from './diagnostics.ts';
 import { perAddressLimits } from './per-address-limits.ts';
 
 const classKey = 'authorizer.class.name';
@@ -24,33 +24,33 @@ export function authorizerSettingsOf(view: ConfigView): AuthorizerSettings | nul
   return { superUsers: new Set(superUsersOf(view.string(superUsersKey))), allowsWithoutAcl: view.boolean(openKey) };
 }
 
-export function checkAccess(view: ConfigView, complaints: Complaints): void {
+export function checkAccess(view: ConfigView, diagnostics: ConfigDiagnostics): void {
   const overridesKey = 'max.connections.per.ip.overrides';
   if (perAddressLimits(view.string(overridesKey) ?? '') === null)
-    complaints.error(
+    diagnostics.error(
       overridesKey,
       'expected address:limit pairs, such as 10.0.0.1:100,10.0.0.2:200; host names are not resolved',
     );
   const className = (view.string(classKey) ?? '').trim();
   if (className !== '' && !isStandard(className)) {
-    complaints.error(classKey, 'only the ACL-based StandardAuthorizer is supported (docs/security.md)');
+    diagnostics.error(classKey, 'only the ACL-based StandardAuthorizer is supported (docs/security.md)');
   }
   for (const principal of superUsersOf(view.string(superUsersKey))) {
     if (/^[^:]+:./.test(principal)) continue;
     const meant = principal.includes(',') ? 'separate super users with semicolons' : `use User:${principal}`;
-    complaints.error(superUsersKey, `${principal} is not a valid principal: ${meant}`);
+    diagnostics.error(superUsersKey, `${principal} is not a valid principal: ${meant}`);
   }
 }
 
 /** Warns about common mistakes, such as enabling an authorizer that denies everyone. */
-export function warnOfAccess(view: ConfigView, complaints: Complaints): void {
+export function warnAboutAccess(view: ConfigView, diagnostics: ConfigDiagnostics): void {
   const settings = authorizerSettingsOf(view);
   if (settings === null) {
-    if (view.isSet(superUsersKey)) complaints.warn(`${superUsersKey} has no effect without ${classKey}=StandardAuthorizer`);
+    if (view.isSet(superUsersKey)) diagnostics.warn(`${superUsersKey} has no effect without ${classKey}=StandardAuthorizer`);
     return;
   }
   if (settings.superUsers.size > 0 || settings.allowsWithoutAcl) return;
-  complaints.warn(
+  diagnostics.warn(
     `${classKey} is set without ${superUsersKey}: until ACLs exist, all requests are denied, including those that ` +
       `create ACLs. Set ${superUsersKey}=User:<name> for an administrator, or temporarily set ${openKey}=true`,
   );

@@ -13,11 +13,11 @@ export interface AdminAddress {
 }
 
 /** Returns the address for the given command-line arguments, or null if the admin server is disabled. */
-export function adminAddress(words: readonly string[], options: Pick<GivenOptions, 'env' | 'readFile'>): AdminAddress | null {
+export function adminAddress(args: readonly string[], options: Pick<GivenOptions, 'env' | 'readFile'>): AdminAddress | null {
   const { settings } = givenSettings({
     ...options,
-    file: valuesOf(words, configOption).at(-1),
-    sets: valuesOf(words, setOption),
+    file: valuesOf(args, configOption).at(-1),
+    sets: valuesOf(args, setOption),
   });
   const view = new ConfigView(settings.values);
   const [host, port] = [view.string('admin.host') ?? '', view.number('admin.port')];
@@ -29,10 +29,10 @@ const configOption = /^(?:--config|-c)(?:=(.*))?$/s;
 const setOption = /^--(?:set|override)(?:=(.*))?$/s;
 
 /** Returns all values of an option, in either form: `--set a=b` or `--set=a=b`. */
-function valuesOf(words: readonly string[], option: RegExp): string[] {
-  return words.flatMap((word, at) => {
-    const match = option.exec(word);
-    const value = match === null ? undefined : (match[1] ?? words[at + 1]);
+function valuesOf(args: readonly string[], option: RegExp): string[] {
+  return args.flatMap((arg, at) => {
+    const match = option.exec(arg);
+    const value = match === null ? undefined : (match[1] ?? args[at + 1]);
     return value === undefined ? [] : [value];
   });
 }

@@ -14,6 +14,6 @@ export interface BoundListener {
 
 /** Applies the bound port to a listener. An advertised port of 0 is replaced with the bound port. */
 export function boundListener({ name, host, advertised, protocol }: ListenerConfig, port: number): BoundListener {
-  const told = advertised === null ? null : { host: advertised.host, port: advertised.port || port };
-  return { name, host, port, advertised: told, protocol };
+  const advertisedAddress = advertised === null ? null : { host: advertised.host, port: advertised.port || port };
+  return { name, host, port, advertised: advertisedAddress, protocol };
 }

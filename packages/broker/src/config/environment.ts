@@ -65,16 +65,16 @@ const otherNames: readonly RegExp[] = [
 /**
  * Keys whose variables applications also use, with values that are invalid for a broker, such as `KAFKA_COMPRESSION_TYPE=none`.
  */
-const valuesOfApplications: ReadonlyMap<string, RegExp> = new Map([
+const applicationValues: ReadonlyMap<string, RegExp> = new Map([
   ['compression.type', /^none$/i],
   ['log.format', /./],
   ['log.level', /./],
 ]);
 
 /** Whether the variable is meant for an application, although its name matches a broker config. */
-export function isOfApplication({ name, value, variable }: EnvironmentEntry): boolean {
+export function isApplicationVariable({ name, value, variable }: EnvironmentEntry): boolean {
   const key = brokerConfigKeys.get(name);
-  if (key === undefined || rankOf(variable) !== 0 || valuesOfApplications.get(name)?.test(value) !== true) return false;
+  if (key === undefined || rankOf(variable) !== 0 || applicationValues.get(name)?.test(value) !== true) return false;
   return !parseConfigValue(key, value).ok;
 }
 
@@ -130,7 +130,7 @@ function entryOf(variable: string, value: string): EnvironmentEntry {
     return { name: 'jackdaw.jaas.file', value: path, isFile: false, variable, isKnown: true };
   }
   const name = keyOf(variable);
-  if (isKnownKey(name)) return { name, variable, isFile: false, isKnown: true, ...written(variable, value) };
+  if (isKnownKey(name)) return { name, variable, isFile: false, isKnown: true, ...unescapeValue(variable, value) };
   if (variable.endsWith('_FILE')) {
     const base = keyOf(variable.slice(0, -'_FILE'.length));
     if (brokerConfigKeys.has(base)) return { name: base, value, isFile: true, variable, isKnown: true };
@@ -139,14 +139,14 @@ function entryOf(variable: string, value: string): EnvironmentEntry {
 }
 
 /** Escapes that are clearly intentional: those that `java.util.Properties` writes, and escaped quotes. */
-const meantEscapes = /\\(?:[\r\n:=#!" ]|u[0-9a-fA-F]{4})/g;
+const intentionalEscapes = /\\(?:[\r\n:=#!" ]|u[0-9a-fA-F]{4})/g;
 
-function written(variable: string, text: string): Pick<EnvironmentEntry, 'value' | 'error' | 'hasLostBackslash'> {
+function unescapeValue(variable: string, text: string): Pick<EnvironmentEntry, 'value' | 'error' | 'hasLostBackslash'> {
   if (variable.startsWith('JACKDAW_')) return { value: joinedLines(text) };
   const parsed = parsePropertyValue(text);
   if (!parsed.ok) return { value: text, error: `${parsed.error}; write \\\\ for a backslash` };
   const { value } = parsed;
-  return value !== text && text.replaceAll(meantEscapes, '').includes('\\') ? { value, hasLostBackslash: true } : { value };
+  return value !== text && text.replaceAll(intentionalEscapes, '').includes('\\') ? { value, hasLostBackslash: true } : { value };
 }
 
 function isKnownKey(name: string): boolean {

@@ -1,7 +1,7 @@
 /** The public exports of the broker's configuration, re-exported by `src/index.ts`. */
 
 export type { BrokerConfig, LogFormat, LogLevel } from './broker-config.ts';
-export type { SettingOrigin, SettingSource } from './complaints.ts';
+export type { SettingOrigin, SettingSource } from './diagnostics.ts';
 export {
   addressText,
   isLoopbackHost,

@@ -10,9 +10,9 @@ import {
   type ProviderSources,
 } from '@jackdaw/client/security';
 import { brokerKeyNamed, type References } from '@jackdaw/metadata';
-import { shownName, type SettingOrigin } from './complaints.ts';
+import { shownName, type SettingOrigin } from './diagnostics.ts';
 import { isYamlFile, parseConfigFile, readSmallFile } from './config-file.ts';
-import { environmentName, isOfApplication, readEnvironment, variableStem, type EnvironmentEntry } from './environment.ts';
+import { environmentName, isApplicationVariable, readEnvironment, variableStem, type EnvironmentEntry } from './environment.ts';
 import { Settings } from './settings.ts';
 
 export interface GivenOptions {
@@ -94,8 +94,8 @@ function addVariables(settings: Settings, entries: readonly EnvironmentEntry[], 
       settings.addUnknownVariable(variable, name, (key) => `${prefix}${variableStem(key)}`);
       continue;
     }
-    if (isOfApplication(entry)) {
-      settings.passOver(`${variable}=${value}`);
+    if (isApplicationVariable(entry)) {
+      settings.ignore(`${variable}=${value}`);
       continue;
     }
     if (error !== undefined) {
@@ -113,7 +113,7 @@ function addVariables(settings: Settings, entries: readonly EnvironmentEntry[], 
     const text = isFile ? readSecretFile(value, readFile) : { ok: true as const, value };
     if (text.ok) settings.add({ name, value: text.value, origin: { source: 'env', place: variable }, isSecretItself: isFile });
     // Kafka's images read these only if a listener uses TLS, so a stale variable is not an error.
-    else if (variable.endsWith('_CREDENTIALS')) settings.passOver(`${variable}: ${text.error}`);
+    else if (variable.endsWith('_CREDENTIALS')) settings.ignore(`${variable}: ${text.error}`);
     else settings.errors.push(`${name} (from ${variable}): ${text.error}`);
   }
   if (aliased.length > 0) {

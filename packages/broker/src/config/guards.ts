@@ -3,17 +3,17 @@
  * protection that the operator expects, so the broker does not start unless `jackdaw.ignored.guards` lists it.
  */
 import { guardProblem, guardRemedy, missingGuard, type ConfigView, type GuardKey } from '@jackdaw/metadata';
-import type { Complaints } from './complaints.ts';
+import type { ConfigDiagnostics } from './diagnostics.ts';
 
 const ignoredKey = 'jackdaw.ignored.guards';
 
-export function checkGuards(view: ConfigView, complaints: Complaints): void {
+export function checkGuards(view: ConfigView, diagnostics: ConfigDiagnostics): void {
   const ignored = view.list(ignoredKey);
   const missing = missingGuards(view).filter(({ guard }) => guard.preventsStartup);
   const all = new Set([...ignored, ...missing.map(({ guard }) => guard.name)]);
   for (const { name, value, guard } of missing) {
     if (ignored.includes(guard.name)) continue;
-    complaints.error(name, `${guardProblem(guard, value)}. To start anyway, set ${ignoredKey}=${[...all].join(',')}`);
+    diagnostics.error(name, `${guardProblem(guard, value)}. To start anyway, set ${ignoredKey}=${[...all].join(',')}`);
   }
 }
 

@@ -5,7 +5,7 @@
  */
 
 import type { ConfigView } from '@jackdaw/metadata';
-import type { Complaints } from './complaints.ts';
+import type { ConfigDiagnostics } from './diagnostics.ts';
 import {
   addressText,
   isLoopbackHost,
@@ -53,7 +53,7 @@ export interface NetworkInput {
   readonly roles: { readonly broker: boolean; readonly controller: boolean };
   /** The machine's host name, which is advertised for a listener with an empty host. */
   readonly hostname: string;
-  readonly complaints: Complaints;
+  readonly diagnostics: ConfigDiagnostics;
 }
 
 /** The controller listener's default port is the first Kafka listener's port plus this offset. */
@@ -62,18 +62,19 @@ const voterCounts: readonly number[] = [1, 3, 5];
 
 /** Builds the network configuration. Returns null if it is invalid, after recording the errors. */
 export function networkConfig(input: NetworkInput): NetworkConfig | null {
-  const { complaints } = input;
-  const errorsBefore = complaints.errors.length;
+  const { diagnostics } = input;
+  const errorsBefore = diagnostics.errors.length;
   // As in Kafka, an empty host means the machine's host name.
   const advertised = endpointsOf(input, 'advertised.listeners').map((endpoint) =>
     endpoint.host === '' ? { ...endpoint, host: input.hostname } : endpoint,
   );
-  const voters = valueOrComplaint(input, votersKey, parseVoters(input.view.list(votersKey)));
+  const voters = valueOrReport(input, votersKey, parseVoters(input.view.list(votersKey)));
   const bootstrap = bootstrapOf(input);
-  const isAmongOthers = voters.length === 0 && bootstrap.some(({ host }) => !isLoopbackHost(host) && host !== input.hostname);
-  const bound = boundEndpoints(input, { advertised, isAmongOthers });
+  const joinsRemoteCluster =
+    voters.length === 0 && bootstrap.some(({ host }) => !isLoopbackHost(host) && host !== input.hostname);
+  const bound = boundEndpoints(input, { advertised, joinsRemoteCluster });
   const controllerName = controllerListenerName(input);
-  if (complaints.errors.length > errorsBefore) return null;
+  if (diagnostics.errors.length > errorsBefore) return null;
 
   const kafka = bound.filter((endpoint) => endpoint.name !== controllerName);
   const controller = bound.find((endpoint) => endpoint.name === controllerName) ?? derivedController(input, kafka[0], voters);
@@ -85,17 +86,17 @@ export function networkConfig(input: NetworkInput): NetworkConfig | null {
     return { ...listenerOf(input, endpoint, advertised), protocol: protocolOf(endpoint.name) };
   });
   const voter = voters.find(({ id }) => id === input.nodeId);
-  const told = controllerListenerOf(input, { controller, advertised, voter });
-  const controllerListener = { ...told, protocol: protocolOf(controller.name) };
+  const advertisedEntry = controllerListenerOf(input, { controller, advertised, voter });
+  const controllerListener = { ...advertisedEntry, protocol: protocolOf(controller.name) };
   const bootstrapServers = bootstrap
-    .filter((address) => !isOwn(address, { input, controllerListener, listeners }))
+    .filter((address) => !isLocalAddress(address, { input, controllerListener, listeners }))
     .map((address) => addressText(address));
   // With no other nodes configured, this node is the only voter.
   const isAlone = voters.length === 0 && bootstrapServers.length === 0;
   const finalVoters = isAlone ? [selfAsVoter(input.nodeId, controllerListener)] : voters;
   checkVoters(input, voters);
   const interBrokerListenerName = interBrokerName(input, listeners);
-  if (complaints.errors.length > errorsBefore) return null;
+  if (diagnostics.errors.length > errorsBefore) return null;
   return {
     listeners,
     controllerListener,
@@ -107,26 +108,26 @@ export function networkConfig(input: NetworkInput): NetworkConfig | null {
 }
 
 function endpointsOf(input: NetworkInput, key: string): Endpoint[] {
-  return valueOrComplaint(input, key, parseEndpoints(input.view.list(key)));
+  return valueOrReport(input, key, parseEndpoints(input.view.list(key)));
 }
 
-function valueOrComplaint<T>(input: NetworkInput, key: string, parsed: Parsed<T[]>): T[] {
+function valueOrReport<T>(input: NetworkInput, key: string, parsed: Parsed<T[]>): T[] {
   if (parsed.ok) return parsed.value;
-  input.complaints.error(key, parsed.error);
+  input.diagnostics.error(key, parsed.error);
   return [];
 }
 
 interface OtherAddresses {
   readonly advertised: readonly Endpoint[];
   /** True if the node joins a cluster on other machines. */
-  readonly isAmongOthers: boolean;
+  readonly joinsRemoteCluster: boolean;
 }
 
 /**
  * Returns `listeners`. If only advertised listeners are set, binds their ports on all interfaces, as the Apache Kafka image
  * does.
  */
-function boundEndpoints(input: NetworkInput, { advertised, isAmongOthers }: OtherAddresses): Endpoint[] {
+function boundEndpoints(input: NetworkInput, { advertised, joinsRemoteCluster }: OtherAddresses): Endpoint[] {
   const { view } = input;
   if (!view.isSet('listeners') && advertised.length > 0) return advertised.map((endpoint) => ({ ...endpoint, host: '' }));
   const endpoints = endpointsOf(input, 'listeners');
@@ -134,13 +135,13 @@ function boundEndpoints(input: NetworkInput, { advertised, isAmongOthers }: Othe
   // Keep only the default Kafka listener. The controller listener's name, host and port are derived from other keys.
   const ofKafka = input.roles.broker ? endpoints.filter((endpoint) => endpoint.name !== 'CONTROLLER') : [];
   // The default is for a single machine. In a multi-machine cluster, bind all interfaces.
-  return isAmongOthers ? ofKafka.map((endpoint) => ({ ...endpoint, host: '' })) : ofKafka;
+  return joinsRemoteCluster ? ofKafka.map((endpoint) => ({ ...endpoint, host: '' })) : ofKafka;
 }
 
 function controllerListenerName(input: NetworkInput): string {
   const names = input.view.list('controller.listener.names');
   if (names.length > 1) {
-    input.complaints.warn(`controller.listener.names=${names.join(',')}: only the first one, ${names[0]}, is used`);
+    input.diagnostics.warn(`controller.listener.names=${names.join(',')}: only the first one, ${names[0]}, is used`);
   }
   return (names[0] ?? 'CONTROLLER').toUpperCase();
 }
@@ -156,7 +157,7 @@ function derivedController(input: NetworkInput, kafka: Endpoint | undefined, vot
   const kafkaPort = kafka?.port ?? 0;
   const port = kafkaPort === 0 ? 0 : kafkaPort + controllerPortOffset;
   if (port > 65_535) {
-    input.complaints.error(
+    input.diagnostics.error(
       'listeners',
       `the controller listener would default to port ${port}; set its port explicitly, as ${name}://host:port`,
     );
@@ -165,23 +166,23 @@ function derivedController(input: NetworkInput, kafka: Endpoint | undefined, vot
 }
 
 function checkRoles(input: NetworkInput, kafka: readonly Endpoint[]): void {
-  const { roles, complaints } = input;
+  const { roles, diagnostics } = input;
   if (roles.broker && kafka.length === 0) {
-    complaints.error('listeners', 'a broker needs a listener for Kafka clients; add one, such as PLAINTEXT://localhost:9092');
+    diagnostics.error('listeners', 'a broker needs a listener for Kafka clients; add one, such as PLAINTEXT://localhost:9092');
   }
   if (!roles.broker && kafka.length > 0) {
     const names = kafka.map(({ name }) => name).join(', ');
-    complaints.error('listeners', `process.roles=controller serves no Kafka clients; remove ${names}, or add the broker role`);
+    diagnostics.error('listeners', `process.roles=controller serves no Kafka clients; remove ${names}, or add the broker role`);
   }
 }
 
 function checkPorts(input: NetworkInput, endpoints: readonly Endpoint[]): void {
-  const { view, complaints } = input;
+  const { view, diagnostics } = input;
   const taken: Endpoint[] = [];
   for (const endpoint of endpoints) {
     const other = taken.find((candidate) => endpoint.port !== 0 && collide(candidate, endpoint));
     if (other !== undefined) {
-      complaints.error(
+      diagnostics.error(
         'listeners',
         `${other.name} and ${endpoint.name} both use port ${endpoint.port}; give each a different port`,
       );
@@ -194,14 +195,14 @@ function checkPorts(input: NetworkInput, endpoints: readonly Endpoint[]): void {
   for (const http of [admin, api]) {
     const clash = taken.find((endpoint) => http.port > 0 && collide(endpoint, http));
     if (clash !== undefined) {
-      complaints.error(
+      diagnostics.error(
         `${http.name}.port`,
         `the listener ${clash.name} already uses this port; choose another, or use 0 for a free port or -1 to disable ` + 'it',
       );
     }
   }
   if (view.isSet('admin.port') && api.port > 0 && collide(admin, api)) {
-    complaints.error(
+    diagnostics.error(
       'schema.registry.port',
       'admin.port uses the same port; choose another, or use 0 for a free port or -1 to disable it',
     );
@@ -215,14 +216,14 @@ function collide(a: Endpoint, b: Endpoint): boolean {
 /**
  * Looks up a listener's protocol in the map. Otherwise a name that is itself a protocol maps to it, and any other to PLAINTEXT.
  */
-function listenerProtocols({ view, complaints }: NetworkInput): (name: string) => SecurityProtocol {
+function listenerProtocols({ view, diagnostics }: NetworkInput): (name: string) => SecurityProtocol {
   const key = 'listener.security.protocol.map';
   const map = parseProtocolMap(view.string(key) ?? '');
-  if (!map.ok) complaints.error(key, map.error);
+  if (!map.ok) diagnostics.error(key, map.error);
   const known = map.ok ? map.value : new Map<string, string>();
   for (const [name, protocol] of known) {
     if (isSecurityProtocol(protocol)) continue;
-    complaints.error(key, `invalid protocol ${protocol} for ${name}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`);
+    diagnostics.error(key, `invalid protocol ${protocol} for ${name}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`);
   }
   return (name) => {
     const protocol = known.get(name) ?? name;
@@ -244,15 +245,15 @@ function linkProtectionOf(
 }
 
 function checkAdvertised(input: NetworkInput, advertised: readonly Endpoint[], endpoints: readonly Endpoint[]): void {
-  const { complaints } = input;
+  const { diagnostics } = input;
   const names = endpoints.map(({ name }) => name);
   for (const endpoint of advertised) {
     if (!names.includes(endpoint.name)) {
-      complaints.error('advertised.listeners', `there is no listener ${endpoint.name}; listeners has ${names.join(', ')}`);
+      diagnostics.error('advertised.listeners', `there is no listener ${endpoint.name}; listeners has ${names.join(', ')}`);
     }
     if (isWildcardHost(endpoint.host)) {
       const shown = addressText(endpoint);
-      complaints.error(
+      diagnostics.error(
         'advertised.listeners',
         `clients cannot connect to ${endpoint.name}://${shown}; use the host name or address at which they reach this ` +
           'broker',
@@ -262,15 +263,16 @@ function checkAdvertised(input: NetworkInput, advertised: readonly Endpoint[], e
 }
 
 /** A listener before its protocol is known. */
-type Place = Omit<ListenerConfig, 'protocol'>;
+type ListenerAddresses = Omit<ListenerConfig, 'protocol'>;
 
-function listenerOf(input: NetworkInput, endpoint: Endpoint, advertised: readonly Endpoint[]): Place {
-  const told = advertised.find(({ name }) => name === endpoint.name);
-  if (told !== undefined) return { ...endpoint, advertised: { host: told.host, port: told.port } };
+function listenerOf(input: NetworkInput, endpoint: Endpoint, advertised: readonly Endpoint[]): ListenerAddresses {
+  const advertisedEntry = advertised.find(({ name }) => name === endpoint.name);
+  if (advertisedEntry !== undefined)
+    return { ...endpoint, advertised: { host: advertisedEntry.host, port: advertisedEntry.port } };
   if (advertised.some(({ name }) => name !== controllerListenerName(input))) return { ...endpoint, advertised: null };
   if (endpoint.host !== '' && isWildcardHost(endpoint.host)) {
     const { name, port } = endpoint;
-    input.complaints.error(
+    input.diagnostics.error(
       'listeners',
       `${name} binds ${addressText(endpoint)}, which clients cannot connect to, and has no advertised address; set ` +
         `advertised.listeners=${name}://<host that clients use>:${port}`,
@@ -286,15 +288,16 @@ interface ControllerParts {
 }
 
 /** Picks the controller listener's advertised address: its advertised entry, else its voter entry, else the bound address. */
-function controllerListenerOf(input: NetworkInput, { controller, advertised, voter }: ControllerParts): Place {
+function controllerListenerOf(input: NetworkInput, { controller, advertised, voter }: ControllerParts): ListenerAddresses {
   if (voter !== undefined && voter.port !== controller.port) {
-    input.complaints.warn(
+    input.diagnostics.warn(
       `controller.quorum.voters lists port ${voter.port} for this node, but ${controller.name} listens on ` +
         `${controller.port}: this works only with port forwarding`,
     );
   }
-  const told = advertised.find(({ name }) => name === controller.name) ?? voter;
-  if (told !== undefined) return { ...controller, advertised: { host: told.host, port: told.port } };
+  const advertisedEntry = advertised.find(({ name }) => name === controller.name) ?? voter;
+  if (advertisedEntry !== undefined)
+    return { ...controller, advertised: { host: advertisedEntry.host, port: advertisedEntry.port } };
   const host = isWildcardHost(controller.host) ? input.hostname : controller.host;
   return { ...controller, advertised: { host, port: controller.port } };
 }
@@ -308,13 +311,13 @@ function bootstrapOf(input: NetworkInput): Address[] {
   return input.view.list(bootstrapKey).flatMap((text) => {
     const parsed = parseAddress(text, { minPort: 1 });
     if (parsed.ok && !isWildcardHost(parsed.value.host)) return [parsed.value];
-    input.complaints.error(bootstrapKey, parsed.ok ? `"${text}" does not specify a host` : parsed.error);
+    input.diagnostics.error(bootstrapKey, parsed.ok ? `"${text}" does not specify a host` : parsed.error);
     return [];
   });
 }
 
 /** Whether the address refers to this node, under any of its known names. */
-function isOwn(
+function isLocalAddress(
   { host, port }: Address,
   own: { input: NetworkInput; controllerListener: ListenerConfig; listeners: readonly ListenerConfig[] },
 ): boolean {
@@ -325,13 +328,13 @@ function isOwn(
 }
 
 function checkVoters(input: NetworkInput, voters: readonly VoterConfig[]): void {
-  const { view, nodeId, roles, complaints } = input;
+  const { view, nodeId, roles, diagnostics } = input;
   const key = votersKey;
   const isVoter = voters.some(({ id }) => id === nodeId);
   if (voters.length === 0) {
-    if (roles.controller || complaints.errors.length > 0 || view.list(bootstrapKey).length > 0) return;
+    if (roles.controller || diagnostics.errors.length > 0 || view.list(bootstrapKey).length > 0) return;
     const remedy = `set ${bootstrapKey}=host:port,…`;
-    complaints.error(key, `a node without the controller role needs the controllers' addresses: ${remedy}`);
+    diagnostics.error(key, `a node without the controller role needs the controllers' addresses: ${remedy}`);
     return;
   }
   if (!voterCounts.includes(voters.length)) {
@@ -339,18 +342,18 @@ function checkVoters(input: NetworkInput, voters: readonly VoterConfig[]): void 
       voters.length % 2 === 0
         ? 'an even number tolerates no more failures than one voter fewer'
         : 'more voters only slow it down';
-    complaints.error(key, `${voters.length} voters are listed; a quorum must have 1, 3 or 5 (${reason})`);
+    diagnostics.error(key, `${voters.length} voters are listed; a quorum must have 1, 3 or 5 (${reason})`);
   }
   if (roles.controller && !isVoter) {
     const ids = voters.map(({ id }) => id).join(', ');
-    complaints.error(
+    diagnostics.error(
       key,
       `node.id=${nodeId} has the controller role but is not among the voters (${ids}); change node.id or, to add a ` +
         `voter to a running cluster, set ${bootstrapKey} instead of this key`,
     );
   }
   if (!roles.controller && isVoter) {
-    complaints.error(key, `node.id=${nodeId} is among the voters but has no controller role; add controller to process.roles`);
+    diagnostics.error(key, `node.id=${nodeId} is among the voters but has no controller role; add controller to process.roles`);
   }
 }
 
@@ -359,11 +362,11 @@ function selfAsVoter(nodeId: number, listener: ListenerConfig): VoterConfig {
 }
 
 function interBrokerName(input: NetworkInput, listeners: readonly ListenerConfig[]): string | null {
-  const { view, complaints } = input;
+  const { view, diagnostics } = input;
   const advertisedNames = listeners.filter(({ advertised }) => advertised !== null).map(({ name }) => name);
-  const asked = view.string('inter.broker.listener.name')?.toUpperCase() ?? null;
-  if (asked === null) return advertisedNames.includes('PLAINTEXT') ? 'PLAINTEXT' : (advertisedNames[0] ?? null);
-  if (advertisedNames.includes(asked) || !input.roles.broker) return asked;
-  complaints.error('inter.broker.listener.name', `it must be an advertised listener: ${advertisedNames.join(', ')}`);
+  const configured = view.string('inter.broker.listener.name')?.toUpperCase() ?? null;
+  if (configured === null) return advertisedNames.includes('PLAINTEXT') ? 'PLAINTEXT' : (advertisedNames[0] ?? null);
+  if (advertisedNames.includes(configured) || !input.roles.broker) return configured;
+  diagnostics.error('inter.broker.listener.name', `it must be an advertised listener: ${advertisedNames.join(', ')}`);
   return null;
 }

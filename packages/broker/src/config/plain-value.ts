@@ -5,7 +5,7 @@
  */
 
 import type { ConfigKey, ConfigType } from '@jackdaw/metadata';
-import type { SettingSource } from './complaints.ts';
+import type { SettingSource } from './diagnostics.ts';
 
 export type PlainValue = { readonly value: string; readonly error?: undefined } | { readonly error: string };
 

@@ -18,7 +18,7 @@ import {
   topicConfigKeys,
   type ConfigKey,
 } from '@jackdaw/metadata';
-import { settingText, shownName, type SettingOrigin, type SettingSource } from './complaints.ts';
+import { settingText, shownName, type SettingOrigin, type SettingSource } from './diagnostics.ts';
 import { plainValue } from './plain-value.ts';
 
 export interface Setting {
@@ -32,9 +32,9 @@ export interface Setting {
 }
 
 /** The maximum number of unknown names to check for typos, because each is compared with every key. */
-const maxJudgedNames = 200;
+const maxTypoChecks = 200;
 /** The maximum number of names listed in one warning. */
-const maxToldNames = 20;
+const maxListedNames = 20;
 
 /** Matches a shell-style `${NAME}` placeholder, which lacks a config provider. */
 const withoutProvider = /\$\{[\w.]+\}/;
@@ -51,7 +51,7 @@ export class Settings {
   readonly #providers: ConfigProviders;
   readonly #warnings: string[] = [];
   /** The ignored names, formatted for the warning. */
-  readonly #passedOver: string[] = [];
+  readonly #ignored: string[] = [];
   #unknownNames = 0;
 
   constructor(providers: ConfigProviders) {
@@ -59,11 +59,11 @@ export class Settings {
   }
 
   get warnings(): string[] {
-    if (this.#passedOver.length === 0) return this.#warnings;
-    const told = this.#passedOver.slice(0, maxToldNames);
-    const more = this.#passedOver.length - told.length;
+    if (this.#ignored.length === 0) return this.#warnings;
+    const shown = this.#ignored.slice(0, maxListedNames);
+    const more = this.#ignored.length - shown.length;
     const rest = more === 0 ? '' : ` and ${more} more`;
-    return [...this.#warnings, `ignoring unknown settings: ${told.join(', ')}${rest}`];
+    return [...this.#warnings, `ignoring unknown settings: ${shown.join(', ')}${rest}`];
   }
 
   /** Adds a setting, or records its error. Returns false if the name is not a broker config. */
@@ -80,26 +80,26 @@ export class Settings {
       this.#put(setting);
       return true;
     }
-    const meant = this.#misspelt(name);
-    if (meant !== null) {
-      const hint = `did you mean ${meant}? See docs/configuration.md for all keys`;
+    const suggestion = this.#misspelt(name);
+    if (suggestion !== null) {
+      const hint = `did you mean ${suggestion}? See docs/configuration.md for all keys`;
       this.errors.push(`${shownName(name)} (from ${origin.place}): no such key; ${hint}`);
       return true;
     }
     // Keep the setting because, as in Kafka, DescribeConfigs also lists unknown keys.
     this.#put(setting);
-    this.#passedOver.push(`${shownName(name)} (from ${origin.place}${this.#hint(name)})`);
+    this.#ignored.push(`${shownName(name)} (from ${origin.place}${this.#hint(name)})`);
     return false;
   }
 
   /** Handles an environment variable that maps to no key. `variableOf` returns the variable name for a key. */
   addUnknownVariable(variable: string, name: string, variableOf: (key: string) => string): void {
-    const meant = this.#misspelt(name);
-    if (meant === null) {
-      this.passOver(variable);
+    const suggestion = this.#misspelt(name);
+    if (suggestion === null) {
+      this.ignore(variable);
       return;
     }
-    const hint = `did you mean ${variableOf(meant)}? (unset it if it is not meant for the broker)`;
+    const hint = `did you mean ${variableOf(suggestion)}? (unset it if it is not meant for the broker)`;
     this.errors.push(`${shownName(variable)}: no such key ${shownName(name)}; ${hint}`);
   }
 
@@ -122,12 +122,12 @@ export class Settings {
     }
   }
 
-  passOver(what: string): void {
-    this.#passedOver.push(shownName(what));
+  ignore(what: string): void {
+    this.#ignored.push(shownName(what));
   }
 
-  warn(sentence: string): void {
-    this.#warnings.push(sentence);
+  warn(message: string): void {
+    this.#warnings.push(message);
   }
 
   /** Adds a listener-prefixed setting. Returns false for an unknown key, which Kafka configs may contain for plugins. */
@@ -136,10 +136,10 @@ export class Settings {
     const found = listenerKeyOf(name);
     if (found === null) {
       const [, prefix = '', rest = ''] = /^([^.]+\.[^.]+\.[^.]+\.)(.+)$/.exec(name) ?? [];
-      const meant = this.#misspelt(rest);
-      if (meant !== null)
-        this.errors.push(`${shownName(name)} (from ${origin.place}): no such key; did you mean ${prefix}${meant}?`);
-      return meant !== null;
+      const suggestion = this.#misspelt(rest);
+      if (suggestion !== null)
+        this.errors.push(`${shownName(name)} (from ${origin.place}): no such key; did you mean ${prefix}${suggestion}?`);
+      return suggestion !== null;
     }
     const setting = this.#resolved(found.key, written);
     if (setting === null) return true;
@@ -173,13 +173,13 @@ export class Settings {
 
   #misspelt(name: string): string | null {
     this.#unknownNames++;
-    return this.#unknownNames > maxJudgedNames ? null : misspeltKey(name);
+    return this.#unknownNames > maxTypoChecks ? null : misspeltKey(name);
   }
 
   #hint(name: string): string {
     const ofBrokers = topicConfigKeys.get(name)?.synonyms[0]?.name;
     if (ofBrokers !== undefined) return `: this is a topic config; the broker config is ${ofBrokers}`;
-    const nearest = this.#passedOver.length < maxToldNames ? nearestName(name, brokerConfigKeys.keys()) : null;
+    const nearest = this.#ignored.length < maxListedNames ? nearestName(name, brokerConfigKeys.keys()) : null;
     return nearest === null ? '' : `: did you mean ${nearest}?`;
   }
 

@@ -63,8 +63,8 @@ export class ConsoleLogins {
         log.onLogin(report);
         return { principal, address };
       }
-      if (guard !== undefined) guard.counts.refused++;
-      log.onLoginRefused(report, isBusy ? `more than ${maxChecks} logins at once` : this.#refusalReason());
+      if (guard !== undefined) guard.counts.rejected++;
+      log.onLoginFailed(report, isBusy ? `more than ${maxChecks} logins at once` : this.#refusalReason());
       await sleep(timers, Math.max(0, refusalMs + failureDelayMs - (clock.monotonicMs() - beganMs)));
       return null;
     } finally {

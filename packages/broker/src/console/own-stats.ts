@@ -154,7 +154,7 @@ export class StatsReporter {
 /** Returns the cumulative counters since startup. */
 export function countersOf(
   { traffic }: BrokerServices,
-  { answered }: RecentRequests,
+  { completed: answered }: RecentRequests,
 ): Pick<BrokerStats, 'requests' | 'bytesIn' | 'bytesOut' | 'recordsIn'> {
   const { bytesIn, bytesOut, messagesIn } = traffic.total();
   return { requests: answered, bytesIn, bytesOut, recordsIn: messagesIn };

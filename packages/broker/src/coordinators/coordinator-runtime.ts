@@ -66,13 +66,13 @@ export interface CoordinatorRuntimeOptions<Shard extends CoordinatorShard> {
 }
 
 /** A shard and the partition leadership that it is tied to. */
-interface Led<Shard> {
+interface ActiveShard<Shard> {
   readonly shard: Shard;
-  readonly hosted: Partition;
+  readonly replica: Partition;
   leader: PartitionLeader;
   isLoaded: boolean;
   /** When to retry a failed load, or null if no retry is pending. */
-  loadAgainAtMs: number | null;
+  retryLoadAtMs: number | null;
   isTrimming: boolean;
   /** The size of the most recent snapshot. */
   lastSnapshotBytes: number;
@@ -95,13 +95,13 @@ function* entriesOf(shard: CoordinatorShard): Generator<LogEntry, void> {
 /** The minimum interval between ticks, and so the longest that a deadline can be late. */
 const tickMs = 50;
 /** The backoff before retrying a failed load. */
-const loadAgainMs = 5_000;
+const loadRetryMs = 5_000;
 const trimCheckMs = 5_000;
 const trimFactor = 4;
 
 export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   readonly #options: CoordinatorRuntimeOptions<Shard>;
-  readonly #shards = new Map<number, Led<Shard>>();
+  readonly #shards = new Map<number, ActiveShard<Shard>>();
   #timer: Timer | null = null;
   /** When the timer fires, or infinity if none is set. */
   #tickAtMs = Number.POSITIVE_INFINITY;
@@ -119,7 +119,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
 
   /** Returns the partition's log, or null unless this broker leads it. */
   logAt(partition: number): PartitionLog | null {
-    return this.#shards.get(partition)?.hosted.log ?? null;
+    return this.#shards.get(partition)?.replica.log ?? null;
   }
 
   *shards(): Iterable<Shard> {
@@ -148,20 +148,20 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   }
 
   /** Called when this broker's role changes for any partition. */
-  onRole(hosted: Partition): void {
-    if (hosted.topicName !== this.#options.topicName) return;
-    const current = this.#shards.get(hosted.partition);
-    if (current?.isLoaded === true && hosted.leader?.continues(current.leader) === true) {
+  onRole(replica: Partition): void {
+    if (replica.topicName !== this.#options.topicName) return;
+    const current = this.#shards.get(replica.partition);
+    if (current?.isLoaded === true && replica.leader?.continues(current.leader) === true) {
       // Only the leader epoch changed. The state still matches the log, and pending appends keep waiting.
       sometimes('broker: coordinator goes on in the next epoch of its partition');
-      current.leader = hosted.leader;
+      current.leader = replica.leader;
       return;
     }
-    if (current !== undefined && current.leader !== hosted.leader) {
-      this.#shards.delete(hosted.partition);
+    if (current !== undefined && current.leader !== replica.leader) {
+      this.#shards.delete(replica.partition);
       current.shard.onResigned();
     }
-    if (hosted.leader !== null && this.#shards.get(hosted.partition) === undefined) this.#lead(hosted, hosted.leader);
+    if (replica.leader !== null && this.#shards.get(replica.partition) === undefined) this.#becomeLeader(replica, replica.leader);
   }
 
   close(): void {
@@ -170,69 +170,69 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     this.#shards.clear();
   }
 
-  #lead(hosted: Partition, leader: PartitionLeader): void {
-    const led: Led<Shard> = {
+  #becomeLeader(replica: Partition, leader: PartitionLeader): void {
+    const active: ActiveShard<Shard> = {
       shard: this.#options.createShard(
-        hosted.partition,
-        (records, onResult, transaction) => this.#append(led, { records, transaction }, onResult),
+        replica.partition,
+        (records, onResult, transaction) => this.#append(active, { records, transaction }, onResult),
         leader.leaderEpoch,
       ),
-      hosted,
+      replica,
       leader,
       isLoaded: false,
-      loadAgainAtMs: null,
+      retryLoadAtMs: null,
       isTrimming: false,
       lastSnapshotBytes: 0,
     };
-    this.#shards.set(hosted.partition, led);
+    this.#shards.set(replica.partition, active);
     this.#tickWithin(tickMs);
-    this.#load(led).catch((error: unknown) => {
-      this.#options.onFailure(hosted.partition, error);
-      led.loadAgainAtMs = this.#options.clock.monotonicMs() + loadAgainMs;
+    this.#load(active).catch((error: unknown) => {
+      this.#options.onFailure(replica.partition, error);
+      active.retryLoadAtMs = this.#options.clock.monotonicMs() + loadRetryMs;
     });
   }
 
   /** Discards a shard whose load failed, and starts a new one from the beginning of the log. */
-  #loadAgain(failed: Led<Shard>): void {
-    this.#shards.delete(failed.hosted.partition);
+  #retryLoad(failed: ActiveShard<Shard>): void {
+    this.#shards.delete(failed.replica.partition);
     failed.shard.onResigned();
-    this.#lead(failed.hosted, failed.leader);
+    this.#becomeLeader(failed.replica, failed.leader);
   }
 
   /** Replays the log, then waits until all of it is committed. Only then may responses depend on it (A10, D2). */
-  async #load(loading: Led<Shard>): Promise<void> {
+  async #load(loading: ActiveShard<Shard>): Promise<void> {
     const { clock, scheduler, codecs, loadReadBytes: maxBytes, onCorrupt, onLoaded } = this.#options;
     const startedMs = clock.monotonicMs();
-    const { hosted, leader, shard } = loading;
-    if (hosted.log === null) return;
-    const records = await replayLog(hosted.log, {
+    const { replica, leader, shard } = loading;
+    if (replica.log === null) return;
+    const records = await replayLog(replica.log, {
       ...{ endOffset: leader.leaderEpochStartOffset, maxBytes, codecs },
       replay: (key, value, transaction) => shard.replay(key, value, transaction),
       replayMarker: (producerId, isCommit) => shard.replayMarker?.(producerId, isCommit),
-      isWanted: () => this.#isCurrent(loading),
-      onCorrupt: (offset) => onCorrupt(hosted, offset),
+      shouldContinue: () => this.#isCurrent(loading),
+      onCorrupt: (offset) => onCorrupt(replica, offset),
       pause: () => new Promise<void>((resolve) => scheduler.defer(resolve)),
     });
     if (records === null) return;
     if (!leader.isHighWatermarkReady) sometimes('broker: loaded groups wait for the high watermark');
-    await whenCommitted(hosted, leader);
+    await whenCommitted(replica, leader);
     if (!this.#isCurrent(loading)) sometimes('broker: groups given up while they were loaded');
     if (!this.#isCurrent(loading)) return;
     loading.isLoaded = true;
     shard.onLoaded(this.now());
-    onLoaded(hosted.partition, records, clock.monotonicMs() - startedMs);
+    onLoaded(replica.partition, records, clock.monotonicMs() - startedMs);
   }
 
-  #isCurrent(led: Led<Shard>): boolean {
-    return this.#shards.get(led.hosted.partition) === led && led.hosted.leader === led.leader;
+  #isCurrent(active: ActiveShard<Shard>): boolean {
+    return this.#shards.get(active.replica.partition) === active && active.replica.leader === active.leader;
   }
 
-  #append(to: Led<Shard>, entry: LogEntry, onResult: (errorCode: number) => void): void {
+  #append(to: ActiveShard<Shard>, entry: LogEntry, onResult: (errorCode: number) => void): void {
     const { leader } = to;
     if (!this.#isCurrent(to)) return onResult(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    const refusal = leader.checkAppend(-1);
-    if (refusal !== ErrorCode.NONE) sometimes('broker: group record refused because the ISR is too small');
-    if (refusal !== ErrorCode.NONE) return onResult(refusal);
+    const appendError = leader.checkAppend(-1);
+    if (appendError !== ErrorCode.NONE) sometimes('broker: group record refused because the ISR is too small');
+    if (appendError !== ErrorCode.NONE) return onResult(appendError);
     const written = this.#write(to, entry);
     if (written.error !== ErrorCode.NONE) return onResult(written.error);
     leader.whenCommitted(written.endOffset, (errorCode) => {
@@ -242,10 +242,10 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   }
 
   /** Appends one batch. Returns the new log end offset, or an error if nothing was appended. */
-  #write({ hosted, leader }: Led<Shard>, { records, transaction }: LogEntry): { error: number; endOffset: Offset } {
+  #write({ replica, leader }: ActiveShard<Shard>, { records, transaction }: LogEntry): { error: number; endOffset: Offset } {
     const batch = batchFor(records, this.#options.clock.wallMs(), transaction);
     const transactionVersion = transaction?.marker?.transactionVersion ?? 0;
-    const result = hosted.append(leader, batch, { origin: 'coordinator', transactionVersion });
+    const result = replica.append(leader, batch, { origin: 'coordinator', transactionVersion });
     assert(result.kind !== 'duplicate', 'records of a coordinator have no sequence numbers');
     if (result.kind === 'appended') return { error: ErrorCode.NONE, endOffset: result.lastOffset + 1 };
     return { error: result.error, endOffset: -1 };
@@ -269,37 +269,37 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     let nextMs = this.#allTickedMs + maxTickIntervalMs;
     for (const each of this.#shards.values()) {
       if (each.isLoaded && (isForAll || each.shard.nextDeadlineMs() <= now.nowMs)) each.shard.tick(now);
-      if (each.loadAgainAtMs !== null && each.loadAgainAtMs <= now.nowMs && this.#isCurrent(each)) this.#loadAgain(each);
+      if (each.retryLoadAtMs !== null && each.retryLoadAtMs <= now.nowMs && this.#isCurrent(each)) this.#retryLoad(each);
       if (each.isLoaded) nextMs = Math.min(nextMs, each.shard.nextDeadlineMs());
     }
     this.#tickWithin(Math.min(maxTickIntervalMs, Math.max(tickMs, nextMs - now.nowMs)));
     if (now.nowMs < this.#nextTrimCheckMs && !buggify('broker: size of a coordinator log looked at early')) return;
     this.#nextTrimCheckMs = now.nowMs + trimCheckMs;
-    for (const led of this.#shards.values()) if (led.isLoaded && !led.isTrimming) this.#maybeTrim(led);
+    for (const active of this.#shards.values()) if (active.isLoaded && !active.isTrimming) this.#maybeTrim(active);
   }
 
   /** Bounds the log. When it is several times the size of the state, appends a snapshot and deletes everything before it. */
-  #maybeTrim(led: Led<Shard>): void {
-    const log = led.hosted.log;
+  #maybeTrim(active: ActiveShard<Shard>): void {
+    const log = active.replica.log;
     if (log === null) return;
-    const isLarge = log.sizeBytes >= Math.max(this.#options.maxLogBytes(), trimFactor * led.lastSnapshotBytes);
+    const isLarge = log.sizeBytes >= Math.max(this.#options.maxLogBytes(), trimFactor * active.lastSnapshotBytes);
     if (!isLarge && !buggify('broker: log of groups written anew early')) return;
-    if (led.leader.checkAppend(-1) !== ErrorCode.NONE || !led.shard.mayBeWrittenAnew) return;
+    if (active.leader.checkAppend(-1) !== ErrorCode.NONE || !active.shard.mayBeWrittenAnew) return;
     const startOffset = log.logEndOffset;
     const sizeBefore = log.sizeBytes;
     let endOffset = startOffset;
-    for (const entry of entriesOf(led.shard)) {
-      const written = this.#write(led, entry);
+    for (const entry of entriesOf(active.shard)) {
+      const written = this.#write(active, entry);
       if (written.error !== ErrorCode.NONE) return;
       ({ endOffset } = written);
     }
-    led.lastSnapshotBytes = Math.max(0, log.sizeBytes - sizeBefore);
-    led.isTrimming = true;
-    led.leader.whenCommitted(endOffset, (error) => {
-      led.isTrimming = false;
+    active.lastSnapshotBytes = Math.max(0, log.sizeBytes - sizeBefore);
+    active.isTrimming = true;
+    active.leader.whenCommitted(endOffset, (error) => {
+      active.isTrimming = false;
       if (error !== ErrorCode.NONE) return;
       sometimes('broker: log of groups written anew');
-      led.hosted.deleteBefore(led.leader, startOffset);
+      active.replica.deleteBefore(active.leader, startOffset);
     });
   }
 }

@@ -37,7 +37,7 @@ export interface ReplayOptions {
   /** Applies a marker, which ends the producer's transaction. */
   readonly replayMarker: (producerId: number, isCommit: boolean) => void;
   /** Checked after each await. Returning false cancels the replay. */
-  readonly isWanted: () => boolean;
+  readonly shouldContinue: () => boolean;
   readonly onCorrupt: (offset: Offset) => void;
   /** Yields to the event loop between reads. */
   readonly pause: () => Promise<void>;
@@ -45,11 +45,11 @@ export interface ReplayOptions {
 
 /** Replays the records before `endOffset`. Returns their count, or null if cancelled. Rejects if a batch is corrupt. */
 export async function replayLog(log: PartitionLog, options: ReplayOptions): Promise<number | null> {
-  const { endOffset, maxBytes, isWanted } = options;
+  const { endOffset, maxBytes, shouldContinue } = options;
   let records = 0;
   for (let offset = log.logStartOffset; offset < endOffset;) {
     const read = await log.read({ fetchOffset: offset, maxOffset: endOffset, maxBytes, minOneBatch: true });
-    if (!isWanted()) return null;
+    if (!shouldContinue()) return null;
     if (read.kind === 'outOfRange') {
       offset = log.logStartOffset;
       continue;
@@ -62,7 +62,7 @@ export async function replayLog(log: PartitionLog, options: ReplayOptions): Prom
     for (const chunk of read.chunks) records += replayChunk(chunk, offset, options);
     offset = read.nextOffset;
     await options.pause();
-    if (!isWanted()) return null;
+    if (!shouldContinue()) return null;
   }
   return records;
 }
@@ -118,16 +118,16 @@ export function* batchesOf(records: readonly CoordinatorRecord[]): Generator<Coo
 }
 
 /** Resolves when all records from earlier leader epochs are committed, or when leadership is lost. */
-export function whenCommitted(hosted: Partition, leader: PartitionLeader): Promise<void> {
+export function whenCommitted(replica: Partition, leader: PartitionLeader): Promise<void> {
   return new Promise((resolve) => {
-    const isOver = (): boolean => leader.isHighWatermarkReady || hosted.leader !== leader;
+    const isOver = (): boolean => leader.isHighWatermarkReady || replica.leader !== leader;
     const listener: PartitionListener = { onHighWatermark: check, onRoleChanged: check };
     function check(): void {
       if (!isOver()) return;
-      hosted.unlisten(listener);
+      replica.unlisten(listener);
       resolve();
     }
-    hosted.listen(listener);
+    replica.listen(listener);
     check();
   });
 }

@@ -19,7 +19,7 @@ const retryMs = 250;
 export class DiskReserve {
   readonly #path: string;
   readonly #directory: string;
-  #isThere = false;
+  #isReserved = false;
   /** The retry timer, which runs while the space is not reserved. */
   #retries: NodeJS.Timeout | null = null;
   #restoring: Promise<void> | null = null;
@@ -30,21 +30,21 @@ export class DiskReserve {
   }
 
   /** Whether the space is reserved. Waits for a reservation in progress to finish. */
-  async isThere(): Promise<boolean> {
+  async isReserved(): Promise<boolean> {
     await this.#restoring;
-    return this.#isThere;
+    return this.#isReserved;
   }
 
   /** Reserves the space. If less than twice that much is free, it keeps retrying in the background. */
   async start(): Promise<void> {
     await this.#restore();
-    if (!this.#isThere) this.#retries = setInterval(() => void this.#restore(), retryMs).unref();
+    if (!this.#isReserved) this.#retries = setInterval(() => void this.#restore(), retryMs).unref();
   }
 
   /** Frees the reserved space, and reserves it again as soon as possible. */
   async release(): Promise<void> {
     await this.stop();
-    this.#isThere = false;
+    this.#isReserved = false;
     removeFile(this.#path);
     this.#retries = setInterval(() => void this.#restore(), retryMs).unref();
   }
@@ -63,7 +63,7 @@ export class DiskReserve {
   async #restore(): Promise<void> {
     this.#restoring ??= this.#take().finally(() => (this.#restoring = null));
     await this.#restoring;
-    if (this.#isThere) this.#endRetries();
+    if (this.#isReserved) this.#endRetries();
   }
 
   async #take(): Promise<void> {
@@ -74,13 +74,13 @@ export class DiskReserve {
       try {
         const { size } = await file.stat();
         if (freeBytes >= 2 * (bytes - size)) await extend(file, bytes - size);
-        this.#isThere = (await file.stat()).size >= bytes;
+        this.#isReserved = (await file.stat()).size >= bytes;
       } finally {
         await file.close();
       }
     } catch {
       // Without a reserve, a full disk stops the node. A failing disk is reported by the real writes.
-      this.#isThere = false;
+      this.#isReserved = false;
     }
   }
 }

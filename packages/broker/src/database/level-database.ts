@@ -12,7 +12,7 @@ import { systemClock } from '../time/system-clock.ts';
 import type { Database, DatabaseOperation } from './database.ts';
 import { DiskReserve } from './disk-reserve.ts';
 import { checkLevelLogs } from './level-logs.ts';
-import { expectSoundTables } from './level-tables.ts';
+import { verifyTables } from './level-tables.ts';
 import { makeDirectoryPrivate } from './private-directory.ts';
 import { SyncMarkWriter } from './sync-mark.ts';
 
@@ -23,7 +23,7 @@ const lockRetryMs = 50;
 export async function openLevelDatabase(directory: string, onDamagedFile?: (damage: DamagedFile) => void): Promise<Database> {
   makeDirectoryPrivate(directory);
   const manifest = checkLevelLogs(directory, onDamagedFile);
-  if (manifest !== null) expectSoundTables(directory, manifest.tables);
+  if (manifest !== null) verifyTables(directory, manifest.tables);
   // Metadata is small, and uncompressed tables can be verified without a decompressor.
   const db = new Level<string, Buffer>(directory, { valueEncoding: 'buffer', compression: false });
   await openUnlocked(db, directory);
@@ -33,7 +33,7 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
     try {
       await db.batch([...operations], { sync: isSynced });
     } catch (error) {
-      if (!isFull(error) || !(await reserve.isThere())) throw failed(directory, error);
+      if (!isFull(error) || !(await reserve.isReserved())) throw failed(directory, error);
       await reopenWithSpace(db, directory, reserve);
       // The batch is idempotent, so it is safe to repeat whether or not the first attempt was applied.
       await db.batch([...operations], { sync: isSynced }).catch((again: unknown) => Promise.reject(failed(directory, again)));

@@ -21,7 +21,7 @@ const magic = 0xdb4775248b80fb57n;
 /** The compression byte and the checksum that follow each block. */
 const trailerBytes = 5;
 
-interface Place {
+interface BlockHandle {
   readonly offset: number;
   readonly size: number;
 }
@@ -30,7 +30,7 @@ interface Place {
  * Checks the live tables, given as sizes by file number. Must run before LevelDB opens the database: it may start a compaction
  * at once, and aborts the process on some damaged blocks. Throws StorageError: `corrupt` with the file and position, or `io`.
  */
-export function expectSoundTables(directory: string, tables: ReadonlyMap<number, number>): void {
+export function verifyTables(directory: string, tables: ReadonlyMap<number, number>): void {
   for (const [number, size] of tables) {
     const file = join(directory, `${String(number).padStart(6, '0')}.ldb`);
     const table = contentOf(directory, file);
@@ -57,19 +57,19 @@ function problemOf(table: Uint8Array): string | undefined {
   const view = new DataView(table.buffer, table.byteOffset, table.byteLength);
   const end = table.length - footerBytes;
   if (end < 0 || view.getBigUint64(table.length - 8, true) !== magic) return 'its footer has an invalid magic number';
-  const others = placeAt(table, end);
-  const index = others && placeAt(table, others.next);
-  if (others === undefined || index === undefined) return 'its footer cannot be read';
-  for (const list of [others.place, index.place]) {
-    const places = hasSoundBlock(view, list) ? placesIn(table, list) : undefined;
-    if (places === undefined) return `its index at byte ${list.offset} fails the checksum`;
-    const wrong = places.find((place) => !hasSoundBlock(view, place));
+  const metaindex = handleAt(table, end);
+  const index = metaindex && handleAt(table, metaindex.next);
+  if (metaindex === undefined || index === undefined) return 'its footer cannot be read';
+  for (const list of [metaindex.handle, index.handle]) {
+    const handles = isBlockIntact(view, list) ? handlesIn(table, list) : undefined;
+    if (handles === undefined) return `its index at byte ${list.offset} fails the checksum`;
+    const wrong = handles.find((handle) => !isBlockIntact(view, handle));
     if (wrong !== undefined) return `its block at byte ${wrong.offset} fails the checksum`;
   }
   return undefined;
 }
 
-function hasSoundBlock(view: DataView, { offset, size }: Place): boolean {
+function isBlockIntact(view: DataView, { offset, size }: BlockHandle): boolean {
   const end = offset + size;
   if (end + trailerBytes > view.byteLength) return false;
   const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
@@ -77,27 +77,27 @@ function hasSoundBlock(view: DataView, { offset, size }: Place): boolean {
 }
 
 /** Returns the block handles in an uncompressed index block, or undefined if it cannot be parsed. */
-function placesIn(table: Uint8Array, { offset, size }: Place): Place[] | undefined {
+function handlesIn(table: Uint8Array, { offset, size }: BlockHandle): BlockHandle[] | undefined {
   if (size < 4 || table[offset + size] !== 0) return undefined;
   const restarts = new DataView(table.buffer, table.byteOffset + offset + size - 4).getUint32(0, true);
   const end = offset + size - 4 * (restarts + 1);
-  const places: Place[] = [];
+  const handles: BlockHandle[] = [];
   for (let at = offset; at < end;) {
     const shared = varintAt(table, at);
-    const own = shared && varintAt(table, shared.next);
-    const length = own && varintAt(table, own.next);
-    if (own === undefined || length === undefined) return undefined;
-    const valueAt = length.next + own.value;
-    const found = placeAt(table, valueAt);
+    const unshared = shared && varintAt(table, shared.next);
+    const length = unshared && varintAt(table, unshared.next);
+    if (unshared === undefined || length === undefined) return undefined;
+    const valueAt = length.next + unshared.value;
+    const found = handleAt(table, valueAt);
     if (found === undefined) return undefined;
-    places.push(found.place);
+    handles.push(found.handle);
     at = valueAt + length.value;
   }
-  return places;
+  return handles;
 }
 
-function placeAt(table: Uint8Array, at: number): { place: Place; next: number } | undefined {
+function handleAt(table: Uint8Array, at: number): { handle: BlockHandle; next: number } | undefined {
   const offset = varintAt(table, at);
   const size = offset && varintAt(table, offset.next);
-  return size && { place: { offset: offset.value, size: size.value }, next: size.next };
+  return size && { handle: { offset: offset.value, size: size.value }, next: size.next };
 }

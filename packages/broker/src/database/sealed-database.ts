@@ -38,18 +38,18 @@ export function sealedDatabase(db: Database): Database {
 /** Returns a copy of the value with its checksum prepended. */
 export function sealed(key: string, value: Uint8Array): Buffer {
   const stored = Buffer.allocUnsafe(sealBytes + value.length);
-  stored.writeUInt32BE(sumOf(key, value));
+  stored.writeUInt32BE(checksumOf(key, value));
   stored.set(value, sealBytes);
   return stored;
 }
 
 function unsealed(key: string, stored: Buffer): Buffer {
   const value = stored.subarray(sealBytes);
-  if (stored.length < sealBytes || stored.readUInt32BE() !== sumOf(key, value))
+  if (stored.length < sealBytes || stored.readUInt32BE() !== checksumOf(key, value))
     throw new StorageError('corrupt', 'raft', `the quorum's database is corrupt: checksum mismatch for ${JSON.stringify(key)}`);
   return value;
 }
 
-function sumOf(key: string, value: Uint8Array): number {
+function checksumOf(key: string, value: Uint8Array): number {
   return crc32c(value, 0, value.length, crc32c(Buffer.from(key)));
 }

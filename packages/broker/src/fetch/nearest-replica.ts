@@ -9,7 +9,7 @@ import { sometimes, type NodeId } from '@jackdaw/base';
 import type { TopicImage } from '@jackdaw/metadata';
 import { replicaInRack, type PartitionFollower, type PartitionLeader, type ReadableReplica } from '@jackdaw/replication';
 import type { PartitionLog } from '@jackdaw/log';
-import { endpointOf, type LedPartition } from '../replica/topic-lookup.ts';
+import { endpointOf, type LeaderPartition } from '../replica/topic-lookup.ts';
 import type { ReadingBroker } from './reading-broker.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { FetchPartition } from './fetch-sessions.ts';
@@ -22,13 +22,13 @@ const rackAwareSelectors: ReadonlySet<string | null> = new Set([
 
 /** A partition that can be read here, with its current role. Data read under one role is never served under another (A20). */
 export interface ReadablePartition {
-  readonly hosted: Partition;
+  readonly replica: Partition;
   readonly log: PartitionLog;
   readonly role: PartitionLeader | PartitionFollower;
 }
 
 /** The location of a consumer that supports preferred read replicas. */
-export interface ConsumerPlace {
+export interface ConsumerLocation {
   /** The consumer's `client.rack`, or '' if it has none. */
   readonly rack: string;
   /** The listener through which the consumer reaches the brokers. */
@@ -42,8 +42,8 @@ export function choosesByRack({ config }: Pick<ReadingBroker, 'config'>): boolea
 /** Returns the consumer's preferred read replica, or null if it should keep reading from this leader. */
 export function nearestReplica(
   broker: ReadingBroker,
-  { leader }: LedPartition,
-  { rack, listenerName, fetchOffset }: ConsumerPlace & { readonly fetchOffset: number },
+  { leader }: LeaderPartition,
+  { rack, listenerName, fetchOffset }: ConsumerLocation & { readonly fetchOffset: number },
 ): NodeId | null {
   if (rack === '' || !choosesByRack(broker)) return null;
   const image = broker.image();
@@ -65,13 +65,13 @@ export function nearestReplica(
 export function followedPartition(
   broker: ReadingBroker,
   topic: TopicImage,
-  wanted: Pick<FetchPartition, 'partition' | 'currentLeaderEpoch'>,
+  requested: Pick<FetchPartition, 'partition' | 'currentLeaderEpoch'>,
 ): ReadablePartition | null {
-  const hosted = broker.replicas.getById(topic.id, wanted.partition);
-  const { follower, log } = hosted ?? {};
-  if (hosted === undefined || follower === null || follower === undefined || log === null || log === undefined) return null;
-  if (wanted.currentLeaderEpoch < 0 && !choosesByRack(broker)) return null;
-  if (!hosted.desired.state.isr.includes(broker.nodeId) || broker.lifecycle.isOutOfTouch) return null;
+  const replica = broker.replicas.getById(topic.id, requested.partition);
+  const { follower, log } = replica ?? {};
+  if (replica === undefined || follower === null || follower === undefined || log === null || log === undefined) return null;
+  if (requested.currentLeaderEpoch < 0 && !choosesByRack(broker)) return null;
+  if (!replica.desired.state.isr.includes(broker.nodeId) || broker.lifecycle.isOutOfTouch) return null;
   sometimes('broker: consumer reads from a follower');
-  return { hosted, log, role: follower };
+  return { replica, log, role: follower };
 }

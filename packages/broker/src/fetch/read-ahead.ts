@@ -13,14 +13,14 @@ const maxReads = 8;
 /** Larger fetches are not prefetched, which bounds the memory. */
 const maxBytes = 1 << 20;
 /** A shorter read probably hit the end of a segment or of the readable range, so a fresh read may return more. */
-const leastBytes = maxBytes / 4;
+const minPrefetchBytes = maxBytes / 4;
 /** A prefetch is dropped after this long. Its consumer has stopped, or is too slow to benefit. */
-const patienceMs = 2_000;
+const prefetchTtlMs = 2_000;
 
 type ReadableLog = Pick<PartitionLog, 'read' | 'truncations'>;
 type Data = Extract<ReadResult, { kind: 'data' }>;
 
-interface EarlyRead {
+interface Prefetch {
   readonly log: ReadableLog;
   readonly options: ReadOptions;
   readonly truncations: number;
@@ -28,12 +28,12 @@ interface EarlyRead {
   readonly reading: Promise<Data | null>;
   /** The result of `reading` once it has resolved, so that a fetch can use it without awaiting. */
   data: Data | null;
-  patience: Timer | null;
+  expiryTimer: Timer | null;
 }
 
 export class ReadAhead {
   readonly #timers: Timers;
-  readonly #reads = new Set<EarlyRead>();
+  readonly #reads = new Set<Prefetch>();
 
   constructor(timers: Timers) {
     this.#timers = timers;
@@ -41,22 +41,22 @@ export class ReadAhead {
 
   /** Like `log.read`, but uses prefetched data if there is any. */
   read(log: ReadableLog, options: ReadOptions): ReadResult | Promise<ReadResult> {
-    const early = this.#take(log, options);
-    if (early === null) return this.#readNow(log, options);
-    if (early.data !== null) return this.#serve(early, early.data, options);
-    return early.reading.then((data) => this.#serve(early, data, options));
+    const prefetch = this.#take(log, options);
+    if (prefetch === null) return this.#readNow(log, options);
+    if (prefetch.data !== null) return this.#serve(prefetch, prefetch.data, options);
+    return prefetch.reading.then((data) => this.#serve(prefetch, data, options));
   }
 
   #readNow(log: ReadableLog, options: ReadOptions): ReadResult | Promise<ReadResult> {
     const result = log.read(options);
     if (!(result instanceof Promise)) return result;
     return result.then((read) => {
-      if (read.kind === 'data') this.#readOn(log, read, options);
+      if (read.kind === 'data') this.#prefetchNext(log, read, options);
       return read;
     });
   }
 
-  #serve({ log, truncations }: EarlyRead, data: Data | null, options: ReadOptions): ReadResult | Promise<ReadResult> {
+  #serve({ log, truncations }: Prefetch, data: Data | null, options: ReadOptions): ReadResult | Promise<ReadResult> {
     const isWhole = data !== null && (isLong(data) || data.nextOffset === options.maxOffset);
     if (!isWhole || data.sizeBytes > options.maxBytes || data.nextOffset > options.maxOffset || truncations !== log.truncations) {
       sometimes('broker: what was read ahead is of no use');
@@ -64,11 +64,11 @@ export class ReadAhead {
       return this.#readNow(log, options);
     }
     sometimes('broker: consumer gets what was read ahead');
-    this.#readOn(log, data, options);
+    this.#prefetchNext(log, data, options);
     return data;
   }
 
-  #readOn(log: ReadableLog, read: Data, options: ReadOptions): void {
+  #prefetchNext(log: ReadableLog, read: Data, options: ReadOptions): void {
     const { nextOffset } = read;
     if (!isLong(read) || nextOffset >= options.maxOffset) return;
     if (options.maxBytes > maxBytes || this.#reads.size >= maxReads) return;
@@ -80,26 +80,27 @@ export class ReadAhead {
     const reading = result.then(
       (read) => {
         const data = read.kind === 'data' && read.sizeBytes > 0 ? read : null;
-        early.data = data;
+        prefetch.data = data;
         return data;
       },
       // Ignore the error. The consumer's next fetch repeats the read and reports it.
       () => null,
     );
-    const early: EarlyRead = { log, options: next, truncations, reading, data: null, patience: null };
-    early.patience = this.#timers.setTimer(patienceMs, () => {
-      this.#reads.delete(early);
+    const prefetch: Prefetch = { log, options: next, truncations, reading, data: null, expiryTimer: null };
+    prefetch.expiryTimer = this.#timers.setTimer(prefetchTtlMs, () => {
+      this.#reads.delete(prefetch);
       void reading.then((data) => giveBack(data, next));
     });
-    this.#reads.add(early);
+    this.#reads.add(prefetch);
   }
 
-  #take(log: ReadableLog, { fetchOffset, withAborted }: ReadOptions): EarlyRead | null {
-    for (const early of this.#reads) {
-      if (early.log !== log || early.options.fetchOffset !== fetchOffset || early.options.withAborted !== withAborted) continue;
-      this.#reads.delete(early);
-      early.patience?.cancel();
-      return early;
+  #take(log: ReadableLog, { fetchOffset, withAborted }: ReadOptions): Prefetch | null {
+    for (const prefetch of this.#reads) {
+      if (prefetch.log !== log || prefetch.options.fetchOffset !== fetchOffset || prefetch.options.withAborted !== withAborted)
+        continue;
+      this.#reads.delete(prefetch);
+      prefetch.expiryTimer?.cancel();
+      return prefetch;
     }
     return null;
   }
@@ -107,7 +108,7 @@ export class ReadAhead {
 
 /** In the simulator logs are short, and every read may count as long. */
 function isLong({ sizeBytes }: Data): boolean {
-  return sizeBytes >= leastBytes || (sizeBytes > 0 && buggify('broker: short reads are read on from'));
+  return sizeBytes >= minPrefetchBytes || (sizeBytes > 0 && buggify('broker: short reads are read on from'));
 }
 
 function giveBack(data: Data | null, { buffers }: ReadOptions): void {

@@ -11,13 +11,13 @@ import { batchPrefixOf } from '@jackdaw/http';
 import type { AbortedTransaction, ReadResult } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ReadingBroker } from './reading-broker.ts';
-import { findLedPartitionInEpoch } from '../replica/epoch-lookup.ts';
+import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { findTopic } from '../replica/topic-lookup.ts';
-import { mayMissRecords } from '../replica/cut-off.ts';
+import { mayMissRecords } from '../replica/isolated-leader.ts';
 import type { Partition } from '../replica/partition.ts';
-import { refusalOfDelayed, type DelayedReader } from './delayed-records.ts';
+import { authorizeDelayedRead, type DelayedReader } from './delayed-records.ts';
 import type { FetchPartition } from './fetch-sessions.ts';
-import { followedPartition, nearestReplica, type ConsumerPlace, type ReadablePartition } from './nearest-replica.ts';
+import { followedPartition, nearestReplica, type ConsumerLocation, type ReadablePartition } from './nearest-replica.ts';
 
 export interface PartitionRead {
   readonly errorCode: number;
@@ -30,14 +30,14 @@ export interface PartitionRead {
   /** True if readable data remains, because the read hit a size limit or the end of a segment. */
   readonly hasMore: boolean;
   /** The replica to watch for new data, or null if waiting cannot help. */
-  readonly hosted: Partition | null;
+  readonly replica: Partition | null;
   /** The aborted transactions that a read_committed consumer must skip (C9). Null for read_uncommitted. */
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
   /** The broker that the consumer should read from instead, or −1. If it is set, no records are returned. */
   readonly preferredReadReplica: number;
 }
 
-export interface ReadBudget {
+export interface ReadLimits {
   readonly maxBytes: number;
   /** True while the fetch has no data yet, so that the first batch may exceed `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
@@ -46,67 +46,67 @@ export interface ReadBudget {
   /** True for read_committed, which stops at the first open transaction. */
   readonly isCommittedOnly: boolean;
   /** Absent for clients that do not support follower fetching. */
-  readonly consumer?: ConsumerPlace | undefined;
+  readonly consumer?: ConsumerLocation | undefined;
   readonly delayedReader?: DelayedReader;
 }
 
 export function readPartition(
   broker: ReadingBroker,
-  wanted: FetchPartition,
-  budget: ReadBudget,
+  requested: FetchPartition,
+  limits: ReadLimits,
 ): PartitionRead | Promise<PartitionRead> {
-  const topic = findTopic(broker.image(), { name: wanted.topic, id: wanted.topicId });
+  const topic = findTopic(broker.image(), { name: requested.topic, id: requested.topicId });
   if (typeof topic === 'number') return failed(topic);
-  const led = findLedPartitionInEpoch(broker, topic, wanted);
-  const { consumer } = budget;
-  if (typeof led === 'number') {
-    const mayFollow = led === ErrorCode.NOT_LEADER_OR_FOLLOWER && consumer !== undefined;
-    const followed = mayFollow ? followedPartition(broker, topic, wanted) : null;
-    return followed === null ? failed(led) : readFrom(broker, followed, { wanted, budget });
+  const leaderPartition = findLeaderPartitionInEpoch(broker, topic, requested);
+  const { consumer } = limits;
+  if (typeof leaderPartition === 'number') {
+    const mayFollow = leaderPartition === ErrorCode.NOT_LEADER_OR_FOLLOWER && consumer !== undefined;
+    const followed = mayFollow ? followedPartition(broker, topic, requested) : null;
+    return followed === null ? failed(leaderPartition) : readFrom(broker, followed, { requested, limits });
   }
-  const { leader, log, hosted } = led;
+  const { leader, log, replica } = leaderPartition;
   const nearest =
-    consumer === undefined || budget.delayedReader
+    consumer === undefined || limits.delayedReader
       ? null
-      : nearestReplica(broker, led, { ...consumer, fetchOffset: wanted.fetchOffset });
-  const readable = { hosted, log, role: leader };
-  if (nearest === null) return readFrom(broker, readable, { wanted, budget });
-  const bounds = boundsOf(readable, budget);
+      : nearestReplica(broker, leaderPartition, { ...consumer, fetchOffset: requested.fetchOffset });
+  const readable = { replica, log, role: leader };
+  if (nearest === null) return readFrom(broker, readable, { requested, limits });
+  const bounds = boundsOf(readable, limits);
   if (bounds === null) return failed(ErrorCode.OFFSET_NOT_AVAILABLE);
-  return { ...nothingRead(bounds, null), preferredReadReplica: nearest };
+  return { ...emptyRead(bounds, null), preferredReadReplica: nearest };
 }
 
 function readFrom(
   broker: ReadingBroker,
   readable: ReadablePartition,
-  { wanted, budget }: { readonly wanted: FetchPartition; readonly budget: ReadBudget },
+  { requested, limits }: { readonly requested: FetchPartition; readonly limits: ReadLimits },
 ): PartitionRead | Promise<PartitionRead> {
-  const { log, hosted } = readable;
-  const refusal = refusalOfDelayed(budget.delayedReader ?? null, hosted);
-  if (refusal !== ErrorCode.NONE) return failed(refusal);
-  const bounds = boundsOf(readable, budget);
+  const { log, replica } = readable;
+  const error = authorizeDelayedRead(limits.delayedReader ?? null, replica);
+  if (error !== ErrorCode.NONE) return failed(error);
+  const bounds = boundsOf(readable, limits);
   if (bounds === null) return failed(ErrorCode.OFFSET_NOT_AVAILABLE);
-  const maxOffset = budget.isCommittedOnly ? bounds.lastStableOffset : bounds.highWatermark;
-  if (wanted.lastFetchedEpoch >= 0) {
-    const end = log.endOffsetForEpoch(wanted.lastFetchedEpoch);
+  const maxOffset = limits.isCommittedOnly ? bounds.lastStableOffset : bounds.highWatermark;
+  if (requested.lastFetchedEpoch >= 0) {
+    const end = log.endOffsetForEpoch(requested.lastFetchedEpoch);
     if (end.leaderEpoch < 0) return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
-    if (end.leaderEpoch < wanted.lastFetchedEpoch || end.endOffset < wanted.fetchOffset) {
-      return nothingRead(bounds, { epoch: end.leaderEpoch, endOffset: end.endOffset });
+    if (end.leaderEpoch < requested.lastFetchedEpoch || end.endOffset < requested.fetchOffset) {
+      return emptyRead(bounds, { epoch: end.leaderEpoch, endOffset: end.endOffset });
     }
   }
   // This leader may be stale. OFFSET_OUT_OF_RANGE would make the consumer reset its offset and re-read or skip records (A26).
-  const isAhead = wanted.fetchOffset > log.logEndOffset;
-  if (isAhead && hosted.leader !== null && mayMissRecords(broker, hosted.leader)) {
+  const isAhead = requested.fetchOffset > log.logEndOffset;
+  if (isAhead && replica.leader !== null && mayMissRecords(broker, replica.leader)) {
     return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
-  if (wanted.fetchOffset < log.logStartOffset || isAhead) {
+  if (requested.fetchOffset < log.logStartOffset || isAhead) {
     sometimes('broker: consumer asks outside the log');
-    return failed(isOnItsWay(hosted, wanted) ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.OFFSET_OUT_OF_RANGE);
+    return failed(isNotReplicatedYet(replica, requested) ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.OFFSET_OUT_OF_RANGE);
   }
-  const maxBytes = Math.max(0, Math.min(wanted.maxBytes, budget.maxBytes));
+  const maxBytes = Math.max(0, Math.min(requested.maxBytes, limits.maxBytes));
   // The fetch's first batch is returned even if it does not fit, or a consumer with a small limit would be stuck (KIP-74).
-  if (wanted.fetchOffset >= maxOffset || (maxBytes === 0 && !budget.minOneBatch)) {
-    return nothingRead(bounds, null);
+  if (requested.fetchOffset >= maxOffset || (maxBytes === 0 && !limits.minOneBatch)) {
+    return emptyRead(bounds, null);
   }
   const convert = (read: ReadResult | number): PartitionRead => {
     if (typeof read === 'number') return failed(read);
@@ -114,32 +114,36 @@ function readFrom(
     if (read.kind === 'corrupt') {
       sometimes('broker: damaged batch found for a consumer');
       // The offset in a corrupt header may be wrong, but the fetch offset is known to be in the batch.
-      broker.replicas.onCorrupt(hosted, Math.min(read.baseOffset, wanted.fetchOffset));
+      broker.replicas.onCorrupt(replica, Math.min(read.baseOffset, requested.fetchOffset));
       return failed(ErrorCode.KAFKA_STORAGE_ERROR);
     }
     const firstBytes = read.unreadBatchBytes ?? read.sizeBytes;
-    if (firstBytes <= (budget.maxFirstBatchBytes ?? Infinity)) return dataRead(bounds, read, maxOffset);
-    const prefix = batchPrefixOf(wanted.fetchOffset, firstBytes);
-    return dataRead(bounds, { ...read, chunks: [prefix], sizeBytes: prefix.length, nextOffset: wanted.fetchOffset }, maxOffset);
+    if (firstBytes <= (limits.maxFirstBatchBytes ?? Infinity)) return dataRead(bounds, read, maxOffset);
+    const prefix = batchPrefixOf(requested.fetchOffset, firstBytes);
+    return dataRead(
+      bounds,
+      { ...read, chunks: [prefix], sizeBytes: prefix.length, nextOffset: requested.fetchOffset },
+      maxOffset,
+    );
   };
   const options = {
-    fetchOffset: wanted.fetchOffset,
+    fetchOffset: requested.fetchOffset,
     maxOffset,
     maxBytes,
-    minOneBatch: budget.minOneBatch,
-    maxFirstBatchBytes: budget.maxFirstBatchBytes,
+    minOneBatch: limits.minOneBatch,
+    maxFirstBatchBytes: limits.maxFirstBatchBytes,
     skipsEmptyBatches: true,
-    withAborted: budget.isCommittedOnly,
+    withAborted: limits.isCommittedOnly,
     buffers: broker.responseMemory.buffers,
   };
-  const result = hosted.read(readable.role, (open) => broker.readAhead.read(open, options));
+  const result = replica.read(readable.role, (open) => broker.readAhead.read(open, options));
   return result instanceof Promise ? result.then(convert) : convert(result);
 }
 
 /**
  * Whether the offset exists on the leader but has not reached this follower yet. The consumer must retry instead of resetting.
  */
-function isOnItsWay({ follower, log, leaderEndOffset }: Partition, { fetchOffset }: FetchPartition): boolean {
+function isNotReplicatedYet({ follower, log, leaderEndOffset }: Partition, { fetchOffset }: FetchPartition): boolean {
   if (follower === null || follower === undefined || log === null) return false;
   return fetchOffset > log.logEndOffset && fetchOffset <= leaderEndOffset;
 }
@@ -147,15 +151,15 @@ function isOnItsWay({ follower, log, leaderEndOffset }: Partition, { fetchOffset
 const noRecords: readonly Uint8Array[] = [];
 const noneAborted: readonly AbortedTransaction[] = [];
 
-type Bounds = Pick<PartitionRead, 'highWatermark' | 'lastStableOffset' | 'logStartOffset' | 'hosted' | 'abortedTransactions'>;
+type Bounds = Pick<PartitionRead, 'highWatermark' | 'lastStableOffset' | 'logStartOffset' | 'replica' | 'abortedTransactions'>;
 
 /** Returns the readable range. Returns null on a topic with a delivery delay until that range is known, shortly after startup. */
-function boundsOf({ log, role, hosted }: ReadablePartition, { isCommittedOnly, delayedReader }: ReadBudget): Bounds | null {
-  const highWatermark = delayedReader ? role.highWatermark : hosted.readableUpTo(role.highWatermark);
+function boundsOf({ log, role, replica }: ReadablePartition, { isCommittedOnly, delayedReader }: ReadLimits): Bounds | null {
+  const highWatermark = delayedReader ? role.highWatermark : replica.readableUpTo(role.highWatermark);
   if (highWatermark === null) return null;
   const lastStableOffset = Math.min(log.lastStableOffset(role.highWatermark), highWatermark);
   const abortedTransactions = isCommittedOnly ? noneAborted : null;
-  return { highWatermark, lastStableOffset, logStartOffset: log.logStartOffset, hosted, abortedTransactions };
+  return { highWatermark, lastStableOffset, logStartOffset: log.logStartOffset, replica, abortedTransactions };
 }
 
 function dataRead(bounds: Bounds, read: Extract<ReadResult, { kind: 'data' }>, maxOffset: number): PartitionRead {
@@ -169,15 +173,15 @@ function dataRead(bounds: Bounds, read: Extract<ReadResult, { kind: 'data' }>, m
     records,
     sizeBytes,
     hasMore: sizeBytes > 0 && nextOffset < maxOffset,
-    hosted: bounds.hosted,
+    replica: bounds.replica,
     abortedTransactions: aborted ?? bounds.abortedTransactions,
     preferredReadReplica: -1,
   };
 }
 
 /** Builds an empty result. This is a hot path, so all results list their fields in the same order to share one object shape. */
-function nothingRead(
-  { highWatermark, lastStableOffset, logStartOffset, hosted, abortedTransactions }: Bounds,
+function emptyRead(
+  { highWatermark, lastStableOffset, logStartOffset, replica, abortedTransactions }: Bounds,
   diverging: PartitionRead['diverging'],
 ): PartitionRead {
   return {
@@ -189,7 +193,7 @@ function nothingRead(
     records: noRecords,
     sizeBytes: 0,
     hasMore: false,
-    hosted,
+    replica,
     abortedTransactions,
     preferredReadReplica: -1,
   };
@@ -206,7 +210,7 @@ export function failed(errorCode: number): PartitionRead {
     records: noRecords,
     sizeBytes: 0,
     hasMore: false,
-    hosted: null,
+    replica: null,
     abortedTransactions: null,
     preferredReadReplica: -1,
   };

@@ -7,7 +7,7 @@ import type { ReadingBroker } from './reading-broker.ts';
 
 export interface PlannedRead {
   readonly connection: WaitingClient & { readonly isClosed: boolean };
-  readonly wantedBytes: number;
+  readonly requestedBytes: number;
   readonly partitions: Iterable<{ readonly topic?: string; readonly topicId: string }>;
 }
 
@@ -17,13 +17,13 @@ export interface PlannedRead {
  */
 export async function withinMemory<T>(
   broker: ReadingBroker,
-  { connection, wantedBytes, partitions }: PlannedRead,
+  { connection, requestedBytes, partitions }: PlannedRead,
   read: (maxBytes: number) => Promise<T[]>,
 ): Promise<T[]> {
   const { responseMemory } = broker;
   if (responseMemory.isFull) await responseMemory.whenAvailable(connection);
   if (connection.isClosed) return [];
-  const granted = responseMemory.grant(wantedBytes);
+  const granted = responseMemory.grant(requestedBytes);
   // The first batch is read whole, whatever was granted (KIP-74).
   const overdraft = Math.max(0, largestBatchBytes(broker, partitions) - granted);
   responseMemory.overdraw(overdraft);

@@ -112,8 +112,8 @@ export class GroupService implements Coordinator {
     return this.#runtime.now();
   }
 
-  onRole(hosted: Partition): void {
-    this.#runtime.onRole(hosted);
+  onRole(replica: Partition): void {
+    this.#runtime.onRole(replica);
   }
 
   onMetadata(delta: MetadataDelta): void {

@@ -88,20 +88,20 @@ interface ShareStateEvents {
 
 /** Adapts the share state client to the callback interface that the group coordinator uses. */
 export function shareStatePort(keeper: ShareStateKeeper, { passTime, onFailure }: ShareStateEvents): ShareStatePort {
-  const answer = (asked: Promise<number[]>, count: number, onDone: (errorCodes: readonly number[]) => void): void => {
+  const complete = (pending: Promise<number[]>, count: number, onDone: (errorCodes: readonly number[]) => void): void => {
     const done = (errorCodes: readonly number[]): void => {
       passTime();
       onDone(errorCodes);
     };
-    asked.then(done, (error: unknown) => {
+    pending.then(done, (error: unknown) => {
       onFailure(error);
       done(Array.from({ length: count }, () => ErrorCode.UNKNOWN_SERVER_ERROR));
     });
   };
   return {
-    initialize: ({ groupId, partitions, isWanted, onDone }) =>
-      answer(keeper.initialize(groupId, partitions, isWanted), partitions.length, onDone),
-    delete: ({ groupId, partitions, isWanted, onDone }) =>
-      answer(keeper.delete(groupId, partitions, isWanted), partitions.length, onDone),
+    initialize: ({ groupId, partitions, isWanted: shouldRetry, onDone }) =>
+      complete(keeper.initialize(groupId, partitions, shouldRetry), partitions.length, onDone),
+    delete: ({ groupId, partitions, isWanted: shouldRetry, onDone }) =>
+      complete(keeper.delete(groupId, partitions, shouldRetry), partitions.length, onDone),
   };
 }

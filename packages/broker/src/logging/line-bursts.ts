@@ -19,8 +19,8 @@ export interface BurstLogger {
 
 interface Window {
   beganMs: number;
-  told: number;
-  untold: number;
+  logged: number;
+  suppressed: number;
 }
 
 export class LineBursts {
@@ -38,20 +38,20 @@ export class LineBursts {
     this.#timers = platform.timers;
   }
 
-  tell(level: Level, fields: object, message: string): void {
+  log(level: Level, fields: object, message: string): void {
     const nowMs = this.#clock.monotonicMs();
     let window = this.#windows.get(message);
     if (window === undefined || nowMs - window.beganMs >= windowMs) {
-      window = { beganMs: nowMs, told: 0, untold: 0 };
+      window = { beganMs: nowMs, logged: 0, suppressed: 0 };
       this.#windows.set(message, window);
     }
-    if (window.told < linesInWindow) {
-      window.told++;
+    if (window.logged < linesInWindow) {
+      window.logged++;
       this.#logger[level](fields, message);
       return;
     }
     this.#logger.debug(fields, message);
-    if (window.untold++ === 0) this.#summariseLater(window, level, message);
+    if (window.suppressed++ === 0) this.#summariseLater(window, level, message);
   }
 
   /** Logs the pending summaries and cancels their timers. Called at shutdown. */
@@ -66,7 +66,7 @@ export class LineBursts {
     const summarise = (): void => {
       this.#summaries.delete(timer);
       this.#logger[level](
-        { more: window.untold },
+        { more: window.suppressed },
         `${message}: further occurrences in the same second were logged at debug level`,
       );
     };

@@ -45,14 +45,14 @@ const parents = ['kafka', 'org.apache.kafka'];
 /** The levels from most to least verbose. */
 const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];
 /** Minimum inherited levels. As in Kafka, request logging must be enabled explicitly. */
-const quietest: ReadonlyMap<string, string> = new Map([[loggerNames.requests, 'warn']]);
+const minimumLevels: ReadonlyMap<string, string> = new Map([[loggerNames.requests, 'warn']]);
 
 export class Loggers {
   readonly #root: Logger;
   /** The loggers by name. */
   readonly #loggers: ReadonlyMap<string, Logger>;
   /** Levels that were set at run time. The root's level is stored in the root logger. */
-  readonly #own = new Map<string, string>();
+  readonly #overrides = new Map<string, string>();
 
   constructor(root: Logger) {
     this.#root = root;
@@ -74,19 +74,19 @@ export class Loggers {
   /** Returns the logger's effective level in lowercase. `silent` means off. */
   levelOf(name: string): string {
     if (name === rootName) return this.#root.level;
-    const own = this.#own.get(name);
+    const own = this.#overrides.get(name);
     if (own !== undefined) return own;
     const parent = parents.find((candidate) => name.startsWith(`${candidate}.`)) ?? rootName;
     const inherited = this.levelOf(parent);
-    const least = quietest.get(name) ?? inherited;
-    return levels.indexOf(least) > levels.indexOf(inherited) ? least : inherited;
+    const minLevel = minimumLevels.get(name) ?? inherited;
+    return levels.indexOf(minLevel) > levels.indexOf(inherited) ? minLevel : inherited;
   }
 
   /** Sets a logger's level. Null restores the inherited level, and is ignored for the root logger. */
   setLevel(name: string, level: string | null): void {
     if (name === rootName) this.#root.level = level ?? this.#root.level;
-    else if (level === null) this.#own.delete(name);
-    else this.#own.set(name, level);
+    else if (level === null) this.#overrides.delete(name);
+    else this.#overrides.set(name, level);
     this.#apply();
   }
 

@@ -8,6 +8,6 @@ export interface Notices {
   info(fields: object, message: string): void;
   warn(fields: object, message: string): void;
   /** Logs a rate-limited warning: immediately the first time, then at most once every few seconds. */
-  warnSometimes(fields: object, message: string, kind?: LoggerKind): void;
+  warnRateLimited(fields: object, message: string, kind?: LoggerKind): void;
   error(error: unknown, message: string, fields?: object): void;
 }

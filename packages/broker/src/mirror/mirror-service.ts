@@ -22,9 +22,9 @@ import { systemClientPlatform, type ClientPlatform } from '@jackdaw/client';
 import type { Partition, PartitionListener } from '../replica/partition.ts';
 import type { Platform } from '../platform/platform.ts';
 import { disallowedUrlOf } from './allowed-urls.ts';
-import { LedCopy } from './led-copy.ts';
+import { MirrorPartition } from './mirror-partition.ts';
 import type { MirroringBroker } from './mirroring-broker.ts';
-import { OwnCluster, topicsOfMirror } from './own-cluster.ts';
+import { LocalCluster, topicsOfMirror } from './local-cluster.ts';
 
 export interface MirrorServiceOptions {
   readonly broker: () => MirroringBroker;
@@ -55,10 +55,10 @@ interface Mirror {
   metadataCopier: MetadataCopier | null;
 }
 
-interface HostedCopy {
+interface TrackedReplica {
   readonly listener: PartitionListener;
   readonly mirror: string;
-  copy: LedCopy | null;
+  copy: MirrorPartition | null;
 }
 
 export class MirrorService {
@@ -66,7 +66,7 @@ export class MirrorService {
   readonly #host: MirrorHost;
   readonly #mirrors = new Map<string, Mirror>();
   /** This broker's replicas of mirrored topics, both leaders and followers. */
-  readonly #hosted = new Map<Partition, HostedCopy>();
+  readonly #replicas = new Map<Partition, TrackedReplica>();
   /** The bytes copied since startup, by mirror. Kept here so that the count survives reconnects and config changes. */
   readonly #copiedBytes = new Map<string, number>();
   #isClosed = false;
@@ -79,8 +79,8 @@ export class MirrorService {
   }
 
   /** Returns null if the partition is not mirrored or is led by another broker. */
-  progressOf(hosted: Partition): CopyProgress | null {
-    const known = this.#hosted.get(hosted);
+  progressOf(replica: Partition): CopyProgress | null {
+    const known = this.#replicas.get(replica);
     if (known === undefined || known.copy === null) return null;
     const mirror = this.#mirrors.get(known.mirror);
     const progress = mirror?.copier.progressOf(known.copy) ?? null;
@@ -91,12 +91,12 @@ export class MirrorService {
   /** Returns statistics for each mirror, covering the topics for which this broker leads a partition. */
   stats(): MirrorStats[] {
     const topics = new Map([...this.#mirrors.keys()].map((name) => [name, new Map<string, TopicStats>()]));
-    for (const [hosted, { mirror }] of this.#hosted) {
-      const progress = this.progressOf(hosted);
+    for (const [replica, { mirror }] of this.#replicas) {
+      const progress = this.progressOf(replica);
       if (progress === null) continue;
-      const topic = hosted.topicName;
+      const topic = replica.topicName;
       const before = topics.get(mirror)?.get(topic) ?? { topic, lagRecords: null, stoppedPartitions: 0 };
-      const lag = progress.sourceEnd < 0 ? null : Math.max(0, progress.sourceEnd - (hosted.log?.logEndOffset ?? 0));
+      const lag = progress.sourceEnd < 0 ? null : Math.max(0, progress.sourceEnd - (replica.log?.logEndOffset ?? 0));
       topics.get(mirror)?.set(topic, {
         topic,
         lagRecords: lag === null ? before.lagRecords : (before.lagRecords ?? 0) + lag,
@@ -120,18 +120,18 @@ export class MirrorService {
     const configured = new Set(changed.filter(({ resourceType }) => resourceType === topic).map((one) => one.resourceName));
     const topics = new Set(configured);
     for (const { topicName } of delta.partitions()) topics.add(topicName);
-    this.#lookAtAll(topics, configured);
+    this.#refreshTopics(topics, configured);
     if (delta.changedBrokers.size > 0) for (const one of this.#mirrors.values()) this.#chooseMetadataCopier(one);
     if (delta.deletedTopics.size === 0 && delta.changedPartitions.size === 0) return;
     const { image } = this.#options.broker();
-    for (const [hosted] of this.#hosted)
-      if (hosted.isRemoved || image().topicByName(hosted.topicName) === null) this.#forget(hosted);
+    for (const [replica] of this.#replicas)
+      if (replica.isRemoved || image().topicByName(replica.topicName) === null) this.#untrack(replica);
   }
 
   close(): void {
     this.#isClosed = true;
     for (const name of [...this.#mirrors.keys()]) this.#end(name);
-    for (const hosted of [...this.#hosted.keys()]) this.#forget(hosted);
+    for (const replica of [...this.#replicas.keys()]) this.#untrack(replica);
   }
 
   #update(name: string): void {
@@ -157,7 +157,7 @@ export class MirrorService {
     const mirror: Mirror = { definition, connectionProblem, copier: this.#newCopier(name), metadataCopier: null };
     this.#mirrors.set(name, mirror);
     this.#chooseMetadataCopier(mirror);
-    this.#lookAtAll(topicsOfMirror(image(), name));
+    this.#refreshTopics(topicsOfMirror(image(), name));
   }
 
   #newCopier(name: string): Copier {
@@ -193,7 +193,7 @@ export class MirrorService {
         definition: () => mirror.definition,
         host: this.#host,
         connect: () => this.#connect(name),
-        target: new OwnCluster(broker),
+        target: new LocalCluster(broker),
       });
     } else {
       mirror.metadataCopier?.close();
@@ -205,11 +205,11 @@ export class MirrorService {
    * Updates the given topics. If a `configured` topic is now finishing, it wakes the metadata copier, because a user is
    * waiting.
    */
-  #lookAtAll(topics: Iterable<string>, configured: ReadonlySet<string> = new Set()): void {
+  #refreshTopics(topics: Iterable<string>, configured: ReadonlySet<string> = new Set()): void {
     const copied = new Set<string>();
     const ending = new Set<string>();
     for (const topic of topics) {
-      const settings = this.#lookAt(topic);
+      const settings = this.#refreshTopic(topic);
       if (settings === null) continue;
       copied.add(settings.mirror);
       if (settings.state !== 'mirroring' && configured.has(topic)) ending.add(settings.mirror);
@@ -219,50 +219,50 @@ export class MirrorService {
   }
 
   /** Updates the tracked replicas after a topic started or stopped being mirrored, or gained partitions on this broker. */
-  #lookAt(topicName: string): MirroredTopic | null {
+  #refreshTopic(topicName: string): MirroredTopic | null {
     const { replicas, topicConfigs } = this.#options.broker();
     const settings = topicConfigs.of(topicName).mirrored;
-    for (const hosted of replicas.ofTopic(topicName)) {
-      const known = this.#hosted.get(hosted);
-      if (known !== undefined && known.mirror !== settings?.mirror) this.#forget(hosted);
+    for (const replica of replicas.ofTopic(topicName)) {
+      const known = this.#replicas.get(replica);
+      if (known !== undefined && known.mirror !== settings?.mirror) this.#untrack(replica);
       if (settings === null) continue;
-      if (!this.#hosted.has(hosted)) this.#follow(hosted, settings.mirror);
+      if (!this.#replicas.has(replica)) this.#track(replica, settings.mirror);
       // The mirror may have been created after the topic.
-      else if (known?.copy === null) this.#onRole(hosted);
+      else if (known?.copy === null) this.#onRole(replica);
     }
     return settings;
   }
 
-  #follow(hosted: Partition, mirror: string): void {
-    const listener = { onRoleChanged: () => this.#onRole(hosted) };
-    this.#hosted.set(hosted, { listener, mirror, copy: null });
-    hosted.listen(listener);
-    this.#onRole(hosted);
+  #track(replica: Partition, mirror: string): void {
+    const listener = { onRoleChanged: () => this.#onRole(replica) };
+    this.#replicas.set(replica, { listener, mirror, copy: null });
+    replica.listen(listener);
+    this.#onRole(replica);
   }
 
-  #onRole(hosted: Partition): void {
-    const known = this.#hosted.get(hosted);
+  #onRole(replica: Partition): void {
+    const known = this.#replicas.get(replica);
     if (known === undefined) return;
     const copier = this.#mirrors.get(known.mirror)?.copier;
     if (known.copy !== null) copier?.remove(known.copy);
     known.copy = null;
-    const { leader } = hosted;
+    const { leader } = replica;
     if (leader === null || copier === undefined) return;
     const { topicConfigs, clock } = this.#options.broker();
-    known.copy = new LedCopy({
-      ...{ hosted, leader },
-      settings: () => topicConfigs.of(hosted.topicName).mirrored,
-      isCompacted: () => topicConfigs.of(hosted.topicName).isCompacting,
+    known.copy = new MirrorPartition({
+      ...{ replica, leader },
+      settings: () => topicConfigs.of(replica.topicName).mirrored,
+      isCompacted: () => topicConfigs.of(replica.topicName).isCompacting,
       wallMs: () => clock.wallMs(),
     });
     copier.add(known.copy);
   }
 
-  #forget(hosted: Partition): void {
-    const known = this.#hosted.get(hosted);
+  #untrack(replica: Partition): void {
+    const known = this.#replicas.get(replica);
     if (known === undefined) return;
-    this.#hosted.delete(hosted);
-    hosted.unlisten(known.listener);
+    this.#replicas.delete(replica);
+    replica.unlisten(known.listener);
     if (known.copy !== null) this.#mirrors.get(known.mirror)?.copier.remove(known.copy);
   }
 
@@ -272,7 +272,7 @@ export class MirrorService {
     this.#mirrors.delete(name);
     mirror.copier.close();
     mirror.metadataCopier?.close();
-    for (const [hosted, known] of this.#hosted) if (known.mirror === name) this.#forget(hosted);
+    for (const [replica, known] of this.#replicas) if (known.mirror === name) this.#untrack(replica);
   }
 }
 

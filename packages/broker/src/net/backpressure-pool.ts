@@ -39,7 +39,7 @@ interface Entry {
   readonly onGranted: () => void;
   owner: string;
   lease: Lease;
-  wanted: number;
+  requestedBytes: number;
   waitingSinceMs: number;
 }
 
@@ -66,7 +66,14 @@ export class BackpressurePool {
 
   /** Opens a reservation. If a `resize` returns false, `onGranted` is called in a later turn once the amount is granted. */
   open(client: PoolClient, onGranted: () => void): Reservation {
-    const entry: Entry = { client, onGranted, owner: client.owner, lease: this.#lease(client), wanted: 0, waitingSinceMs: 0 };
+    const entry: Entry = {
+      client,
+      onGranted,
+      owner: client.owner,
+      lease: this.#lease(client),
+      requestedBytes: 0,
+      waitingSinceMs: 0,
+    };
     this.#entries.add(entry);
     return {
       resize: (amount, inUse = 0) => this.#resize(entry, Math.min(amount, this.#budget.capacity), inUse),
@@ -86,7 +93,7 @@ export class BackpressurePool {
       entry.owner = entry.client.owner;
       entry.lease = this.#lease(entry.client);
     }
-    entry.wanted = amount;
+    entry.requestedBytes = amount;
     if (amount <= entry.lease.amount || this.#tryGrow(entry, false)) {
       this.#stopWaiting(entry);
       this.#shrinkTo(entry, amount);
@@ -98,8 +105,8 @@ export class BackpressurePool {
     return false;
   }
 
-  #tryGrow({ lease, wanted }: Entry, mayReclaim: boolean): boolean {
-    const missing = wanted - lease.amount;
+  #tryGrow({ lease, requestedBytes }: Entry, mayReclaim: boolean): boolean {
+    const missing = requestedBytes - lease.amount;
     return (mayReclaim || this.#budget.used + missing <= this.#budget.capacity) && lease.tryGrow(missing);
   }
 
@@ -124,11 +131,11 @@ export class BackpressurePool {
     if (this.#waiting.size <= maxWaiting) return;
     const counts = new Map<string, number>();
     let victim = entry;
-    let most = 0;
+    let largest = 0;
     for (const waiting of this.#waiting) {
       const count = (counts.get(waiting.owner) ?? 0) + 1;
       counts.set(waiting.owner, count);
-      if (count >= most) [victim, most] = [waiting, count];
+      if (count >= largest) [victim, largest] = [waiting, count];
     }
     this.#stopWaiting(victim);
     victim.client.close(`${description} is exhausted, and ${maxWaiting} connections are already waiting for it`);

@@ -29,7 +29,7 @@ export interface ClientListenersOptions {
   readonly platform: Platform;
   readonly memory: ResponseMemory;
   readonly handler: ListenerOptions['handler'];
-  readonly onRefused: (remoteAddress: string, reason: string) => void;
+  readonly onRejected: (remoteAddress: string, reason: string) => void;
   /** Returns the connections per second that an address may open, or null for no limit. */
   readonly connectionRateOf: (address: string) => number | null;
   readonly guardOf: (config: ListenerConfig) => Promise<ListenerGuard | null>;
@@ -54,8 +54,8 @@ export class ClientListeners {
     const requestMemory = requestMemoryOf(options);
     for (const config of configs) {
       const guard = await options.guardOf(config);
-      const isApart = configs.length > 1 && config.name === options.view.string('inter.broker.listener.name')?.toUpperCase();
-      const own = network.withOwn({ ...ownQuotas(new ListenerSettings(options.view, config.name)), isApart });
+      const isExempt = configs.length > 1 && config.name === options.view.string('inter.broker.listener.name')?.toUpperCase();
+      const own = network.withListenerQuotas({ ...listenerQuotasOf(new ListenerSettings(options.view, config.name)), isExempt });
       const running = {
         listener: newListener(config, options, { guard, turns, requestMemory, network: own }),
         bound: boundListener(config, 0),
@@ -87,24 +87,25 @@ function requestMemoryOf({ view, platform }: ClientListenersOptions): Backpressu
 }
 
 /** Returns the per-listener limits `listener.name.<listener>.max.connections` and `.max.connection.creation.rate`. */
-function ownQuotas(settings: ListenerSettings): ListenerQuotas {
-  const own = (key: string) => (): number => (settings.ownText(key) === null ? Number.POSITIVE_INFINITY : settings.number(key));
-  return { most: own('max.connections'), perSecond: own('max.connection.creation.rate') };
+function listenerQuotasOf(settings: ListenerSettings): ListenerQuotas {
+  const own = (key: string) => (): number =>
+    settings.prefixedText(key) === null ? Number.POSITIVE_INFINITY : settings.number(key);
+  return { maxConnections: own('max.connections'), perSecond: own('max.connection.creation.rate') };
 }
 
 /** Applies the broker-wide connection limits, which all listeners share. */
-function limitedSockets({ view, platform, connectionRateOf, onRefused }: ClientListenersOptions): LimitedNetwork {
+function limitedSockets({ view, platform, connectionRateOf, onRejected }: ClientListenersOptions): LimitedNetwork {
   const { sockets, clock, scheduler: timers } = platform;
   const overrides = (): ReadonlyMap<string, number> | null =>
     perAddressLimits(view.string('max.connections.per.ip.overrides') ?? '');
   const quotas: ConnectionQuotas = {
-    most: () => view.number('max.connections'),
-    mostOf: (address) => overrides()?.get(address) ?? view.number('max.connections.per.ip'),
+    maxConnections: () => view.number('max.connections'),
+    maxConnectionsOf: (address) => overrides()?.get(address) ?? view.number('max.connections.per.ip'),
     perSecond: () => view.number('max.connection.creation.rate'),
     perSecondOf: connectionRateOf,
     windows: { count: view.number('quota.window.num'), lengthMs: 1_000 * view.number('quota.window.size.seconds') },
   };
-  return limitedNetwork(sockets, { quotas, clock, timers, onRefused });
+  return limitedNetwork(sockets, { quotas, clock, timers, onRejected });
 }
 
 interface ListenerParts {
@@ -119,7 +120,7 @@ function newListener(
   options: ClientListenersOptions,
   { guard, turns, requestMemory, network }: ListenerParts,
 ): Listener {
-  const { view, platform, memory, handler, onRefused } = options;
+  const { view, platform, memory, handler, onRejected } = options;
   return new Listener({
     name: config.name,
     host: config.host,
@@ -143,6 +144,6 @@ function newListener(
     handler: guard?.hasSasl === true ? loginGate(handler) : handler,
     guard,
     maxLoginsPerIp: view.number('jackdaw.max.logins.per.ip'),
-    onRefused,
+    onRejected,
   });
 }

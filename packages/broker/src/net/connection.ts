@@ -65,7 +65,7 @@ export interface ConnectionHandler {
 export type ClientPresence = Pick<Connection, 'addCloseListener' | 'removeCloseListener'>;
 
 /** Smaller responses are counted in the shared memory only once the socket has a backlog. */
-const countedAnswerBytes = 64 * 1024;
+const countedResponseBytes = 64 * 1024;
 /**
  * A connection may hold this many bytes of requests, and of responses, outside the shared memory. So small requests never wait.
  */
@@ -104,7 +104,7 @@ export interface ConnectionOptions {
   /** The principal from the client's TLS certificate. Defaults to anonymous. */
   readonly principal?: Principal;
   /** Set if the client must authenticate first. Until it has, only small frames are accepted. */
-  readonly beforeLogin?: { readonly maxFrameBytes: number; readonly onLetIn: () => void };
+  readonly beforeLogin?: { readonly maxFrameBytes: number; readonly onAuthenticated: () => void };
 }
 
 export class Connection {
@@ -146,8 +146,8 @@ export class Connection {
   /** The number of active mutes, such as quota throttles. No request starts while it is above 0. */
   #mutes = 0;
   #isDispatching = false;
-  #isLoggedIn: boolean;
-  readonly #onLetIn: () => void;
+  #isAuthenticated: boolean;
+  readonly #onAuthenticated: () => void;
   /** If set, the connection closes with this reason once all responses are sent. */
   #endReason: string | null = null;
 
@@ -162,20 +162,20 @@ export class Connection {
     this.#clock = options.clock;
     this.#bytes = options.bytes ?? { incoming: 0, outgoing: 0 };
     this.principal = options.principal ?? anonymous;
-    this.#isLoggedIn = options.beforeLogin === undefined;
-    this.#onLetIn = options.beforeLogin?.onLetIn ?? (() => undefined);
+    this.#isAuthenticated = options.beforeLogin === undefined;
+    this.#onAuthenticated = options.beforeLogin?.onAuthenticated ?? (() => undefined);
     this.#frames = new FrameReader(
       options.beforeLogin?.maxFrameBytes ?? options.limits.maxFrameBytes,
-      this.#isLoggedIn ? undefined : 1,
+      this.#isAuthenticated ? undefined : 1,
     );
     this.#lastActivityMs = options.clock.monotonicMs();
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('drain', () => this.#startWaiting());
-    socket.on('error', (error) => this.#onGone(`socket error: ${error.message}`));
+    socket.on('error', (error) => this.#onDisconnected(`socket error: ${error.message}`));
     socket.on('close', () => {
-      this.#onGone('closed by the client');
-      this.#forget(this.#countedBytes);
+      this.#onDisconnected('closed by the client');
+      this.#releaseResponseMemory(this.#countedBytes);
     });
   }
 
@@ -197,20 +197,20 @@ export class Connection {
   }
 
   /** Whether the client has authenticated. Always true on listeners without SASL. */
-  get isLoggedIn(): boolean {
-    return this.#isLoggedIn;
+  get isAuthenticated(): boolean {
+    return this.#isAuthenticated;
   }
 
   /** Called when the connection first authenticates successfully. */
-  letIn(principal: Principal): void {
+  markAuthenticated(principal: Principal): void {
     this.principal = principal;
-    this.#isLoggedIn = true;
-    this.#frames.takeRequests(this.#limits.maxFrameBytes);
-    this.#onLetIn();
+    this.#isAuthenticated = true;
+    this.#frames.acceptRequests(this.#limits.maxFrameBytes);
+    this.#onAuthenticated();
   }
 
   /** Closes the connection once the responses to all in-flight requests have been sent. */
-  endAfterAnswers(reason: string): void {
+  closeAfterResponses(reason: string): void {
     this.#endReason = reason;
     if (this.#slots.length === 0 && !this.#isClosed) this.#closeAfterWrites(reason);
   }
@@ -256,7 +256,7 @@ export class Connection {
    * Handles a client disconnect. Like Kafka's Selector, it still processes the requests that were already received, such as
    * acks=0 records or a LeaveGroup whose response the client did not wait for.
    */
-  #onGone(reason: string): void {
+  #onDisconnected(reason: string): void {
     if (this.#isClosed) return;
     this.#socket.destroy();
     this.#onEnd(reason);
@@ -326,7 +326,7 @@ export class Connection {
     let started = 0;
     for (const frame of this.#waiting) {
       if (this.#isClosed) break;
-      const mayOverlap = this.#isLoggedIn && this.#handler.mayOverlap(frame);
+      const mayOverlap = this.#isAuthenticated && this.#handler.mayOverlap(frame);
       if (!this.#mayStart(frame, mayOverlap)) break;
       if (!(isOwnTurn && started === 0) && !this.#hasTurn(frame, mayOverlap)) break;
       started++;
@@ -346,14 +346,14 @@ export class Connection {
     this.#isDispatching = true;
     for (let started = 0; this.#waiting.length > 0; started++) {
       const [frame] = this.#waiting as [Buffer];
-      const mayOverlap = this.#isLoggedIn && this.#handler.mayOverlap(frame);
+      const mayOverlap = this.#isAuthenticated && this.#handler.mayOverlap(frame);
       const last = this.#slots.at(-1);
       const mayJoin = mayOverlap && this.#mutes === 0 && this.#slots.length < this.#limits.maxOpenRequests;
       const mayStart = last === undefined || (mayJoin && last.mayOverlap);
       if (!mayStart || (!(isOwnTurn && started === 0) && !this.#hasTurn(frame, mayOverlap))) break;
       this.#waiting.shift();
       this.#waitingBytes -= frame.length;
-      if (this.#isLoggedIn && this.#handler.isLarge(frame)) continue;
+      if (this.#isAuthenticated && this.#handler.isLarge(frame)) continue;
       this.#handler.onRequest(this, frame, this.#openSlot(frame, mayOverlap));
     }
     this.#isDispatching = false;
@@ -388,7 +388,7 @@ export class Connection {
       slot.state = state;
       this.#openBytes -= frameBytes;
       if (this.#isClosed) {
-        this.#onSettledForNobody(slot);
+        this.#onSettledAfterClose(slot);
         return;
       }
       slot.chunks = chunks;
@@ -408,7 +408,7 @@ export class Connection {
     };
   }
 
-  #onSettledForNobody(slot: Slot): void {
+  #onSettledAfterClose(slot: Slot): void {
     const at = this.#slots.indexOf(slot);
     // The slot is already gone if the broker closed the connection.
     if (at >= 0) this.#slots.splice(at, 1);
@@ -433,22 +433,22 @@ export class Connection {
   #count(slot: Slot): void {
     let bytes = 0;
     for (const chunk of slot.chunks) bytes += chunk.length;
-    if (bytes === 0 || (bytes < countedAnswerBytes && this.#socket.writableLength < uncountedBytes)) return;
+    if (bytes === 0 || (bytes < countedResponseBytes && this.#socket.writableLength < uncountedBytes)) return;
     slot.countedBytes = bytes;
     this.#readyBytes += bytes;
     this.#countedBytes += bytes;
     this.#limits.memory.add(bytes, this);
   }
 
-  #onTaken({ chunks, countedBytes }: Slot): void {
-    this.#forget(countedBytes);
+  #onWritten({ chunks, countedBytes }: Slot): void {
+    this.#releaseResponseMemory(countedBytes);
     const { buffers } = this.#limits;
     if (buffers !== undefined) for (const chunk of chunks) buffers.giveBack(chunk);
     this.#startWaiting();
   }
 
   /** Releases response memory. It is safe to call for bytes that were already released when the socket closed. */
-  #forget(bytes: number): void {
+  #releaseResponseMemory(bytes: number): void {
     const counted = Math.min(bytes, this.#countedBytes);
     this.#countedBytes -= counted;
     this.#limits.memory.release(counted, this);
@@ -461,7 +461,7 @@ export class Connection {
     const last = chunks.length - 1;
     for (const [i, chunk] of chunks.entries()) {
       this.#bytes.outgoing += chunk.length;
-      if (i === last && countedBytes > 0) this.#socket.write(chunk, () => this.#onTaken(slot));
+      if (i === last && countedBytes > 0) this.#socket.write(chunk, () => this.#onWritten(slot));
       else this.#socket.write(chunk);
     }
   }

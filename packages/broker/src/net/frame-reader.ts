@@ -30,7 +30,7 @@ export class FrameReader {
   }
 
   /** Switches to the size limits for regular requests, after authentication. */
-  takeRequests(maxFrameBytes: number): void {
+  acceptRequests(maxFrameBytes: number): void {
     this.#maxFrameBytes = maxFrameBytes;
     this.#minFrameBytes = minRequestBytes;
   }

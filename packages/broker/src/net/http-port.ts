@@ -25,7 +25,12 @@ export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle:
   };
   if (tls === null) return createServer(options, listener);
   const server = createTlsServer(
-    { ...options, handshakeTimeout: handshakeTimeoutMs, requestCert: tls.isClientAsked, rejectUnauthorized: tls.isClientAsked },
+    {
+      ...options,
+      handshakeTimeout: handshakeTimeoutMs,
+      requestCert: tls.requiresClientCertificate,
+      rejectUnauthorized: tls.requiresClientCertificate,
+    },
     listener,
   );
   tls.serve(server);

@@ -12,9 +12,9 @@ import type { ClientSocket, SocketNetwork } from '../platform/socket-network.ts'
 
 export interface ConnectionQuotas {
   /** `max.connections` */
-  readonly most: () => number;
+  readonly maxConnections: () => number;
   /** `max.connections.per.ip`, with its overrides. */
-  readonly mostOf: (address: string) => number;
+  readonly maxConnectionsOf: (address: string) => number;
   /** `max.connection.creation.rate` */
   readonly perSecond: () => number;
   /** Returns the address's `connection_creation_rate` quota, or null for no limit. */
@@ -24,20 +24,20 @@ export interface ConnectionQuotas {
 
 /** Per-listener limits, such as `listener.name.<listener>.max.connections`. Infinity means no limit. */
 export interface ListenerQuotas {
-  readonly most: () => number;
+  readonly maxConnections: () => number;
   readonly perSecond: () => number;
   /**
    * If true, connections on other listeners do not count against this one. As in Kafka, this applies to the inter-broker
    * listener.
    */
-  readonly isApart?: boolean;
+  readonly isExempt?: boolean;
 }
 
 interface LimitedNetworkOptions {
   readonly quotas: ConnectionQuotas;
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly onRefused: (remoteAddress: string, reason: string) => void;
+  readonly onRejected: (remoteAddress: string, reason: string) => void;
 }
 
 /** The maximum number of addresses whose rate is tracked. The least recently seen is evicted first. */
@@ -45,17 +45,23 @@ const maxMeters = 20_000;
 
 export interface LimitedNetwork extends SocketNetwork {
   /** Returns a network that also enforces the given per-listener limits. */
-  withOwn(quotas: ListenerQuotas): SocketNetwork;
+  withListenerQuotas(quotas: ListenerQuotas): SocketNetwork;
 }
 
 export function limitedNetwork(network: SocketNetwork, options: LimitedNetworkOptions): LimitedNetwork {
   const limits = new ConnectionLimiter(options);
-  const withOwn = (own: ListenerQuotas): SocketNetwork => ({
-    listen: async (wanted) => {
+  const withListenerQuotas = (own: ListenerQuotas): SocketNetwork => ({
+    listen: async (listenOptions) => {
       const held = new Set<ClientSocket>();
-      const door: Door = { serve: wanted.onSocket, held, own, open: 0, rate: new RateMeter(options.quotas.windows) };
-      const onSocket = (socket: ClientSocket): void => limits.onSocket(socket, door);
-      const server = await network.listen({ ...wanted, onSocket });
+      const listener: ListenerState = {
+        serve: listenOptions.onSocket,
+        held,
+        own,
+        open: 0,
+        rate: new RateMeter(options.quotas.windows),
+      };
+      const onSocket = (socket: ClientSocket): void => limits.onSocket(socket, listener);
+      const server = await network.listen({ ...listenOptions, onSocket });
       const close = (): Promise<void> => {
         const closed = server.close();
         for (const socket of held) socket.destroy();
@@ -64,11 +70,14 @@ export function limitedNetwork(network: SocketNetwork, options: LimitedNetworkOp
       return { port: server.port, close };
     },
   });
-  return { ...withOwn({ most: () => Number.POSITIVE_INFINITY, perSecond: () => Number.POSITIVE_INFINITY }), withOwn };
+  return {
+    ...withListenerQuotas({ maxConnections: () => Number.POSITIVE_INFINITY, perSecond: () => Number.POSITIVE_INFINITY }),
+    withListenerQuotas,
+  };
 }
 
 /** The limiter's state for one listener. */
-interface Door {
+interface ListenerState {
   readonly serve: (socket: ClientSocket) => void;
   /** Sockets that are being delayed, before they are either served or closed. */
   readonly held: Set<ClientSocket>;
@@ -90,49 +99,50 @@ class ConnectionLimiter {
     this.#all = new RateMeter(options.quotas.windows);
   }
 
-  onSocket(socket: ClientSocket, door: Door): void {
-    const { clock, quotas, onRefused } = this.#options;
-    const { serve, held } = door;
+  onSocket(socket: ClientSocket, listener: ListenerState): void {
+    const { clock, quotas, onRejected } = this.#options;
+    const { serve, held } = listener;
     if (socket.remoteAddress === undefined) return serve(socket);
     const address = clientHost(socket.remoteAddress).text;
-    const refusal = this.#refusal(address, door);
-    if (refusal !== null) {
+    const reason = this.#rejectionReason(address, listener);
+    if (reason !== null) {
       socket.destroy();
-      return onRefused(address, refusal);
+      return onRejected(address, reason);
     }
-    this.#count(socket, address, door);
+    this.#count(socket, address, listener);
     const nowMs = clock.monotonicMs();
     const penaltyMs = this.#penaltyOf(address, nowMs);
     if (penaltyMs > 0) {
-      onRefused(address, `connection_creation_rate=${quotas.perSecondOf(address)} exceeded`);
+      onRejected(address, `connection_creation_rate=${quotas.perSecondOf(address)} exceeded`);
       return this.#after(penaltyMs, { socket, held }, () => socket.destroy());
     }
-    door.rate.record(1, nowMs);
-    const ownPauseMs = door.rate.pauseMs(door.own.perSecond(), nowMs);
-    if (door.own.isApart !== true) this.#all.record(1, nowMs);
-    const pauseMs = door.own.isApart === true ? 0 : this.#all.pauseMs(quotas.perSecond(), nowMs);
-    const waitMs = this.#atMostAWindow(Math.max(pauseMs, ownPauseMs));
+    listener.rate.record(1, nowMs);
+    const listenerThrottleMs = listener.rate.pauseMs(listener.own.perSecond(), nowMs);
+    if (listener.own.isExempt !== true) this.#all.record(1, nowMs);
+    const throttleMs = listener.own.isExempt === true ? 0 : this.#all.pauseMs(quotas.perSecond(), nowMs);
+    const waitMs = this.#capAtWindow(Math.max(throttleMs, listenerThrottleMs));
     if (waitMs === 0) serve(socket);
     else this.#after(waitMs, { socket, held }, () => serve(socket));
   }
 
-  #refusal(address: string, { open, own }: Door): string | null {
+  #rejectionReason(address: string, { open, own }: ListenerState): string | null {
     const { quotas } = this.#options;
-    if (open >= own.most()) return `the listener's max.connections=${own.most()} reached`;
-    if ((own.isApart === true ? open : this.#open) >= quotas.most()) return `max.connections=${quotas.most()} reached`;
-    const most = quotas.mostOf(address);
-    return (this.#perAddress.get(address) ?? 0) >= most ? `max.connections.per.ip=${most} reached` : null;
+    if (open >= own.maxConnections()) return `the listener's max.connections=${own.maxConnections()} reached`;
+    if ((own.isExempt === true ? open : this.#open) >= quotas.maxConnections())
+      return `max.connections=${quotas.maxConnections()} reached`;
+    const limit = quotas.maxConnectionsOf(address);
+    return (this.#perAddress.get(address) ?? 0) >= limit ? `max.connections.per.ip=${limit} reached` : null;
   }
 
   /** Counts a connection until it closes. Delayed connections count too, or their number would be unbounded. */
-  #count(socket: ClientSocket, address: string, door: Door): void {
-    const shared = door.own.isApart === true ? 0 : 1;
+  #count(socket: ClientSocket, address: string, listener: ListenerState): void {
+    const shared = listener.own.isExempt === true ? 0 : 1;
     this.#open += shared;
-    door.open++;
+    listener.open++;
     this.#perAddress.set(address, (this.#perAddress.get(address) ?? 0) + 1);
     socket.on('close', () => {
       this.#open -= shared;
-      door.open--;
+      listener.open--;
       const left = (this.#perAddress.get(address) ?? 1) - 1;
       if (left > 0) this.#perAddress.set(address, left);
       else this.#perAddress.delete(address);
@@ -151,16 +161,16 @@ class ConnectionLimiter {
     this.#meters.set(address, meter);
     if (this.#meters.size > maxMeters) this.#meters.delete(this.#meters.keys().next().value ?? '');
     meter.record(1, nowMs);
-    const pauseMs = this.#atMostAWindow(meter.pauseMs(limit, nowMs));
-    if (pauseMs > 0) meter.record(-1, nowMs);
-    return pauseMs;
+    const throttleMs = this.#capAtWindow(meter.pauseMs(limit, nowMs));
+    if (throttleMs > 0) meter.record(-1, nowMs);
+    return throttleMs;
   }
 
-  #atMostAWindow(pauseMs: number): number {
-    return Math.min(pauseMs, this.#options.quotas.windows.lengthMs);
+  #capAtWindow(throttleMs: number): number {
+    return Math.min(throttleMs, this.#options.quotas.windows.lengthMs);
   }
 
-  #after(delayMs: number, { socket, held }: { socket: ClientSocket; held: Door['held'] }, next: () => void): void {
+  #after(delayMs: number, { socket, held }: { socket: ClientSocket; held: ListenerState['held'] }, next: () => void): void {
     held.add(socket);
     const timer = this.#options.timers.setTimer(delayMs, () => {
       if (held.delete(socket)) next();

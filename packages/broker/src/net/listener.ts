@@ -30,7 +30,7 @@ export interface ListenerOptions {
   readonly scheduler: Scheduler;
   readonly handler: ConnectionHandler;
   /** Called with the reason when a connection is rejected. */
-  readonly onRefused: (remoteAddress: string, reason: string) => void;
+  readonly onRejected: (remoteAddress: string, reason: string) => void;
 }
 
 /** How often to check for idle connections. */
@@ -45,8 +45,8 @@ export class Listener {
   readonly #connections = new Set<Connection>();
   readonly #perIp = new Map<string, number>();
   /** Unauthenticated clients and their monotonic accept times. Keyed by socket during the TLS handshake, then by connection. */
-  readonly #strangers = new Map<object, { readonly ip: string; readonly sinceMs: number }>();
-  readonly #strangersPerIp = new Map<string, number>();
+  readonly #unauthenticated = new Map<object, { readonly ip: string; readonly sinceMs: number }>();
+  readonly #unauthenticatedPerIp = new Map<string, number>();
   #loginTimer: Timer | undefined;
   #nextId = 0;
   /** The bytes transferred since startup. */
@@ -84,20 +84,21 @@ export class Listener {
 
   /** Binds the port. Rejects with the system's error (EADDRINUSE, EACCES, …). */
   async listen(): Promise<void> {
-    const { network, host, port, backlog, scheduler, onRefused } = this.#options;
+    const { network, host, port, backlog, scheduler, onRejected } = this.#options;
     const server = await network.listen({
       host,
       port,
       backlog,
       onSocket: (socket) => this.#onSocket(socket),
-      onAcceptError: (error) => onRefused('-', `accept failed: ${error.message}`),
+      onAcceptError: (error) => onRejected('-', `accept failed: ${error.message}`),
     });
     this.#server = server;
     // Release the port if the node was stopped during the bind.
     if (this.#isClosed) await server.close();
     else {
       this.#idleTimer = setRepeating(scheduler, idleCheckMs, () => this.#reapIdle());
-      if (this.#options.guard !== null) this.#loginTimer = setRepeating(scheduler, loginCheckMs, () => this.#reapStrangers());
+      if (this.#options.guard !== null)
+        this.#loginTimer = setRepeating(scheduler, loginCheckMs, () => this.#reapUnauthenticated());
     }
   }
 
@@ -106,25 +107,25 @@ export class Listener {
     this.#idleTimer?.cancel();
     this.#loginTimer?.cancel();
     const closed = this.#server?.close();
-    for (const stranger of this.#strangers.keys()) if (!(stranger instanceof Connection)) (stranger as ClientSocket).destroy();
+    for (const client of this.#unauthenticated.keys()) if (!(client instanceof Connection)) (client as ClientSocket).destroy();
     for (const connection of this.#connections) connection.close('the broker is shutting down');
     await closed;
   }
 
   #onSocket(socket: ClientSocket): void {
     const ip = socket.remoteAddress;
-    const refusal = ip === undefined ? 'the client has already disconnected' : this.#refusal(ip);
-    if (ip === undefined || refusal !== null) {
+    const reason = ip === undefined ? 'the client has already disconnected' : this.#rejectionReason(ip);
+    if (ip === undefined || reason !== null) {
       socket.destroy();
-      this.#options.onRefused(ip ?? '-', refusal ?? '');
+      this.#options.onRejected(ip ?? '-', reason ?? '');
       return;
     }
     changeCount(this.#perIp, ip, 1);
     const { guard, clock } = this.#options;
     if (guard === null) return this.#serve({ socket, principal: anonymous }, ip);
-    this.#addStranger(socket, ip, clock.monotonicMs());
+    this.#addUnauthenticated(socket, ip, clock.monotonicMs());
     guard.secure(socket, (secured) => {
-      const sinceMs = this.#removeStranger(socket);
+      const sinceMs = this.#removeUnauthenticated(socket);
       if (secured !== null && !this.#isClosed) return this.#serve(secured, ip, sinceMs);
       changeCount(this.#perIp, ip, -1);
       secured?.socket.destroy();
@@ -137,7 +138,9 @@ export class Listener {
     const connection: Connection = new Connection(socket, {
       id: `${socket.localAddress}:${socket.localPort}-${ip}:${socket.remotePort}-${this.#nextId++}`,
       principal,
-      ...(beforeLogin !== null && { beforeLogin: { ...beforeLogin, onLetIn: () => void this.#removeStranger(connection) } }),
+      ...(beforeLogin !== null && {
+        beforeLogin: { ...beforeLogin, onAuthenticated: () => void this.#removeUnauthenticated(connection) },
+      }),
       listenerName: this.#options.name,
       limits: this.#options.limits,
       clock: this.#options.clock,
@@ -148,51 +151,51 @@ export class Listener {
         onRequest: (source, frame, slot) => this.#options.handler.onRequest(source, frame, slot),
         onClosed: (source, reason) => {
           this.#connections.delete(source);
-          this.#removeStranger(source);
+          this.#removeUnauthenticated(source);
           changeCount(this.#perIp, ip, -1);
           this.#options.handler.onClosed(source, reason);
         },
       },
     });
     connection.login = guard?.loginOf(connection) ?? null;
-    if (beforeLogin !== null) this.#addStranger(connection, ip, sinceMs);
+    if (beforeLogin !== null) this.#addUnauthenticated(connection, ip, sinceMs);
     this.#connections.add(connection);
   }
 
-  #addStranger(stranger: object, ip: string, sinceMs: number): void {
-    this.#strangers.set(stranger, { ip, sinceMs });
-    changeCount(this.#strangersPerIp, ip, 1);
+  #addUnauthenticated(client: object, ip: string, sinceMs: number): void {
+    this.#unauthenticated.set(client, { ip, sinceMs });
+    changeCount(this.#unauthenticatedPerIp, ip, 1);
   }
 
   /** Stops tracking an unauthenticated client. Returns its accept time, or 0 if it was not tracked. */
-  #removeStranger(stranger: object): number {
-    const found = this.#strangers.get(stranger);
+  #removeUnauthenticated(client: object): number {
+    const found = this.#unauthenticated.get(client);
     if (found === undefined) return 0;
-    this.#strangers.delete(stranger);
-    changeCount(this.#strangersPerIp, found.ip, -1);
+    this.#unauthenticated.delete(client);
+    changeCount(this.#unauthenticatedPerIp, found.ip, -1);
     return found.sinceMs;
   }
 
   /** Closes connections that have not authenticated in time. TLS handshakes enforce the same timeout themselves. */
-  #reapStrangers(): void {
+  #reapUnauthenticated(): void {
     const { clock, guard } = this.#options;
     if (guard === null) return;
     const now = clock.monotonicMs();
-    for (const [stranger, { sinceMs }] of this.#strangers) {
-      if (!(stranger instanceof Connection) || now - sinceMs <= guard.loginTimeoutMs) continue;
-      guard.onLoginTimeout(stranger);
-      stranger.close(`not authenticated within jackdaw.login.timeout.ms=${guard.loginTimeoutMs}`);
+    for (const [client, { sinceMs }] of this.#unauthenticated) {
+      if (!(client instanceof Connection) || now - sinceMs <= guard.loginTimeoutMs) continue;
+      guard.onLoginTimeout(client);
+      client.close(`not authenticated within jackdaw.login.timeout.ms=${guard.loginTimeoutMs}`);
     }
   }
 
-  #refusal(ip: string): string | null {
+  #rejectionReason(ip: string): string | null {
     const maxConnections = this.#options.maxConnections();
     const maxConnectionsPerIp = this.#options.maxConnectionsPerIp();
     if (!this.#isOpen) return 'the broker is starting';
     if (this.#connections.size >= maxConnections) return `max.connections=${maxConnections} reached`;
     if ((this.#perIp.get(ip) ?? 0) >= maxConnectionsPerIp) return `max.connections.per.ip=${maxConnectionsPerIp} reached`;
     const { maxLoginsPerIp } = this.#options;
-    if ((this.#strangersPerIp.get(ip) ?? 0) >= maxLoginsPerIp) return `jackdaw.max.logins.per.ip=${maxLoginsPerIp} reached`;
+    if ((this.#unauthenticatedPerIp.get(ip) ?? 0) >= maxLoginsPerIp) return `jackdaw.max.logins.per.ip=${maxLoginsPerIp} reached`;
     return null;
   }
 

@@ -9,7 +9,7 @@ import { apiDefinitions, ApiKey } from '@jackdaw/protocol';
 import type { Connection, ConnectionHandler, ResponseSlot } from './connection.ts';
 import type { SaslLogin } from '../security/sasl-login.ts';
 
-const ofLogins: ReadonlySet<number> = new Set([ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate]);
+const authenticationApis: ReadonlySet<number> = new Set([ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate]);
 /** The size of the API key, API version and correlation id. */
 const minRequestBytes = 8;
 
@@ -21,23 +21,23 @@ export function loginGate(next: ConnectionHandler): ConnectionHandler {
     onRequest: (connection, frame, slot) => {
       const { login } = connection;
       if (login === null || passes(login, frame)) next.onRequest(connection, frame, slot);
-      else refuse(connection, login, { frame, slot });
+      else intercept(connection, login, { frame, slot });
     },
   };
 }
 
 function passes(login: SaslLogin, frame: Buffer): boolean {
   if (login.expectsBareToken || frame.length < minRequestBytes) return false;
-  return ofLogins.has(frame.readInt16BE(0)) || (login.isDone && !login.isExpired);
+  return authenticationApis.has(frame.readInt16BE(0)) || (login.isDone && !login.isExpired);
 }
 
-function refuse(connection: Connection, login: SaslLogin, { frame, slot }: { frame: Buffer; slot: ResponseSlot }): void {
+function intercept(connection: Connection, login: SaslLogin, { frame, slot }: { frame: Buffer; slot: ResponseSlot }): void {
   if (login.expectsBareToken) {
-    const answered = login.onBareToken(frame).then((answer) => {
-      if (answer === null) slot.skip();
-      else slot.send([lengthOf(answer), answer]);
+    const responded = login.onBareToken(frame).then((response) => {
+      if (response === null) slot.skip();
+      else slot.send([lengthOf(response), response]);
     });
-    answered.catch((error: unknown) => slot.abort(`authentication failed: ${String(error)}`));
+    responded.catch((error: unknown) => slot.abort(`authentication failed: ${String(error)}`));
   } else if (login.isDone) {
     login.onExpired();
     slot.abort('the SASL session expired (connections.max.reauth.ms or token expiry), and the client did not re-authenticate');
@@ -49,8 +49,8 @@ function refuse(connection: Connection, login: SaslLogin, { frame, slot }: { fra
   if (connection.isClosed) slot.skip();
 }
 
-function lengthOf(answer: Uint8Array): Buffer {
+function lengthOf(response: Uint8Array): Buffer {
   const length = Buffer.alloc(4);
-  length.writeInt32BE(answer.length);
+  length.writeInt32BE(response.length);
   return length;
 }

@@ -71,9 +71,9 @@ export class ResponseMemory {
   }
 
   /** Grants up to the requested number of bytes, but only a fraction of the free memory, so that other fetches get some too. */
-  grant(wantedBytes: number): number {
+  grant(requestedBytes: number): number {
     const free = Math.max(0, this.#maxBytes - this.#usedBytes);
-    const granted = Math.max(0, Math.min(wantedBytes, Math.floor(free / 4)));
+    const granted = Math.max(0, Math.min(requestedBytes, Math.floor(free / 4)));
     this.#usedBytes += granted;
     return granted;
   }
@@ -134,16 +134,16 @@ export class ResponseMemory {
     const nowMs = this.#loop.clock.monotonicMs();
     const held = this.#bytesByOwner();
     const heldBy = (owner: string): number => held.get(owner) ?? 0;
-    const leastOfWaiting = this.#waiting.keys().reduce((least, owner) => Math.min(least, heldBy(owner)), Infinity);
+    const minHeldByWaiters = this.#waiting.keys().reduce((least, owner) => Math.min(least, heldBy(owner)), Infinity);
     const fairShare = this.#maxBytes / new Set([...held.keys(), ...this.#waiting.keys()]).size;
     const backlogBytes = [...held.values()].reduce((sum, bytes) => sum + bytes, 0);
-    const mostBytes = Math.max(0, ...held.values());
+    const maxHeldBytes = Math.max(0, ...held.values());
     let freedBytes = 0;
     for (const [client, backlog] of [...this.#backlogs].sort(([, a], [, b]) => heldBy(b.owner) - heldBy(a.owner))) {
       if (this.#usedBytes - freedBytes < this.#maxBytes) break;
       // A user within a fair share keeps its connections as long as another user is above it.
-      if (heldBy(backlog.owner) <= fairShare && mostBytes > fairShare) break;
-      const isContended = heldBy(backlog.owner) > fairShare && leastOfWaiting < fairShare;
+      if (heldBy(backlog.owner) <= fairShare && maxHeldBytes > fairShare) break;
+      const isContended = heldBy(backlog.owner) > fairShare && minHeldByWaiters < fairShare;
       const isSlow = nowMs - backlog.lastProgressMs >= (isContended ? contendedSlowReaderMs : slowReaderMs);
       if (!isSlow && backlogBytes - freedBytes < this.#maxBytes * overdraftFactor) continue;
       freedBytes += backlog.bytes;

@@ -7,12 +7,12 @@
 import { missingDependencies } from '../codecs/missing-dependencies.ts';
 import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
-import { lastingWarnings } from '../config/lasting-warnings.ts';
+import { recurringWarnings } from '../config/recurring-warnings.ts';
 import type { HealthReport } from '../observability/admin-server.ts';
 import { withCheckedPeers } from '../rpc/checked-peers.ts';
 import { highWatermark } from '../storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
-import { FirstSettling } from './first-settling.ts';
+import { ReadinessDelay } from './readiness-delay.ts';
 import { NodeParts } from './parts.ts';
 import type { PortsOptions } from './ports.ts';
 import { settledNode } from './settled-node.ts';
@@ -33,7 +33,7 @@ export async function startBroker(config: BrokerConfig, options: StartOptions = 
   installNodeRsCrc32c();
   const environment = new NodeEnvironment(await settledNode(config, options), options);
   const startedMs = environment.platform.clock.monotonicMs();
-  environment.log.onConfiguration(options.warnings ?? [], lastingWarnings(environment.config));
+  environment.log.onConfiguration(options.warnings ?? [], recurringWarnings(environment.config));
   for (const problem of missingDependencies()) environment.log.warn({}, problem);
   const storage = await openStorage(environment).catch((error: unknown) => {
     environment.close();
@@ -219,7 +219,7 @@ function portsOptions(parts: NodeParts): PortsOptions {
       minIsrOf: (topicName) => services.topicConfigs.of(topicName).minInsyncReplicas,
       unreached: core.unreachedVoters.named.map(({ peer }) => peer),
     });
-  const settling = new FirstSettling(platform.clock, config.view.number('jackdaw.ready.settled.timeout.ms'));
+  const settling = new ReadinessDelay(platform.clock, config.view.number('jackdaw.ready.settled.timeout.ms'));
   const rpcHandlers = {
     raftLink: core.transport.handleLink,
     controllerLink: core.controllerService.handleLink,
@@ -235,7 +235,7 @@ function portsOptions(parts: NodeParts): PortsOptions {
     clients: {
       memory: services.responseMemory,
       handler: dispatcher,
-      connectionRateOf: (address) => services.budgets.connectionRateOf(address),
+      connectionRateOf: (address) => services.quotas.connectionRateOf(address),
       guardOf: (config) => security.guardOf(config, services.configuredUsers),
     },
     admin: metrics && {

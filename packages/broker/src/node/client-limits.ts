@@ -43,7 +43,7 @@ export function clientLimits(
       clock,
       states: { group: groups, transaction: transactions },
       onRejected: (owner, message) =>
-        log.warnSometimes({ owner, reason: message }, 'a request was rejected: jackdaw.coordinator.max.bytes is reached'),
+        log.warnRateLimited({ owner, reason: message }, 'a request was rejected: jackdaw.coordinator.max.bytes is reached'),
     }),
   };
 }
@@ -56,7 +56,7 @@ export function shareStateBudgetOf({ config, platform, log }: NodeEnvironment): 
   return new ShareStateBudget({
     maxBytes,
     clock: platform.clock,
-    onExhausted: (owner) => log.warnSometimes({ owner, maxBytes }, message),
+    onExhausted: (owner) => log.warnRateLimited({ owner, maxBytes }, message),
   });
 }
 
@@ -65,7 +65,7 @@ export function enforceProducerLimit({ platform, log }: NodeEnvironment, logMana
   const evicted = limitProducers([...logManager.logs()], maxProducers);
   if (evicted === 0) return;
   const remedy = 'reuse producers instead of creating new ones, or give the broker more memory';
-  log.warnSometimes(
+  log.warnRateLimited(
     { evicted, maxProducers },
     `too many idempotent producers, so the least recently active ones were evicted: ${remedy}`,
   );

@@ -82,7 +82,7 @@ export class Coordinators implements Coordinator {
       nextProducerId,
       sendMarkers: (order) => this.markers.send(order),
       onEvent: (event, partition) => this.#onTransaction(event, partition),
-      onRefused: (reason) => log.warnSometimes({}, reason, 'transactions'),
+      onRejected: (reason) => log.warnRateLimited({}, reason, 'transactions'),
     });
     this.shareStates = new ShareStateService({
       ...this.#common('share states', coordinatorTopics.share),

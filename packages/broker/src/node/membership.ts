@@ -17,7 +17,7 @@ import {
   type LoadReport,
 } from '../quorum/broker-lifecycle.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
-import { OwnId } from '../quorum/own-id.ts';
+import { NodeIdGuard } from '../quorum/node-id-guard.ts';
 
 export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recovery' | 'logPosition'> {
   readonly config: BrokerConfig;
@@ -38,7 +38,7 @@ export interface MembershipOptions extends Pick<BrokerLifecycleOptions, 'recover
 
 export class Membership {
   readonly lifecycle: BrokerLifecycle;
-  readonly ownId: OwnId;
+  readonly ownId: NodeIdGuard;
   readonly #options: MembershipOptions;
 
   constructor(options: MembershipOptions) {
@@ -77,55 +77,55 @@ export class Membership {
         health.onOut('the controller has fenced this broker');
         log.warn({}, 'fenced by the controller');
       },
-      onForgotten: () => {
+      onRegistrationLost: () => {
         health.onOut("the controller has dropped this broker's registration; registering again");
         log.warn(
           {},
           "the controller no longer recognizes this broker's registration: writes are rejected until it has registered " +
             'again',
         );
-        this.ownId.lookSoon();
+        this.ownId.checkSoon();
       },
-      onDuplicate: () => this.ownId.lookSoon(),
-      onFailure: (what, error) => log.warnSometimes({ err: error }, `failed to ${what}, will retry`),
-      onRefused: (error) => onFatal(this.ownId.explain(error)),
+      onDuplicate: () => this.ownId.checkSoon(),
+      onFailure: (what, error) => log.warnRateLimited({ err: error }, `failed to ${what}, will retry`),
+      onRejected: (error) => onFatal(this.ownId.explain(error)),
     });
   }
 
-  #newOwnId(): OwnId {
+  #newOwnId(): NodeIdGuard {
     const { config, platform, core, health, log, incarnationId, clusterId, onFatal } = this.#options;
     const { nodeId } = config;
     const ownAddress = (): string => (core.endpoint === null ? '' : addressText(core.endpoint));
-    return new OwnId({
+    return new NodeIdGuard({
       ...{ nodeId, incarnationId, clusterId, ownAddress },
       rpc: platform.rpc,
       clock: platform.clock,
       timers: platform.scheduler,
       addresses: () => {
         const registered = rpcAddressOf(core.metadata.image, nodeId, config.controllerListener.name);
-        return [...core.members.placesOf(nodeId), ...(registered === undefined ? [] : [registered])];
+        return [...core.members.addressesOf(nodeId), ...(registered === undefined ? [] : [registered])];
       },
-      isSettled: () => (config.roles.broker ? this.lifecycle.isIn : this.#isCounted(ownAddress())),
-      patienceMs: 2 * config.view.number('broker.session.timeout.ms'),
+      isSettled: () => (config.roles.broker ? this.lifecycle.isUnfenced : this.#isRecordedVoter(ownAddress())),
+      giveUpAfterMs: 2 * config.view.number('broker.session.timeout.ms'),
       onTaken: (message) => {
         health.onIdTaken(message);
         this.lifecycle.onIdTaken(true);
-        log.warnSometimes({}, message);
+        log.warnRateLimited({}, message);
       },
       onFree: () => {
         health.onIdTaken(null);
         this.lifecycle.onIdTaken(false);
         log.info({}, `the other process with node.id=${nodeId} has exited`);
       },
-      onRefused: onFatal,
+      onRejected: onFatal,
     });
   }
 
   /** Whether the quorum's log lists this process as the voter. A controller-only node has no registration to check instead. */
-  #isCounted(ownAddress: string): boolean {
+  #isRecordedVoter(ownAddress: string): boolean {
     const { core, config } = this.#options;
     const { voters, directoryId } = core.quorum.status;
     const own = voters.find(({ id }) => id === config.nodeId);
-    return own?.directoryId === directoryId && core.members.placesOf(config.nodeId)[0] === ownAddress;
+    return own?.directoryId === directoryId && core.members.addressesOf(config.nodeId)[0] === ownAddress;
   }
 }

@@ -28,7 +28,7 @@ export interface PublisherOptions {
   /** The id with which this process registers with the controller. */
   readonly incarnationId: string;
   readonly isrUpdater: IsrUpdater;
-  readonly onConfigComplaint: (complaint: string) => void;
+  readonly onConfigWarning: (warning: string) => void;
 }
 
 export class MetadataPublisher {
@@ -47,15 +47,15 @@ export class MetadataPublisher {
     this.#brokersChanged = new PartitionSweep({
       // Urgent, because producers may be waiting for a replica that is gone.
       ...{ ...common, work: 'change of a broker', isUrgent: true },
-      visit: (hosted) => {
-        if (hosted.leader === null) return;
-        hosted.leader.onLocalProgress(clock.monotonicMs());
-        isrUpdater.check(hosted);
+      visit: (replica) => {
+        if (replica.leader === null) return;
+        replica.leader.onLocalProgress(clock.monotonicMs());
+        isrUpdater.check(replica);
       },
     });
     this.#defaultsChanged = new PartitionSweep({
       ...{ ...common, work: 'change of defaults' },
-      visit: (hosted) => replicas.updateConfig(hosted),
+      visit: (replica) => replicas.updateConfig(replica),
     });
   }
 
@@ -65,7 +65,7 @@ export class MetadataPublisher {
     this.#publishConfigs(delta, image);
     this.#publishDeletions(delta);
     if (this.#isRegistered) this.#options.broker.recentlyFenced.onMetadata(delta);
-    this.#noteRegistration(image);
+    this.#checkRegistration(image);
     for (const change of delta.partitions()) this.#publishPartition(change);
     if (delta.changedBrokers.size > 0) this.#brokersChanged.begin();
   }
@@ -89,18 +89,18 @@ export class MetadataPublisher {
       if (resourceType === configResourceTypes.broker) this.#replaceBrokerConfig(image);
       else if (resourceType === configResourceTypes.topic) {
         broker.topicConfigs.forget(resourceName);
-        for (const hosted of broker.replicas.ofTopic(resourceName)) broker.replicas.updateConfig(hosted);
+        for (const replica of broker.replicas.ofTopic(resourceName)) broker.replicas.updateConfig(replica);
       }
     }
   }
 
   #replaceBrokerConfig(image: MetadataImage): void {
-    const { broker, onConfigComplaint } = this.#options;
-    const complaints = broker.config.view.replaceDynamic({
+    const { broker, onConfigWarning } = this.#options;
+    const warnings = broker.config.view.replaceDynamic({
       dynamicBroker: image.overridesOf(configResourceTypes.broker, String(broker.nodeId)),
       dynamicDefault: image.overridesOf(configResourceTypes.broker, ''),
     });
-    for (const complaint of complaints) onConfigComplaint(complaint);
+    for (const warning of warnings) onConfigWarning(warning);
     // The set of cordoned log directories may have changed.
     broker.lifecycle.onDirectoriesChanged();
     broker.topicConfigs.forgetAll();
@@ -134,15 +134,15 @@ export class MetadataPublisher {
    * too: such a leader may have been replaced, even by this broker, and must not count this broker's acknowledgements toward a
    * commit (A2, A8).
    */
-  #noteRegistration(image: MetadataImage): void {
+  #checkRegistration(image: MetadataImage): void {
     const { broker, incarnationId } = this.#options;
     const isRegistered = image.brokers.get(broker.nodeId)?.incarnationId === incarnationId;
     if (isRegistered === this.#isRegistered) return;
     this.#isRegistered = isRegistered;
     if (!isRegistered) return;
-    for (const hosted of broker.replicas.partitions()) {
-      const registration = image.partition(hosted.topicId, hosted.partition);
-      if (registration !== null) broker.replicas.update(hosted, this.#desired(registration));
+    for (const replica of broker.replicas.partitions()) {
+      const registration = image.partition(replica.topicId, replica.partition);
+      if (registration !== null) broker.replicas.update(replica, this.#desired(registration));
     }
   }
 

@@ -115,14 +115,14 @@ function* replicaStats({ services, replica }: MetricParts): Counting<ReplicaStat
   let reassigningCount = 0;
   let atMinIsrCount = 0;
   let maxLagRecords = 0;
-  for (const hosted of services.replicas.partitions()) {
+  for (const localReplica of services.replicas.partitions()) {
     if (++counts.partitionCount % partitionsInStep === 0) yield;
-    if (hosted.storageFailure !== null) counts.offlineReplicaCount++;
-    maxLagRecords = Math.max(maxLagRecords, lagOf(hosted));
-    const leader = hosted.leader;
+    if (localReplica.storageFailure !== null) counts.offlineReplicaCount++;
+    maxLagRecords = Math.max(maxLagRecords, lagOf(localReplica));
+    const leader = localReplica.leader;
     if (leader === null) continue;
     counts.leaderCount++;
-    const registration = services.image().partition(hosted.topicId, hosted.partition);
+    const registration = services.image().partition(localReplica.topicId, localReplica.partition);
     if (registration !== null && isReassigning(registration)) reassigningCount++;
     const inSync = leader.committedIsr.size;
     if (inSync < leader.settledReplicas) counts.underReplicatedCount++;
@@ -149,39 +149,39 @@ function* replicaStats({ services, replica }: MetricParts): Counting<ReplicaStat
 }
 
 /** Returns a follower's lag: the committed records that it does not have yet. */
-function lagOf(hosted: Partition): number {
-  if (hosted.role.kind !== 'follower' || hosted.log === null) return 0;
-  return Math.max(0, hosted.leaderEndOffset - hosted.log.logEndOffset);
+function lagOf(localReplica: Partition): number {
+  if (localReplica.role.kind !== 'follower' || localReplica.log === null) return 0;
+  return Math.max(0, localReplica.leaderEndOffset - localReplica.log.logEndOffset);
 }
 
 /** Yields the statistics lazily, so that the reader can yield to the event loop in between. */
 function* allPartitionStats(services: BrokerServices): Generator<PartitionStats> {
-  for (const hosted of services.replicas.partitions()) {
-    const stats = partitionStats(services, hosted);
+  for (const localReplica of services.replicas.partitions()) {
+    const stats = partitionStats(services, localReplica);
     if (stats !== null) yield stats;
   }
 }
 
-function partitionStats(services: BrokerServices, hosted: Partition): PartitionStats | null {
-  const { log, leader } = hosted;
+function partitionStats(services: BrokerServices, localReplica: Partition): PartitionStats | null {
+  const { log, leader } = localReplica;
   if (log === null) return null;
-  const registration = services.image().partition(hosted.topicId, hosted.partition);
+  const registration = services.image().partition(localReplica.topicId, localReplica.partition);
   return {
-    topic: hosted.topicName,
-    partition: hosted.partition,
+    topic: localReplica.topicName,
+    partition: localReplica.partition,
     isLeader: leader !== null,
     sizeBytes: log.sizeBytes,
     logStartOffset: log.logStartOffset,
     logEndOffset: log.logEndOffset,
     segmentCount: log.segmentCount,
-    lagRecords: leader === null ? lagOf(hosted) : -1,
-    replicaCount: hosted.desired.state.replicas.length - (hosted.desired.state.adding?.length ?? 0),
-    inSyncCount: leader?.committedIsr.size ?? hosted.desired.state.isr.length,
-    minInsyncReplicas: services.topicConfigs.of(hosted.topicName).minInsyncReplicas,
-    leaderId: hosted.leaderId,
-    topicPartitionCount: services.image().topicsById.get(hosted.topicId)?.partitions.size ?? 0,
+    lagRecords: leader === null ? lagOf(localReplica) : -1,
+    replicaCount: localReplica.desired.state.replicas.length - (localReplica.desired.state.adding?.length ?? 0),
+    inSyncCount: leader?.committedIsr.size ?? localReplica.desired.state.isr.length,
+    minInsyncReplicas: services.topicConfigs.of(localReplica.topicName).minInsyncReplicas,
+    leaderId: localReplica.leaderId,
+    topicPartitionCount: services.image().topicsById.get(localReplica.topicId)?.partitions.size ?? 0,
     isPreferredLeader: registration !== null && registration.leader === registration.replicas[0],
-    lastStableLagRecords: Math.max(0, log.logEndOffset - log.lastStableOffset(hosted.highWatermark)),
+    lastStableLagRecords: Math.max(0, log.logEndOffset - log.lastStableOffset(localReplica.highWatermark)),
   };
 }
 
@@ -235,8 +235,8 @@ function* groupOffsets({ groups, replicas, image }: BrokerServices): Generator<G
         };
       }
       for (const partition of isWhole ? (image().topicByName(topic)?.partitions.keys() ?? []) : []) {
-        const hosted = offsets.has(partition) ? undefined : replicas.get(topic, partition);
-        const unread = (hosted?.readableEnd ?? 0) - (hosted?.log?.logStartOffset ?? 0);
+        const localReplica = offsets.has(partition) ? undefined : replicas.get(topic, partition);
+        const unread = (localReplica?.readableEnd ?? 0) - (localReplica?.log?.logStartOffset ?? 0);
         if (unread > 0) yield { group, topic, partition, committedOffset: null, lagRecords: unread };
       }
     }
@@ -266,9 +266,9 @@ const maxSchedulePartitions = 1_000;
 
 function shareStats({ shares: { sessions, partitions, acknowledgements } }: BrokerServices): ShareStats {
   const stats: ShareStats['partitions'][number][] = [];
-  for (const [group, { led, state, timedOutRecords, deadLetters }] of partitions.all()) {
+  for (const [group, { leaderPartition, state, timedOutRecords, deadLetters }] of partitions.all()) {
     if (stats.length === maxSharePartitions) break;
-    const { topicName: topic, partition } = led.hosted;
+    const { topicName: topic, partition } = leaderPartition.replica;
     const inFlightRecords = state === null ? 0 : state.endOffset - state.startOffset;
     const inFlightRanges = state?.runs.length ?? 0;
     stats.push({ group, topic, partition, inFlightRecords, inFlightRanges, timedOutRecords, deadLetters });
@@ -295,10 +295,10 @@ function groupStates({ groups }: BrokerServices): Pick<GroupStats, 'byState' | '
   const byState = new Map<string, number>();
   const consumerByState = new Map<string, number>();
   const add = (to: Map<string, number>, state: string, count: number): void => void to.set(state, (to.get(state) ?? 0) + count);
-  const anybody = { ...groups.now(), clientId: '', clientHost: '', apiVersion: 0 };
+  const context = { ...groups.now(), clientId: '', clientHost: '', apiVersion: 0 };
   for (const shard of groups.shards()) {
     for (const [state, count] of shard.counts().groupsByState) add(byState, state, count);
-    const { groups: listed } = shard.listGroups({ statesFilter: [], typesFilter: ['consumer'] }, anybody);
+    const { groups: listed } = shard.listGroups({ statesFilter: [], typesFilter: ['consumer'] }, context);
     for (const { groupState } of listed) add(consumerByState, groupState, 1);
   }
   return { byState, consumerByState };

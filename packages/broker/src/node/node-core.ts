@@ -9,7 +9,7 @@ import { jackdawLevel, jackdawLevels, kraftVersionFeature } from '@jackdaw/metad
 import type { SoftState } from '@jackdaw/raft';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { addressText, parseAddress } from '../config/endpoints.ts';
-import { askNode } from '../quorum/ask-node.ts';
+import { pingNode } from '../quorum/ping-node.ts';
 import { ControllerDriver } from '../quorum/controller-driver.ts';
 import { ControllerService } from '../quorum/controller-service.ts';
 import { describeQuorum } from '../quorum/describe-quorum.ts';
@@ -117,7 +117,7 @@ export class NodeCore {
       configured: config.voters,
       listenerName: config.controllerListener.name,
       bootstrapServers: config.bootstrapServers,
-      patienceMs: 2 * config.view.number('controller.quorum.election.timeout.ms'),
+      searchDelayMs: 2 * config.view.number('controller.quorum.election.timeout.ms'),
       onForgotten: (id) => this.unreachedVoters.onReached(id),
     });
   }
@@ -224,13 +224,13 @@ export class NodeCore {
         image: () => this.metadata.image,
         clusterId: () => clusterId,
         listenerName: config.controllerListener.name,
-        ask: (address) => this.#ask(address),
+        ping: (address) => this.#ping(address),
       }),
       introduction: () => ({
         isController: config.roles.controller,
         directoryId: this.quorum.status.directoryId,
         logDirectoryIds: [...this.#options.logDirectoryIds],
-        quorum: this.#view(),
+        quorum: this.#quorumView(),
       }),
       liveBrokers: () =>
         [...this.metadata.image.brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId),
@@ -255,7 +255,7 @@ export class NodeCore {
   }
 
   /** Returns this node's view of the quorum for other nodes, or null if nothing has been committed yet. */
-  #view(): QuorumView | null {
+  #quorumView(): QuorumView | null {
     const { commitIndex, leaderId } = this.quorum.status;
     const { addresses, voterIds } = this.members;
     if (commitIndex === 0) return null;
@@ -268,14 +268,14 @@ export class NodeCore {
     const ofVoter = decodeEndpoints(this.quorum.voters?.get(id)?.data ?? null);
     if (ofVoter.length > 0) return ofVoter;
     const address =
-      this.members.addresses.get(id) ?? rpcAddressOf(this.metadata.image, id, name) ?? this.transport.toldAddressOf(id);
+      this.members.addresses.get(id) ?? rpcAddressOf(this.metadata.image, id, name) ?? this.transport.reportedAddressOf(id);
     const parsed = address === undefined ? null : parseAddress(address, { minPort: 1 });
     return parsed?.ok === true ? [{ name, ...parsed.value }] : [];
   }
 
-  async #ask(address: string): Promise<PingResponseMessage | RpcFailure> {
+  async #ping(address: string): Promise<PingResponseMessage | RpcFailure> {
     const { platform, clusterId } = this.#options;
-    return await askNode(platform.rpc, address, { clusterId, timeoutMs: introductionTimeoutMs });
+    return await pingNode(platform.rpc, address, { clusterId, timeoutMs: introductionTimeoutMs });
   }
 
   #createTransport(): RaftTransport {
@@ -301,7 +301,7 @@ export class NodeCore {
       },
       onBroken: (peer, reason) => {
         if (!this.silentPeers.has(peer)) this.silentPeers.set(peer, platform.clock.wallMs());
-        log.warnSometimes({ peer, reason }, `quorum link to node ${peer} broke`);
+        log.warnRateLimited({ peer, reason }, `quorum link to node ${peer} broke`);
         this.quorum.onPeerBroken(peer);
       },
       onUnreachable: (peer, connected) => {
@@ -312,7 +312,7 @@ export class NodeCore {
         this.quorum.onQuorumGone();
         this.#options.onQuorumGone();
       },
-      onRefused: (peer, reason) => log.warnSometimes({ peer, reason }, `rejected the quorum link from node ${peer}`),
+      onRejected: (peer, reason) => log.warnRateLimited({ peer, reason }, `rejected the quorum link from node ${peer}`),
       onIdTaken: (address) => this.#options.onIdTaken(address),
     });
   }
@@ -365,13 +365,13 @@ export class NodeCore {
 
   #onSoftState(state: SoftState): void {
     this.#options.log.onQuorum(state);
-    this.#noteLeader(state.leaderId !== null);
+    this.#trackFailover(state.leaderId !== null);
     this.members.onLeader(state.leaderId !== null);
     this.controllerDriver.onSoftState(state);
     this.#options.onSoftState(state);
   }
 
-  #noteLeader(hasLeader: boolean): void {
+  #trackFailover(hasLeader: boolean): void {
     const nowMs = this.#options.platform.clock.monotonicMs();
     if (!hasLeader && this.#hadLeader) this.#leaderLostMs ??= nowMs;
     if (hasLeader && this.#leaderLostMs !== null) {

@@ -21,8 +21,8 @@ import { RecordCache } from '../schedule/record-cache.ts';
 import { RecordCopier } from '../share/record-copier.ts';
 import { ScheduleService } from '../schedule/schedule-service.ts';
 import { to } from '../security/access-guard.ts';
-import { takesDeadLetters } from '../share/dead-letter-place.ts';
-import type { DeadLetterOffice } from '../share/dead-letter-writer.ts';
+import { deadLetterEnableKey } from '../share/dead-letter-target.ts';
+import type { DeadLetterContext } from '../share/dead-letter-writer.ts';
 import { ShareService } from '../share/share-service.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { ConsoleCore } from '../console/console-core.ts';
@@ -34,7 +34,7 @@ import { requestObserver } from '../observability/request-observer.ts';
 import { PeerClient } from '../peers/peer-client.ts';
 import type { PeerService } from '../peers/peer-service.ts';
 import { ControllerClient } from '../quorum/controller-client.ts';
-import { OwnVote } from '../quorum/own-vote.ts';
+import { VoterMembership } from '../quorum/voter-membership.ts';
 import { rpcAddressOf } from '../quorum/rpc-address.ts';
 import { RegistryService } from '../registry/registry-service.ts';
 import { newSecurity } from '../security/security-core.ts';
@@ -47,21 +47,21 @@ import type { NodeEnvironment } from './environment.ts';
 import { Membership } from './membership.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import type { NodeCore } from './node-core.ts';
-import type { OwnRegistration } from './own-registration.ts';
+import type { LocalRegistration } from './local-registration.ts';
 import { Ports } from './ports.ts';
 import { ReplicaCore } from './replica-core.ts';
 import type { NodeStorage } from './storage.ts';
 import { WebCore } from '../web/web-core.ts';
 
-const ofDeadLetters = [
-  { name: takesDeadLetters, value: 'true' },
+const deadLetterTopicConfigs = [
+  { name: deadLetterEnableKey, value: 'true' },
   { name: 'message.timestamp.type', value: 'CreateTime' },
 ];
 
 export class NodeParts {
   readonly environment: NodeEnvironment;
   readonly logManager: LogManager;
-  readonly registration: OwnRegistration;
+  readonly registration: LocalRegistration;
   readonly core: NodeCore;
   readonly ports: Ports;
   /** The clients for the active controller and for other brokers. */
@@ -80,7 +80,7 @@ export class NodeParts {
   readonly web: WebCore | null;
   readonly maintenance: Maintenance;
   /** Null for a node without the controller role. */
-  readonly ownVote: OwnVote | null;
+  readonly ownVote: VoterMembership | null;
   readonly #directoryFailures: DirectoryFailures;
   readonly #copier: RecordCopier;
 
@@ -126,7 +126,7 @@ export class NodeParts {
       broker: services,
       incarnationId: environment.incarnationId,
       isrUpdater: replica.isrUpdater,
-      onConfigComplaint: (complaint) => environment.log.warn({}, complaint),
+      onConfigWarning: (warning) => environment.log.warn({}, warning),
     });
     core.metadata.subscribe((delta, image) => {
       publisher.publish(delta, image);
@@ -143,7 +143,7 @@ export class NodeParts {
     events.on('durable', (log) => replica.onDurable(log));
     events.on('directoryFailed', (directory, cause) => this.#directoryFailures.onFailure(directory, cause));
     events.on('quorumGone', () => membership.lifecycle.onQuorumGone());
-    events.on('idTaken', (address) => membership.ownId.onTold(address));
+    events.on('idTaken', (address) => membership.ownId.onDuplicateReported(address));
     events.on('softState', (state) => {
       controller.onControllerChanged();
       consoleCore.console?.onQuorum(state);
@@ -166,7 +166,7 @@ export class NodeParts {
       brokerEpoch: () => this.membership.lifecycle.brokerEpoch,
       controllerId: () => core.quorum.softState.leaderId,
       voterAddresses: core.members.addresses,
-      onBroken: () => this.membership.lifecycle.beatSoon(),
+      onBroken: () => this.membership.lifecycle.heartbeatSoon(),
       local: (call) => core.controllerService.handleCall(call),
     });
   }
@@ -191,7 +191,7 @@ export class NodeParts {
       clusterId: logManager.clusterId,
       image: () => core.metadata.image,
       brokerEpoch: () => this.membership.lifecycle.brokerEpoch,
-      mayAppend: () => this.membership.lifecycle.whyOut === null,
+      mayAppend: () => this.membership.lifecycle.writeRejectionReason === null,
       nextProducerId: () => this.services.producerIds.next(),
       createTopic: (name) => this.services.topicCreation.create([name]),
       produceP99: () => requests.produce.p99(),
@@ -229,8 +229,8 @@ export class NodeParts {
       configOf: (groupId) => shareGroupConfigOf(groupId, core.metadata.image, config.view),
       maxSessions: () => maxShareSessions(config.view),
       budget: shareStateBudgetOf(this.environment),
-      deadLetters: this.#newDeadLetterOffice(),
-      owingLetters: () => replica.coordinators.shareStates.owingLetters(),
+      deadLetters: this.#newDeadLetterContext(),
+      pendingDeadLetters: () => replica.coordinators.shareStates.pendingDeadLetters(),
     });
     const { groups, transactions } = replica.coordinators;
     return {
@@ -241,8 +241,8 @@ export class NodeParts {
       controllerId: () => core.quorum.softState.leaderId ?? -1,
       clusterId: () => logManager.clusterId,
       quorum: core.quorum,
-      decidedImage: () => core.controllerDriver.active?.image ?? null,
-      heldMoves: () => ({ bytesPerSecond: replica.pace.heldBytesPerSecond, share: core.balancePace }),
+      controllerImage: () => core.controllerDriver.active?.image ?? null,
+      reassignmentThrottle: () => ({ bytesPerSecond: replica.pace.heldBytesPerSecond, share: core.balancePace }),
       lifecycle: membership.lifecycle,
       replicas: replica.replicas,
       directoryMoves: replica.directoryMoves,
@@ -261,7 +261,7 @@ export class NodeParts {
       recentlyFenced: new RecentlyFencedBrokers(platform.clock, () => config.view.number('jackdaw.fenced.broker.listing.ms')),
       producerIds: new ProducerIds(services),
       topicCreation: new TopicCreation(services, (topic, reason) =>
-        this.environment.log.warnSometimes(
+        this.environment.log.warnRateLimited(
           { topic },
           `failed to create the internal topic ${topic}, which groups or transactions need: ${reason}`,
         ),
@@ -296,7 +296,7 @@ export class NodeParts {
     return new MirrorService({
       broker: () => ({ ...this.services, createTopic: (name) => this.services.topicCreation.create([name]) }),
       platform,
-      onProblem: ({ mirror, text }) => log.warnSometimes({ mirror }, `mirror ${mirror}: ${text}`),
+      onProblem: ({ mirror, text }) => log.warnRateLimited({ mirror }, `mirror ${mirror}: ${text}`),
     });
   }
 
@@ -310,18 +310,18 @@ export class NodeParts {
       recordCache,
       view: config.view,
       nextProducerId: () => this.services.producerIds.next(),
-      createTopic: (name) => this.services.topicCreation.create([name], ofDeadLetters),
+      createTopic: (name) => this.services.topicCreation.create([name], deadLetterTopicConfigs),
       mayWrite: ({ principal, host }, topic) => {
         const guard = this.services.access.guardOf({ principal, host: clientHost(host) }, 'scheduled delivery');
         return guard.allows(to('WRITE', 'TOPIC'), topic);
       },
-      onWaiting: (topic, reason) =>
-        log.warnSometimes({ topic, reason }, `delivery of due records from ${topic} is blocked: ${reason}`),
+      onBlocked: (topic, reason) =>
+        log.warnRateLimited({ topic, reason }, `delivery of due records from ${topic} is blocked: ${reason}`),
       onError: (topic, error) => log.error(error, 'failed to deliver due scheduled records', { topic }),
     }));
   }
 
-  #newDeadLetterOffice(): DeadLetterOffice {
+  #newDeadLetterContext(): DeadLetterContext {
     const { peers, replica } = this;
     const { config, log } = this.environment;
     return {
@@ -330,9 +330,9 @@ export class NodeParts {
       peers,
       topicConfigs: replica.topicConfigs,
       nextProducerId: () => this.services.producerIds.next(),
-      createTopic: (name) => this.services.topicCreation.create([name], ofDeadLetters),
-      onWaiting: (group, topic, reason) =>
-        log.warnSometimes(
+      createTopic: (name) => this.services.topicCreation.create([name], deadLetterTopicConfigs),
+      onBlocked: (group, topic, reason) =>
+        log.warnRateLimited(
           { group, topic, reason },
           `share group ${group} cannot write to its dead-letter topic ${topic} yet: ${reason}`,
         ),
@@ -377,7 +377,7 @@ export class NodeParts {
     const { platform, requests, security, log } = this.environment;
     return new ConsoleCore({
       ...{ services, core, platform, listeners: ports.listeners, handler: dispatcher, requests, log },
-      isClientAsked: security.adminTls?.isClientAsked === true,
+      isClientAsked: security.adminTls?.requiresClientCertificate === true,
     });
   }
 
@@ -402,14 +402,14 @@ export class NodeParts {
     });
   }
 
-  #newOwnVote(): OwnVote {
+  #newOwnVote(): VoterMembership {
     const { core, controller, services } = this;
     const { config, platform, log } = this.environment;
-    return new OwnVote({
+    return new VoterMembership({
       ...{ nodeId: config.nodeId, clusterId: services.clusterId, controller, quorum: core.quorum, timers: platform.scheduler },
       endpoint: () => core.endpoint,
       mayJoin: config.view.boolean('controller.quorum.auto.join.enable'),
-      onFailure: (what, error) => log.warnSometimes({ err: error }, `failed to ${what}, will retry`),
+      onFailure: (what, error) => log.warnRateLimited({ err: error }, `failed to ${what}, will retry`),
     });
   }
 

@@ -12,7 +12,7 @@ import type { NodeEnvironment } from './environment.ts';
 export interface PortsOptions {
   readonly rpcHandlers: RpcHandlers;
   readonly onRpcBound: (port: number) => void;
-  readonly clients: Omit<ClientListenersOptions, 'view' | 'platform' | 'onRefused'>;
+  readonly clients: Omit<ClientListenersOptions, 'view' | 'platform' | 'onRejected'>;
   /** Null if the admin server is disabled. */
   readonly admin: Omit<AdminServerOptions, 'host' | 'port' | 'tls' | 'onError'> | null;
 }
@@ -59,7 +59,7 @@ export class Ports {
     await this.listeners.start(listeners, {
       ...clients,
       ...{ view, platform },
-      onRefused: (remoteAddress, reason) => log.warnSometimes({ client: remoteAddress, reason }, 'connection rejected'),
+      onRejected: (remoteAddress, reason) => log.warnRateLimited({ client: remoteAddress, reason }, 'connection rejected'),
     });
     if (admin !== null) await this.#openAdmin(admin);
   }

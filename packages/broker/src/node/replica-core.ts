@@ -22,7 +22,7 @@ import { PacedThrottle } from '../replica/paced-throttle.ts';
 import { ReplicaThrottle } from '../replica/replica-throttle.ts';
 import { ReplicationService } from '../replica/replication-service.ts';
 import { TopicConfigs } from '../replica/topic-configs.ts';
-import type { BrokerFacts, MeasuredLatency, Truncation } from '@jackdaw/replication';
+import type { BrokerState, MeasuredLatency, Truncation } from '@jackdaw/replication';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { BrokerLog } from '../observability/broker-log.ts';
@@ -117,7 +117,7 @@ export class ReplicaCore {
       },
       onFailure: (error) => {
         this.failedIsrUpdates++;
-        log.warnSometimes({ err: error }, 'an ISR change request failed, will retry');
+        log.warnRateLimited({ err: error }, 'an ISR change request failed, will retry');
       },
     });
   }
@@ -175,7 +175,7 @@ export class ReplicaCore {
         mayTruncate: (partition, plan) => this.#mayTruncate(partition, plan),
         onFailure: (partition, error) => log.onFollowFailure(partition, error),
         onStreamEnd: (leaderId, reason) =>
-          log.warnSometimes({ leaderId, reason }, `replication stream to broker ${leaderId} ended`),
+          log.warnRateLimited({ leaderId, reason }, `replication stream to broker ${leaderId} ended`),
       },
     });
   }
@@ -191,7 +191,7 @@ export class ReplicaCore {
       minInsyncReplicas: (topicName) => this.topicConfigs.of(topicName).minInsyncReplicas,
       replicaLagTimeMaxMs: () => config.view.number('replica.lag.time.max.ms'),
       mayAppend: this.#options.mayAppend,
-      broker: (id, hosted) => factsOf(image(), id, hosted),
+      broker: (id, replica) => replicaBrokerStateOf(image(), id, replica),
       follow: (partition, follower) => this.replication.follow(partition, follower),
       unfollow: (partition) => this.replication.unfollow(partition),
       followerDurable: (partition) => this.replication.onDurable(partition),
@@ -214,7 +214,7 @@ export class ReplicaCore {
       assign: (request) => controller.call(controllerApis.assignReplicasToDirs, request, alterPartitionTimeoutMs),
       onLastCopy: (partition, isNew) => this.replicas.onLastCopy(partition, isNew),
       onFailure: (error) =>
-        log.warnSometimes({ err: error }, 'failed to report replica directory assignments to the controller, will retry'),
+        log.warnRateLimited({ err: error }, 'failed to report replica directory assignments to the controller, will retry'),
     });
   }
 
@@ -225,7 +225,7 @@ export class ReplicaCore {
       timers: platform.scheduler,
       view: config.view,
       logManager,
-      hosting: (ofLog) => this.replicas.ofLog(ofLog),
+      replicaOf: (ofLog) => this.replicas.ofLog(ofLog),
       onMoved: (partition) => this.directories.check(partition),
       onCorrupt: (partition, offset) => this.replicas.onCorrupt(partition, offset),
       events: log,
@@ -242,13 +242,13 @@ export class ReplicaCore {
     const recovery = partition.log?.recovery;
     if (recovery?.lostDurableRecords === true || recovery?.wasCutInTheMiddle === true) return true;
     if (this.topicConfigs.of(partition.topicName).uncleanLeaderElectionEnable) return true;
-    this.#options.log.onTruncationRefused(partition, plan);
+    this.#options.log.onTruncationRejected(partition, plan);
     return false;
   }
 }
 
 /** Returns the broker's state as far as it affects its replica of the partition. */
-function factsOf(image: MetadataImage, id: NodeId, { topicId, partition }: Partition): BrokerFacts | undefined {
+function replicaBrokerStateOf(image: MetadataImage, id: NodeId, { topicId, partition }: Partition): BrokerState | undefined {
   const broker = image.brokers.get(id);
   const registration = image.partition(topicId, partition);
   if (broker === undefined) return undefined;

@@ -20,21 +20,21 @@ export async function settledNode(config: BrokerConfig, options: StartOptions): 
   const { fs, clock, scheduler: timers } = platform;
   // Create these lazily, because most nodes already know their identity.
   let log: BrokerLog | null = null;
-  const ownLog = (): BrokerLog => {
+  const getLog = (): BrokerLog => {
     if (log !== null) return log;
     const root = options.logger ?? createLogger({ nodeId: config.nodeId, ...config.log });
     return (log = new BrokerLog(new Loggers(root), { clock, timers }));
   };
   let security: BrokerSecurity | null = null;
   const network = (): RpcNetwork => {
-    security ??= new BrokerSecurity(config, platform, ownLog());
+    security ??= new BrokerSecurity(config, platform, getLog());
     return security.platform.rpc;
   };
-  let toldMs = clock.monotonicMs() - waitingRepeatMs / 2;
+  let lastWarnedMs = clock.monotonicMs() - waitingRepeatMs / 2;
   const onWaiting = (reasons: Readonly<Record<string, string>>): void => {
-    if (clock.monotonicMs() - toldMs < waitingRepeatMs) return;
-    toldMs = clock.monotonicMs();
-    ownLog().warn({ controllerQuorumBootstrapServers: reasons }, 'no quorum has responded yet, retrying');
+    if (clock.monotonicMs() - lastWarnedMs < waitingRepeatMs) return;
+    lastWarnedMs = clock.monotonicMs();
+    getLog().warn({ controllerQuorumBootstrapServers: reasons }, 'no quorum has responded yet, retrying');
   };
   try {
     return await settleNode(config, { fs, network, clock, timers, signal: options.signal ?? null, onWaiting });

@@ -16,7 +16,7 @@ import {
 } from '@jackdaw/metadata';
 import type { HealthReport } from '../observability/admin-server.ts';
 
-export interface SettledFacts {
+export interface SettledInput {
   readonly nodeId: NodeId;
   readonly ready: HealthReport;
   readonly image: MetadataImage;
@@ -26,14 +26,14 @@ export interface SettledFacts {
   readonly unreached: readonly NodeId[];
 }
 
-export function settledReport(facts: SettledFacts): HealthReport {
-  const { ready } = facts;
+export function settledReport(input: SettledInput): HealthReport {
+  const { ready } = input;
   if (!ready.isOk) return ready;
-  const { behind, atRisk, interrupted } = look(facts);
+  const { behind, atRisk, interrupted } = classifyPartitions(input);
   const reasons = [
     ...reasonAbout(behind, 'not in sync on this broker yet'),
     ...reasonAbout(atRisk, 'would fall below min.insync.replicas if another broker stopped'),
-    ...quorumReasons(facts),
+    ...quorumReasons(input),
   ];
   const warnings = [
     ...(ready.warnings ?? []),
@@ -43,7 +43,7 @@ export function settledReport(facts: SettledFacts): HealthReport {
 }
 
 /** Counts partitions, and keeps the names of the first few. */
-class Found {
+class PartitionSample {
   count = 0;
   readonly names: string[] = [];
 
@@ -53,8 +53,12 @@ class Found {
 }
 
 /** Classifies all partitions in one pass. It uses plain loops, because it runs every few seconds on up to tens of thousands. */
-function look({ image, nodeId, minIsrOf }: SettledFacts): Readonly<Record<'behind' | 'atRisk' | 'interrupted', Found>> {
-  const found = { behind: new Found(), atRisk: new Found(), interrupted: new Found() };
+function classifyPartitions({
+  image,
+  nodeId,
+  minIsrOf,
+}: SettledInput): Readonly<Record<'behind' | 'atRisk' | 'interrupted', PartitionSample>> {
+  const found = { behind: new PartitionSample(), atRisk: new PartitionSample(), interrupted: new PartitionSample() };
   const isAnother = (id: NodeId): boolean => id !== nodeId;
   for (const { name, partitions } of image.topicsById.values()) {
     const configured = minIsrOf(name);
@@ -70,14 +74,14 @@ function look({ image, nodeId, minIsrOf }: SettledFacts): Readonly<Record<'behin
   return found;
 }
 
-function reasonAbout({ count, names }: Found, what: string): string[] {
+function reasonAbout({ count, names }: PartitionSample, what: string): string[] {
   return count === 0 ? [] : [`${count} partition(s) ${what}: ${someNames(names, count)}`];
 }
 
-function quorumReasons({ image, voterIds, unreached }: SettledFacts): string[] {
+function quorumReasons({ image, voterIds, unreached }: SettledInput): string[] {
   if (voterIds.length < votersThatSpareOne) return [];
   const away = voterIds.filter((id) => unreached.includes(id) || image.brokers.get(id)?.fenced === true);
   if (hasVoterToSpare({ voters: voterIds.length, running: voterIds.length - away.length })) return [];
-  const who = `${away.length} of ${voterIds.length} voters ${away.length > 1 ? 'are' : 'is'} down: ${away.join(', ')}`;
-  return [`the quorum cannot lose another voter while ${who}`];
+  const downVoters = `${away.length} of ${voterIds.length} voters ${away.length > 1 ? 'are' : 'is'} down: ${away.join(', ')}`;
+  return [`the quorum cannot lose another voter while ${downVoters}`];
 }

@@ -6,11 +6,11 @@ import { isIndispensable } from '../storage/directory-failures.ts';
 import { openLogs } from '../storage/open-logs.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { NodeCore } from './node-core.ts';
-import { OwnRegistration } from './own-registration.ts';
+import { LocalRegistration } from './local-registration.ts';
 
 export interface NodeStorage {
   readonly logManager: LogManager;
-  readonly registration: OwnRegistration;
+  readonly registration: LocalRegistration;
   readonly core: NodeCore;
   /** Directories that have failed since the logs were opened. */
   readonly failures: ReadonlyMap<LogDirectory, Error>;
@@ -37,7 +37,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
         }
       });
     });
-    const registration = new OwnRegistration(environment, logManager);
+    const registration = new LocalRegistration(environment, logManager);
     opening = openCore(environment, logManager);
     const core = await Promise.race([opening, hasFailed]);
     return { logManager, registration, core, failures };

@@ -100,7 +100,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
   const { applications = [] } = options;
   // A connection counts as a probe's until its first request for an application.
   const probes = new HttpConnections(maxProbeConnections);
-  const hosted = applications.map((application) => ({
+  const mounted = applications.map((application) => ({
     application,
     connections: new HttpConnections(application.maxConnections),
   }));
@@ -115,12 +115,12 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
       connectionsCheckingInterval: timeoutCheckMs,
     },
     (request, response) => {
-      const target = isMachinePath(request) ? undefined : hosted.find(({ application }) => application.takes(pathOf(request)));
-      const answering =
+      const target = isMachinePath(request) ? undefined : mounted.find(({ application }) => application.takes(pathOf(request)));
+      const handling =
         target === undefined
           ? during(workOf(request), () => handleRequest(options, request, response))
           : handOver(target, probes, { request, response });
-      answering.catch((error: unknown) => {
+      handling.catch((error: unknown) => {
         options.onError(error);
         response.destroy();
       });
@@ -155,11 +155,11 @@ async function handOver(
 /** Whether the admin server handles the path itself. That includes `/` unless the client asks for HTML. */
 function isMachinePath(request: IncomingMessage): boolean {
   const path = pathOf(request);
-  return routes.has(path) || path.startsWith('/health') || (path === '/' && !isHtmlWanted(request));
+  return routes.has(path) || path.startsWith('/health') || (path === '/' && !acceptsHtml(request));
 }
 
 /** Browsers ask for HTML explicitly. curl and probes accept anything, and get a list of paths instead. */
-function isHtmlWanted({ headers }: IncomingMessage): boolean {
+function acceptsHtml({ headers }: IncomingMessage): boolean {
   return /\btext\/(html|\*)(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i.test(headers.accept ?? '');
 }
 

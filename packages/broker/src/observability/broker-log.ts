@@ -11,8 +11,8 @@ import type { ControllerEvent } from '@jackdaw/metadata';
 import { apiDefinitions, errorName, type RequestHeader } from '@jackdaw/protocol';
 import type { SoftState } from '@jackdaw/raft';
 import type { PartitionState, Truncation } from '@jackdaw/replication';
-import type { AnsweredRequest } from '../api/dispatcher.ts';
-import { clientsThatWork, isOutdated } from '../api/outdated-clients.ts';
+import type { CompletedRequest } from '../api/dispatcher.ts';
+import { supportedClients, isOutdated } from '../api/outdated-clients.ts';
 import type { Connection } from '../net/connection.ts';
 import { clientText } from '../logging/logger.ts';
 import type { LoggerKind, Loggers } from '../logging/loggers.ts';
@@ -21,7 +21,7 @@ import type { DirectoryMoveEvents } from '../replica/directory-moves.ts';
 import type { LoopWatch } from '../platform/loop-watch.ts';
 import type { Stall } from '../platform/stall-detector.ts';
 import type { ReplicaEvents } from '../replica/replica-events.ts';
-import { LineBudget } from '../logging/line-budget.ts';
+import { LogRateLimiter } from '../logging/log-rate-limiter.ts';
 import { LineBursts } from '../logging/line-bursts.ts';
 import type { CleanerEvents } from '../storage/log-cleaner.ts';
 import type { LoginLog, LoginReport } from '../security/listener-guard.ts';
@@ -48,18 +48,18 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   readonly #clock: Clock;
   readonly #controllerBursts: LineBursts;
   readonly #isrBursts: LineBursts;
-  readonly #loginLines: LineBudget;
+  readonly #loginLines: LogRateLimiter;
   readonly #unfollowLoop: (() => void) | undefined;
   readonly #timers: Timers;
   #daily: Timer | undefined;
   /** When each message was last logged. */
-  readonly #lastTold = new Map<string, number>();
+  readonly #lastLoggedMs = new Map<string, number>();
 
   constructor(loggers: Pick<Loggers, 'of'>, platform: LogPlatform) {
     this.#loggers = loggers;
     this.#clock = platform.clock;
     this.#timers = platform.timers;
-    this.#loginLines = new LineBudget(platform.clock, maxLoginLinesInSecond);
+    this.#loginLines = new LogRateLimiter(platform.clock, maxLoginLinesInSecond);
     this.#controllerBursts = new LineBursts(loggers.of('controller'), platform);
     this.#isrBursts = new LineBursts(loggers.of('isr'), platform);
     this.#unfollowLoop = platform.loop?.follow({ onStall: (stall) => this.onStall(stall) });
@@ -75,11 +75,11 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
 
   /** Logs the configuration warnings, and repeats the `lasting` ones daily. */
   onConfiguration(warnings: readonly string[], lasting: readonly string[]): void {
-    const tell = (sentences: readonly string[]): void => {
-      for (const sentence of sentences) this.warn({}, `configuration: ${sentence}`);
+    const logAll = (messages: readonly string[]): void => {
+      for (const message of messages) this.warn({}, `configuration: ${message}`);
     };
-    tell(warnings);
-    if (lasting.length > 0) this.#daily = setRepeating(this.#timers, dayMs, () => tell(lasting));
+    logAll(warnings);
+    if (lasting.length > 0) this.#daily = setRepeating(this.#timers, dayMs, () => logAll(lasting));
   }
 
   info(fields: object, message: string): void {
@@ -91,15 +91,15 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   /** Logs a warning that may recur often: immediately the first time, then at most once every few seconds. */
-  warnSometimes(fields: object, message: string, kind: LoggerKind = 'broker'): void {
-    if (this.#isToldAgain(message)) this.#loggers.of(kind).warn(fields, message);
+  warnRateLimited(fields: object, message: string, kind: LoggerKind = 'broker'): void {
+    if (this.#shouldLog(message)) this.#loggers.of(kind).warn(fields, message);
   }
 
-  #isToldAgain(message: string): boolean {
+  #shouldLog(message: string): boolean {
     const now = this.#clock.monotonicMs();
-    if (now - (this.#lastTold.get(message) ?? Number.NEGATIVE_INFINITY) < repeatMs) return false;
-    if (this.#lastTold.size >= maxRemembered) this.#lastTold.clear();
-    this.#lastTold.set(message, now);
+    if (now - (this.#lastLoggedMs.get(message) ?? Number.NEGATIVE_INFINITY) < repeatMs) return false;
+    if (this.#lastLoggedMs.size >= maxRemembered) this.#lastLoggedMs.clear();
+    this.#lastLoggedMs.set(message, now);
     return true;
   }
 
@@ -123,14 +123,14 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     if (event.type === 'leader-elected' && event.onlyReplica === true) {
       // The controller knows only that the broker may have lost records, not in which logs.
       const warning = `broker ${event.leader} is the leader of its unreplicated partitions again; check its log for lost records`;
-      this.warnSometimes({ brokerId: event.leader }, warning, 'controller');
-      this.#controllerBursts.tell('info', fields, line);
+      this.warnRateLimited({ brokerId: event.leader }, warning, 'controller');
+      this.#controllerBursts.log('info', fields, line);
     } else if (event.type === 'leader-elected' && event.unclean)
       this.#loggers.of('controller').error(fields, `unclean ${line}: committed records may be lost`);
     else if (event.type === 'broker-fenced' || event.type === 'log-dirs-offline')
       this.#loggers.of('controller').warn(fields, line);
     else if (event.type === 'leader-elected' || event.type === 'isr-shrunk' || event.type === 'isr-expanded')
-      this.#controllerBursts.tell('info', fields, line);
+      this.#controllerBursts.log('info', fields, line);
     else this.#loggers.of('controller').info(fields, line);
   }
 
@@ -164,7 +164,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     else this.#loggers.of('replicas').info(fields, 'log truncated');
   }
 
-  onTruncationRefused(partition: Partition, plan: Truncation): void {
+  onTruncationRejected(partition: Partition, plan: Truncation): void {
     this.#loggers
       .of('replicas')
       .error(
@@ -217,7 +217,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `the only copy of a log was corrupted on disk: ${outcome}`);
   }
 
-  onEpochsMended(partition: Partition, offset: number): void {
+  onEpochsRepaired(partition: Partition, offset: number): void {
     this.#loggers
       .of('replicas')
       .error(
@@ -233,7 +233,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   onFollowFailure(partition: Partition, error: unknown): void {
-    this.warnSometimes(
+    this.warnRateLimited(
       { ...idsOf(partition), err: error },
       `replication of ${partition.name} from its leader failed, will retry`,
       'replicas',
@@ -254,7 +254,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
 
   onMoveFailed(partition: Partition, error: unknown): void {
     const what = `failed to move ${partition.name} to another log directory, will retry`;
-    this.warnSometimes({ ...idsOf(partition), err: error }, what, 'replicas');
+    this.warnRateLimited({ ...idsOf(partition), err: error }, what, 'replicas');
   }
 
   onQuarantined(name: string, keptAs: string | null, reason: string): void {
@@ -263,8 +263,8 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
 
   onIsrChanged(partition: Partition, before: readonly NodeId[], after: readonly NodeId[]): void {
     const fields = { ...idsOf(partition), before, after, leaderEpoch: partition.leaderEpoch };
-    if (after.length < before.length) this.#isrBursts.tell('warn', fields, 'ISR shrunk');
-    else this.#isrBursts.tell('info', fields, 'ISR expanded');
+    if (after.length < before.length) this.#isrBursts.log('warn', fields, 'ISR shrunk');
+    else this.#isrBursts.log('info', fields, 'ISR expanded');
   }
 
   onGroup(event: GroupEvent, partition: number): void {
@@ -302,15 +302,15 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       clientId: clientText(header?.clientId ?? ''),
       reason: clientText(reason),
     };
-    if (header === null || !isOutdated(header)) this.warnSometimes(fields, 'request rejected, connection closed', 'network');
+    if (header === null || !isOutdated(header)) this.warnRateLimited(fields, 'request rejected, connection closed', 'network');
     else {
-      const what = `the client is too old for record format 2, connection closed. Supported clients: ${clientsThatWork}`;
-      this.warnSometimes(fields, what, 'network');
+      const what = `the client is too old for record format 2, connection closed. Supported clients: ${supportedClients}`;
+      this.warnRateLimited(fields, what, 'network');
     }
   }
 
   /** Called for every request, so it builds nothing unless request logging is enabled. */
-  onResponse({ apiKey, version, localMs, remoteMs, errorCode, context }: AnsweredRequest): void {
+  onResponse({ apiKey, version, localMs, remoteMs, errorCode, context }: CompletedRequest): void {
     const logger = this.#loggers.of('requests');
     if (!logger.isLevelEnabled('debug')) return;
     const { clientId, connection } = context;
@@ -329,19 +329,20 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   }
 
   /** Logs the user, address and reason of a failed authentication. Repeats are logged only every few seconds. */
-  onLoginRefused(login: LoginReport, reason: string): void {
+  onLoginFailed(login: LoginReport, reason: string): void {
     const fields = { ...shownLogin(login), reason: clientText(reason) };
     const line = `authentication failed for ${fields.user ?? 'an unknown user'} from ${fields.client}: ${fields.reason}`;
-    if (!this.#isToldAgain(line)) return;
-    if (this.#loginLines.hasRoom()) this.#loggers.of('network').warn({ ...fields, ...this.#loginLines.takeLeftOut() }, line);
+    if (!this.#shouldLog(line)) return;
+    if (this.#loginLines.hasRoom())
+      this.#loggers.of('network').warn({ ...fields, ...this.#loginLines.takeSuppressedCount() }, line);
     else {
-      this.#loginLines.leaveOut();
+      this.#loginLines.countSuppressed();
       this.#loggers.of('network').debug(fields, line);
     }
   }
 
   onKeySetFailure(listener: string, error: unknown): void {
-    this.warnSometimes({ listener, err: error }, "failed to fetch the identity provider's keys: new tokens may be rejected");
+    this.warnRateLimited({ listener, err: error }, "failed to fetch the identity provider's keys: new tokens may be rejected");
   }
 
   /** Logs every stall of 20 ms or more at debug level. Stalls that clients notice are warnings, rate-limited per kind of work. */
@@ -350,7 +351,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     const [ms, computing, garbage, disk, waiting] = [heldMs, computingMs, garbageMs, diskMs, waitingMs].map(Math.round);
     const fields = { work, ms, computing, garbage, disk, waiting };
     const line = `event loop blocked for ${ms} ms by ${work}`;
-    const isNoticed = heldMs >= noticedStallMs && this.#isToldAgain(`stall ${work}`);
+    const isNoticed = heldMs >= noticedStallMs && this.#shouldLog(`stall ${work}`);
     this.#loggers.of('eventLoop')[isNoticed ? 'warn' : 'debug'](fields, line);
   }
 

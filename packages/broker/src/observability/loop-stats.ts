@@ -16,7 +16,7 @@ const otherWork = 'other';
 
 interface Window {
   readonly lags: DurationCounts;
-  looks: number;
+  samples: number;
   shortestMs: number;
   longestMs: number;
   sumMs: number;
@@ -24,7 +24,7 @@ interface Window {
 }
 
 function emptyWindow(lags = new DurationCounts()): Window {
-  return { lags, looks: 0, shortestMs: Number.POSITIVE_INFINITY, longestMs: 0, sumMs: 0, squaresMs: 0 };
+  return { lags, samples: 0, shortestMs: Number.POSITIVE_INFINITY, longestMs: 0, sumMs: 0, squaresMs: 0 };
 }
 
 interface WorkStalls {
@@ -64,7 +64,7 @@ export class LoopStats {
     }
     const current = this.#current;
     current.lags.add(lagMs);
-    current.looks++;
+    current.samples++;
     current.shortestMs = Math.min(current.shortestMs, lagMs);
     current.longestMs = Math.max(current.longestMs, lagMs);
     current.sumMs += lagMs;
@@ -119,9 +119,9 @@ export class LoopStats {
   /** Replacements for prom-client's event-loop metrics, with the same names and help texts. */
   processFamilies(): Family[] {
     const [last, current] = [this.#last, this.#current];
-    const looks = Math.max(1, last.looks + current.looks);
-    const meanMs = (last.sumMs + current.sumMs) / looks;
-    const varianceMs = Math.max(0, (last.squaresMs + current.squaresMs) / looks - meanMs * meanMs);
+    const samples = Math.max(1, last.samples + current.samples);
+    const meanMs = (last.sumMs + current.sumMs) / samples;
+    const varianceMs = Math.max(0, (last.squaresMs + current.squaresMs) / samples - meanMs * meanMs);
     const shortestMs = Math.min(last.shortestMs, current.shortestMs);
     const named = (name: string, help: string, ms: number): Family =>
       gauge(`nodejs_eventloop_lag_${name}_seconds`, help, () => ms / 1_000);

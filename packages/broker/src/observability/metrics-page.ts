@@ -41,9 +41,9 @@ export function* pageParts({ perPartition, apis, families, histograms, ...conten
   const topics = yield* labelled(sources.topics(), ({ topic }) => ({ topic }));
   for (const family of topicFamilies(sources.traffic(), topics)) yield* familyParts(family);
   if (perPartition === 'off') return;
-  const most = perPartition === 'auto' ? maxAutoPartitions : Number.POSITIVE_INFINITY;
-  const partitions = yield* labelled(take(sources.partitions(), most + 1), partitionLabels);
-  if (partitions.length > most) return;
+  const maxPartitions = perPartition === 'auto' ? maxAutoPartitions : Number.POSITIVE_INFINITY;
+  const partitions = yield* labelled(take(sources.partitions(), maxPartitions + 1), partitionLabels);
+  if (partitions.length > maxPartitions) return;
   for (const family of partitionFamilies(partitions)) yield* familyParts(family);
   const offsets = yield* labelled<GroupOffsetStats>(take(sources.groupOffsets(), maxGroupOffsets), groupLabels);
   for (const family of groupFamilies(offsets)) yield* familyParts(family);
@@ -51,8 +51,8 @@ export function* pageParts({ perPartition, apis, families, histograms, ...conten
 
 /** Computes each statistic once, because many families read the same ones. */
 function* counted(sources: MetricSources): Generator<string, CountedSources> {
-  const replicas = yield* withPauses(sources.replicas());
-  const controller = yield* withPauses(sources.controller());
+  const replicas = yield* withYields(sources.replicas());
+  const controller = yield* withYields(sources.controller());
   return {
     ...sources,
     replicas: () => replicas,
@@ -67,7 +67,7 @@ function* counted(sources: MetricSources): Generator<string, CountedSources> {
 }
 
 /** Runs a computation, yielding an empty part at each point where it can be suspended. */
-function* withPauses<Stats>(counting: Counting<Stats>): Generator<string, Stats> {
+function* withYields<Stats>(counting: Counting<Stats>): Generator<string, Stats> {
   for (;;) {
     const step = counting.next();
     if (step.done === true) return step.value;

@@ -9,7 +9,7 @@ export class RecentRequests {
   /** Excludes the time that a fetch spent waiting for records. */
   readonly fetch: RecentLatency;
   /** The number of completed requests of all kinds since startup. */
-  answered = 0;
+  completed = 0;
 
   constructor(clock: Clock) {
     this.produce = new RecentLatency(clock);

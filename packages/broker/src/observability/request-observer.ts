@@ -12,7 +12,7 @@ export function requestObserver(log: BrokerLog, recent: RecentRequests, metrics:
     onResponse: (request) => {
       const { apiKey, version, localMs, remoteMs, throttleMs, errorCode } = request;
       log.onResponse(request);
-      recent.answered++;
+      recent.completed++;
       if (apiKey === ApiKey.Produce) recent.produce.observe(localMs + remoteMs);
       else if (apiKey === ApiKey.Fetch) recent.fetch.observe(localMs);
       metrics?.requests.observe({

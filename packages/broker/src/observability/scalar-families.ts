@@ -250,7 +250,7 @@ function otherFamilies(sources: CountedSources): Family[] {
 /** The authentication meters, named as in Kafka's `Selector` and `SocketServer`. */
 const loginMeters: readonly (readonly [string, keyof LoginCounts, string])[] = [
   ['successful_authentication', 'accepted', 'Successful authentications'],
-  ['failed_authentication', 'refused', 'Failed authentications, including TLS handshakes'],
+  ['failed_authentication', 'rejected', 'Failed authentications, including TLS handshakes'],
   ['successful_reauthentication', 'acceptedAgain', 'Successful re-authentications'],
   ['failed_reauthentication', 'refusedAgain', 'Failed re-authentications'],
   ['expired_connections_killed', 'expired', 'Connections closed because their SASL session had expired'],

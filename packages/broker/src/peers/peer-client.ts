@@ -7,7 +7,7 @@
 import type { NodeId, Timers } from '@jackdaw/base';
 import { decodeBody, encodeBody, ErrorCode } from '@jackdaw/protocol';
 import type { PeerRequestMessage, PeerResponseMessage } from '../rpc/messages.ts';
-import { answeredWithin, PendingCalls } from '../rpc/pending-calls.ts';
+import { withTimeout, PendingCalls } from '../rpc/pending-calls.ts';
 import type { RpcChannel, RpcNetwork, RpcStream } from '../rpc/rpc-network.ts';
 import { rpcMethods } from '../rpc/services.ts';
 import type { PeerApi } from './peer-apis.ts';
@@ -66,26 +66,26 @@ export class PeerClient {
   ): Promise<Response> {
     const { apiKey, apiVersion } = api;
     const payload = encodeBody(api.request, apiVersion, request);
-    const answer =
+    const result =
       brokerId === this.#options.nodeId
-        ? await this.#askItself({ apiKey, apiVersion, payload }, timeoutMs)
-        : await this.#ask(brokerId, { apiKey, apiVersion, payload }, timeoutMs);
-    return decodeBody(api.response, apiVersion, answer);
+        ? await this.#sendLocal({ apiKey, apiVersion, payload }, timeoutMs)
+        : await this.#send(brokerId, { apiKey, apiVersion, payload }, timeoutMs);
+    return decodeBody(api.response, apiVersion, result);
   }
 
   close(): void {
     for (const brokerId of [...this.#peers.keys()]) this.#drop(brokerId, 'this broker is stopping');
   }
 
-  #askItself({ apiKey, apiVersion, payload }: Message, timeoutMs: number): Promise<Uint8Array> {
+  #sendLocal({ apiKey, apiVersion, payload }: Message, timeoutMs: number): Promise<Uint8Array> {
     const { local, timers, nodeId } = this.#options;
-    return answeredWithin(local(apiKey, apiVersion, payload), {
+    return withTimeout(local(apiKey, apiVersion, payload), {
       ...{ timers, timeoutMs },
-      silent: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `a local request on broker ${nodeId} timed out`),
+      timeoutError: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `a local request on broker ${nodeId} timed out`),
     });
   }
 
-  #ask(brokerId: NodeId, message: Message, timeoutMs: number): Promise<Uint8Array> {
+  #send(brokerId: NodeId, message: Message, timeoutMs: number): Promise<Uint8Array> {
     const peer = this.#peerAt(brokerId);
     if (peer === null) return Promise.reject(new PeerError(ErrorCode.NETWORK_EXCEPTION, `no address for broker ${brokerId}`));
     if (peer.calls.size >= maxCalls) {
@@ -97,7 +97,7 @@ export class PeerClient {
     return peer.calls.begin({
       timeoutMs,
       send: (correlationId) => void stream.write({ correlationId, ...message, clusterId: this.#options.clusterId() }),
-      silent: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `the request to broker ${brokerId} timed out`),
+      timeoutError: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `the request to broker ${brokerId} timed out`),
     });
   }
 

@@ -9,7 +9,7 @@ import type { PeerApi } from './peer-apis.ts';
 /** The handler of one inter-broker API. */
 export interface PeerHandler {
   readonly apiKey: number;
-  answer(apiVersion: number, payload: Uint8Array): Promise<Uint8Array>;
+  handle(apiVersion: number, payload: Uint8Array): Promise<Uint8Array>;
 }
 
 export function peerHandler<Request, ResponseDraft>(
@@ -18,7 +18,7 @@ export function peerHandler<Request, ResponseDraft>(
 ): PeerHandler {
   return {
     apiKey: api.apiKey,
-    answer: async (apiVersion, payload) =>
+    handle: async (apiVersion, payload) =>
       encodeBody(api.response, apiVersion, await handle(decodeBody(api.request, apiVersion, payload))),
   };
 }
@@ -47,7 +47,7 @@ export class PeerService {
   readonly handleLink = (stream: LinkStream): RpcStreamEvents<PeerRequestMessage> => {
     this.#streams.add(stream);
     return {
-      onMessage: (request) => void this.#answer(stream, request),
+      onMessage: (request) => void this.#respond(stream, request),
       onEnd: () => this.#streams.delete(stream),
     };
   };
@@ -56,14 +56,14 @@ export class PeerService {
   async handle(apiKey: number, apiVersion: number, payload: Uint8Array): Promise<Uint8Array> {
     const handler = this.#handlers.get(apiKey);
     if (handler === undefined) throw new ProtocolError(`API key ${apiKey} is not supported between brokers`);
-    return await handler.answer(apiVersion, payload);
+    return await handler.handle(apiVersion, payload);
   }
 
   close(): void {
     for (const stream of this.#streams) stream.end();
   }
 
-  async #answer(
+  async #respond(
     stream: LinkStream,
     { correlationId, apiKey, apiVersion, payload, clusterId }: PeerRequestMessage,
   ): Promise<void> {

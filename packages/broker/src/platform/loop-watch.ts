@@ -13,7 +13,7 @@ import { threadTimesReader, type ThreadTimesReader } from './thread-time.ts';
 
 export interface LoopFollower {
   /** Called at each sample, which is every 20 ms while the loop is busy. */
-  readonly onLook?: () => void;
+  readonly onSample?: () => void;
   /** Called with how late the timer was, or how long the loop was blocked. */
   readonly onLag?: (lagMs: number) => void;
   readonly onStall?: (stall: Stall) => void;
@@ -25,7 +25,7 @@ const intervalMs = 20;
 const restingIntervalMs = 500;
 /** The loop counts as idle if it did less work than this between two samples. */
 const quietMs = 5;
-const quietLooksBeforeRest = 25;
+const quietSamplesBeforeRest = 25;
 
 export class LoopWatch {
   readonly #followers = new Set<LoopFollower>();
@@ -35,13 +35,13 @@ export class LoopWatch {
   #thread: ThreadTimesReader | null = null;
   /** The loop's cumulative busy time as of the last sample. */
   #busyMs = 0;
-  #lookedMs = 0;
+  #sampledMs = 0;
   /** When the timer should fire. */
   #dueMs = 0;
-  #quietLooks = 0;
+  #quietSamples = 0;
 
   get isResting(): boolean {
-    return this.#quietLooks >= quietLooksBeforeRest;
+    return this.#quietSamples >= quietSamplesBeforeRest;
   }
 
   /** Subscribes to the monitor. Returns a function that unsubscribes. */
@@ -77,10 +77,10 @@ export class LoopWatch {
   }
 
   #wake(detector: StallDetector): void {
-    this.#quietLooks = 0;
+    this.#quietSamples = 0;
     setTurnWatch(detector);
-    this.#lookEvery(intervalMs, (busyMs) => {
-      this.#quietLooks = busyMs < quietMs ? this.#quietLooks + 1 : 0;
+    this.#sampleEvery(intervalMs, (busyMs) => {
+      this.#quietSamples = busyMs < quietMs ? this.#quietSamples + 1 : 0;
       if (this.isResting) this.#rest(detector);
     });
   }
@@ -93,7 +93,7 @@ export class LoopWatch {
     };
     /** Takes a sample before work starts, so that the preceding idle time is not attributed to it. */
     const beforeWork = (): void => {
-      if (!hasWoken() && detector.isBetweenWorks && performance.now() - this.#lookedMs >= intervalMs) this.#look(null);
+      if (!hasWoken() && detector.isBetweenWorks && performance.now() - this.#sampledMs >= intervalMs) this.#sample(null);
     };
     setTurnWatch({
       begin: (work) => (beforeWork(), detector.begin(work)),
@@ -101,30 +101,30 @@ export class LoopWatch {
       end: (outer) => (detector.end(outer), void hasWoken()),
       settle: (work) => (detector.settle(work), void hasWoken()),
     } satisfies TurnWatch);
-    this.#lookEvery(restingIntervalMs, (busyMs) => {
+    this.#sampleEvery(restingIntervalMs, (busyMs) => {
       if (busyMs >= quietMs) this.#wake(detector);
     });
   }
 
   /** Restarts the sampling timer. `then` receives the loop's busy time since the previous sample. */
-  #lookEvery(everyMs: number, then: (busyMs: number) => void): void {
+  #sampleEvery(everyMs: number, then: (busyMs: number) => void): void {
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#dueMs = performance.now() + everyMs;
     this.#timer = setInterval(() => {
       const busyBeforeMs = this.#busyMs;
-      this.#look(this.#dueMs);
-      this.#dueMs = this.#lookedMs + everyMs;
+      this.#sample(this.#dueMs);
+      this.#dueMs = this.#sampledMs + everyMs;
       if (this.#detector !== null) then(this.#busyMs - busyBeforeMs);
     }, everyMs).unref();
   }
 
   /** Takes a sample. `dueMs` is null if it was not triggered by the timer, in which case there is no lag to measure. */
-  #look(dueMs: number | null): void {
+  #sample(dueMs: number | null): void {
     if (this.#detector === null || this.#thread === null) return;
-    const expectedMs = dueMs === null ? Number.POSITIVE_INFINITY : dueMs - this.#lookedMs;
-    const { lagMs, stall } = this.#detector.look(this.#times(this.#thread), expectedMs);
-    for (const { onLook, onLag, onStall } of this.#followers) {
-      onLook?.();
+    const expectedMs = dueMs === null ? Number.POSITIVE_INFINITY : dueMs - this.#sampledMs;
+    const { lagMs, stall } = this.#detector.sample(this.#times(this.#thread), expectedMs);
+    for (const { onSample, onLag, onStall } of this.#followers) {
+      onSample?.();
       if (dueMs !== null || lagMs > 0) onLag?.(lagMs);
       if (stall !== null) onStall?.(stall);
     }
@@ -136,7 +136,7 @@ export class LoopWatch {
     const busyMs = nowMs - idleMs;
     const mayBeStall = busyMs - this.#busyMs >= stallMs;
     this.#busyMs = busyMs;
-    this.#lookedMs = nowMs;
+    this.#sampledMs = nowMs;
     return { nowMs, idleMs, ...thread(mayBeStall) };
   }
 }

@@ -39,7 +39,7 @@ interface Stretch {
 const none: Stretch = { work: null, after: null, durationMs: 0 };
 
 /** A stall whose garbage collection time is not known yet. */
-interface Suspect extends Omit<Stall, 'garbageMs'> {
+interface PendingStall extends Omit<Stall, 'garbageMs'> {
   readonly sinceMs: number;
   readonly untilMs: number;
 }
@@ -68,7 +68,7 @@ export class StallDetector implements TurnWatch {
   #diskMs = 0;
   /** The garbage collections of the last two sampling intervals. They are reported shortly after they end. */
   #collections: Collection[] = [];
-  #suspect: Suspect | null = null;
+  #pendingStall: PendingStall | null = null;
 
   constructor(nowMs: () => number, first: LoopTimes) {
     this.#nowMs = nowMs;
@@ -121,17 +121,17 @@ export class StallDetector implements TurnWatch {
    * Takes a sample. Call it between pieces of work, nominally `intervalMs` after the last one. The returned stall is from the
    * previous interval, because its garbage collection time is known only now.
    */
-  look(times: LoopTimes, intervalMs: number): { readonly lagMs: number; readonly stall: Stall | null } {
+  sample(times: LoopTimes, intervalMs: number): { readonly lagMs: number; readonly stall: Stall | null } {
     this.#mark(this.#work ?? this.#resumed);
     this.#work = null;
     this.#resumed = null;
-    const stall = this.#suspect === null ? null : withCollections(this.#suspect, this.#collections);
+    const stall = this.#pendingStall === null ? null : withCollections(this.#pendingStall, this.#collections);
     const last = this.#last;
     const elapsedMs = times.nowMs - last.nowMs;
     const lagMs = Math.max(0, elapsedMs - intervalMs);
     // The longest interval may include idle time, and the timer may be late even without any work.
     const heldMs = Math.max(lagMs, Math.min(this.#longest.durationMs, elapsedMs - (times.idleMs - last.idleMs)));
-    this.#suspect = heldMs < stallMs ? null : this.#suspectOf(heldMs, times);
+    this.#pendingStall = heldMs < stallMs ? null : this.#pendingStallOf(heldMs, times);
     this.#collections = this.#collections.filter(({ startMs }) => startMs >= last.nowMs);
     this.#longest = none;
     this.#ended = null;
@@ -148,7 +148,7 @@ export class StallDetector implements TurnWatch {
     this.#markMs = nowMs;
   }
 
-  #suspectOf(heldMs: number, times: LoopTimes): Suspect {
+  #pendingStallOf(heldMs: number, times: LoopTimes): PendingStall {
     const { nowMs: sinceMs, cpuMs, queuedMs } = this.#last;
     const computingMs = Math.min(heldMs, times.cpuMs - cpuMs);
     const asleepMs = Math.max(0, heldMs - computingMs - (times.queuedMs - queuedMs));
@@ -159,7 +159,7 @@ export class StallDetector implements TurnWatch {
 }
 
 /** Splits off the garbage collection time. It is scaled by the stall's CPU share, because a collection can be preempted too. */
-function withCollections({ sinceMs, untilMs, ...stall }: Suspect, collections: readonly Collection[]): Stall {
+function withCollections({ sinceMs, untilMs, ...stall }: PendingStall, collections: readonly Collection[]): Stall {
   const { heldMs, computingMs } = stall;
   let collectedMs = 0;
   for (const { startMs, durationMs } of collections) if (startMs >= sinceMs && startMs < untilMs) collectedMs += durationMs;

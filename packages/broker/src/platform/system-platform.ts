@@ -44,8 +44,8 @@ fitGarbageCollectorTo(memoryBytes);
 const loop = new LoopWatch();
 
 /** Calls the callback every 20 ms while the process is busy, and occasionally while it is idle. It adds no wake-ups. */
-export function whileBusy(look: () => void): void {
-  loop.follow({ onLook: look });
+export function whileBusy(callback: () => void): void {
+  loop.follow({ onSample: callback });
 }
 
 export const systemPlatform: Platform = {

@@ -11,7 +11,7 @@ import type { Clock, Timer, Timers } from '@jackdaw/base';
 import { unavailable } from '@jackdaw/http';
 import { outOfMemoryCode, TaskProcess } from './task-process.ts';
 
-export interface TaskThreadOptions<Task, Answer> {
+export interface TaskThreadOptions<Task, Result> {
   readonly clock: Clock;
   readonly timers: Timers;
   /** The worker's self-contained bundle, built by `npm run build`. */
@@ -23,22 +23,22 @@ export interface TaskThreadOptions<Task, Answer> {
   /** Builds the message and the transfer list for a task. By default the task itself is sent. */
   readonly pack?: (task: Task) => { readonly message: unknown; readonly transfer: readonly ArrayBuffer[] };
   /** How long the thread sleeps after a result, to leave CPU time for other work. */
-  readonly restMs?: (answer: Answer) => number;
+  readonly restMs?: (result: Result) => number;
   readonly tooLong: (task: Task) => Error;
   readonly failed: (error: Error) => Error;
   readonly stopping: () => Error;
 }
 
-interface Job<Task, Answer> {
+interface Job<Task, Result> {
   readonly task: Task;
-  readonly account: Account<Task, Answer>;
+  readonly account: Account<Task, Result>;
   readonly queuedMs: number;
-  readonly resolve: (answer: Answer) => void;
+  readonly resolve: (result: Result) => void;
   readonly reject: (error: Error) => void;
 }
 
-interface Account<Task, Answer> {
-  readonly jobs: Job<Task, Answer>[];
+interface Account<Task, Result> {
+  readonly jobs: Job<Task, Result>[];
   /** The thread's time that this owner has used, on the scale of `#virtualMs`. The owner with the least runs next. */
   usedMs: number;
 }
@@ -55,12 +55,12 @@ const youngGenerationMb = 6;
 const anticipationMs = 20;
 const heavierByMs = 100;
 
-export class TaskThread<Task, Answer> {
-  readonly #options: TaskThreadOptions<Task, Answer>;
-  readonly #accounts = new Map<string, Account<Task, Answer>>();
+export class TaskThread<Task, Result> {
+  readonly #options: TaskThreadOptions<Task, Result>;
+  readonly #accounts = new Map<string, Account<Task, Result>>();
   /** The `usedMs` of the running task's owner when the task began. An owner that was idle starts from here. */
   #virtualMs = 0;
-  #running: Job<Task, Answer> | null = null;
+  #running: Job<Task, Result> | null = null;
   #startedMs = 0;
   #worker: Worker | TaskProcess | null = null;
   /** Whether earlier tasks may have filled the worker's caches. */
@@ -69,15 +69,15 @@ export class TaskThread<Task, Answer> {
   #restsUntilMs = 0;
   /** The highest `usedMs` among the owners that caused the current sleep. An owner with much less usage can skip it. */
   #restCauseUsedMs = 0;
-  #anticipated: { readonly account: Account<Task, Answer>; readonly untilMs: number } | null = null;
+  #anticipated: { readonly account: Account<Task, Result>; readonly untilMs: number } | null = null;
   #isClosed = false;
 
-  constructor(options: TaskThreadOptions<Task, Answer>) {
+  constructor(options: TaskThreadOptions<Task, Result>) {
     this.#options = options;
   }
 
   /** `owner` is the principal, or the address of an anonymous client. */
-  run(task: Task, owner: string): Promise<Answer> {
+  run(task: Task, owner: string): Promise<Result> {
     if (this.#isClosed) return Promise.reject(this.#options.stopping());
     return new Promise((resolve, reject) => {
       const account = this.#accounts.get(owner) ?? { jobs: [], usedMs: 0 };
@@ -119,12 +119,12 @@ export class TaskThread<Task, Answer> {
     }
     this.#virtualMs = account.usedMs;
     this.#startedMs = nowMs;
-    this.#send(account.jobs.shift() as Job<Task, Answer>);
+    this.#send(account.jobs.shift() as Job<Task, Result>);
   }
 
   /** Returns the waiting owner with the least usage. Also rejects tasks that have waited too long, and removes idle owners. */
-  #nextAccount(nowMs: number): Account<Task, Answer> | null {
-    let next: Account<Task, Answer> | null = null;
+  #nextAccount(nowMs: number): Account<Task, Result> | null {
+    let next: Account<Task, Result> | null = null;
     for (const [owner, account] of this.#accounts) {
       const { jobs, usedMs } = account;
       while (jobs[0] !== undefined && nowMs - jobs[0].queuedMs > maxQueueMs) jobs.shift()?.reject(queueTimeout());
@@ -134,7 +134,7 @@ export class TaskThread<Task, Answer> {
     return next;
   }
 
-  #send(job: Job<Task, Answer>): void {
+  #send(job: Job<Task, Result>): void {
     const { timers, timeoutMs, tooLong, pack } = this.#options;
     this.#running = job;
     this.#timer = timers.setTimer(timeoutMs, () => this.#fail(tooLong(job.task)));
@@ -156,8 +156,8 @@ export class TaskThread<Task, Answer> {
       : new Worker(program, { execArgv: [], env: {}, resourceLimits });
     worker.unref();
     const events = worker instanceof TaskProcess ? worker.events : worker;
-    events.on('message', (answer: Answer) => {
-      if (worker === this.#worker) this.#onAnswer(answer);
+    events.on('message', (result: Result) => {
+      if (worker === this.#worker) this.#onResult(result);
     });
     events.on('error', (error: Error) => {
       if (worker === this.#worker) this.#onWorkerError(error);
@@ -165,16 +165,16 @@ export class TaskThread<Task, Answer> {
     return worker;
   }
 
-  #onAnswer(answer: Answer): void {
+  #onResult(result: Result): void {
     const { clock, restMs } = this.#options;
     const job = this.#finish();
     this.#isWorkerUsed = true;
     // A task that ran during a sleep extends it, so that the thread's CPU share stays the same.
     const skippedMs = Math.max(0, this.#restsUntilMs - this.#startedMs);
     this.#restCauseUsedMs = Math.max(skippedMs > 0 ? this.#restCauseUsedMs : 0, job?.account.usedMs ?? 0);
-    this.#restsUntilMs = clock.monotonicMs() + skippedMs + (restMs?.(answer) ?? 0);
+    this.#restsUntilMs = clock.monotonicMs() + skippedMs + (restMs?.(result) ?? 0);
     this.#anticipated = job === null ? null : { account: job.account, untilMs: clock.monotonicMs() + anticipationMs };
-    job?.resolve(answer);
+    job?.resolve(result);
     this.#next();
   }
 
@@ -199,7 +199,7 @@ export class TaskThread<Task, Answer> {
   }
 
   /** Charges the running task's time to its owner, and returns the task. */
-  #finish(): Job<Task, Answer> | null {
+  #finish(): Job<Task, Result> | null {
     const job = this.#running;
     this.#running = null;
     this.#timer?.cancel();

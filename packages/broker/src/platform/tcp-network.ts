@@ -78,9 +78,9 @@ function closed(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 
-function boundPort(server: Server | undefined, askedPort: number): number {
+function boundPort(server: Server | undefined, requestedPort: number): number {
   const address = server?.address();
-  return typeof address === 'object' && address !== null ? address.port : askedPort;
+  return typeof address === 'object' && address !== null ? address.port : requestedPort;
 }
 
 /** Returns the socket's descriptor, or −1 if there is none. It approximates the open count, as the lowest free number is used. */

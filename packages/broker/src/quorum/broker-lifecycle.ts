@@ -22,7 +22,7 @@ import {
 import type { ControllerClient } from './controller-client.ts';
 import { controllerApis } from './controller-apis.ts';
 import type { MetadataState } from './metadata-state.ts';
-import { NodeIdTakenError } from './own-id.ts';
+import { NodeIdTakenError } from './node-id-guard.ts';
 
 /** The load statistics in a heartbeat. */
 export type LoadReport = Pick<
@@ -61,12 +61,12 @@ export interface BrokerLifecycleOptions {
   readonly onUnfenced: () => void;
   readonly onFenced: () => void;
   /** Called when the controller no longer recognizes this process, which then registers again. */
-  readonly onForgotten: () => void;
+  readonly onRegistrationLost: () => void;
   /** Called when the controller reports that another process has this broker's id. */
   readonly onDuplicate: () => void;
   readonly onFailure: (what: string, error: unknown) => void;
   /** Called when the cluster permanently rejects this broker, for a duplicate id or a wrong cluster id. The broker must stop. */
-  readonly onRefused: (error: Error) => void;
+  readonly onRejected: (error: Error) => void;
 }
 
 /** How a controlled shutdown ended: approved by the controller, skipped for lack of a quorum, or not approved in time. */
@@ -77,12 +77,12 @@ type Phase = 'starting' | 'registered' | 'active' | 'shuttingDown' | 'stopped';
 /** The backoff before retrying a failed registration. */
 const retryMs = 100;
 /** After this many duplicate-id rejections, the registration switches to the longer backoff. */
-const eagerRetries = 20;
-const patientRetryMs = 1_000;
+const fastRetries = 20;
+const slowRetryMs = 1_000;
 /** A heartbeat that is later than this means that the process was paused long enough to possibly have been replaced. */
 const maxStallMs = 3_000;
 /** The heartbeat interval while waiting to be unfenced or for a controlled shutdown. */
-const eagerBeatMs = 50;
+const fastHeartbeatMs = 50;
 /** The heartbeat interval soon after a restart, when elections may be waiting for this broker's log positions. */
 const recoveryIntervalMs = 250;
 
@@ -91,27 +91,27 @@ export class BrokerLifecycle {
   #phase: Phase = 'starting';
   #brokerEpoch = -1;
   #timer: Timer | null = null;
-  #isBeating = false;
+  #isHeartbeatInFlight = false;
   /** The controller has asked for the sizes of partitions. */
   #wantsSizes = false;
   #requestedPositions: readonly PartitionId[] = [];
   /** The monotonic send time of the last heartbeat that got a response, or null if none has. */
-  #answeredMs: number | null = null;
+  #lastAckedHeartbeatMs: number | null = null;
   #endShutDown: ((outcome: ShutDownOutcome) => void) | null = null;
   /** The directory states that the controller has acknowledged. */
-  #toldDirectories: DirectoryStates = { offline: [], cordoned: [] };
+  #reportedDirectories: DirectoryStates = { offline: [], cordoned: [] };
   /** The monotonic deadline for a duplicate registration of this id to expire. */
   #duplicateUntilMs = Number.POSITIVE_INFINITY;
-  #duplicateAnswers = 0;
+  #duplicateRejections = 0;
   #hasServed = false;
   /** True while the controller has fenced this process or dropped its registration. */
   #isOut = false;
   #isIdTaken = false;
   readonly #stallMs: number;
   /** The monotonic time of the next heartbeat, or null if none is scheduled. */
-  #nextBeatMs: number | null = null;
+  #nextHeartbeatMs: number | null = null;
   /** After a process pause, writes are rejected until a controller responds or this monotonic deadline passes. */
-  #unsureUntilMs = Number.NEGATIVE_INFINITY;
+  #unconfirmedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options;
@@ -127,8 +127,8 @@ export class BrokerLifecycle {
   }
 
   /** Whether the controller knows that the directory has failed. */
-  hasTold(offlineDirectoryId: string): boolean {
-    return this.#toldDirectories.offline.includes(offlineDirectoryId);
+  hasReported(offlineDirectoryId: string): boolean {
+    return this.#reportedDirectories.offline.includes(offlineDirectoryId);
   }
 
   /** `broker.session.timeout.ms` */
@@ -141,22 +141,22 @@ export class BrokerLifecycle {
    * The time is measured from when the heartbeat was sent, so this becomes true before the controller's session expires.
    */
   get isOutOfTouch(): boolean {
-    if (this.#answeredMs === null) return false;
-    return this.#options.clock.monotonicMs() - this.#answeredMs > this.#options.sessionTimeoutMs;
+    if (this.#lastAckedHeartbeatMs === null) return false;
+    return this.#options.clock.monotonicMs() - this.#lastAckedHeartbeatMs > this.#options.sessionTimeoutMs;
   }
 
   /** Whether the broker is registered and not fenced. */
-  get isIn(): boolean {
+  get isUnfenced(): boolean {
     return this.#phase === 'active' || this.#phase === 'shuttingDown' || this.#phase === 'stopped';
   }
 
   /** The reason why this broker must reject writes even if it has not seen a leader change, or null if it may accept them. */
-  get whyOut(): string | null {
+  get writeRejectionReason(): string | null {
     if (this.#isIdTaken) return `another process has taken over broker id ${this.#options.nodeId}`;
     if (this.#isOut) return 'the controller has fenced or unregistered this broker';
     const nowMs = this.#options.clock.monotonicMs();
     const isStalled = this.#isLate(nowMs);
-    return isStalled || nowMs < this.#unsureUntilMs ? 'this process was paused and may have been replaced' : null;
+    return isStalled || nowMs < this.#unconfirmedUntilMs ? 'this process was paused and may have been replaced' : null;
   }
 
   /** Records whether another running process has this node's id. */
@@ -171,18 +171,18 @@ export class BrokerLifecycle {
   }
 
   /** Sends a heartbeat soon. Called when the controller stream breaks, to reconnect well within the grace period. */
-  beatSoon(): void {
-    if (this.#phase === 'registered' || this.#phase === 'active') this.#schedule(eagerBeatMs);
+  heartbeatSoon(): void {
+    if (this.#phase === 'registered' || this.#phase === 'active') this.#schedule(fastHeartbeatMs);
   }
 
   /** Reports a failed, cordoned or uncordoned log directory to the controller immediately. */
   onDirectoriesChanged(): void {
-    if (this.#phase === 'starting' || this.#phase === 'stopped' || this.#isBeating || !this.#hasChanges()) return;
+    if (this.#phase === 'starting' || this.#phase === 'stopped' || this.#isHeartbeatInFlight || !this.#hasChanges()) return;
     this.#schedule(0);
   }
 
   #hasChanges(): boolean {
-    return !isSameState(this.#toldDirectories, this.#directories());
+    return !isSameState(this.#reportedDirectories, this.#directories());
   }
 
   /**
@@ -190,7 +190,7 @@ export class BrokerLifecycle {
    */
   #directories(): DirectoryStates {
     const { offline, cordoned } = this.#options.directories();
-    return { offline, cordoned: this.#isCaughtUp() ? cordoned : this.#toldDirectories.cordoned };
+    return { offline, cordoned: this.#isCaughtUp() ? cordoned : this.#reportedDirectories.cordoned };
   }
 
   #isCaughtUp(): boolean {
@@ -208,8 +208,8 @@ export class BrokerLifecycle {
     }
     this.#phase = 'shuttingDown';
     const outcome = await new Promise<ShutDownOutcome>((resolve) => {
-      const patienceMs = buggify('broker: impatient stop') ? 1 : timeoutMs;
-      const timer = this.#options.timers.setTimer(patienceMs, () => {
+      const waitMs = buggify('broker: impatient stop') ? 1 : timeoutMs;
+      const timer = this.#options.timers.setTimer(waitMs, () => {
         sometimes('broker: stops although it was not let go');
         resolve('notLetGo');
       });
@@ -251,7 +251,7 @@ export class BrokerLifecycle {
       );
       if (this.#isStopped()) return;
       if (response.errorCode === ErrorCode.NONE) this.#onRegistered(response.brokerEpoch);
-      else this.#onRegistrationRefused(response.errorCode);
+      else this.#onRegistrationRejected(response.errorCode);
     } catch (error) {
       if (this.#isStopped()) return;
       this.#options.onFailure('register', error);
@@ -261,31 +261,31 @@ export class BrokerLifecycle {
 
   #onRegistered(brokerEpoch: number): void {
     this.#brokerEpoch = brokerEpoch;
-    this.#toldDirectories = { offline: [], cordoned: [] };
+    this.#reportedDirectories = { offline: [], cordoned: [] };
     this.#phase = 'registered';
-    this.#duplicateAnswers = 0;
+    this.#duplicateRejections = 0;
     this.#options.onRegistered(brokerEpoch);
     this.#schedule(0);
   }
 
-  #onRegistrationRefused(errorCode: number): void {
+  #onRegistrationRejected(errorCode: number): void {
     const { nodeId } = this.#options;
     const isDuplicate = errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
     const error = isDuplicate
       ? new NodeIdTakenError(nodeId, null)
       : new Error(`the controller rejected the registration of broker ${nodeId}: ${errorName(errorCode)}`);
     // A broker that has served may hold records that others lack, so it keeps retrying instead of exiting.
-    const mayPass = isDuplicate
+    const isRetriable = isDuplicate
       ? this.#hasServed || this.#options.clock.monotonicMs() < this.#duplicateUntilMs
       : errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID;
-    if (!mayPass) {
+    if (!isRetriable) {
       this.stop();
-      this.#options.onRefused(error);
+      this.#options.onRejected(error);
       return;
     }
     if (isDuplicate) {
       sometimes('broker: registration waits for the end of a former session');
-      this.#duplicateAnswers++;
+      this.#duplicateRejections++;
       this.#options.onDuplicate();
     }
     this.#options.onFailure('register', error);
@@ -294,25 +294,25 @@ export class BrokerLifecycle {
 
   #retryRegistration(): void {
     this.#timer?.cancel();
-    const delayMs = this.#duplicateAnswers > eagerRetries ? patientRetryMs : retryMs;
+    const delayMs = this.#duplicateRejections > fastRetries ? slowRetryMs : retryMs;
     this.#timer = this.#options.timers.setTimer(delayMs, () => void this.#register());
   }
 
   #schedule(delayMs: number): void {
     this.#timer?.cancel();
-    this.#nextBeatMs = this.#options.clock.monotonicMs() + delayMs;
-    this.#timer = this.#options.timers.setTimer(delayMs, () => void this.#beat());
+    this.#nextHeartbeatMs = this.#options.clock.monotonicMs() + delayMs;
+    this.#timer = this.#options.timers.setTimer(delayMs, () => void this.#sendHeartbeat());
   }
 
-  async #beat(): Promise<void> {
-    if (this.#isBeating || this.#isStopped()) {
+  async #sendHeartbeat(): Promise<void> {
+    if (this.#isHeartbeatInFlight || this.#isStopped()) {
       // The response to the in-flight heartbeat schedules the next one.
-      this.#nextBeatMs = null;
+      this.#nextHeartbeatMs = null;
       return;
     }
-    this.#isBeating = true;
+    this.#isHeartbeatInFlight = true;
     const sentMs = this.#options.clock.monotonicMs();
-    this.#noteStall(sentMs);
+    this.#checkForPause(sentMs);
     const states = this.#directories();
     try {
       const response = await this.#options.controller.call(
@@ -331,36 +331,36 @@ export class BrokerLifecycle {
         },
         Math.max(this.#options.sessionTimeoutMs / 2, this.#options.heartbeatIntervalMs),
       );
-      this.#isBeating = false;
-      this.#answeredMs = sentMs;
-      this.#unsureUntilMs = Number.NEGATIVE_INFINITY;
-      this.#toldDirectories = states;
-      if (!this.#isStopped()) this.#onBeat(response);
+      this.#isHeartbeatInFlight = false;
+      this.#lastAckedHeartbeatMs = sentMs;
+      this.#unconfirmedUntilMs = Number.NEGATIVE_INFINITY;
+      this.#reportedDirectories = states;
+      if (!this.#isStopped()) this.#onHeartbeatResponse(response);
     } catch (error) {
-      this.#isBeating = false;
+      this.#isHeartbeatInFlight = false;
       // Stopping also fails the in-flight request, which is not worth reporting.
       if (this.#isStopped()) return;
       this.#options.onFailure('heartbeat', error);
-      this.#schedule(eagerBeatMs);
+      this.#schedule(fastHeartbeatMs);
     }
   }
 
   /**
    * Detects a process pause. If no controller responds for a whole session afterwards, the broker resumes serving anyway (A26).
    */
-  #noteStall(nowMs: number): void {
+  #checkForPause(nowMs: number): void {
     const isLate = this.#isLate(nowMs);
-    this.#nextBeatMs = null;
+    this.#nextHeartbeatMs = null;
     if (!isLate) return;
     sometimes('broker: a process that stood still asks whether it was replaced');
-    this.#unsureUntilMs = nowMs + this.#options.sessionTimeoutMs;
+    this.#unconfirmedUntilMs = nowMs + this.#options.sessionTimeoutMs;
   }
 
   #isLate(nowMs: number): boolean {
-    return this.#hasServed && this.#nextBeatMs !== null && nowMs - this.#nextBeatMs > this.#stallMs;
+    return this.#hasServed && this.#nextHeartbeatMs !== null && nowMs - this.#nextHeartbeatMs > this.#stallMs;
   }
 
-  #onBeat(response: BrokerHeartbeatResponse): void {
+  #onHeartbeatResponse(response: BrokerHeartbeatResponse): void {
     this.#wantsSizes = response.wantsPartitionSizes;
     this.#requestedPositions = response.wantsLogPositions;
     if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH || response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
@@ -368,7 +368,7 @@ export class BrokerLifecycle {
       if (this.#phase === 'shuttingDown') this.#endShutDown?.('letGo');
       else {
         this.#isOut = true;
-        this.#options.onForgotten();
+        this.#options.onRegistrationLost();
         void this.#register();
       }
       return;
@@ -390,7 +390,7 @@ export class BrokerLifecycle {
   #nextHeartbeatDelayMs(): number {
     const { heartbeatIntervalMs, recovery } = this.#options;
     if (this.#hasChanges()) return 0;
-    if (this.#phase !== 'active' || this.#wantsSizes || this.#requestedPositions.length > 0) return eagerBeatMs;
+    if (this.#phase !== 'active' || this.#wantsSizes || this.#requestedPositions.length > 0) return fastHeartbeatMs;
     return recovery.hasJustRestarted ? Math.min(heartbeatIntervalMs, recoveryIntervalMs) : heartbeatIntervalMs;
   }
 

@@ -9,7 +9,7 @@
 import { sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Timers } from '@jackdaw/base';
 import { decodeBody, encodeBody, ErrorCode, type MessageSchema } from '@jackdaw/protocol';
-import { answeredWithin, callUntil, PendingCalls } from '../rpc/pending-calls.ts';
+import { withTimeout, callUntil, PendingCalls } from '../rpc/pending-calls.ts';
 import type { RpcChannel, RpcNetwork, RpcStream } from '../rpc/rpc-network.ts';
 import { rpcMethods } from '../rpc/services.ts';
 import type { ControllerRequestMessage, ControllerResponseMessage } from '../rpc/messages.ts';
@@ -82,10 +82,10 @@ export class ControllerClient {
     const { clock, timers } = this.#options;
     const { apiKey, apiVersion, principal = '' } = api;
     const call = { apiKey, apiVersion, principal, payload: encodeBody(api.request, apiVersion, request) };
-    const pauses = { firstPauseMs: firstRetryMs, maxPauseMs: retryMs };
+    const backoff = { initialBackoffMs: firstRetryMs, maxBackoffMs: retryMs };
     return await callUntil(
-      { ...{ clock, timers, timeoutMs, isWorthRetrying }, ...pauses, isWanted: () => !this.#isClosed },
-      async (leftMs) => decodeBody(api.response, api.apiVersion, await this.#ask(call, leftMs)),
+      { ...{ clock, timers, timeoutMs, isRetriable }, ...backoff, shouldContinue: () => !this.#isClosed },
+      async (leftMs) => decodeBody(api.response, api.apiVersion, await this.#send(call, leftMs)),
       (last) => {
         const reason = last instanceof Error ? last.message : 'no controller is known';
         const text = `the controller did not respond within ${timeoutMs} ms: ${reason}`;
@@ -105,10 +105,10 @@ export class ControllerClient {
     for (const { channel } of this.#channels.values()) channel.close();
   }
 
-  #ask(call: ControllerCall, timeoutMs: number): Promise<Uint8Array> {
+  #send(call: ControllerCall, timeoutMs: number): Promise<Uint8Array> {
     const controllerId = this.#options.controllerId();
     if (controllerId === null) return Promise.reject(new ControllerError(ErrorCode.NOT_CONTROLLER, 'no controller is known'));
-    if (controllerId === this.#options.nodeId) return this.#askOwn(call, timeoutMs);
+    if (controllerId === this.#options.nodeId) return this.#sendLocal(call, timeoutMs);
     const stream = this.#streamFor(controllerId);
     if (stream === null) {
       return Promise.reject(new ControllerError(ErrorCode.NOT_CONTROLLER, `no address for controller ${controllerId}`));
@@ -123,7 +123,7 @@ export class ControllerClient {
     return this.#calls.begin({
       timeoutMs,
       send: (correlationId) => void stream.write({ correlationId, ...call, ...sender }),
-      silent: () => {
+      timeoutError: () => {
         sometimes('broker: controller is silent');
         return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `the request to controller ${controllerId} timed out`);
       },
@@ -134,10 +134,10 @@ export class ControllerClient {
    * Calls the local controller with a timeout, because it too depends on other voters' disks and could block a heartbeat
    * forever.
    */
-  #askOwn(call: ControllerCall, timeoutMs: number): Promise<Uint8Array> {
-    return answeredWithin(this.#options.local(call), {
+  #sendLocal(call: ControllerCall, timeoutMs: number): Promise<Uint8Array> {
+    return withTimeout(this.#options.local(call), {
       ...{ timers: this.#options.timers, timeoutMs },
-      silent: () => {
+      timeoutError: () => {
         sometimes('broker: its own controller is silent');
         return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `the request to controller ${this.#options.nodeId} timed out`);
       },
@@ -198,7 +198,7 @@ export class ControllerClient {
   }
 }
 
-function isWorthRetrying(error: unknown): boolean {
+function isRetriable(error: unknown): boolean {
   if (!(error instanceof ControllerError)) return false;
   return error.errorCode === ErrorCode.NOT_CONTROLLER || error.errorCode === ErrorCode.REQUEST_TIMED_OUT;
 }

@@ -135,18 +135,18 @@ export class ControllerDriver {
     const work = `controller ${apiDefinitions.get(request.apiKey)?.name ?? request.apiKey}`;
     const slices = new Slices(work, this.#options, { isUrgent: true });
     if (slices.isOver) await new Promise<void>(slices.next);
-    const controller = this.#deciding();
+    const controller = this.#leadingController();
     if (controller === null) throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node is not the active controller');
     if (buggify('broker: controller refuses as if it were not active')) {
       throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node is not the active controller');
     }
-    const answer = controller.answer({ ...request, principal, ...this.#moment() });
-    let step = during(work, () => answer.next(this.#moment()));
+    const steps = controller.answer({ ...request, principal, ...this.#moment() });
+    let step = during(work, () => steps.next(this.#moment()));
     while (step.done !== true) {
       const committed = this.#commit(step.value);
       committed.catch(() => undefined);
       if (slices.isOver) await new Promise<void>(slices.next);
-      if (this.#deciding() !== controller) {
+      if (this.#leadingController() !== controller) {
         sometimes('broker: no decision on the rest of a request after a step-down');
         await committed;
         throw new ControllerError(
@@ -154,7 +154,7 @@ export class ControllerDriver {
           'this node lost quorum leadership after applying part of the request',
         );
       }
-      step = during(work, () => answer.next(this.#moment()));
+      step = during(work, () => steps.next(this.#moment()));
     }
     await this.#commit(step.value);
     return step.value.response as Response;
@@ -178,7 +178,7 @@ export class ControllerDriver {
    * Returns the controller if it may make decisions now. Returns null once the Raft node has stopped leading in that term, and
    * during a leadership transfer, when it accepts no proposals.
    */
-  #deciding(): ActiveController | null {
+  #leadingController(): ActiveController | null {
     if (this.#active === null) return null;
     const { role, term, transferringTo } = this.#options.quorum().status;
     if (role !== 'leader' || term !== this.#activeTerm) {
@@ -225,7 +225,7 @@ export class ControllerDriver {
   }
 
   #tick(): void {
-    const controller = this.#deciding();
+    const controller = this.#leadingController();
     if (controller === null) return;
     const decision = controller.tick(this.#moment());
     if (decision.entries.length === 0) return;
@@ -255,7 +255,7 @@ export class ControllerDriver {
         // The controller has already applied the decision to its own image, so it must be rebuilt from the committed state.
         this.#rebuild();
         committed.catch(() => undefined);
-        throw new ControllerError(refusalCode(result.kind), `the quorum rejected the change: ${result.kind}`);
+        throw new ControllerError(errorCodeOfProposal(result.kind), `the quorum rejected the change: ${result.kind}`);
       }
       committed.catch(() => undefined);
       this.#lastCommitted = committed;
@@ -267,7 +267,7 @@ export class ControllerDriver {
       throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'leadership of the quorum was lost', { cause: error });
     }
     for (const event of decision.events) this.#options.onEvent(event);
-    this.#tellFailovers(decision.events);
+    this.#reportFailovers(decision.events);
   }
 
   #propose(entry: Uint8Array): ReturnType<QuorumDriver['propose']> {
@@ -277,7 +277,7 @@ export class ControllerDriver {
   }
 
   /** Reports failover times for brokers that were fenced after their stream broke. For others, the time of failure is unknown. */
-  #tellFailovers(events: readonly ControllerEvent[]): void {
+  #reportFailovers(events: readonly ControllerEvent[]): void {
     if (this.#broken.size === 0) return;
     const nowMs = this.#options.clock.monotonicMs();
     for (const event of events) {
@@ -313,7 +313,7 @@ export class ControllerDriver {
   }
 }
 
-function refusalCode(kind: 'notLeader' | 'tooLarge' | 'busy'): number {
+function errorCodeOfProposal(kind: 'notLeader' | 'tooLarge' | 'busy'): number {
   if (kind === 'tooLarge') return ErrorCode.POLICY_VIOLATION;
   return kind === 'busy' ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : ErrorCode.NOT_CONTROLLER;
 }

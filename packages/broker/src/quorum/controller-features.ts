@@ -5,16 +5,16 @@ import type { NodeId } from '@jackdaw/base';
 import { failedUpdateFeatures, invalidUpdate, reasonNotSupported, type BrokerFeature } from '@jackdaw/metadata';
 import type { UpdateFeaturesRequest, UpdateFeaturesResponseDraft } from '@jackdaw/protocol';
 
-export interface AskedController {
+export interface ControllerFeatures {
   readonly id: NodeId;
   /** Null if the controller did not respond. */
   readonly features: readonly BrokerFeature[] | null;
 }
 
 /** Returns an error response if any controller does not support the update, and otherwise null. */
-export function refusalOfControllers(
+export function checkControllerFeatures(
   request: UpdateFeaturesRequest,
-  controllers: readonly AskedController[],
+  controllers: readonly ControllerFeatures[],
 ): UpdateFeaturesResponseDraft | null {
   for (const { feature: name, maxVersionLevel: level } of request.featureUpdates) {
     for (const { id, features } of controllers) {

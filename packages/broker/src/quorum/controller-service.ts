@@ -27,11 +27,11 @@ import type {
   PingResponseMessage,
   QuorumView,
 } from '../rpc/messages.ts';
-import { askNode, type NodeAnswer } from './ask-node.ts';
+import { pingNode, type PingResult } from './ping-node.ts';
 import { controllerSchemas } from './controller-apis.ts';
 import type { ControllerCall } from './controller-client.ts';
 import { ControllerError, type ControllerDriver } from './controller-driver.ts';
-import { refusalOfControllers } from './controller-features.ts';
+import { checkControllerFeatures } from './controller-features.ts';
 import type { VoterRequests } from './voter-requests.ts';
 
 export interface ControllerServiceOptions {
@@ -83,8 +83,8 @@ const pingTimeoutMs = 500;
  * How many times a new controller pings an unresponsive broker, and the delay between pings. Together they match the keepalive
  * timeout.
  */
-const silentQuestions = 4;
-const silentPauseMs = 500;
+const maxPingAttempts = 4;
+const pingRetryMs = 500;
 /** The maximum number of responses queued for a slow broker before its stream is cancelled. */
 const maxQueuedResponses = 10_000;
 
@@ -109,7 +109,7 @@ export class ControllerService {
           brokerId = request.brokerId;
           this.#newest.set(brokerId, stream);
         }
-        void this.#answer(stream, request);
+        void this.#respond(stream, request);
       },
       onEnd: () => {
         this.#streams.delete(stream);
@@ -133,8 +133,8 @@ export class ControllerService {
    * break.
    */
   async onActive(): Promise<void> {
-    const strangers = this.#options.liveBrokers().filter((id) => id !== this.#options.nodeId && !this.#newest.has(id));
-    await Promise.all(strangers.map((id) => this.#lookFor(id)));
+    const unconnected = this.#options.liveBrokers().filter((id) => id !== this.#options.nodeId && !this.#newest.has(id));
+    await Promise.all(unconnected.map((id) => this.#checkBroker(id)));
   }
 
   /** Executes an encoded request on this node. Rejects with {@link ControllerError}. */
@@ -151,17 +151,17 @@ export class ControllerService {
     const body = apiKey === allocateNodeIdKey ? { takenIds: this.#options.followerIds() } : sent;
     if (apiKey === ApiKey.BrokerRegistration) await this.#beforeRegistration(body as BrokerRegistrationRequest);
     if (apiKey === ApiKey.UpdateFeatures) {
-      const refusal = await this.#controllerAgainst(body as UpdateFeaturesRequest);
-      if (refusal !== null) return encodeBody(schemas.response, apiVersion, refusal);
+      const rejection = await this.#checkControllerFeatures(body as UpdateFeaturesRequest);
+      if (rejection !== null) return encodeBody(schemas.response, apiVersion, rejection);
     }
     const response =
-      (await this.#answerOfQuorum(apiKey, body)) ??
+      (await this.#handleQuorumRequest(apiKey, body)) ??
       (await this.#options.driver.handleFor<object>(principal, { apiKey, apiVersion, body }));
     return encodeBody(schemas.response, apiVersion, response);
   }
 
   /** Handles the APIs that belong to the quorum leader. Returns null for those that the controller handles. */
-  async #answerOfQuorum(apiKey: number, body: object): Promise<object | null> {
+  async #handleQuorumRequest(apiKey: number, body: object): Promise<object | null> {
     if (!quorumApiKeys.has(apiKey)) return null;
     const { controllerId, nodeId, describeQuorum, voterRequests } = this.#options;
     if (controllerId() !== nodeId) throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node is not the quorum leader');
@@ -172,19 +172,19 @@ export class ControllerService {
   }
 
   /** Queries the controller-only nodes, which do not register their supported features. Returns an error response, or null. */
-  async #controllerAgainst(request: UpdateFeaturesRequest): Promise<object | null> {
+  async #checkControllerFeatures(request: UpdateFeaturesRequest): Promise<object | null> {
     const { nodeId, registeredProcess, voterAddresses } = this.#options;
     const controllers = [...voterAddresses()].filter(([id]) => id !== nodeId && registeredProcess(id) === undefined);
     const known = await Promise.all(
       controllers.map(async ([id, address]) => ({ id, features: await this.#featuresAt(address) })),
     );
-    return refusalOfControllers(request, known);
+    return checkControllerFeatures(request, known);
   }
 
   /** Returns the node's supported features, or null if it does not respond. */
   async #featuresAt(address: string): Promise<readonly BrokerFeature[] | null> {
-    const answer = await this.#askAt(address);
-    return answer === 'refused' || answer === 'failed' ? null : (answer.features ?? []);
+    const result = await this.#ping(address);
+    return result === 'refused' || result === 'failed' ? null : (result.features ?? []);
   }
 
   /** Ends all streams when this node loses leadership, so that brokers look for the new controller. */
@@ -197,7 +197,7 @@ export class ControllerService {
     this.dropStreams();
   }
 
-  async #answer(stream: LinkStream, request: ControllerRequestMessage): Promise<void> {
+  async #respond(stream: LinkStream, request: ControllerRequestMessage): Promise<void> {
     const { correlationId, apiKey, clusterId } = request;
     const response: ControllerResponseMessage = {
       correlationId,
@@ -224,7 +224,7 @@ export class ControllerService {
 
   async #onBroken(brokerId: NodeId): Promise<void> {
     if (!this.#options.driver.isActive) return;
-    const isGone = (await this.#ask(brokerId)) === 'gone';
+    const isGone = (await this.#probe(brokerId)) === 'gone';
     if (this.#newest.has(brokerId)) sometimes('broker: another stream came while a broker was looked for');
     // The broker may have reconnected during the ping.
     if (!this.#isClosed && !this.#newest.has(brokerId)) this.#options.driver.onBrokerStreamBroken(brokerId, isGone);
@@ -244,8 +244,8 @@ export class ControllerService {
     const isLive = this.#options.liveBrokers().includes(brokerId);
     if (!isLive || registered === undefined || registered.incarnationId === incarnationId) return;
     const isOnSameDisks = registered.logDirs.some((directory) => logDirs.includes(directory));
-    const answer = await this.#ask(brokerId);
-    const isGone = isOnSameDisks ? answer !== 'there' : answer === 'gone' && !this.#newest.has(brokerId);
+    const result = await this.#probe(brokerId);
+    const isGone = isOnSameDisks ? result !== 'there' : result === 'gone' && !this.#newest.has(brokerId);
     if (isGone && !this.#isClosed) this.#options.driver.onBrokerStreamBroken(brokerId, true);
   }
 
@@ -254,32 +254,32 @@ export class ControllerService {
    * such as a paused former controller, it is pinged for as long as keepalive would wait and then treated as having a broken
    * stream. Otherwise its partitions would wait for another whole session.
    */
-  async #lookFor(brokerId: NodeId): Promise<void> {
+  async #checkBroker(brokerId: NodeId): Promise<void> {
     const { driver, timers } = this.#options;
-    for (let question = 0; question < silentQuestions; question++) {
-      const answer = await this.#ask(brokerId);
-      if (this.#isClosed || !driver.isActive || this.#newest.has(brokerId) || answer === 'there') return;
-      if (answer === 'gone') return driver.onBrokerStreamBroken(brokerId, true);
-      await new Promise<void>((resolve) => void timers.setTimer(silentPauseMs, resolve));
+    for (let attempt = 0; attempt < maxPingAttempts; attempt++) {
+      const result = await this.#probe(brokerId);
+      if (this.#isClosed || !driver.isActive || this.#newest.has(brokerId) || result === 'there') return;
+      if (result === 'gone') return driver.onBrokerStreamBroken(brokerId, true);
+      await new Promise<void>((resolve) => void timers.setTimer(pingRetryMs, resolve));
     }
     if (!this.#isClosed && driver.isActive && !this.#newest.has(brokerId)) driver.onBrokerStreamBroken(brokerId, false);
   }
 
-  #askAt(address: string): Promise<NodeAnswer> {
+  #ping(address: string): Promise<PingResult> {
     const { rpc, clusterId } = this.#options;
-    return askNode(rpc, address, { clusterId: clusterId(), timeoutMs: pingTimeoutMs });
+    return pingNode(rpc, address, { clusterId: clusterId(), timeoutMs: pingTimeoutMs });
   }
 
   /** Pings a registered broker. It is 'gone' if its gRPC address refuses connections or a different process responds. */
-  async #ask(brokerId: NodeId): Promise<'there' | 'gone' | 'silent'> {
+  async #probe(brokerId: NodeId): Promise<'there' | 'gone' | 'silent'> {
     const registered = this.#options.registeredProcess(brokerId);
     if (registered === undefined) return 'there';
-    const answer = await this.#askAt(registered.address);
-    if (answer === 'refused') sometimes('broker: nothing listens where a broker was');
-    if (answer === 'refused') return 'gone';
-    if (answer === 'failed') sometimes('broker: a broker does not answer the question whether it is there');
-    if (answer === 'failed') return 'silent';
-    const isAnother = answer.incarnationId !== '' && answer.incarnationId !== registered.incarnationId;
+    const result = await this.#ping(registered.address);
+    if (result === 'refused') sometimes('broker: nothing listens where a broker was');
+    if (result === 'refused') return 'gone';
+    if (result === 'failed') sometimes('broker: a broker does not answer the question whether it is there');
+    if (result === 'failed') return 'silent';
+    const isAnother = result.incarnationId !== '' && result.incarnationId !== registered.incarnationId;
     if (isAnother) sometimes('broker: another process listens where a broker was');
     return isAnother ? 'gone' : 'there';
   }

@@ -7,7 +7,7 @@
  * the one that connected first. An unresponsive process may only be paused, so it keeps the id while it stays connected.
  */
 import type { NodeId } from '@jackdaw/base';
-import type { Introduction } from './ask-node.ts';
+import type { NodeIdentity } from './ping-node.ts';
 import type { NodeStream } from './node-streams.ts';
 
 export interface Claim {
@@ -20,24 +20,26 @@ export interface Claim {
 }
 
 /** A ping result: the node's identity, `silent` if there was no response, or null if no node of this cluster is there. */
-export type Presence = Introduction | 'silent' | null;
+export type Presence = NodeIdentity | 'silent' | null;
 
-export interface Verdict {
+export interface DuplicateResolution {
   /** The streams of the duplicate processes. */
   readonly wrong: readonly NodeStream[];
   /** The address of the real node. */
   readonly holder: string;
 }
 
-export async function judge(claim: Claim, ask: (address: string) => Promise<Presence>): Promise<Verdict> {
+export async function resolveDuplicate(claim: Claim, ping: (address: string) => Promise<Presence>): Promise<DuplicateResolution> {
   const { nodeId, newcomer, older, expectedAt } = claim;
   const streams = [...older, newcomer];
-  const places = [...new Set([expectedAt ?? '', ...streams.map(({ address }) => address)])].filter((one) => one !== '');
-  const asked = await Promise.all(places.map(async (place) => [place, await ask(place)] as const));
-  const processes = new Map(asked.flatMap(([place, answer]) => (isOn(answer, nodeId, newcomer) ? [[place, answer]] : [])));
+  const addresses = [...new Set([expectedAt ?? '', ...streams.map(({ address }) => address)])].filter((one) => one !== '');
+  const results = await Promise.all(addresses.map(async (address) => [address, await ping(address)] as const));
+  const processes = new Map(
+    results.flatMap(([address, presence]) => (isOn(presence, nodeId, newcomer) ? [[address, presence]] : [])),
+  );
   const incarnationOf = ({ incarnationId, address }: NodeStream): string =>
     incarnationId || (processes.get(address)?.incarnationId ?? '');
-  const silent = older.find((one) => asked.some(([place, answer]) => place === one.address && answer === 'silent'));
+  const silent = older.find((one) => results.some(([address, presence]) => address === one.address && presence === 'silent'));
   if (silent !== undefined && !isSame(silent, newcomer)) return { wrong: [newcomer], holder: silent.address };
   const [first] = processes;
   if (first === undefined) return { wrong: [], holder: '' };
@@ -45,8 +47,8 @@ export async function judge(claim: Claim, ask: (address: string) => Promise<Pres
   return { wrong: streams.filter((one) => !['', incarnationId].includes(incarnationOf(one))), holder };
 }
 
-function isOn(answer: Presence, nodeId: NodeId, { directoryId }: NodeStream): answer is Introduction {
-  return typeof answer === 'object' && answer?.nodeId === nodeId && answer.directoryId === directoryId;
+function isOn(presence: Presence, nodeId: NodeId, { directoryId }: NodeStream): presence is NodeIdentity {
+  return typeof presence === 'object' && presence?.nodeId === nodeId && presence.directoryId === directoryId;
 }
 
 /** Whether two streams belong to the same process. Release 0.2.0 sends no incarnation id, so it is compared by address. */

@@ -11,7 +11,7 @@ import type { DescribeQuorumRequest, DescribeQuorumResponseDraft } from '@jackda
 import type { PeerStatus, RaftStatus } from '@jackdaw/raft';
 import type { VoterEndpoint } from '../rpc/voter-codec.ts';
 
-export interface QuorumFacts {
+export interface QuorumState {
   /** The quorum leader's status. */
   readonly status: RaftStatus;
   /** The length of one tick. */
@@ -24,24 +24,24 @@ export interface QuorumFacts {
 type PartitionData = DescribeQuorumResponseDraft['topics'][number]['partitions'][number];
 type ReplicaState = PartitionData['currentVoters'][number];
 
-export function describeQuorum(request: DescribeQuorumRequest, facts: QuorumFacts): DescribeQuorumResponseDraft {
+export function describeQuorum(request: DescribeQuorumRequest, state: QuorumState): DescribeQuorumResponseDraft {
   const [topic, ...otherTopics] = request.topics;
   const [partition, ...otherPartitions] = topic?.partitions ?? [];
   const isMetadata = topic?.topicName === internalTopics.clusterMetadata && partition?.partitionIndex === 0;
   if (!isMetadata || otherTopics.length > 0 || otherPartitions.length > 0) return unknownPartitions(request);
-  const { status, endpointsOf } = facts;
+  const { status, endpointsOf } = state;
   const ids = [...status.voters, ...status.observers].map(({ id }) => id);
   const nodes = ids.map((nodeId) => ({ nodeId, listeners: [...endpointsOf(nodeId)] }));
   return {
     errorCode: ErrorCode.NONE,
     errorMessage: '',
-    topics: [{ topicName: internalTopics.clusterMetadata, partitions: [describePartition(facts)] }],
+    topics: [{ topicName: internalTopics.clusterMetadata, partitions: [describePartition(state)] }],
     nodes: nodes.filter(({ listeners }) => listeners.length > 0),
   };
 }
 
-function describePartition(facts: QuorumFacts): PartitionData {
-  const { status, wallMs } = facts;
+function describePartition(state: QuorumState): PartitionData {
+  const { status, wallMs } = state;
   const logEndOffset = status.lastIndex + 1;
   const leader = {
     replicaId: status.id,
@@ -50,7 +50,7 @@ function describePartition(facts: QuorumFacts): PartitionData {
     lastFetchTimestamp: wallMs,
     lastCaughtUpTimestamp: wallMs,
   };
-  const peers = status.peers.map((peer) => replicaState(peer, facts));
+  const peers = status.peers.map((peer) => replicaState(peer, state));
   return {
     partitionIndex: 0,
     errorCode: ErrorCode.NONE,
@@ -59,17 +59,17 @@ function describePartition(facts: QuorumFacts): PartitionData {
     leaderEpoch: status.term,
     highWatermark: status.commitIndex + 1,
     currentVoters: [leader, ...peers].toSorted((a, b) => a.replicaId - b.replicaId),
-    observers: status.observers.map((observer) => replicaState(observer, facts)),
+    observers: status.observers.map((observer) => replicaState(observer, state)),
   };
 }
 
-function replicaState(peer: PeerStatus, { status, tickMs, wallMs }: QuorumFacts): ReplicaState {
-  const hasBeenHeard = peer.directoryId !== null;
-  const lastFetchTimestamp = hasBeenHeard ? Math.round(wallMs - peer.lastContactTicks * tickMs) : -1;
+function replicaState(peer: PeerStatus, { status, tickMs, wallMs }: QuorumState): ReplicaState {
+  const hasResponded = peer.directoryId !== null;
+  const lastFetchTimestamp = hasResponded ? Math.round(wallMs - peer.lastContactTicks * tickMs) : -1;
   return {
     replicaId: peer.id,
     replicaDirectoryId: directoryIdOf(peer.directoryId),
-    logEndOffset: hasBeenHeard ? peer.matchIndex + 1 : -1,
+    logEndOffset: hasResponded ? peer.matchIndex + 1 : -1,
     lastFetchTimestamp,
     lastCaughtUpTimestamp: peer.matchIndex >= status.lastIndex ? lastFetchTimestamp : -1,
   };

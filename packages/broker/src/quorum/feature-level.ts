@@ -6,13 +6,13 @@
 import { jackdawLevel, jackdawVersionFeature, kraftVersionFeature, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 
-export interface Refusal {
+export interface RequestError {
   readonly errorCode: number;
   readonly errorMessage: string;
 }
 
 /** Returns an error if the cluster is below `level`, or null. `what` starts the message, as in "reassigning partitions". */
-export function refusalBelow(level: number, image: MetadataImage, what: string): Refusal | null {
+export function checkFeatureLevel(level: number, image: MetadataImage, what: string): RequestError | null {
   const current = jackdawLevel(image);
   if (current >= level) return null;
   const errorMessage =
@@ -22,7 +22,7 @@ export function refusalBelow(level: number, image: MetadataImage, what: string):
 }
 
 /** Returns Kafka's error if the quorum has a static voter set, or null if voters can be changed. */
-export function refusalOfVoterChange(image: MetadataImage): Refusal | null {
+export function checkVoterChangeSupported(image: MetadataImage): RequestError | null {
   const level = image.features.get(kraftVersionFeature) ?? 0;
   if (level > 0) return null;
   const errorMessage =

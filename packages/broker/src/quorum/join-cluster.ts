@@ -13,7 +13,7 @@ import type { BrokerConfig } from '../config/broker-config.ts';
 import type { QuorumView } from '../rpc/messages.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
 import { sleep } from '../time/sleep.ts';
-import { askNode } from './ask-node.ts';
+import { pingNode } from './ping-node.ts';
 import { controllerApis } from './controller-apis.ts';
 import { ControllerClient } from './controller-client.ts';
 import { readInitialVoters } from './initial-voters.ts';
@@ -36,9 +36,9 @@ export interface SettledNode {
   readonly view: QuorumView | null;
 }
 
-const answerTimeoutMs = 2_000;
-const firstPauseMs = 100;
-const maxPauseMs = 1_000;
+const pingTimeoutMs = 2_000;
+const initialBackoffMs = 100;
+const maxBackoffMs = 1_000;
 const idTimeoutMs = 3_000;
 
 /**
@@ -105,16 +105,16 @@ async function isOwnAddress(config: BrokerConfig, { network }: JoinOptions): Pro
   const mark = `${config.nodeId}@${host}:${port}`;
   const rpc = network();
   const server = await rpc.serve(host, port, {
-    raftLink: refuseStream,
-    controllerLink: refuseStream,
+    raftLink: rejectStream,
+    controllerLink: rejectStream,
     controllerPing: () => ({ clusterId: '', nodeId: config.nodeId, incarnationId: mark }),
   });
-  const answer = await askNode(rpc, address, { clusterId: '', timeoutMs: answerTimeoutMs });
+  const result = await pingNode(rpc, address, { clusterId: '', timeoutMs: pingTimeoutMs });
   await server.close();
-  return typeof answer === 'object' && answer.clusterId === '' && answer.incarnationId === mark;
+  return typeof result === 'object' && result.clusterId === '' && result.incarnationId === mark;
 }
 
-function refuseStream(stream: { end(): void }): { onMessage(): void; onEnd(): void } {
+function rejectStream(stream: { end(): void }): { onMessage(): void; onEnd(): void } {
   stream.end();
   return { onMessage: () => undefined, onEnd: () => undefined };
 }
@@ -133,47 +133,47 @@ interface NoQuorum {
 
 async function findQuorum({ bootstrapServers }: BrokerConfig, options: JoinOptions): Promise<FoundQuorum> {
   const { signal, timers, onWaiting } = options;
-  for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
-    const answers = await Promise.all(bootstrapServers.map((address) => askForQuorum(address, options)));
+  for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
+    const results = await Promise.all(bootstrapServers.map((address) => queryQuorum(address, options)));
     signal?.throwIfAborted();
-    const found = answers.filter((answer) => answer.view !== null);
+    const found = results.filter((result) => result.view !== null);
     const newest = found.toSorted((a, b) => b.view.commitIndex - a.view.commitIndex)[0];
     if (newest !== undefined) return newest;
-    const reasons = answers.flatMap((answer) => (answer.view === null ? [[answer.address, answer.reason] as const] : []));
+    const reasons = results.flatMap((result) => (result.view === null ? [[result.address, result.reason] as const] : []));
     onWaiting(Object.fromEntries(reasons));
-    await sleep(timers, pauseMs);
+    await sleep(timers, backoffMs);
     signal?.throwIfAborted();
   }
 }
 
 /** Pings one bootstrap server. Returns the quorum, or the reason why none was found. */
-async function askForQuorum(address: string, { network }: JoinOptions): Promise<FoundQuorum | NoQuorum> {
+async function queryQuorum(address: string, { network }: JoinOptions): Promise<FoundQuorum | NoQuorum> {
   const none = (reason: string): NoQuorum => ({ address, view: null, reason });
-  const answer = await askNode(network(), address, { clusterId: '', timeoutMs: answerTimeoutMs });
-  if (answer === 'refused') return none('connection refused');
-  if (answer === 'failed')
+  const result = await pingNode(network(), address, { clusterId: '', timeoutMs: pingTimeoutMs });
+  if (result === 'refused') return none('connection refused');
+  if (result === 'failed')
     return none('no broker responded; the address must be that of a controller listener, by default port 9192');
-  if (answer.features === undefined || answer.features.length === 0)
+  if (result.features === undefined || result.features.length === 0)
     return none('it runs release 0.1.0: set controller.quorum.voters');
-  if (!answer.quorum || answer.quorum.voters.length === 0) return none('it is also waiting for a quorum');
-  return { address, clusterId: answer.clusterId, view: answer.quorum };
+  if (!result.quorum || result.quorum.voters.length === 0) return none('it is also waiting for a quorum');
+  return { address, clusterId: result.clusterId, view: result.quorum };
 }
 
 /** Requests a node id from the leader until one arrives. An id whose response was lost simply stays unused. */
 async function takeNodeId(config: BrokerConfig, found: FoundQuorum, options: JoinOptions): Promise<NodeId> {
   for (let quorum = found; ; quorum = await findQuorum(config, options)) {
-    const answer = await askForNodeId(quorum, options);
+    const result = await requestNodeId(quorum, options);
     options.signal?.throwIfAborted();
-    if (answer === null) {
+    if (result === null) {
       options.onWaiting({ [quorum.address]: 'the quorum has no leader' });
-      await sleep(options.timers, firstPauseMs);
-    } else if (answer.errorCode === ErrorCode.NONE) return answer.nodeId;
-    else throw new Error(`the quorum could not allocate a node id: ${answer.errorMessage ?? errorName(answer.errorCode)}`);
+      await sleep(options.timers, initialBackoffMs);
+    } else if (result.errorCode === ErrorCode.NONE) return result.nodeId;
+    else throw new Error(`the quorum could not allocate a node id: ${result.errorMessage ?? errorName(result.errorCode)}`);
   }
 }
 
 /** Returns null if no controller responded. */
-async function askForNodeId({ clusterId, view }: FoundQuorum, options: JoinOptions): Promise<AllocateNodeIdResponse | null> {
+async function requestNodeId({ clusterId, view }: FoundQuorum, options: JoinOptions): Promise<AllocateNodeIdResponse | null> {
   const { network, timers, clock } = options;
   if (view.leaderId < 0) return null;
   const client = new ControllerClient({

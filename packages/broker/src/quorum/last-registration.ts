@@ -29,7 +29,7 @@ interface LastRegistration {
 }
 
 /** What a starting broker may report to the controller about its previous runs (A18). */
-export interface FormerRun {
+export interface PreviousRun {
   /** The broker epoch at a clean shutdown, or −1 after an unclean one. */
   readonly brokerEpoch: number;
   /** This broker's incarnations since which it has lost no acknowledged record. */
@@ -39,7 +39,7 @@ export interface FormerRun {
 const fileName = 'last-registration.json';
 /** The limit on stored incarnations, which accumulate while starts fail to register. Dropping older ones is conservative. */
 const maxIncarnations = 100;
-const nothingKnown: FormerRun = { brokerEpoch: -1, incarnationIds: [] };
+const nothingKnown: PreviousRun = { brokerEpoch: -1, incarnationIds: [] };
 
 /** Whether a Jackdaw broker has used any of these directories, as opposed to a Kafka broker or none. */
 export function wasRegisteredHere(fs: Fs, directories: readonly string[]): boolean {
@@ -111,7 +111,7 @@ export function forgetLastRegistration(fs: Fs, directories: readonly string[]): 
  * Returns what to report at the next registration: a clean shutdown, or a crash that cannot have lost acknowledged records. If
  * neither applies, the broker must catch up before it may lead (A18).
  */
-export function formerRun(fs: Fs, logManager: LogManager): FormerRun {
+export function previousRun(fs: Fs, logManager: LogManager): PreviousRun {
   const { directories, unreadable, damagedLogs, failed } = logManager;
   // A disk can be corrupted even after a clean shutdown.
   if (unreadable.length > 0 || damagedLogs > 0 || failed.length > 0) return nothingKnown;

@@ -49,7 +49,7 @@ export class NodeStreams {
   }
 
   /** Returns the newest stream with this or an unknown directory id. Without a directory id, it prefers the leader's stream. */
-  wayTo(nodeId: NodeId, directoryId: string | undefined): NodeStream | undefined {
+  streamTo(nodeId: NodeId, directoryId: string | undefined): NodeStream | undefined {
     const open = this.of(nodeId).filter(({ holds }) => holds === 0);
     if (directoryId === undefined) return open.findLast(({ isLeading }) => isLeading) ?? open.at(-1);
     return open.findLast((one) => one.directoryId === directoryId) ?? open.findLast((one) => one.directoryId === null);

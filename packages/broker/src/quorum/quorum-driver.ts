@@ -245,11 +245,11 @@ export class QuorumDriver {
   async confirmRead(): Promise<void> {
     const readId = this.#nextReadId++;
     this.#ticker.catchUp();
-    const asked = this.#node.requestRead(readId);
-    if (asked.kind !== 'accepted') throw new LeadershipLostError('this node is not the quorum leader');
-    const answered = new Promise<void>((resolve, reject) => this.#reads.set(readId, { resolve, reject }));
+    const request = this.#node.requestRead(readId);
+    if (request.kind !== 'accepted') throw new LeadershipLostError('this node is not the quorum leader');
+    const confirmed = new Promise<void>((resolve, reject) => this.#reads.set(readId, { resolve, reject }));
     this.#run();
-    await answered;
+    await confirmed;
   }
 
   /** Changes the voter set on the leader. Resolves with the outcome, including failure or timeout. */
@@ -268,8 +268,8 @@ export class QuorumDriver {
   }
 
   /** Adds nodes to query for the leader, in addition to the known voters. */
-  lookAt(ids: readonly NodeId[]): void {
-    this.#node.lookAt(ids);
+  addBootstrapNodes(ids: readonly NodeId[]): void {
+    this.#node.setContacts(ids);
   }
 
   /**
@@ -354,13 +354,13 @@ export class QuorumDriver {
     await this.#apply(ready);
     if (this.#isClosed) return;
     this.#node.advance(ready);
-    this.#tellVoters();
+    this.#publishVoters();
     for (const state of ready.voterChanges) this.#voterChanges.onUpdate(state);
     if (ready.softState !== null) this.#onSoftState(ready.softState);
     if (ready.committedEntries.length > 0 || ready.snapshot !== null) this.#options.onApplied();
   }
 
-  #tellVoters(): void {
+  #publishVoters(): void {
     const { voters } = this.#node;
     if (voters === this.#voters) return;
     this.#voters = voters;

@@ -9,7 +9,7 @@ import { votingIds, type Voters } from '@jackdaw/raft';
 import { addressText, type VoterConfig } from '../config/endpoints.ts';
 import type { QuorumView } from '../rpc/messages.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
-import { askNode } from './ask-node.ts';
+import { pingNode } from './ping-node.ts';
 import type { QuorumDriver } from './quorum-driver.ts';
 import type { RaftTransport } from './raft-transport.ts';
 import { decodeEndpoints, encodeEndpoints } from '../rpc/voter-codec.ts';
@@ -25,19 +25,19 @@ export interface QuorumMembersOptions {
   /** Additional `host:port` addresses to query, besides the known voters. */
   readonly bootstrapServers: readonly string[];
   /** How long to wait for an election before querying other nodes. */
-  readonly patienceMs: number;
+  readonly searchDelayMs: number;
   /** Called when a node is no longer tracked. */
   readonly onForgotten: (id: NodeId) => void;
 }
 
 const searchIntervalMs = 1_000;
-const answerTimeoutMs = 500;
+const pingTimeoutMs = 500;
 
 export class QuorumMembers {
   readonly #options: QuorumMembersOptions;
   readonly #addresses = new Map<NodeId, string>();
   /** Each node's candidate addresses, the most likely first. */
-  #places: ReadonlyMap<NodeId, readonly string[]> = new Map();
+  #candidateAddresses: ReadonlyMap<NodeId, readonly string[]> = new Map();
   /** The address at which each node was last reached. */
   readonly #reached = new Map<NodeId, string>();
   /** The voters that another node has reported. */
@@ -55,7 +55,7 @@ export class QuorumMembers {
 
   constructor(options: QuorumMembersOptions) {
     this.#options = options;
-    this.#arrange();
+    this.#updateAddresses();
   }
 
   /** The addresses of the voters, and of other nodes that may know them. The map is updated in place. */
@@ -77,13 +77,13 @@ export class QuorumMembers {
     this.#quorum = parts.quorum;
     this.#transport = parts.transport;
     if (parts.view !== null) this.#onFound(parts.view);
-    this.#arrange();
+    this.#updateAddresses();
     this.onLeader(false);
   }
 
   onVoters(voters: Voters): void {
     this.#voters = voters;
-    this.#arrange();
+    this.#updateAddresses();
   }
 
   /** Records the address at which a voter accepted a stream, so that later lookups use it. */
@@ -93,8 +93,8 @@ export class QuorumMembers {
   }
 
   /** Returns a node's candidate addresses, the most likely first. */
-  placesOf(id: NodeId): readonly string[] {
-    return this.#places.get(id) ?? [];
+  addressesOf(id: NodeId): readonly string[] {
+    return this.#candidateAddresses.get(id) ?? [];
   }
 
   /** Starts a search right away when a majority of the voters refuse connections, because they may all have moved. */
@@ -109,7 +109,7 @@ export class QuorumMembers {
     this.#timer?.cancel();
     this.#timer = null;
     this.#hasSearched = false;
-    if (!hasLeader && !this.#isClosed) this.#searchAfter(this.#options.patienceMs);
+    if (!hasLeader && !this.#isClosed) this.#searchAfter(this.#options.searchDelayMs);
   }
 
   /** Returns the configured voters' endpoints, encoded for the log. */
@@ -123,35 +123,35 @@ export class QuorumMembers {
     this.#timer?.cancel();
   }
 
-  #arrange(): void {
+  #updateAddresses(): void {
     const { nodeId, onForgotten } = this.#options;
-    const places = this.#arrangePlaces();
-    for (const id of this.#addresses.keys()) if (!places.has(id)) onForgotten(id);
-    this.#places = places;
+    const candidates = this.#collectAddresses();
+    for (const id of this.#addresses.keys()) if (!candidates.has(id)) onForgotten(id);
+    this.#candidateAddresses = candidates;
     this.#addresses.clear();
-    for (const [id, addresses] of places) {
+    for (const [id, addresses] of candidates) {
       const reached = this.#reached.get(id) ?? '';
       this.#addresses.set(id, addresses.includes(reached) ? reached : (addresses[0] ?? ''));
     }
-    this.#transport?.connectTo(new Map([...places].filter(([id]) => id !== nodeId)));
+    this.#transport?.connectTo(new Map([...candidates].filter(([id]) => id !== nodeId)));
   }
 
   /**
    * Orders each node's candidate addresses. The log's comes first, but it may be stale if all voters moved while no leader
    * could record that, so the configured address follows as a fallback.
    */
-  #arrangePlaces(): Map<NodeId, readonly string[]> {
+  #collectAddresses(): Map<NodeId, readonly string[]> {
     const configured = new Map(this.#options.configured.map((voter) => [voter.id, addressText(voter)]));
     const ofLog = new Map([...(this.#voters ?? [])].map(([id, { data }]) => [id, decodeEndpoints(data)[0]]));
     const ids = new Set([...this.#found.keys(), ...(this.#voters === null ? configured : ofLog).keys()]);
-    const places = new Map<NodeId, readonly string[]>();
+    const candidates = new Map<NodeId, readonly string[]>();
     for (const id of ids) {
       const endpoint = ofLog.get(id);
       const sources = [endpoint && addressText(endpoint), configured.get(id), this.#found.get(id), this.#met.get(id)];
       const addresses = [...new Set(sources.filter((address) => address !== undefined))];
-      if (addresses.length > 0) places.set(id, addresses);
+      if (addresses.length > 0) candidates.set(id, addresses);
     }
-    return places;
+    return candidates;
   }
 
   #searchAfter(delayMs: number): void {
@@ -168,8 +168,8 @@ export class QuorumMembers {
   async #search(): Promise<void> {
     const { bootstrapServers, configured } = this.#options;
     if (this.#voters === null && configured.length > 0 && bootstrapServers.length === 0) return;
-    const asked = new Set([...[...this.#places.values()].flat(), ...bootstrapServers]);
-    const views = await Promise.all([...asked].map((address) => this.#ask(address)));
+    const addresses = new Set([...[...this.#candidateAddresses.values()].flat(), ...bootstrapServers]);
+    const views = await Promise.all([...addresses].map((address) => this.#query(address)));
     if (this.#isClosed) return;
     const ownCommitIndex = this.#quorum?.status.commitIndex ?? 0;
     let newest: QuorumView | null = null;
@@ -180,20 +180,20 @@ export class QuorumMembers {
       sometimes('broker: a node without a leader is told who votes');
       this.#onFound(newest);
     }
-    this.#arrange();
+    this.#updateAddresses();
   }
 
   /** Pings an address for its view of the quorum, and records which node responded there. */
-  async #ask(address: string): Promise<QuorumView | null> {
+  async #query(address: string): Promise<QuorumView | null> {
     const { rpc, clusterId } = this.#options;
-    const answer = await askNode(rpc, address, { clusterId: clusterId(), timeoutMs: answerTimeoutMs });
-    if (answer === 'refused' || answer === 'failed' || answer.clusterId !== clusterId()) return null;
-    this.#met.set(answer.nodeId, address);
-    return answer.quorum ?? null;
+    const response = await pingNode(rpc, address, { clusterId: clusterId(), timeoutMs: pingTimeoutMs });
+    if (response === 'refused' || response === 'failed' || response.clusterId !== clusterId()) return null;
+    this.#met.set(response.nodeId, address);
+    return response.quorum ?? null;
   }
 
   #onFound({ voters }: QuorumView): void {
     this.#found = new Map(voters.map(({ nodeId, address }) => [nodeId, address]));
-    this.#quorum?.lookAt([...this.#found.keys()]);
+    this.#quorum?.addBootstrapNodes([...this.#found.keys()]);
   }
 }

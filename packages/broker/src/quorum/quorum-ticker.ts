@@ -47,7 +47,7 @@ export class QuorumTicker {
 
   /** Delivers the due ticks that have no effect. The tick that acts is left to the timer, so that received messages go first. */
   catchUp(): void {
-    if (this.#isRunning) this.#give(Math.min(this.#dueTicks(), this.#plannedTicks - 1));
+    if (this.#isRunning) this.#deliver(Math.min(this.#dueTicks(), this.#plannedTicks - 1));
   }
 
   /** Sets the timer for the next tick that may act. */
@@ -67,9 +67,9 @@ export class QuorumTicker {
   #onTimer(): void {
     this.#wakeMs = Number.POSITIVE_INFINITY;
     const due = this.#dueTicks();
-    const most = this.#plannedTicks + maxLateTicks;
-    this.#give(Math.min(due, most));
-    if (due > most) {
+    const maxTicks = this.#plannedTicks + maxLateTicks;
+    this.#deliver(Math.min(due, maxTicks));
+    if (due > maxTicks) {
       sometimes('broker: late ticks of the quorum dropped');
       this.#lastTickMs = this.#options.clock.monotonicMs();
     }
@@ -81,7 +81,7 @@ export class QuorumTicker {
     return Math.floor((this.#options.clock.monotonicMs() - this.#lastTickMs) / this.#options.tickMs);
   }
 
-  #give(ticks: number): void {
+  #deliver(ticks: number): void {
     for (let i = 0; i < ticks; i++) {
       this.#lastTickMs += this.#options.tickMs;
       this.#plannedTicks = Math.max(1, this.#plannedTicks - 1);

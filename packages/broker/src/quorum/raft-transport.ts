@@ -13,8 +13,8 @@ import { sometimes, type NodeId, type Timers } from '@jackdaw/base';
 import type { RaftMessage } from '@jackdaw/raft';
 import { noStreamEvents, type RpcHeaders, type RpcNetwork, type RpcStream, type RpcStreamEvents } from '../rpc/rpc-network.ts';
 import { frameOf, messageOf, type RaftFrame } from '../rpc/raft-codec.ts';
-import { askNode, introductionIn } from './ask-node.ts';
-import { isSame, judge, type Presence } from './copied-directory.ts';
+import { pingNode, identityOfPing } from './ping-node.ts';
+import { isSame, resolveDuplicate, type Presence } from './copied-directory.ts';
 import { NodeStreams, type NodeStream } from './node-streams.ts';
 import { holderNamedIn, idTakenBy } from './taken-id.ts';
 import type { UnreachedVoter } from './unreached-voters.ts';
@@ -39,7 +39,7 @@ export interface RaftTransportOptions {
   readonly onBroken: (peer: NodeId, reason: string) => void;
   /** Called when all of a voter's addresses refuse connections. `connected` lists the processes still connected under its id. */
   readonly onUnreachable: (peer: NodeId, connected: ConnectedDirectories) => void;
-  readonly onRefused: (peer: NodeId, reason: string) => void;
+  readonly onRejected: (peer: NodeId, reason: string) => void;
   /** Called when an attempt to connect to a voter fails for any reason. */
   readonly onNotReached: (voter: Omit<UnreachedVoter, 'list'>) => void;
   /** Called when a voter rejects this node because the process at `address` has its id. */
@@ -49,7 +49,7 @@ export interface RaftTransportOptions {
 /** The directory ids of the processes that are connected under one node id. An entry is null if it has not been reported yet. */
 export type ConnectedDirectories = readonly (string | null)[];
 
-const answerTimeoutMs = 500;
+const pingTimeoutMs = 500;
 
 export class RaftTransport {
   readonly #options: RaftTransportOptions;
@@ -69,9 +69,9 @@ export class RaftTransport {
   readonly handleLink = (stream: RpcStream<RaftFrame>, headers: RpcHeaders): RpcStreamEvents<RaftFrame> => {
     const peer = Number(headers[nodeIdHeader] ?? -1);
     const address = headers[addressHeader] ?? '';
-    const refusal = this.#isClosed ? 'this node is stopping' : clusterMismatch(headers, this.#options.clusterId());
-    if (refusal !== null) {
-      this.#options.onRefused(peer, refusal);
+    const rejectionReason = this.#isClosed ? 'this node is stopping' : clusterMismatch(headers, this.#options.clusterId());
+    if (rejectionReason !== null) {
+      this.#options.onRejected(peer, rejectionReason);
       stream.end();
       return noStreamEvents;
     }
@@ -110,7 +110,7 @@ export class RaftTransport {
   }
 
   /** Returns the address that a non-voter reported for itself, or undefined if it has no stream to this node. */
-  toldAddressOf(id: NodeId): string | undefined {
+  reportedAddressOf(id: NodeId): string | undefined {
     return this.#streams.of(id).at(-1)?.address || undefined;
   }
 
@@ -128,10 +128,10 @@ export class RaftTransport {
     const isReached = link !== undefined && link.reachedAt !== null;
     // Several streams may mean two processes with this id, and the outgoing link reaches only one of them.
     if (isReached && this.#streams.of(to).length < 2) return link.send(frame);
-    const way = this.#streams.wayTo(to, toDirectoryId);
-    const isMeant = way !== undefined && (!isReached || way.isLeading || toDirectoryId !== undefined);
-    if (link !== undefined && !isMeant) link.send(frame);
-    else if (way !== undefined && way.stream.queuedMessages < maxQueuedFrames) way.stream.write(frame);
+    const incoming = this.#streams.streamTo(to, toDirectoryId);
+    const prefersIncoming = incoming !== undefined && (!isReached || incoming.isLeading || toDirectoryId !== undefined);
+    if (link !== undefined && !prefersIncoming) link.send(frame);
+    else if (incoming !== undefined && incoming.stream.queuedMessages < maxQueuedFrames) incoming.stream.write(frame);
   }
 
   close(): void {
@@ -142,7 +142,7 @@ export class RaftTransport {
 
   #newLink(id: NodeId, addresses: readonly string[]): VoterLink {
     const { rpc, timers, nodeId, clusterId, ownAddress, onReached, onBroken, onNotReached, onUnreachable } = this.#options;
-    const noteHolder = (reason: string): void => {
+    const checkForDuplicateId = (reason: string): void => {
       const holder = holderNamedIn(reason);
       if (holder !== null) this.#options.onIdTaken(holder);
     };
@@ -152,11 +152,11 @@ export class RaftTransport {
       onFrame: (frame) => this.#onFrame(frame),
       onReached: (address) => onReached(id, address),
       onBroken: (reason) => {
-        noteHolder(reason);
+        checkForDuplicateId(reason);
         onBroken(id, reason);
       },
       onNotReached: (address, reason) => {
-        noteHolder(reason);
+        checkForDuplicateId(reason);
         onNotReached({ peer: id, address, reason });
       },
       onUnreachable: () => {
@@ -173,8 +173,8 @@ export class RaftTransport {
       from.directoryId = directoryId;
       from.incarnationId = incarnationId || from.incarnationId;
       const expectedAt = this.#links.get(peer)?.expectedAt ?? this.#options.registeredAt(peer);
-      const isElsewhere = expectedAt !== null && from.address !== expectedAt;
-      if (isElsewhere || this.#otherProcesses(peer, from).length > 0) void this.#judge(peer, from, expectedAt);
+      const isAtOtherAddress = expectedAt !== null && from.address !== expectedAt;
+      if (isAtOtherAddress || this.#otherProcesses(peer, from).length > 0) void this.#resolveDuplicate(peer, from, expectedAt);
     }
     from.isLeading = !directoryId && (frame.leaderHint ?? null) === null;
     if (from.holds === 0) this.#onFrame(frame);
@@ -186,10 +186,12 @@ export class RaftTransport {
     return this.#streams.of(peer).filter((one) => one.directoryId === directoryId && !isSame(one, newcomer));
   }
 
-  async #judge(peer: NodeId, newcomer: NodeStream, expectedAt: string | null): Promise<void> {
+  async #resolveDuplicate(peer: NodeId, newcomer: NodeStream, expectedAt: string | null): Promise<void> {
     newcomer.holds++;
     const older = this.#otherProcesses(peer, newcomer);
-    const { wrong, holder } = await judge({ nodeId: peer, newcomer, older, expectedAt }, (address) => this.#ask(address));
+    const { wrong, holder } = await resolveDuplicate({ nodeId: peer, newcomer, older, expectedAt }, (address) =>
+      this.#ping(address),
+    );
     newcomer.holds--;
     if (this.#isClosed) return;
     const reason = idTakenBy(holder);
@@ -197,16 +199,16 @@ export class RaftTransport {
       // An older stream from the real node's address is probably left over from its previous run, so do not report it.
       if (one === newcomer || one.address !== holder) {
         sometimes('broker: a node that runs on a copied directory is refused');
-        this.#options.onRefused(peer, `at ${one.address}: ${reason.message}`);
+        this.#options.onRejected(peer, `at ${one.address}: ${reason.message}`);
       }
       one.stream.cancel(reason);
     }
   }
 
-  async #ask(address: string): Promise<Presence> {
+  async #ping(address: string): Promise<Presence> {
     const { rpc, clusterId } = this.#options;
-    const answer = await askNode(rpc, address, { clusterId: clusterId(), timeoutMs: answerTimeoutMs });
-    return answer === 'failed' ? 'silent' : introductionIn(answer, clusterId());
+    const response = await pingNode(rpc, address, { clusterId: clusterId(), timeoutMs: pingTimeoutMs });
+    return response === 'failed' ? 'silent' : identityOfPing(response, clusterId());
   }
 
   #onFrame(frame: RaftFrame): void {

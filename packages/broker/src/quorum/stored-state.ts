@@ -76,10 +76,10 @@ function snapshotOf(bytes: Buffer | undefined, data: Buffer | undefined): Snapsh
   const stored = parse(bytes);
   if (stored === null && data === undefined) return null;
   if (stored === null || data === undefined) throw new TypeError('its metadata or its data is missing');
-  return { metadata: { ...positionOf(stored), ...whoVotes(stored) }, data };
+  return { metadata: { ...positionOf(stored), ...parseMembership(stored) }, data };
 }
 
-function whoVotes(stored: Partial<Record<string, unknown>>): Pick<SnapshotMetadata, 'identities' | 'voters'> {
+function parseMembership(stored: Partial<Record<string, unknown>>): Pick<SnapshotMetadata, 'identities' | 'voters'> {
   if (stored['voters'] === undefined) return { identities: storedIdentitiesOf(stored['identities']), voters: null };
   const voters = votersOfStored(stored['voters']);
   return { identities: identitiesOfVoters(voters), voters };

@@ -5,7 +5,7 @@
 import type { Clock, NodeId } from '@jackdaw/base';
 
 /** The grace period for a cluster's nodes to start. A voter that is missing for longer is reported. */
-const patienceMs = 5_000;
+const gracePeriodMs = 5_000;
 const repeatMs = 60_000;
 
 export interface UnreachedVoter {
@@ -19,14 +19,14 @@ export interface UnreachedVoter {
 
 export class UnreachedVoters {
   readonly #clock: Clock;
-  readonly #tell: (voter: UnreachedVoter) => void;
+  readonly #report: (voter: UnreachedVoter) => void;
   /** When each unreachable voter is next due to be logged. */
   readonly #dueMs = new Map<NodeId, number>();
   readonly #named = new Map<NodeId, UnreachedVoter>();
 
-  constructor(clock: Clock, tell: (voter: UnreachedVoter) => void) {
+  constructor(clock: Clock, report: (voter: UnreachedVoter) => void) {
     this.#clock = clock;
-    this.#tell = tell;
+    this.#report = report;
   }
 
   /** The voters that have been unreachable for longer than the grace period. */
@@ -43,10 +43,10 @@ export class UnreachedVoters {
   onNotReached(voter: UnreachedVoter): void {
     const nowMs = this.#clock.monotonicMs();
     const dueMs = this.#dueMs.get(voter.peer);
-    if (dueMs === undefined) this.#dueMs.set(voter.peer, nowMs + patienceMs);
+    if (dueMs === undefined) this.#dueMs.set(voter.peer, nowMs + gracePeriodMs);
     if (dueMs === undefined || nowMs < dueMs) return;
     this.#dueMs.set(voter.peer, nowMs + repeatMs);
     this.#named.set(voter.peer, voter);
-    this.#tell(voter);
+    this.#report(voter);
   }
 }

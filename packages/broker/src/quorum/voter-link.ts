@@ -33,7 +33,7 @@ export const maxQueuedFrames = 4_096;
 const reconnectMs = 100;
 /** The longer backoff after a duplicate-id rejection, because the other process is unlikely to exit soon. */
 const idTakenMs = 1_000;
-const answerTimeoutMs = 500;
+const pingTimeoutMs = 500;
 
 export class VoterLink {
   readonly #options: VoterLinkOptions;
@@ -42,7 +42,7 @@ export class VoterLink {
   /** The address that is being tried or is connected. */
   #address: string;
   /** The addresses that refused the last connection attempt. */
-  readonly #refused = new Set<string>();
+  readonly #rejected = new Set<string>();
   #channel: RpcChannel | null = null;
   #stream: RpcStream<RaftFrame> | null = null;
   #timer: Timer | null = null;
@@ -58,7 +58,7 @@ export class VoterLink {
 
   /** Whether all addresses refused the last connection attempt. */
   get isGone(): boolean {
-    return this.#addresses.every((address) => this.#refused.has(address));
+    return this.#addresses.every((address) => this.#rejected.has(address));
   }
 
   /** The address of the open stream, or null if there is none. */
@@ -80,7 +80,7 @@ export class VoterLink {
   use(addresses: readonly string[]): void {
     const hasMoved = addresses[0] !== this.expectedAt && addresses[0] !== this.#address;
     this.#addresses = addresses;
-    for (const address of this.#refused) if (!addresses.includes(address)) this.#refused.delete(address);
+    for (const address of this.#rejected) if (!addresses.includes(address)) this.#rejected.delete(address);
     if (!hasMoved && addresses.includes(this.#address)) return;
     this.#hangUp();
     this.#address = this.expectedAt;
@@ -92,7 +92,7 @@ export class VoterLink {
    * a second.
    */
   connectSoon(): void {
-    this.#refused.clear();
+    this.#rejected.clear();
     if (this.#timer === null || this.#isClosed) return;
     this.#hangUp();
     this.#connect();
@@ -138,46 +138,46 @@ export class VoterLink {
   }
 
   async #onOpen(stream: RpcStream<RaftFrame>): Promise<void> {
-    const stranger = this.#addresses.length > 1 ? await this.#strangerThere() : null;
+    const otherNodeId = this.#addresses.length > 1 ? await this.#unexpectedNodeId() : null;
     if (this.#stream !== stream) return;
-    if (stranger !== null) {
+    if (otherNodeId !== null) {
       this.#stream = null;
       stream.cancel();
-      this.#onEnd({ reason: `that address belongs to node ${stranger}`, isRefused: false });
+      this.#onEnd({ reason: `that address belongs to node ${otherNodeId}`, isRefused: false });
       return;
     }
     this.#isReached = true;
-    this.#refused.clear();
+    this.#rejected.clear();
     this.#options.onReached(this.#address);
   }
 
   /** Returns the id of the node at this address if it is not the voter. Returns null if it is, or if it does not respond. */
-  async #strangerThere(): Promise<NodeId | null> {
+  async #unexpectedNodeId(): Promise<NodeId | null> {
     const { clusterId, id } = this.#options;
-    const answer = await this.#channel?.call(rpcMethods.controllerPing, { clusterId: clusterId() }, answerTimeoutMs);
-    return typeof answer !== 'object' || answer.nodeId === id ? null : answer.nodeId;
+    const response = await this.#channel?.call(rpcMethods.controllerPing, { clusterId: clusterId() }, pingTimeoutMs);
+    return typeof response !== 'object' || response.nodeId === id ? null : response.nodeId;
   }
 
-  #onEnd({ reason, isRefused }: RpcEnd): void {
+  #onEnd({ reason, isRefused: isRejected }: RpcEnd): void {
     const { onBroken, onNotReached, onUnreachable, timers } = this.#options;
     const wasReached = this.#isReached;
     this.#stream = null;
     this.#isReached = false;
     if (!wasReached) {
       const address = this.#address;
-      if (isRefused) this.#refused.add(address);
-      else this.#refused.delete(address);
+      if (isRejected) this.#rejected.add(address);
+      else this.#rejected.delete(address);
       this.#dialNext();
       onNotReached(address, reason);
-      if (isRefused && this.isGone) {
+      if (isRejected && this.isGone) {
         sometimes('broker: nothing listens at a voter');
         onUnreachable();
       }
     } else onBroken(reason);
     if (this.#isClosed || this.#timer !== null || this.#stream !== null) return;
-    const isNextUntried = isRefused && !this.isGone;
-    const pauseMs = holderNamedIn(reason) === null ? reconnectMs : idTakenMs;
-    this.#timer = timers.setTimer(isNextUntried ? 0 : pauseMs, () => this.#connect());
+    const isNextUntried = isRejected && !this.isGone;
+    const backoffMs = holderNamedIn(reason) === null ? reconnectMs : idTakenMs;
+    this.#timer = timers.setTimer(isNextUntried ? 0 : backoffMs, () => this.#connect());
   }
 
   #dialNext(): void {

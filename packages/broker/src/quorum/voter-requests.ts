@@ -17,7 +17,7 @@ import type {
   UpdateRaftVoterResponseDraft,
 } from '@jackdaw/protocol';
 import { votingIds, type VoterChange } from '@jackdaw/raft';
-import { refusalOfVoterChange } from './feature-level.ts';
+import { checkVoterChangeSupported } from './feature-level.ts';
 import { addressText } from '../config/endpoints.ts';
 import type { PingResponseMessage } from '../rpc/messages.ts';
 import type { RpcFailure } from '../rpc/rpc-network.ts';
@@ -32,15 +32,15 @@ export interface VoterRequestsOptions {
   /** The name of the controller listener. */
   readonly listenerName: string;
   /** Pings the node at `host:port` to identify it. */
-  readonly ask: (address: string) => Promise<PingResponseMessage | RpcFailure>;
+  readonly ping: (address: string) => Promise<PingResponseMessage | RpcFailure>;
 }
 
-interface Verdict {
+interface VoterChangeResponse {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
-const done: Verdict = { errorCode: ErrorCode.NONE, errorMessage: null };
+const done: VoterChangeResponse = { errorCode: ErrorCode.NONE, errorMessage: null };
 /** The timeout for RemoveRaftVoter and UpdateRaftVoter, which have no timeout field. */
 const defaultTimeoutMs = 15_000;
 const minTimeoutMs = 100;
@@ -69,14 +69,14 @@ export class VoterRequests {
     return { throttleTimeMs: 0, errorCode, currentLeader };
   }
 
-  async #add(request: AddRaftVoterRequest): Promise<Verdict> {
+  async #add(request: AddRaftVoterRequest): Promise<VoterChangeResponse> {
     const { voterId: id, voterDirectoryId, listeners, timeoutMs, ackWhenCommitted } = request;
-    const early = this.#refusalOf(request) ?? this.#refusalOfListeners(listeners);
-    if (early !== null) return early;
+    const error = this.#validateRequest(request) ?? this.#validateListeners(listeners);
+    if (error !== null) return error;
     const { voters } = this.#options.quorum();
     if (voters?.get(id)?.isVacant === false) {
       const ids = votingIds(voters).join(', ');
-      return refusal(ErrorCode.DUPLICATE_VOTER, `Node ${id} is already one of the voters ${ids}.`);
+      return failed(ErrorCode.DUPLICATE_VOTER, `Node ${id} is already one of the voters ${ids}.`);
     }
     const directoryId = await this.#directoryOf(id, voterDirectoryId, listeners);
     if (typeof directoryId !== 'string') return directoryId;
@@ -87,23 +87,23 @@ export class VoterRequests {
     });
   }
 
-  async #remove(request: RemoveRaftVoterRequest): Promise<Verdict> {
+  async #remove(request: RemoveRaftVoterRequest): Promise<VoterChangeResponse> {
     const { voterId: id, voterDirectoryId } = request;
-    const early = this.#refusalOf(request);
-    if (early !== null) return early;
+    const error = this.#validateRequest(request);
+    if (error !== null) return error;
     const voter = this.#options.quorum().voters?.get(id);
-    const isMeant = voter?.directoryId === voterDirectoryId || this.#isLogDirectory(id, voterDirectoryId);
-    const directoryId = isMeant ? (voter?.directoryId ?? null) : voterDirectoryId;
+    const matches = voter?.directoryId === voterDirectoryId || this.#isLogDirectory(id, voterDirectoryId);
+    const directoryId = matches ? (voter?.directoryId ?? null) : voterDirectoryId;
     return await this.#change({ kind: 'remove', id, directoryId }, { timeoutMs: defaultTimeoutMs, isEnoughProposed: false });
   }
 
-  async #update(request: UpdateRaftVoterRequest): Promise<Verdict> {
+  async #update(request: UpdateRaftVoterRequest): Promise<VoterChangeResponse> {
     const { voterId: id, voterDirectoryId: directoryId, listeners, kRaftVersionFeature: range } = request;
-    const early = this.#refusalOf(request) ?? this.#refusalOfListeners(listeners);
-    if (early !== null) return early;
+    const error = this.#validateRequest(request) ?? this.#validateListeners(listeners);
+    if (error !== null) return error;
     const level = this.#options.image().features.get(kraftVersionFeature) ?? 0;
     if (range.minSupportedVersion > level || range.maxSupportedVersion < level) {
-      return refusal(ErrorCode.INVALID_REQUEST, `Voter ${id} does not support ${kraftVersionFeature} ${level}.`);
+      return failed(ErrorCode.INVALID_REQUEST, `Voter ${id} does not support ${kraftVersionFeature} ${level}.`);
     }
     const data = encodeEndpoints(listeners);
     const voter = this.#options.quorum().voters?.get(id);
@@ -112,7 +112,7 @@ export class VoterRequests {
     return await this.#change({ kind: 'update', id, directoryId, data }, { timeoutMs: defaultTimeoutMs, isEnoughProposed: true });
   }
 
-  #refusalOf({
+  #validateRequest({
     clusterId,
     voterId,
     voterDirectoryId,
@@ -120,22 +120,22 @@ export class VoterRequests {
     clusterId: string | null;
     voterId: NodeId;
     voterDirectoryId: string;
-  }): Verdict | null {
+  }): VoterChangeResponse | null {
     const own = this.#options.clusterId();
     if (clusterId !== null && clusterId !== own) {
-      return refusal(ErrorCode.INCONSISTENT_CLUSTER_ID, `The given id "${clusterId}" doesn't match the cluster id "${own}"`);
+      return failed(ErrorCode.INCONSISTENT_CLUSTER_ID, `The given id "${clusterId}" doesn't match the cluster id "${own}"`);
     }
     if (voterId < 0 || voterDirectoryId === zeroUuid) {
-      return refusal(ErrorCode.INVALID_REQUEST, 'The request must specify both a voter id and a directory id.');
+      return failed(ErrorCode.INVALID_REQUEST, 'The request must specify both a voter id and a directory id.');
     }
-    return refusalOfVoterChange(this.#options.image());
+    return checkVoterChangeSupported(this.#options.image());
   }
 
-  #refusalOfListeners(listeners: readonly VoterEndpoint[]): Verdict | null {
+  #validateListeners(listeners: readonly VoterEndpoint[]): VoterChangeResponse | null {
     const { listenerName } = this.#options;
     if (listeners.some(({ name }) => name === listenerName)) return null;
     const named = listeners.map(({ name }) => name).join(', ') || 'none';
-    return refusal(
+    return failed(
       ErrorCode.INVALID_REQUEST,
       `The voter needs an address for the listener ${listenerName}; the request has ${named}.`,
     );
@@ -145,64 +145,69 @@ export class VoterRequests {
    * Returns the id of the directory that will store the new voter's vote, or an error. Kafka's tools identify a controller by
    * the id in meta.properties, which in Jackdaw is a log directory's, so the node itself is asked for the mapping.
    */
-  async #directoryOf(id: NodeId, asked: string, listeners: readonly VoterEndpoint[]): Promise<string | Verdict> {
+  async #directoryOf(
+    id: NodeId,
+    requestedDirectoryId: string,
+    listeners: readonly VoterEndpoint[],
+  ): Promise<string | VoterChangeResponse> {
     const endpoint = listeners.find(({ name }) => name === this.#options.listenerName);
     const address = endpoint === undefined ? '' : addressText(endpoint);
-    const answer = await this.#options.ask(address);
-    if (answer === 'refused' || answer === 'failed') {
-      const what = answer === 'refused' ? 'connection refused' : 'no response';
-      return refusal(ErrorCode.REQUEST_TIMED_OUT, `New voter ${id} is not ready to receive requests: ${what} at ${address}.`);
+    const response = await this.#options.ping(address);
+    if (response === 'refused' || response === 'failed') {
+      const what = response === 'refused' ? 'connection refused' : 'no response';
+      return failed(ErrorCode.REQUEST_TIMED_OUT, `New voter ${id} is not ready to receive requests: ${what} at ${address}.`);
     }
-    if (answer.nodeId !== id) {
-      return refusal(ErrorCode.INVALID_REQUEST, `The node at ${address} is node ${answer.nodeId}, not node ${id}.`);
+    if (response.nodeId !== id) {
+      return failed(ErrorCode.INVALID_REQUEST, `The node at ${address} is node ${response.nodeId}, not node ${id}.`);
     }
-    const features = answer.features ?? [];
+    const features = response.features ?? [];
     const level = this.#options.image().features.get(kraftVersionFeature) ?? 0;
     const unsupported = reasonNotSupported(`Node ${id}`, features, { name: kraftVersionFeature, level });
-    if (unsupported !== null) return refusal(ErrorCode.INVALID_REQUEST, `${unsupported} (${kraftVersionFeature} is ${level})`);
-    if (answer.isController !== true) {
+    if (unsupported !== null) return failed(ErrorCode.INVALID_REQUEST, `${unsupported} (${kraftVersionFeature} is ${level})`);
+    if (response.isController !== true) {
       const remedy = 'add controller to its process.roles and restart it';
-      return refusal(ErrorCode.INVALID_REQUEST, `Node ${id} has no controller role, so it cannot vote: ${remedy}.`);
+      return failed(ErrorCode.INVALID_REQUEST, `Node ${id} has no controller role, so it cannot vote: ${remedy}.`);
     }
-    const directoryId = answer.directoryId ?? '';
-    if (asked === directoryId || (answer.logDirectoryIds ?? []).includes(asked)) return directoryId;
-    return refusal(ErrorCode.INVALID_VOTER_KEY, `Node ${id} has directory id ${directoryId}, not ${asked}.`);
+    const directoryId = response.directoryId ?? '';
+    if (requestedDirectoryId === directoryId || (response.logDirectoryIds ?? []).includes(requestedDirectoryId))
+      return directoryId;
+    return failed(ErrorCode.INVALID_VOTER_KEY, `Node ${id} has directory id ${directoryId}, not ${requestedDirectoryId}.`);
   }
 
   #isLogDirectory(id: NodeId, directoryId: string): boolean {
     return this.#options.image().brokers.get(id)?.logDirs.includes(directoryId) ?? false;
   }
 
-  async #change(change: VoterChange, options: { timeoutMs: number; isEnoughProposed: boolean }): Promise<Verdict> {
+  async #change(change: VoterChange, options: { timeoutMs: number; isEnoughProposed: boolean }): Promise<VoterChangeResponse> {
     const before = votingIds(this.#options.quorum().voters ?? new Map());
     const outcome = await this.#options.quorum().changeVoters(change, options);
-    return verdictOf(outcome, change, before);
+    return toResponse(outcome, change, before);
   }
 }
 
-function verdictOf(outcome: VoterChangeOutcome, change: VoterChange, before: readonly NodeId[]): Verdict {
+function toResponse(outcome: VoterChangeOutcome, change: VoterChange, before: readonly NodeId[]): VoterChangeResponse {
   const { id, kind } = change;
-  const timedOut = (message: string): Verdict => refusal(ErrorCode.REQUEST_TIMED_OUT, message);
+  const timedOut = (message: string): VoterChangeResponse => failed(ErrorCode.REQUEST_TIMED_OUT, message);
   switch (outcome.kind) {
     case 'committed':
     case 'proposed':
       return done;
     case 'notLeader':
-      return refusal(ErrorCode.NOT_CONTROLLER, 'This node is not the quorum leader.');
+      return failed(ErrorCode.NOT_CONTROLLER, 'This node is not the quorum leader.');
     case 'busy':
       return timedOut('Request timed out waiting for leader to handle previous voter change request');
     case 'notInLog':
       return timedOut('Request timed out waiting for the configured voters to be written to the log');
     case 'isVoter':
-      return refusal(ErrorCode.DUPLICATE_VOTER, `Node ${id} is already one of the voters ${before.join(', ')}.`);
+      return failed(ErrorCode.DUPLICATE_VOTER, `Node ${id} is already one of the voters ${before.join(', ')}.`);
     case 'noVoter': {
       const directory = change.directoryId === null ? '' : ` with directory id ${change.directoryId}`;
-      return refusal(ErrorCode.VOTER_NOT_FOUND, `Node ${id}${directory} is not one of the voters ${before.join(', ')}.`);
+      return failed(ErrorCode.VOTER_NOT_FOUND, `Node ${id}${directory} is not one of the voters ${before.join(', ')}.`);
     }
     case 'lastVoter':
-      return refusal(ErrorCode.INVALID_REQUEST, `Node ${id} is the only voter; add another one before removing it.`);
+      return failed(ErrorCode.INVALID_REQUEST, `Node ${id} is the only voter; add another one before removing it.`);
     case 'noMajority':
-      return refusal(ErrorCode.INVALID_REQUEST, withoutMajority(change, before, outcome.missing));
+      return failed(ErrorCode.INVALID_REQUEST, withoutMajority(change, before, outcome.missing));
     case 'silent':
       return timedOut(`Node ${id} is not replicating from the quorum; check that it is running and can reach the voters.`);
     case 'tooSlow':
@@ -226,6 +231,6 @@ function withoutMajority({ id, kind }: VoterChange, before: readonly NodeId[], m
   return `${count}. Node ${silent} is not responding: start it, or remove it first.`;
 }
 
-function refusal(errorCode: number, errorMessage: string): Verdict {
+function failed(errorCode: number, errorMessage: string): VoterChangeResponse {
   return { errorCode, errorMessage };
 }

@@ -19,7 +19,7 @@ import {
 import { errorCodes, RegistryError, type RegistryRecord } from '@jackdaw/schemas';
 import { peerApis } from '../peers/peer-apis.ts';
 import { PeerError, type PeerClient } from '../peers/peer-client.ts';
-import { refusalBelow } from '../quorum/feature-level.ts';
+import { checkFeatureLevel } from '../quorum/feature-level.ts';
 import { sleep } from '../time/sleep.ts';
 import { TaskThread } from '../platform/task-thread.ts';
 import type { OtherRegistry } from './other-registry.ts';
@@ -170,7 +170,7 @@ class BrokerRegistryHost implements RegistryHost {
   }
 
   #refusalByLevel(): string | null {
-    return refusalBelow(jackdawLevels.guarded, this.#options.image(), 'registering schemas')?.errorMessage ?? null;
+    return checkFeatureLevel(jackdawLevels.guarded, this.#options.image(), 'registering schemas')?.errorMessage ?? null;
   }
 
   /** Returns an error code for a retriable error, or null in the same cases as `RegistryHost.read`. */

@@ -15,7 +15,7 @@ import type { BrokerConfig } from '../config/broker-config.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { readOnlyText, type TopicConfigs } from '../replica/topic-configs.ts';
-import { findLedPartition, type LedPartition } from '../replica/topic-lookup.ts';
+import { findLeaderPartition, type LeaderPartition } from '../replica/topic-lookup.ts';
 
 export const schemasTopic = '_schemas';
 
@@ -97,7 +97,7 @@ export class SchemaTopic {
     if (typeof led === 'number') return failed(led);
     const end = led.log.logEndOffset;
     await this.#whenCommitted(led.leader, end);
-    return readUpTo(led.hosted, led.leader, { offset, end });
+    return readUpTo(led.replica, led.leader, { offset, end });
   }
 
   /** Reads from the local replica, which may lag. Returns null if this broker has no replica. */
@@ -136,7 +136,7 @@ export class SchemaTopic {
       key: Buffer.from(key),
       value: value === null ? null : Buffer.from(value),
     }));
-    const result = led.hosted.append(led.leader, encodeBatch({ records: drafts }));
+    const result = led.replica.append(led.leader, encodeBatch({ records: drafts }));
     if (result.kind === 'error') throw new Error(result.message ?? sentenceOf(result.error));
     return new Promise((resolve, reject) => {
       led.leader.whenReplicated(result.lastOffset + 1, (error) => {
@@ -146,10 +146,10 @@ export class SchemaTopic {
     });
   }
 
-  #led(topicId: string): LedPartition | number {
+  #led(topicId: string): LeaderPartition | number {
     const { replicas } = this.#options;
     const topic = this.image;
-    return topic?.id === topicId ? findLedPartition({ replicas }, topic, 0) : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    return topic?.id === topicId ? findLeaderPartition({ replicas }, topic, 0) : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
   #whenCommitted(leader: PartitionLeader, end: Offset): Promise<void> {

@@ -55,9 +55,9 @@ export class DelayedEnd implements DelayedDelivery {
   /** False if the log has records but no stored due offset, until a leader has searched it. */
   #isDueKnown: boolean;
   /** On a follower, whether it has received the visible end since startup. */
-  #isTold = false;
+  #hasLeaderOffsets = false;
   #timer: Timer | null = null;
-  #isLooking = false;
+  #isSearching = false;
   #isClosed = false;
 
   constructor(partition: DelayedPartition, options: DelayedEndOptions) {
@@ -73,7 +73,7 @@ export class DelayedEnd implements DelayedDelivery {
   get offset(): Offset | null {
     const { leader, highWatermark, log } = this.#partition;
     const isKnown =
-      leader === null ? this.#isTold : this.#isDueKnown && Math.min(highWatermark, this.#visible) >= this.#inherited;
+      leader === null ? this.#hasLeaderOffsets : this.#isDueKnown && Math.min(highWatermark, this.#visible) >= this.#inherited;
     return isKnown ? Math.max(this.#visible, log?.logStartOffset ?? 0) : null;
   }
 
@@ -100,13 +100,13 @@ export class DelayedEnd implements DelayedDelivery {
   setDelay(delayMs: number): void {
     if (delayMs === this.#delayMs) return;
     this.#delayMs = delayMs;
-    this.#lookAgain();
+    this.#restartSearch();
   }
 
   /** Adopts offsets that a leader has decided: another broker, or this one before the delay was set. */
   learn({ dueOffset, visibleOffset }: DeliveryEnds): void {
     this.#isDueKnown = true;
-    this.#isTold = true;
+    this.#hasLeaderOffsets = true;
     this.#raiseDue(Math.min(dueOffset, this.#logEndOffset));
     this.show(Math.min(visibleOffset, this.#due));
   }
@@ -123,7 +123,7 @@ export class DelayedEnd implements DelayedDelivery {
     this.#inherited = inherited;
     if (leader !== null && this.#visible < inherited) sometimes('broker: new leader does not know the visible end yet');
     leader?.delayDelivery(this, this.#options.clock.monotonicMs());
-    this.#lookAgain();
+    this.#restartSearch();
   }
 
   /**
@@ -142,10 +142,10 @@ export class DelayedEnd implements DelayedDelivery {
   /** Starts a search when the high watermark advances, unless a search or a timer is already pending. */
   onHighWatermark(): void {
     const { leader, log } = this.#partition;
-    if (leader === null || log === null || this.#isClosed || this.#isLooking || this.#timer !== null) return;
+    if (leader === null || log === null || this.#isClosed || this.#isSearching || this.#timer !== null) return;
     if (this.#isDueKnown && this.#due >= leader.highWatermark) return;
-    this.#isLooking = true;
-    void this.#look(leader, log);
+    this.#isSearching = true;
+    void this.#search(leader, log);
   }
 
   close(): void {
@@ -154,31 +154,31 @@ export class DelayedEnd implements DelayedDelivery {
     this.#partition.leader?.delayDelivery(null, this.#options.clock.monotonicMs());
   }
 
-  #lookAgain(): void {
+  #restartSearch(): void {
     this.#timer?.cancel();
     this.#timer = null;
     this.onHighWatermark();
   }
 
-  async #look(leader: PartitionLeader, log: PartitionLog): Promise<void> {
+  async #search(leader: PartitionLeader, log: PartitionLog): Promise<void> {
     const delayMs = this.#delayMs;
     // Ignore read errors here. Regular reads of the log will report them.
     const found = await this.#find(log, leader.highWatermark).catch(() => null);
     if (this.#isClosed) return;
     const isCurrent = this.#partition.leader === leader && this.#delayMs === delayMs;
     if (isCurrent && found !== null) this.#onFound(leader, found.offset);
-    this.#isLooking = false;
+    this.#isSearching = false;
     if (!isCurrent || found?.nextAtMs === null) this.onHighWatermark();
-    else if (found === null) this.#timer = this.#options.timers.setTimer(retryMs, () => this.#lookAgain());
-    else this.#lookAt(found.nextAtMs);
+    else if (found === null) this.#timer = this.#options.timers.setTimer(retryMs, () => this.#restartSearch());
+    else this.#searchAt(found.nextAtMs);
   }
 
   async #find(log: PartitionLog, highWatermark: Offset): Promise<DueRecords | null> {
     const delayMs = this.#delayMs;
-    const youngMs = this.#options.clock.wallMs() - delayMs + 1;
-    const young = await log.offsetForTimestamp(youngMs, highWatermark);
-    if (young === null) return { offset: highWatermark, nextAtMs: null };
-    if (young.offset >= this.#due) return { offset: young.offset, nextAtMs: young.timestamp + delayMs };
+    const notDueFromMs = this.#options.clock.wallMs() - delayMs + 1;
+    const firstNotDue = await log.offsetForTimestamp(notDueFromMs, highWatermark);
+    if (firstNotDue === null) return { offset: highWatermark, nextAtMs: null };
+    if (firstNotDue.offset >= this.#due) return { offset: firstNotDue.offset, nextAtMs: firstNotDue.timestamp + delayMs };
     // A faster clock made this record due. The time index cannot find lower timestamps after it, so scan the batches.
     sometimes('broker: record that is due is too young for this clock');
     const fetchOffset = Math.max(this.#due, log.logStartOffset);
@@ -188,7 +188,7 @@ export class DelayedEnd implements DelayedDelivery {
     for (const chunk of read.chunks) {
       for (const position of eachBatch(chunk)) {
         const timestamp = batchMaxTimestamp(chunk, position);
-        if (timestamp >= youngMs) return { offset: batchBaseOffset(chunk, position), nextAtMs: timestamp + delayMs };
+        if (timestamp >= notDueFromMs) return { offset: batchBaseOffset(chunk, position), nextAtMs: timestamp + delayMs };
       }
     }
     return { offset: read.nextOffset, nextAtMs: 0 };
@@ -204,11 +204,11 @@ export class DelayedEnd implements DelayedDelivery {
     this.#partition.notifyHighWatermark();
   }
 
-  #lookAt(atMs: number): void {
+  #searchAt(atMs: number): void {
     const { clock, timers } = this.#options;
     this.#timer = timers.setTimer(Math.min(Math.max(1, atMs - clock.wallMs()), maxTimerMs), () => {
-      if (clock.wallMs() < atMs) this.#lookAt(atMs);
-      else this.#lookAgain();
+      if (clock.wallMs() < atMs) this.#searchAt(atMs);
+      else this.#restartSearch();
     });
   }
 

@@ -24,7 +24,7 @@ export interface DirectoryMovesOptions {
   readonly timers: Timers;
   readonly view: ConfigView;
   readonly logManager: LogManager;
-  readonly hosting: (log: PartitionLog) => Partition | undefined;
+  readonly replicaOf: (log: PartitionLog) => Partition | undefined;
   /** Called when a move completes, so that the controller can be told the new directory. */
   readonly onMoved: (partition: Partition) => void;
   /** Called when a batch to be copied is corrupt. */
@@ -57,14 +57,14 @@ export class DirectoryMoves {
   /** Creates the future replica and starts copying to it. Rejects with StorageError. */
   async begin(partition: Partition, log: PartitionLog, to: LogDirectory): Promise<void> {
     const { logManager, events } = this.#options;
-    if (logManager.directoryOf(log) === to) return this.#callOff(log);
+    if (logManager.directoryOf(log) === to) return this.#cancel(log);
     await logManager.moves.begin(log, to);
     this.#waiting.delete(log);
     events.onMoveBegun(partition, to.path);
     this.#tick();
   }
 
-  async #callOff(log: PartitionLog): Promise<void> {
+  async #cancel(log: PartitionLog): Promise<void> {
     const { moves } = this.#options.logManager;
     if (moves.of(log) === undefined) return;
     sometimes('broker: move to another log directory called off');
@@ -77,12 +77,12 @@ export class DirectoryMoves {
   }
 
   #tick(): void {
-    const { logManager, hosting, clock } = this.#options;
+    const { logManager, replicaOf, clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const atOnce = this.#options.view.value('num.replica.alter.log.dirs.threads') ?? logManager.directories.length;
     for (const { log, to } of logManager.moves.all()) {
       if (this.#isClosed || this.#running.size >= Number(atOnce)) return;
-      const partition = hosting(log);
+      const partition = replicaOf(log);
       if (partition === undefined || this.#running.has(log) || nowMs < (this.#waiting.get(log) ?? 0)) continue;
       this.#running.add(log);
       void this.#run(partition, log, to);
@@ -91,11 +91,15 @@ export class DirectoryMoves {
 
   async #run(partition: Partition, log: PartitionLog, to: LogDirectory): Promise<void> {
     const { logManager, events, clock, timers } = this.#options;
-    const isWanted = (): boolean => !this.#isClosed && !partition.isRemoved;
+    const shouldContinue = (): boolean => !this.#isClosed && !partition.isRemoved;
     const pause = (): Promise<void> => sleep(timers, maxPauseMs);
     this.#waiting.delete(log);
     try {
-      const outcome = await logManager.moves.run(log, { isWanted, pause, pace: (bytes) => this.#pace(bytes, isWanted) });
+      const outcome = await logManager.moves.run(log, {
+        shouldContinue,
+        backOff: pause,
+        throttle: (bytes) => this.#pace(bytes, shouldContinue),
+      });
       this.#onOutcome(partition, outcome, to);
       if (outcome.kind === 'corrupt') this.#waiting.set(log, clock.monotonicMs() + retryMs);
     } catch (error) {
@@ -117,13 +121,13 @@ export class DirectoryMoves {
   }
 
   /** Sleeps until the bytes copied so far are within the rate limit. */
-  async #pace(bytes: number, isWanted: () => boolean): Promise<void> {
+  async #pace(bytes: number, shouldContinue: () => boolean): Promise<void> {
     const { clock, timers, view } = this.#options;
     const rate = view.value(rateKey);
     if (typeof rate !== 'number') return;
     this.#paidUntilMs = Math.max(this.#paidUntilMs, clock.monotonicMs()) + (bytes * 1_000) / Math.max(rate, 1);
     const dueMs = this.#paidUntilMs;
-    while (isWanted() && view.value(rateKey) === rate) {
+    while (shouldContinue() && view.value(rateKey) === rate) {
       const leftMs = dueMs - clock.monotonicMs();
       if (leftMs <= 0) return;
       await sleep(timers, Math.min(leftMs, maxPauseMs));

@@ -7,7 +7,7 @@
 import type { TopicImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ReplicaManager } from './replica-manager.ts';
-import { findLedPartition, type LedPartition } from './topic-lookup.ts';
+import { findLeaderPartition, type LeaderPartition } from './topic-lookup.ts';
 
 export interface EpochPartition {
   readonly partition: number;
@@ -16,20 +16,20 @@ export interface EpochPartition {
 }
 
 /** Returns the partition if this broker leads it in the client's leader epoch, and otherwise an error code. */
-export function findLedPartitionInEpoch(
+export function findLeaderPartitionInEpoch(
   broker: { readonly replicas: ReplicaManager },
   topic: TopicImage,
-  wanted: EpochPartition,
-): LedPartition | number {
-  const led = findLedPartition(broker, topic, wanted.partition);
-  const knownEpoch = broker.replicas.getById(topic.id, wanted.partition)?.leaderEpoch;
-  if (led === ErrorCode.NOT_LEADER_OR_FOLLOWER && knownEpoch !== undefined) {
-    const error = epochError(wanted.currentLeaderEpoch, knownEpoch);
-    return error === ErrorCode.NONE ? led : error;
+  requested: EpochPartition,
+): LeaderPartition | number {
+  const leaderPartition = findLeaderPartition(broker, topic, requested.partition);
+  const knownEpoch = broker.replicas.getById(topic.id, requested.partition)?.leaderEpoch;
+  if (leaderPartition === ErrorCode.NOT_LEADER_OR_FOLLOWER && knownEpoch !== undefined) {
+    const error = epochError(requested.currentLeaderEpoch, knownEpoch);
+    return error === ErrorCode.NONE ? leaderPartition : error;
   }
-  if (typeof led === 'number') return led;
-  const error = led.leader.checkEpoch(wanted.currentLeaderEpoch);
-  return error === ErrorCode.NONE ? led : error;
+  if (typeof leaderPartition === 'number') return leaderPartition;
+  const error = leaderPartition.leader.checkEpoch(requested.currentLeaderEpoch);
+  return error === ErrorCode.NONE ? leaderPartition : error;
 }
 
 function epochError(currentLeaderEpoch: number, knownEpoch: number): number {

@@ -174,37 +174,37 @@ export class FollowerStream {
     const leader = partition?.leader;
     if (partition === undefined) {
       sometimes('broker: follower asks for a partition that is not here');
-      return this.#refuse(open.handle, ErrorCode.UNKNOWN_TOPIC_ID);
+      return this.#sendError(open.handle, ErrorCode.UNKNOWN_TOPIC_ID);
     }
     if (leader === null || leader === undefined || partition.log === null) {
       sometimes('broker: follower asks one that does not lead yet');
-      return this.#refuse(open.handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      return this.#sendError(open.handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
-    const answer = leader.checkFetchStart({
+    const result = leader.checkFetchStart({
       brokerId: this.#brokerId,
       currentLeaderEpoch: open.leaderEpoch,
       fetchOffset: open.fetchOffset,
       lastFetchedEpoch: open.lastFetchedEpoch,
     });
-    if (answer.kind === 'error' && answer.error === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      void this.#sendAway(open.handle, partition);
+    if (result.kind === 'error' && result.error === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      void this.#sendOutOfRange(open.handle, partition);
       return;
     }
-    if (answer.kind === 'error') return this.#refuse(open.handle, answer.error, partition);
-    if (answer.kind === 'diverging') {
-      this.#queue(pushOf(open.handle, partition, { diverging: answer.epochEnd }), 0);
+    if (result.kind === 'error') return this.#sendError(open.handle, result.error, partition);
+    if (result.kind === 'diverging') {
+      this.#queue(pushOf(open.handle, partition, { diverging: result.epochEnd }), 0);
       return;
     }
     this.#accept(open, partition, leader);
   }
 
   /** Sends OFFSET_OUT_OF_RANGE with the producer state at the log start, which the follower cannot rebuild from the log (C1). */
-  async #sendAway(handle: number, partition: Partition): Promise<void> {
+  async #sendOutOfRange(handle: number, partition: Partition): Promise<void> {
     const { leader, log } = partition;
-    if (leader === null || log === null) return this.#refuse(handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    if (leader === null || log === null) return this.#sendError(handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     try {
       const { offset, snapshot } = await log.producersAtStart();
-      if (partition.leader !== leader) this.#refuse(handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      if (partition.leader !== leader) this.#sendError(handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
       else {
         // If the log start has advanced meanwhile, the follower's next fetch is simply out of range again.
         const push = pushOf(handle, partition, { error: ErrorCode.OFFSET_OUT_OF_RANGE });
@@ -212,7 +212,7 @@ export class FollowerStream {
       }
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      this.#refuse(handle, ErrorCode.KAFKA_STORAGE_ERROR, partition);
+      this.#sendError(handle, ErrorCode.KAFKA_STORAGE_ERROR, partition);
     }
     this.#scheduleFlush();
   }
@@ -279,7 +279,7 @@ export class FollowerStream {
     if (this.#isClosed || fetch.isClosed || fetch.partition.leader === fetch.leader) return;
     sometimes('broker: follower told that its leader leads no longer');
     this.#closeFetch(fetch);
-    this.#refuse(fetch.handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    this.#sendError(fetch.handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     this.#scheduleFlush();
   }
 
@@ -368,16 +368,16 @@ export class FollowerStream {
       if (this.#catchUpBytes >= catchUpWindowBytes || !this.#hasRoom()) return;
       this.#behind.delete(fetch);
       const allowedBytes = throttle.allowedBytes(fetch.partition);
-      if (allowedBytes <= 0) this.#putOff(fetch);
+      if (allowedBytes <= 0) this.#throttleFetch(fetch);
       else this.#read(fetch, { maxBytes: Math.min(readBytes, Math.ceil(allowedBytes)), isCatchUp: true });
     }
   }
 
-  #putOff(fetch: Fetch): void {
+  #throttleFetch(fetch: Fetch): void {
     sometimes('broker: replica that catches up waits for its limit');
     this.#throttled.add(fetch);
-    const pauseMs = Math.min(maxThrottledMs, this.#options.throttle.pauseMs());
-    this.#throttleTimer ??= this.#options.scheduler.setTimer(pauseMs, () => {
+    const throttleMs = Math.min(maxThrottledMs, this.#options.throttle.pauseMs());
+    this.#throttleTimer ??= this.#options.scheduler.setTimer(throttleMs, () => {
       this.#throttleTimer = undefined;
       const throttled = this.#throttled;
       this.#throttled = new Set();
@@ -429,7 +429,7 @@ export class FollowerStream {
   #onRead(fetch: Fetch, result: ReadResult, isCatchUp: boolean): void {
     if (result.kind === 'outOfRange') {
       this.#closeFetch(fetch);
-      void this.#sendAway(fetch.handle, fetch.partition);
+      void this.#sendOutOfRange(fetch.handle, fetch.partition);
       return;
     }
     if (result.kind === 'corrupt') {
@@ -452,10 +452,10 @@ export class FollowerStream {
   #fail(fetch: Fetch, error: number): void {
     if (fetch.isClosed) return;
     this.#closeFetch(fetch);
-    this.#refuse(fetch.handle, error, fetch.partition);
+    this.#sendError(fetch.handle, error, fetch.partition);
   }
 
-  #refuse(handle: number, error: number, partition?: Partition): void {
+  #sendError(handle: number, error: number, partition?: Partition): void {
     this.#queue(pushOf(handle, partition, { error }), 0);
   }
 

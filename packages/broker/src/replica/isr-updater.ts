@@ -23,7 +23,7 @@ export interface IsrUpdaterOptions {
 }
 
 interface Proposed {
-  readonly hosted: Partition;
+  readonly replica: Partition;
   readonly leader: PartitionLeader;
   readonly proposal: IsrProposal;
 }
@@ -48,20 +48,20 @@ export class IsrUpdater {
   }
 
   /** Schedules a check of whether the partition's ISR needs to change. */
-  check(hosted: Partition): void {
-    this.#candidates.add(hosted);
+  check(replica: Partition): void {
+    this.#candidates.add(replica);
     if (this.#isScheduled || this.#isInFlight || this.#retryTimer !== null || this.#isClosed) return;
     this.#sendSoon((send) => this.#options.scheduler.defer(send));
   }
 
   /** Resumes the periodic checks of a partition whose leader had settled (`PartitionLeader.maybeSettle`). */
-  watch(hosted: Partition): void {
-    this.#watched.add(hosted);
+  watch(replica: Partition): void {
+    this.#watched.add(replica);
   }
 
   /** Checks all watched partitions. This is where lagging followers are detected (A16). */
   tick(): void {
-    for (const hosted of this.#watched) this.check(hosted);
+    for (const replica of this.#watched) this.check(replica);
   }
 
   close(): void {
@@ -86,7 +86,7 @@ export class IsrUpdater {
       return;
     }
     this.#isInFlight = true;
-    let response = await this.#ask(proposed);
+    let response = await this.#trySend(proposed);
     this.#isInFlight = false;
     if (this.#isClosed) return;
     if (response !== null && buggify('broker: answer to an ISR change lost')) response = null;
@@ -94,10 +94,10 @@ export class IsrUpdater {
       response = { ...response, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR };
     }
     if (response !== null) this.#onResponse(proposed, response);
-    const unanswered = proposed.filter(({ leader }) => leader.pendingProposal() !== null);
-    for (const { hosted } of unanswered) this.#candidates.add(hosted);
+    const unresolved = proposed.filter(({ leader }) => leader.pendingProposal() !== null);
+    for (const { replica } of unresolved) this.#candidates.add(replica);
     if (this.#candidates.size === 0) return;
-    if (response !== null && unanswered.length === 0) void this.#send();
+    if (response !== null && unresolved.length === 0) void this.#send();
     else {
       this.#retryTimer = this.#options.scheduler.setTimer(retryMs, () => {
         this.#retryTimer = null;
@@ -106,7 +106,7 @@ export class IsrUpdater {
     }
   }
 
-  async #ask(proposed: readonly Proposed[]): Promise<AlterPartitionResponse | null> {
+  async #trySend(proposed: readonly Proposed[]): Promise<AlterPartitionResponse | null> {
     try {
       return await this.#options.alterPartition(this.#request(proposed));
     } catch (error) {
@@ -120,15 +120,15 @@ export class IsrUpdater {
   #collect(slices: Slices): Proposed[] {
     const nowMs = this.#options.clock.monotonicMs();
     const proposed: Proposed[] = [];
-    for (const hosted of this.#candidates) {
-      this.#candidates.delete(hosted);
-      const leader = hosted.leader;
-      const { isRecovering } = hosted.desired;
+    for (const replica of this.#candidates) {
+      this.#candidates.delete(replica);
+      const leader = replica.leader;
+      const { isRecovering } = replica.desired;
       const proposal = leader?.pendingProposal() ?? leader?.maybeProposeIsr(nowMs, { isRecovering }) ?? null;
-      if (leader !== null && proposal !== null) proposed.push({ hosted, leader, proposal });
+      if (leader !== null && proposal !== null) proposed.push({ replica, leader, proposal });
       // An uncleanly elected leader stays watched, because it still has to report its recovery.
-      if (leader === null || (!isRecovering && leader.maybeSettle())) this.#watched.delete(hosted);
-      else this.#watched.add(hosted);
+      if (leader === null || (!isRecovering && leader.maybeSettle())) this.#watched.delete(replica);
+      else this.#watched.add(replica);
       if (proposed.length >= maxChangesAtOnce || slices.isOver) break;
     }
     return proposed;
@@ -136,11 +136,11 @@ export class IsrUpdater {
 
   #request(proposed: readonly Proposed[]): AlterPartitionRequest {
     const byTopic = new Map<string, AlterPartitionRequest['topics'][number]>();
-    for (const { hosted, proposal } of proposed) {
-      let topic = byTopic.get(hosted.topicId);
-      if (topic === undefined) byTopic.set(hosted.topicId, (topic = { topicId: hosted.topicId, partitions: [] }));
+    for (const { replica, proposal } of proposed) {
+      let topic = byTopic.get(replica.topicId);
+      if (topic === undefined) byTopic.set(replica.topicId, (topic = { topicId: replica.topicId, partitions: [] }));
       topic.partitions.push({
-        partitionIndex: hosted.partition,
+        partitionIndex: replica.partition,
         leaderEpoch: proposal.leaderEpoch,
         newIsr: [],
         newIsrWithEpochs: proposal.isr.map(({ brokerId, brokerEpoch }) => ({ brokerId, brokerEpoch })),
@@ -153,24 +153,28 @@ export class IsrUpdater {
 
   #onResponse(proposed: readonly Proposed[], response: AlterPartitionResponse): void {
     const nowMs = this.#options.clock.monotonicMs();
-    const answers = new Map(response.topics.map((topic) => [topic.topicId, topic.partitions]));
-    for (const { hosted, leader } of proposed) {
+    const results = new Map(response.topics.map((topic) => [topic.topicId, topic.partitions]));
+    for (const { replica, leader } of proposed) {
       // The role may have changed, and a response for the old leader object must not reach the new one.
-      if (hosted.leader !== leader) sometimes('broker: answer to an ISR change came after the end of the role');
-      if (hosted.leader !== leader) continue;
+      if (replica.leader !== leader) sometimes('broker: answer to an ISR change came after the end of the role');
+      if (replica.leader !== leader) continue;
       const before = [...leader.committedIsr];
       if (response.errorCode !== ErrorCode.NONE) {
-        leader.onIsrAnswer({ error: response.errorCode }, nowMs);
+        leader.onAlterPartitionResponse({ error: response.errorCode }, nowMs);
         continue;
       }
-      const answer = answers.get(hosted.topicId)?.find((one) => one.partitionIndex === hosted.partition);
-      if (answer === undefined) continue;
-      if (answer.errorCode !== ErrorCode.NONE) leader.onIsrAnswer({ error: answer.errorCode }, nowMs);
-      else leader.onIsrAnswer({ isr: answer.isr, partitionEpoch: answer.partitionEpoch, leaderEpoch: answer.leaderEpoch }, nowMs);
+      const result = results.get(replica.topicId)?.find((one) => one.partitionIndex === replica.partition);
+      if (result === undefined) continue;
+      if (result.errorCode !== ErrorCode.NONE) leader.onAlterPartitionResponse({ error: result.errorCode }, nowMs);
+      else
+        leader.onAlterPartitionResponse(
+          { isr: result.isr, partitionEpoch: result.partitionEpoch, leaderEpoch: result.leaderEpoch },
+          nowMs,
+        );
       const after = [...leader.committedIsr];
       if (after.length < before.length) sometimes('broker: ISR shrunk');
       if (after.length > before.length) sometimes('broker: ISR grown');
-      if (before.join() !== after.join()) this.#options.onIsrChanged(hosted, before, after);
+      if (before.join() !== after.join()) this.#options.onIsrChanged(replica, before, after);
     }
   }
 }

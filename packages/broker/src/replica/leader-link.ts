@@ -292,17 +292,17 @@ export class LeaderLink {
   /** Applies the follower throttle. The leader pushes as fast as it can, so slowing down means closing the fetch for a while. */
   #maybePause(fetch: Fetch, bytes: number): void {
     const { partition, follower } = fetch;
-    const pauseMs = this.#options.pauseAfter({ partition, follower, bytes });
-    if (pauseMs <= 0 || fetch.isPaused) return;
+    const throttleMs = this.#options.pauseAfter({ partition, follower, bytes });
+    if (throttleMs <= 0 || fetch.isPaused) return;
     sometimes('broker: replica that catches up takes no more for a while');
     fetch.isPaused = true;
     this.#close(fetch.handle);
-    this.#openAfter(fetch, pauseMs);
+    this.#openAfter(fetch, throttleMs);
   }
 
-  #openAfter(fetch: Fetch, pauseMs: number): void {
+  #openAfter(fetch: Fetch, throttleMs: number): void {
     const { partition, follower } = fetch;
-    this.#setTimer(fetch, Math.min(pauseMs, maxThrottledMs), () => {
+    this.#setTimer(fetch, Math.min(throttleMs, maxThrottledMs), () => {
       const leftMs = this.#options.pauseAfter({ partition, follower, bytes: 0 });
       if (leftMs > 0) this.#openAfter(fetch, leftMs);
       else this.#open(fetch);

@@ -29,7 +29,7 @@ export async function settleSalvage(replica: Partition, log: PartitionLog, event
   // A replica that had fallen behind may still have the lost batches. Once it has caught up, it takes over, and this replica
   // fetches them from it.
   const [firstLost] = result.lost;
-  if (firstLost !== undefined && state.replicas.length > 1) replica.noteDamage(firstLost.firstOffset);
+  if (firstLost !== undefined && state.replicas.length > 1) replica.markCorrupt(firstLost.firstOffset);
 }
 
 /** Handles corruption found by a read. The caller retries for as long as the replica is marked as corrupt. */
@@ -40,7 +40,7 @@ export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents)
   try {
     const result = await log.upkeep.repair(damagedFrom);
     if (result === null) return;
-    replica.forgetDamage(damagedFrom);
+    replica.clearCorrupt(damagedFrom);
     events.onSalvaged(replica, result);
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;

@@ -22,7 +22,7 @@ type Moved = Pick<Partition, 'topicName' | 'partition'> & {
   readonly desired: { readonly state: Pick<Partition['desired']['state'], 'adding'> };
 };
 
-const lookIntervalMs = 1_000;
+const adjustIntervalMs = 1_000;
 /** Keep bursts small, because each one delays the producers' fsyncs. */
 const burstMs = 100;
 /** After this long without a reassignment, the baseline latency is measured again. */
@@ -32,7 +32,7 @@ export class PacedThrottle {
   readonly #options: PacedThrottleOptions;
   readonly #throttle: ReplicationThrottle;
   #pace: MovePace | null = null;
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #adjustedMs = Number.NEGATIVE_INFINITY;
   #sentBytes = 0;
 
   constructor(options: PacedThrottleOptions) {
@@ -43,7 +43,7 @@ export class PacedThrottle {
 
   /** The current rate limit for reassignments, or null if producers have not been affected. */
   get heldBytesPerSecond(): number | null {
-    const isCurrent = this.#options.clock.monotonicMs() <= this.#lookedMs + forgetMs;
+    const isCurrent = this.#options.clock.monotonicMs() <= this.#adjustedMs + forgetMs;
     if (!isCurrent || this.#pace === null || !Number.isFinite(this.#pace.noticedBytesPerSecond)) return null;
     return Math.round(this.#pace.bytesPerSecond);
   }
@@ -53,14 +53,14 @@ export class PacedThrottle {
     const limit = this.#options.limit.allowedBytes(partition);
     if (!isMoving(partition)) return limit;
     const nowMs = this.#options.clock.monotonicMs();
-    this.#look(nowMs);
+    this.#maybeAdjust(nowMs);
     return Math.min(limit, this.#throttle.allowedBytes(nowMs));
   }
 
   /** Returns the time until the first throttled replica may continue. */
   pauseMs(): number {
-    const pauses = [this.#options.limit.pauseMs(), this.#throttle.pauseMs(this.#options.clock.monotonicMs())];
-    return Math.min(...pauses.filter((pauseMs) => pauseMs > 0), lookIntervalMs);
+    const pauses = [this.#options.limit.pauseMs(), this.#throttle.throttleTimeMs(this.#options.clock.monotonicMs())];
+    return Math.min(...pauses.filter((throttleMs) => throttleMs > 0), adjustIntervalMs);
   }
 
   record(partition: Moved, bytes: number, isInSync: boolean): void {
@@ -70,11 +70,11 @@ export class PacedThrottle {
     this.#throttle.record(bytes, { nowMs: this.#options.clock.monotonicMs(), isInSync });
   }
 
-  #look(nowMs: number): void {
-    if (nowMs < this.#lookedMs + lookIntervalMs) return;
-    const before = nowMs > this.#lookedMs + forgetMs ? null : this.#pace;
+  #maybeAdjust(nowMs: number): void {
+    if (nowMs < this.#adjustedMs + adjustIntervalMs) return;
+    const before = nowMs > this.#adjustedMs + forgetMs ? null : this.#pace;
     this.#pace = nextPace(before, { nowMs, p99: this.#options.produceP99(), sentBytes: this.#sentBytes });
-    this.#lookedMs = nowMs;
+    this.#adjustedMs = nowMs;
     this.#sentBytes = 0;
   }
 }

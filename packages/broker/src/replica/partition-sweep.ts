@@ -18,8 +18,8 @@ export interface PartitionSweepOptions {
 export class PartitionSweep {
   readonly #options: PartitionSweepOptions;
   readonly #slices: Slices;
-  #isWanted = false;
-  #isUnderWay = false;
+  #isRequested = false;
+  #isRunning = false;
 
   constructor(options: PartitionSweepOptions) {
     this.#options = options;
@@ -28,21 +28,21 @@ export class PartitionSweep {
 
   /** Starts a sweep in a later event-loop turn. */
   begin(): void {
-    this.#isWanted = true;
-    if (this.#isUnderWay) sometimes('broker: all partitions are looked at once more');
+    this.#isRequested = true;
+    if (this.#isRunning) sometimes('broker: all partitions are looked at once more');
     else void this.#run();
   }
 
   async #run(): Promise<void> {
-    this.#isUnderWay = true;
-    while (this.#isWanted) {
+    this.#isRunning = true;
+    while (this.#isRequested) {
       await new Promise<void>(this.#slices.next);
-      this.#isWanted = false;
+      this.#isRequested = false;
       for (const partition of [...this.#options.partitions()]) {
         if (this.#slices.isOver) await new Promise<void>(this.#slices.next);
         if (!partition.isRemoved) this.#options.visit(partition);
       }
     }
-    this.#isUnderWay = false;
+    this.#isRunning = false;
   }
 }

@@ -68,7 +68,7 @@ export class Partition {
   /** The log end offset when the leader last had no delay, or −1 if unknown. Consumers may have seen everything before it. */
   #undelayedEnd: Offset = -1;
   /** The delivery offsets last received from the leader, which may learn of a new delay before this broker does. */
-  #toldEnds: DeliveryEnds | null = null;
+  #leaderDeliveryEnds: DeliveryEnds | null = null;
 
   constructor(key: { topicName: string; topicId: string; partition: number }, desired: DesiredPartition, host: PartitionHost) {
     this.topicName = key.topicName;
@@ -217,13 +217,13 @@ export class Partition {
     read: (log: PartitionLog) => T | Promise<T>,
   ): T | number | Promise<T | number> {
     const log = this.#log;
-    if (log === null || !this.isIn(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (log === null || !this.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const fail = (error: unknown): number => this.#readFailure(role, error);
     try {
       const result = read(log);
       if (!(result instanceof Promise)) return result;
       return result.then((late) => {
-        if (this.isIn(role)) return late;
+        if (this.hasRole(role)) return late;
         sometimes('broker: read for a consumer came after the end of the role');
         return ErrorCode.NOT_LEADER_OR_FOLLOWER;
       }, fail);
@@ -233,7 +233,7 @@ export class Partition {
   }
 
   /** Whether `role` is the partition's current role. */
-  isIn(role: PartitionLeader | PartitionFollower): boolean {
+  hasRole(role: PartitionLeader | PartitionFollower): boolean {
     return this.leader === role || this.follower === role;
   }
 
@@ -243,7 +243,7 @@ export class Partition {
    */
   #readFailure(role: PartitionLeader | PartitionFollower, error: unknown): number {
     if (!(error instanceof StorageError)) throw error;
-    if (!this.isIn(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (!this.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     // Corruption is repaired from another replica. A search does not report its offset, so the whole log is refetched (B3).
     if (error.kind === 'corrupt') this.#host.onCorrupt(this, this.#log?.logStartOffset ?? 0);
     else this.#host.onStorageFailure(this, error);
@@ -259,7 +259,7 @@ export class Partition {
   }
 
   /** Stores the latest desired state from the metadata. */
-  want(desired: DesiredPartition): void {
+  setDesired(desired: DesiredPartition): void {
     this.#desired = desired;
     if (!desired.isLost) this.#isRefetching = false;
   }
@@ -279,30 +279,30 @@ export class Partition {
   #beginDelay(delayMs: number, options: DelayedEndOptions): void {
     const delayed = new DelayedEnd(this, options);
     const { highWatermark, leader } = this;
-    this.#noteUndelayed();
+    this.#recordUndelayedEnd();
     if (this.#undelayedEnd >= 0) {
       delayed.learn({ dueOffset: this.#undelayedEnd, visibleOffset: Math.min(highWatermark, this.#undelayedEnd) });
     }
-    if (this.#toldEnds !== null) delayed.learn(this.#toldEnds);
+    if (this.#leaderDeliveryEnds !== null) delayed.learn(this.#leaderDeliveryEnds);
     this.#delayedEnd = delayed;
     delayed.setDelay(delayMs);
     delayed.onRole(leader?.isHighWatermarkReady === true ? highWatermark : undefined);
   }
 
-  #noteUndelayed(): void {
+  #recordUndelayedEnd(): void {
     if (this.leader !== null && this.#delayedEnd === null) this.#undelayedEnd = this.#log?.logEndOffset ?? -1;
   }
 
   /** Called for each push from the leader, after its batches are appended. `ends` is null if the leader has no delay. */
   onLeaderDelivery(ends: DeliveryEnds | null): void {
-    this.#toldEnds = ends;
+    this.#leaderDeliveryEnds = ends;
     if (ends === null) this.#undelayedEnd = this.#log?.logEndOffset ?? -1;
     this.#delayedEnd?.learn(ends ?? { dueOffset: this.#undelayedEnd, visibleOffset: this.highWatermark });
   }
 
   /** Called after the log has been truncated. */
   onTruncated(): void {
-    this.#toldEnds = null;
+    this.#leaderDeliveryEnds = null;
     this.#undelayedEnd = Math.min(this.#undelayedEnd, this.#log?.logEndOffset ?? -1);
     this.#delayedEnd?.onTruncated();
   }
@@ -314,7 +314,7 @@ export class Partition {
 
   changeRole(role: Role): void {
     this.#lastKnownHighWatermark = this.highWatermark;
-    this.#noteUndelayed();
+    this.#recordUndelayedEnd();
     this.#role = role;
     this.#delayedEnd?.onRole();
     for (const listener of [...this.#listeners]) listener.onRoleChanged?.(this);
@@ -326,19 +326,19 @@ export class Partition {
   }
 
   /** Records corruption at `offset`. Returns true if that is lower than any offset known before. */
-  noteDamage(offset: Offset): boolean {
+  markCorrupt(offset: Offset): boolean {
     if (offset >= (this.#damagedFrom ?? Number.POSITIVE_INFINITY)) return false;
     this.#damagedFrom = offset;
     return true;
   }
 
   /** Clears the corruption mark after the batch at `offset` was repaired. */
-  forgetDamage(offset: Offset): void {
+  clearCorrupt(offset: Offset): void {
     if (this.#damagedFrom === offset) this.#damagedFrom = null;
   }
 
   /** Called after the corrupt part was truncated, so that it is refetched from the leader. */
-  fetchAgain(): void {
+  startRefetch(): void {
     this.#damagedFrom = null;
     this.#isRefetching = true;
     this.#leaderEndOffset = -1;

@@ -25,26 +25,26 @@ export interface ReplicaDirectoriesOptions {
   readonly nodeId: NodeId;
   readonly brokerEpoch: () => number;
   /** Returns the id of the directory that holds the replica's log, or null if there is none. */
-  readonly directoryOf: (hosted: Partition) => string | null;
+  readonly directoryOf: (replica: Partition) => string | null;
   /** Sends the request to the active controller. Rejects if there is none or the request times out. */
   readonly assign: (request: AssignReplicasToDirsRequest) => Promise<AssignReplicasToDirsResponse>;
   /** Called on each retry while no other replica can lead the partition. `isNew` is true the first time. */
-  readonly onLastCopy: (hosted: Partition, isNew: boolean) => void;
+  readonly onLastCopy: (replica: Partition, isNew: boolean) => void;
   readonly onFailure: (error: unknown) => void;
 }
 
 /** The backoff after the controller rejected a report or did not respond. */
 const retryMs = 1_000;
 /** How often to check whether the new leader has responded to a truncated log's first fetch. */
-const answerPollMs = 50;
+const leaderPollMs = 50;
 /** The maximum number of replicas in one request. After a disk replacement, all of a broker's replicas need reporting. */
-const maxToldAtOnce = 100;
+const maxReplicasPerRequest = 100;
 
 export class ReplicaDirectories {
   readonly #options: ReplicaDirectoriesOptions;
   /** The replicas that may still have something to report. */
-  readonly #open = new Set<Partition>();
-  readonly #refused = new Set<Partition>();
+  readonly #pending = new Set<Partition>();
+  readonly #rejected = new Set<Partition>();
   #isInFlight = false;
   #timer: Timer | null = null;
   #isClosed = false;
@@ -54,9 +54,9 @@ export class ReplicaDirectories {
   }
 
   /** Schedules a check of a replica that was found corrupt, was truncated, or may be in a different directory than recorded. */
-  check(hosted: Partition): void {
-    if (this.#open.has(hosted) || this.#isClosed) return;
-    this.#open.add(hosted);
+  check(replica: Partition): void {
+    if (this.#pending.has(replica) || this.#isClosed) return;
+    this.#pending.add(replica);
     this.#schedule(0);
   }
 
@@ -73,72 +73,72 @@ export class ReplicaDirectories {
 
   async #round(): Promise<void> {
     this.#isInFlight = true;
-    const isAnswered = await this.#tellAll();
+    const hasSucceeded = await this.#reportAll();
     this.#isInFlight = false;
-    if (this.#open.size > 0) this.#schedule(isAnswered && this.#refused.size === 0 ? answerPollMs : retryMs);
+    if (this.#pending.size > 0) this.#schedule(hasSucceeded && this.#rejected.size === 0 ? leaderPollMs : retryMs);
   }
 
   /** Sends all pending reports in batches. Returns false if a request failed. */
-  async #tellAll(): Promise<boolean> {
+  async #reportAll(): Promise<boolean> {
     const slices = new Slices('directories of replicas', this.#options, { isUrgent: true });
-    let told = new Map<Partition, string>();
-    for (const hosted of this.#open) {
+    let assignments = new Map<Partition, string>();
+    for (const replica of this.#pending) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      const directory = this.#directoryToTell(hosted);
-      if (directory !== null) told.set(hosted, directory);
-      else if (this.#isSettled(hosted)) this.#forget(hosted);
-      if (told.size < maxToldAtOnce) continue;
-      if (!(await this.#tell(told))) return false;
-      told = new Map();
+      const directory = this.#directoryToReport(replica);
+      if (directory !== null) assignments.set(replica, directory);
+      else if (this.#isSettled(replica)) this.#forget(replica);
+      if (assignments.size < maxReplicasPerRequest) continue;
+      if (!(await this.#report(assignments))) return false;
+      assignments = new Map();
     }
-    return this.#tell(told);
+    return this.#report(assignments);
   }
 
   /** Whether the replica's log is in a different directory than the controller has recorded. */
-  isElsewhere(hosted: Partition): boolean {
-    const directory = this.#options.directoryOf(hosted);
-    return directory !== null && !hosted.desired.isLost && directory !== hosted.desired.directoryId;
+  isInOtherDirectory(replica: Partition): boolean {
+    const directory = this.#options.directoryOf(replica);
+    return directory !== null && !replica.desired.isLost && directory !== replica.desired.directoryId;
   }
 
-  #isSettled(hosted: Partition): boolean {
-    if (hosted.isRemoved) return true;
-    if (hosted.storageFailure !== null) return !this.#isCountedOn(hosted);
-    return !hosted.desired.isLost && hosted.damagedFrom === null && !this.isElsewhere(hosted);
+  #isSettled(replica: Partition): boolean {
+    if (replica.isRemoved) return true;
+    if (replica.storageFailure !== null) return !this.#isOfflineInIsr(replica);
+    return !replica.desired.isLost && replica.damagedFrom === null && !this.isInOtherDirectory(replica);
   }
 
-  #forget(hosted: Partition): void {
-    this.#open.delete(hosted);
-    this.#refused.delete(hosted);
+  #forget(replica: Partition): void {
+    this.#pending.delete(replica);
+    this.#rejected.delete(replica);
   }
 
   /** Whether the replica is offline but still in the ISR. The controller may have it recorded in a healthy directory. */
-  #isCountedOn({ log, desired }: Partition): boolean {
+  #isOfflineInIsr({ log, desired }: Partition): boolean {
     return log?.isOffline === true && desired.state.isr.includes(this.#options.nodeId);
   }
 
   /** Returns the directory id to report for the replica, or null if there is nothing to report now. */
-  #directoryToTell(hosted: Partition): string | null {
-    if (hosted.isRemoved) return null;
+  #directoryToReport(replica: Partition): string | null {
+    if (replica.isRemoved) return null;
     // The controller knows from the heartbeat that the real directory has failed.
-    if (hosted.storageFailure !== null) return this.#isCountedOn(hosted) ? this.#options.directoryOf(hosted) : null;
-    if (!hosted.desired.isLost) {
-      if (hosted.damagedFrom !== null) return directoryIds.lost;
-      if (this.isElsewhere(hosted)) sometimes('broker: replica is in another directory than the controller believes');
-      return this.isElsewhere(hosted) ? this.#options.directoryOf(hosted) : null;
+    if (replica.storageFailure !== null) return this.#isOfflineInIsr(replica) ? this.#options.directoryOf(replica) : null;
+    if (!replica.desired.isLost) {
+      if (replica.damagedFrom !== null) return directoryIds.lost;
+      if (this.isInOtherDirectory(replica)) sometimes('broker: replica is in another directory than the controller believes');
+      return this.isInOtherDirectory(replica) ? this.#options.directoryOf(replica) : null;
     }
     // Until the leader responds, it may still have this replica's position from before the truncation, which must not count.
-    const isKnownToLeader = hosted.isRefetching && hosted.role.kind === 'follower' && hosted.leaderEndOffset >= 0;
-    return isKnownToLeader ? this.#options.directoryOf(hosted) : null;
+    const isKnownToLeader = replica.isRefetching && replica.role.kind === 'follower' && replica.leaderEndOffset >= 0;
+    return isKnownToLeader ? this.#options.directoryOf(replica) : null;
   }
 
   /** Sends one request. Returns false if it failed. */
-  async #tell(told: ReadonlyMap<Partition, string>): Promise<boolean> {
+  async #report(assignments: ReadonlyMap<Partition, string>): Promise<boolean> {
     // The controller rejects requests from a broker that has not registered yet.
-    if (told.size === 0 || this.#isClosed || this.#options.brokerEpoch() < 0) return true;
+    if (assignments.size === 0 || this.#isClosed || this.#options.brokerEpoch() < 0) return true;
     try {
-      const response = await this.#options.assign(this.#request(told));
-      const refused = refusedIn(response);
-      for (const hosted of told.keys()) this.#onAnswer(hosted, refused.has(keyOf(hosted.topicId, hosted.partition)));
+      const response = await this.#options.assign(this.#request(assignments));
+      const rejected = rejectedIn(response);
+      for (const replica of assignments.keys()) this.#onResult(replica, rejected.has(keyOf(replica.topicId, replica.partition)));
       return response.errorCode === ErrorCode.NONE;
     } catch (error) {
       this.#options.onFailure(error);
@@ -146,20 +146,20 @@ export class ReplicaDirectories {
     }
   }
 
-  #onAnswer(hosted: Partition, isRefused: boolean): void {
-    if (!isRefused) {
-      this.#refused.delete(hosted);
+  #onResult(replica: Partition, isRejected: boolean): void {
+    if (!isRejected) {
+      this.#rejected.delete(replica);
       return;
     }
-    const isNew = !this.#refused.has(hosted);
+    const isNew = !this.#rejected.has(replica);
     if (isNew) sometimes('broker: damaged replica has to go on leading');
-    this.#refused.add(hosted);
-    this.#options.onLastCopy(hosted, isNew);
+    this.#rejected.add(replica);
+    this.#options.onLastCopy(replica, isNew);
   }
 
-  #request(told: ReadonlyMap<Partition, string>): AssignReplicasToDirsRequest {
+  #request(assignments: ReadonlyMap<Partition, string>): AssignReplicasToDirsRequest {
     const { nodeId, brokerEpoch } = this.#options;
-    const directories = [...told].map(([{ topicId, partition }, id]) => ({
+    const directories = [...assignments].map(([{ topicId, partition }, id]) => ({
       id,
       topics: [{ topicId, partitions: [{ partitionIndex: partition }] }],
     }));
@@ -168,14 +168,14 @@ export class ReplicaDirectories {
 }
 
 /** Returns the replicas whose report was rejected because no other replica can lead. */
-function refusedIn({ directories }: AssignReplicasToDirsResponse): ReadonlySet<string> {
-  const refused = new Set<string>();
+function rejectedIn({ directories }: AssignReplicasToDirsResponse): ReadonlySet<string> {
+  const rejected = new Set<string>();
   for (const { topicId, partitions } of directories.flatMap(({ topics }) => topics)) {
     for (const { partitionIndex, errorCode } of partitions) {
-      if (errorCode === ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE) refused.add(keyOf(topicId, partitionIndex));
+      if (errorCode === ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE) rejected.add(keyOf(topicId, partitionIndex));
     }
   }
-  return refused;
+  return rejected;
 }
 
 function keyOf(topicId: string, partition: number): string {
@@ -199,9 +199,9 @@ export function failureOfDisk({ name, desired }: Partition, { failed, directoryI
  * Truncates a lost replica's log before the corruption, even below the high watermark, because other replicas have those
  * records. If the offset is unknown because it was found before this startup, the whole log is truncated. Throws StorageError.
  */
-export function cutDamagedLog(hosted: Partition, log: PartitionLog): void {
-  const from = hosted.damagedFrom ?? log.logStartOffset;
+export function truncateCorruptLog(replica: Partition, log: PartitionLog): void {
+  const from = replica.damagedFrom ?? log.logStartOffset;
   if (from > log.logStartOffset) log.truncateTo(from);
   if (from <= log.logStartOffset || log.logEndOffset > from) log.truncateFullyAndStartAt(log.logStartOffset);
-  hosted.fetchAgain();
+  replica.startRefetch();
 }

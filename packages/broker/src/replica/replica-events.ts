@@ -21,7 +21,7 @@ export interface ReplicaEvents {
    * The batches from `offset` on had corrupt leader epochs and no other replica could lead, so they were given the current
    * epoch.
    */
-  onEpochsMended(partition: Partition, offset: Offset): void;
+  onEpochsRepaired(partition: Partition, offset: Offset): void;
   /** The only copy of a log was corrupt, and now consists of its intact batches. */
   onSalvaged(partition: Partition, result: RepairResult): void;
   /** A corrupt log was truncated, and is being refetched from `offset`. */

@@ -8,14 +8,14 @@
 import { assert, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Clock, EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
-import { appendReplicated, canWait, StorageError, TopicIdMismatchError } from '@jackdaw/log';
+import { appendReplicated, isTransientError, StorageError, TopicIdMismatchError } from '@jackdaw/log';
 import type { LogConfig, LogDirectory, LogManager, PartitionLog } from '@jackdaw/log';
-import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerFacts } from '@jackdaw/replication';
-import { Arrivals } from './arrivals.ts';
+import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerState } from '@jackdaw/replication';
+import { IncomingReplicaLimiter } from './incoming-replicas.ts';
 import { DueOffsets } from './due-offsets.ts';
 import { logPositionOf, type LogPosition } from './log-position.ts';
 import { canSettleSalvage, repairOnlyCopy, settleSalvage } from './only-copy.ts';
-import { cutDamagedLog, failureOfDisk } from './replica-directories.ts';
+import { truncateCorruptLog, failureOfDisk } from './replica-directories.ts';
 import type { PartitionName, ReplicaEvents } from './replica-events.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
 
@@ -36,7 +36,7 @@ export interface ReplicaManagerOptions {
   readonly deliveryDelayMs: (topicName: string) => number;
   readonly minInsyncReplicas: (topicName: string) => number;
   readonly replicaLagTimeMaxMs: () => number;
-  readonly broker: (id: NodeId, partition: Partition) => BrokerFacts | undefined;
+  readonly broker: (id: NodeId, partition: Partition) => BrokerState | undefined;
   /** False while this broker has lost, or may have lost, its cluster membership. */
   readonly mayAppend: () => boolean;
   readonly follow: (partition: Partition, follower: PartitionFollower) => void;
@@ -79,8 +79,8 @@ export class ReplicaManager implements PartitionHost {
   readonly #awaitingElection = new Map<Partition, { log: PartitionLog; salvageEndOffset: Offset; wake: () => void }>();
   /** The replicas whose log could not be created on a full disk, with the time of the next attempt. */
   readonly #unopened = new Map<Partition, number>();
-  readonly #haveLed = new WeakSet<Partition>();
-  readonly #arrivals: Arrivals;
+  readonly #formerLeaders = new WeakSet<Partition>();
+  readonly #incoming: IncomingReplicaLimiter;
   readonly #dueOffsets: DueOffsets;
   #isClosed = false;
   /** The number of corrupt batches that reads have found since startup. */
@@ -89,7 +89,7 @@ export class ReplicaManager implements PartitionHost {
   constructor(options: ReplicaManagerOptions) {
     this.#options = options;
     this.#slices = new Slices('directories of partitions', options);
-    this.#arrivals = new Arrivals(options);
+    this.#incoming = new IncomingReplicaLimiter(options);
     this.#dueOffsets = new DueOffsets(options);
   }
 
@@ -119,27 +119,31 @@ export class ReplicaManager implements PartitionHost {
 
   /** Applies the latest metadata for a partition that has a replica on this broker. */
   update(key: PartitionKey, desired: DesiredPartition): void {
-    let hosted = this.getById(key.topicId, key.partition);
-    if (hosted === undefined) {
-      hosted = new Partition(key, desired, this);
-      place(this.#byId, key.topicId, hosted);
-      place(this.#byName, key.topicName, hosted);
-      const opening = hosted;
-      this.#enqueue(hosted.name, () => this.#open(opening));
+    let localReplica = this.getById(key.topicId, key.partition);
+    if (localReplica === undefined) {
+      localReplica = new Partition(key, desired, this);
+      addToIndex(this.#byId, key.topicId, localReplica);
+      addToIndex(this.#byName, key.topicName, localReplica);
+      const opening = localReplica;
+      this.#enqueue(localReplica.name, () => this.#open(opening));
       return;
     }
-    const { state: before, directoryId } = hosted.desired;
+    const { state: before, directoryId } = localReplica.desired;
     const { leaderEpoch, partitionEpoch } = desired.state;
-    assert(leaderEpoch >= before.leaderEpoch, `the leader epoch of ${hosted.name} would fall to ${leaderEpoch}`);
-    assert(partitionEpoch >= before.partitionEpoch, `the partition epoch of ${hosted.name} would fall to ${partitionEpoch}`);
-    if (!desired.isLost && hosted.isRefetching) sometimes('broker: replica that was damaged counts again');
-    hosted.want(desired);
-    this.#awaitingElection.get(hosted)?.wake();
-    this.#arrivals.onUpdate(hosted);
+    assert(leaderEpoch >= before.leaderEpoch, `the leader epoch of ${localReplica.name} would fall to ${leaderEpoch}`);
+    assert(
+      partitionEpoch >= before.partitionEpoch,
+      `the partition epoch of ${localReplica.name} would fall to ${partitionEpoch}`,
+    );
+    if (!desired.isLost && localReplica.isRefetching) sometimes('broker: replica that was damaged counts again');
+    localReplica.setDesired(desired);
+    this.#awaitingElection.get(localReplica)?.wake();
+    this.#incoming.onUpdate(localReplica);
     // The controller may not know yet that the disk has failed, or may have recorded the wrong directory, such as that of
     // another process that briefly had this broker's id.
-    if (hosted.storageFailure !== null || directoryId !== desired.directoryId) this.#options.directoryMayDiffer(hosted);
-    this.#reconcile(hosted);
+    if (localReplica.storageFailure !== null || directoryId !== desired.directoryId)
+      this.#options.directoryMayDiffer(localReplica);
+    this.#reconcile(localReplica);
   }
 
   /**
@@ -149,76 +153,81 @@ export class ReplicaManager implements PartitionHost {
    * kept until the metadata is current. A deleted topic never returns under the same id.
    */
   remove(topicId: string, partition: number, reason: 'deleted' | 'moved'): void {
-    const hosted = this.getById(topicId, partition);
-    if (hosted === undefined) return;
-    if (hosted.log === null) sometimes('broker: partition removed while its log was opened');
-    hosted.remove();
-    this.#arrivals.onUpdate(hosted);
+    const localReplica = this.getById(topicId, partition);
+    if (localReplica === undefined) return;
+    if (localReplica.log === null) sometimes('broker: partition removed while its log was opened');
+    localReplica.remove();
+    this.#incoming.onUpdate(localReplica);
     if (reason === 'moved') sometimes('broker: partition moved away');
-    if (reason === 'moved' && hosted.role.kind === 'leader') sometimes('broker: partition moved away from its leader');
-    this.#leaveRole(hosted, reason === 'moved' ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-    displace(this.#byId, topicId, hosted);
-    displace(this.#byName, hosted.topicName, hosted);
+    if (reason === 'moved' && localReplica.role.kind === 'leader') sometimes('broker: partition moved away from its leader');
+    this.#leaveRole(localReplica, reason === 'moved' ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    removeFromIndex(this.#byId, topicId, localReplica);
+    removeFromIndex(this.#byName, localReplica.topicName, localReplica);
     this.#wakeWaiting();
     const isFinal = reason === 'deleted' || this.#isMetadataCurrent;
-    if (isFinal) this.#dueOffsets.delete(hosted);
-    if (isFinal) this.#options.events.onRemoved(hosted);
+    if (isFinal) this.#dueOffsets.delete(localReplica);
+    if (isFinal) this.#options.events.onRemoved(localReplica);
     else sometimes('broker: log kept although old metadata moves its partition away');
-    this.#enqueue(hosted.name, async () => {
-      const { log } = hosted;
+    this.#enqueue(localReplica.name, async () => {
+      const { log } = localReplica;
       if (log === null) return;
       this.#byLog.delete(log);
-      if (isFinal) await this.#removeLog(hosted, log);
+      if (isFinal) await this.#removeLog(localReplica, log);
     });
   }
 
   /** Applies a change to the topic's config or to the broker defaults. */
-  updateConfig(hosted: Partition): void {
-    const { topicName, log, leader } = hosted;
-    if (log !== null) this.#delayDelivery(hosted);
+  updateConfig(localReplica: Partition): void {
+    const { topicName, log, leader } = localReplica;
+    if (log !== null) this.#delayDelivery(localReplica);
     log?.updateConfig(this.#options.logConfig(topicName));
     leader?.onLocalProgress(this.#options.clock.monotonicMs());
   }
 
-  #delayDelivery(hosted: Partition): void {
+  #delayDelivery(localReplica: Partition): void {
     const { clock, timers, deliveryDelayMs, followerDurable } = this.#options;
-    const onStored = (): void => followerDurable(hosted);
-    hosted.delayDelivery(deliveryDelayMs(hosted.topicName), { clock, timers, dueOffsets: this.#dueOffsets, onStored });
+    const onStored = (): void => followerDurable(localReplica);
+    localReplica.delayDelivery(deliveryDelayMs(localReplica.topicName), {
+      clock,
+      timers,
+      dueOffsets: this.#dueOffsets,
+      onStored,
+    });
   }
 
   /** Called by the log flusher when the log's records are durable up to `log.durableOffset`. */
   onDurable(log: PartitionLog): void {
-    const hosted = this.#byLog.get(log);
-    if (hosted === undefined) return;
-    if (hosted.role.kind === 'leader') hosted.role.leader.onLocalProgress(this.#options.clock.monotonicMs());
-    else if (hosted.role.kind === 'follower') this.#options.followerDurable(hosted);
+    const localReplica = this.#byLog.get(log);
+    if (localReplica === undefined) return;
+    if (localReplica.role.kind === 'leader') localReplica.role.leader.onLocalProgress(this.#options.clock.monotonicMs());
+    else if (localReplica.role.kind === 'follower') this.#options.followerDurable(localReplica);
   }
 
   /** Takes a failed log offline. Its requests get KAFKA_STORAGE_ERROR, and another replica must lead. */
-  onStorageFailure(hosted: Partition, error: Error): void {
-    if (this.#takeOffline(hosted, error)) this.#options.events.onFailure(hosted, error);
+  onStorageFailure(localReplica: Partition, error: Error): void {
+    if (this.#takeOffline(localReplica, error)) this.#options.events.onFailure(localReplica, error);
   }
 
   /** Takes all logs of a failed directory offline. */
   onDirectoryFailed({ logs }: LogDirectory, error: Error): void {
-    for (const hosted of this.#hosting(logs.values())) this.#takeOffline(hosted, error);
+    for (const localReplica of this.#replicasOf(logs.values())) this.#takeOffline(localReplica, error);
   }
 
   /** Reports the directory's replicas to the controller if it has them recorded elsewhere. */
   checkDirectoryOf({ logs }: LogDirectory): void {
-    for (const hosted of this.#hosting(logs.values())) this.#options.directoryMayDiffer(hosted);
+    for (const localReplica of this.#replicasOf(logs.values())) this.#options.directoryMayDiffer(localReplica);
   }
 
-  #hosting(logs: Iterable<PartitionLog>): Partition[] {
+  #replicasOf(logs: Iterable<PartitionLog>): Partition[] {
     return [...logs].flatMap((log) => this.#byLog.get(log) ?? []);
   }
 
   /** Returns false if the replica was already offline. */
-  #takeOffline(hosted: Partition, error: Error): boolean {
-    if (hosted.storageFailure !== null) return false;
-    hosted.failStorage(error);
-    this.#arrivals.onUpdate(hosted);
-    this.#leaveRole(hosted, ErrorCode.KAFKA_STORAGE_ERROR);
+  #takeOffline(localReplica: Partition, error: Error): boolean {
+    if (localReplica.storageFailure !== null) return false;
+    localReplica.failStorage(error);
+    this.#incoming.onUpdate(localReplica);
+    this.#leaveRole(localReplica, ErrorCode.KAFKA_STORAGE_ERROR);
     return true;
   }
 
@@ -226,12 +235,12 @@ export class ReplicaManager implements PartitionHost {
    * Handles a CRC failure at or after `offset`. Intact records are still served until another replica, which has the corrupt
    * ones, takes over (B3).
    */
-  onCorrupt(hosted: Partition, offset: Offset): void {
-    if (hosted.noteDamage(offset)) {
+  onCorrupt(localReplica: Partition, offset: Offset): void {
+    if (localReplica.markCorrupt(offset)) {
       this.corruptBatches++;
-      this.#options.events.onCorrupt(hosted, offset);
+      this.#options.events.onCorrupt(localReplica, offset);
     }
-    this.#options.directoryMayDiffer(hosted);
+    this.#options.directoryMayDiffer(localReplica);
   }
 
   /**
@@ -239,59 +248,59 @@ export class ReplicaManager implements PartitionHost {
    * epochs are corrupt, they are repaired. A partition with a single replica drops its corrupt batches. Any other corruption
    * stays in place, and is logged once.
    */
-  onLastCopy(hosted: Partition, isNew: boolean): void {
-    const { log, desired } = hosted;
-    if (hosted.isRemoved || this.#isClosed || log === null || hosted.storageFailure !== null) return;
+  onLastCopy(localReplica: Partition, isNew: boolean): void {
+    const { log, desired } = localReplica;
+    if (localReplica.isRemoved || this.#isClosed || log === null || localReplica.storageFailure !== null) return;
     const { state, isOnlyCandidate } = desired;
-    const mayMend = state.leader === this.#options.nodeId && isOnlyCandidate && this.#isRotten(hosted, log);
-    if (!mayMend) {
-      if (isNew) this.#options.events.onLastCopy(hosted);
-      void repairOnlyCopy(hosted, this.#options.events);
+    const mayRepair = state.leader === this.#options.nodeId && isOnlyCandidate && this.#hasCorruptEpoch(localReplica, log);
+    if (!mayRepair) {
+      if (isNew) this.#options.events.onLastCopy(localReplica);
+      void repairOnlyCopy(localReplica, this.#options.events);
       return;
     }
     try {
-      this.#leadMended(hosted, log);
+      this.#repairEpochsAndLead(localReplica, log);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      if (log.isOffline) this.onStorageFailure(hosted, error);
+      if (log.isOffline) this.onStorageFailure(localReplica, error);
       // The disk is full. The next report to the controller retries the repair.
     }
   }
 
-  #leadMended(hosted: Partition, log: PartitionLog): void {
-    const { state } = hosted.desired;
+  #repairEpochsAndLead(localReplica: Partition, log: PartitionLog): void {
+    const { state } = localReplica.desired;
     const endOffset = startOfDamagedEpoch(log, state.leaderEpoch);
     log.repairEpochs(state.leaderEpoch, endOffset);
-    hosted.forgetDamage(endOffset);
-    this.#options.events.onEpochsMended(hosted, endOffset);
-    this.#beginToLead(hosted, log, state);
+    localReplica.clearCorrupt(endOffset);
+    this.#options.events.onEpochsRepaired(localReplica, endOffset);
+    this.#becomeLeader(localReplica, log, state);
   }
 
   /** Appends replicated batches, and propagates the log's errors. */
-  appendAsFollower(hosted: Partition, batches: Uint8Array): void {
-    const log = hosted.log;
+  appendAsFollower(localReplica: Partition, batches: Uint8Array): void {
+    const log = localReplica.log;
     if (log === null) return;
     const durableBefore = log.durableOffset;
     try {
       appendReplicated(log, batches);
     } catch (error) {
-      if (error instanceof StorageError && log.isOffline) this.onStorageFailure(hosted, error);
+      if (error instanceof StorageError && log.isOffline) this.onStorageFailure(localReplica, error);
       throw error;
     }
-    if (log.durableOffset !== durableBefore) this.#options.followerDurable(hosted);
+    if (log.durableOffset !== durableBefore) this.#options.followerDurable(localReplica);
   }
 
   /** Starts queued incoming replicas, and retries logs that did not fit on a full disk (B10). Call it periodically. */
-  openAgain(): void {
+  retryPendingOpens(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    this.#arrivals.look();
-    for (const [hosted, dueMs] of [...this.#unopened]) {
+    this.#incoming.releaseStalled();
+    for (const [localReplica, dueMs] of [...this.#unopened]) {
       if (nowMs < dueMs) continue;
       sometimes('broker: partition that a full disk had no room for is opened again');
-      this.#unopened.delete(hosted);
-      if (hosted.isRemoved) continue;
-      hosted.failStorage(null);
-      this.#enqueue(hosted.name, () => this.#open(hosted));
+      this.#unopened.delete(localReplica);
+      if (localReplica.isRemoved) continue;
+      localReplica.failStorage(null);
+      this.#enqueue(localReplica.name, () => this.#open(localReplica));
     }
   }
 
@@ -300,33 +309,33 @@ export class ReplicaManager implements PartitionHost {
     this.#isClosed = true;
     this.#dueOffsets.close();
     this.#wakeWaiting();
-    this.#arrivals.close();
-    for (const hosted of this.partitions()) this.#leaveRole(hosted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    this.#incoming.close();
+    for (const localReplica of this.partitions()) this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
-  async #open(hosted: Partition): Promise<void> {
-    const key = { topicName: hosted.topicName, topicId: hosted.topicId, partition: hosted.partition };
+  async #open(localReplica: Partition): Promise<void> {
+    const key = { topicName: localReplica.topicName, topicId: localReplica.topicId, partition: localReplica.partition };
     try {
-      const turn = this.#arrivals.turnOf(hosted);
+      const turn = this.#incoming.turnOf(localReplica);
       if (turn !== null) await turn;
-      if (hosted.isRemoved || this.#isClosed) return;
-      const log = await this.#getOrCreate(hosted, key);
+      if (localReplica.isRemoved || this.#isClosed) return;
+      const log = await this.#getOrCreate(localReplica, key);
       if (log === null) return;
-      if (log.upkeep.hasSalvage) await this.#settleSalvage(hosted, log);
-      hosted.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
-      this.#delayDelivery(hosted);
+      if (log.upkeep.hasSalvage) await this.#settleSalvage(localReplica, log);
+      localReplica.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
+      this.#delayDelivery(localReplica);
     } catch (error) {
-      hosted.failStorage(error instanceof Error ? error : new Error(String(error)));
-      this.#arrivals.onUpdate(hosted);
-      if (canWait(error)) this.#unopened.set(hosted, this.#options.clock.monotonicMs() + reopenMs);
-      this.#options.events.onFailure(hosted, error);
+      localReplica.failStorage(error instanceof Error ? error : new Error(String(error)));
+      this.#incoming.onUpdate(localReplica);
+      if (isTransientError(error)) this.#unopened.set(localReplica, this.#options.clock.monotonicMs() + reopenMs);
+      this.#options.events.onFailure(localReplica, error);
       return;
     }
     // If the partition was removed while it was being opened, its removal is next in the directory's queue.
-    if (hosted.isRemoved || this.#isClosed) return;
-    if (hosted.log !== null) this.#byLog.set(hosted.log, hosted);
-    this.#options.directoryMayDiffer(hosted);
-    this.#reconcile(hosted);
+    if (localReplica.isRemoved || this.#isClosed) return;
+    if (localReplica.log !== null) this.#byLog.set(localReplica.log, localReplica);
+    this.#options.directoryMayDiffer(localReplica);
+    this.#reconcile(localReplica);
   }
 
   async #settleSalvage(replica: Partition, log: PartitionLog): Promise<void> {
@@ -357,20 +366,20 @@ export class ReplicaManager implements PartitionHost {
    * the same name is quarantined, never written to (A25). After a crash the metadata may be older than the disk, so the
    * directory could belong to a later topic instead, and is left alone until the metadata is current.
    */
-  async #getOrCreate(hosted: Partition, key: PartitionKey): Promise<PartitionLog | null> {
+  async #getOrCreate(localReplica: Partition, key: PartitionKey): Promise<PartitionLog | null> {
     const { logManager, logConfig, events } = this.#options;
     try {
       if (logManager.failed.length > 0 && logManager.get(key.topicName, key.partition) === undefined) {
-        await this.#untilCurrent(hosted);
-        if (hosted.isRemoved || this.#isClosed) return null;
-        hosted.failStorage(failureOfDisk(hosted, logManager));
-        if (hosted.storageFailure !== null) return null;
+        await this.#untilCurrent(localReplica);
+        if (localReplica.isRemoved || this.#isClosed) return null;
+        localReplica.failStorage(failureOfDisk(localReplica, logManager));
+        if (localReplica.storageFailure !== null) return null;
       }
       return await logManager.getOrCreate(key, logConfig(key.topicName));
     } catch (error) {
       if (!(error instanceof TopicIdMismatchError)) throw error;
-      await this.#untilCurrent(hosted);
-      if (hosted.isRemoved || this.#isClosed) return null;
+      await this.#untilCurrent(localReplica);
+      if (localReplica.isRemoved || this.#isClosed) return null;
       sometimes('broker: directory of a former topic put aside');
       const former = logManager.get(key.topicName, key.partition);
       const keptAs = former === undefined ? null : await logManager.quarantine(former);
@@ -379,8 +388,8 @@ export class ReplicaManager implements PartitionHost {
     }
   }
 
-  async #untilCurrent(hosted: Partition): Promise<void> {
-    while (!this.#isMetadataCurrent && !hosted.isRemoved && !this.#isClosed) {
+  async #untilCurrent(localReplica: Partition): Promise<void> {
+    while (!this.#isMetadataCurrent && !localReplica.isRemoved && !this.#isClosed) {
       sometimes('broker: directory of another topic is left alone until the metadata is current');
       await new Promise<void>((resolve) => this.#waitingForMetadata.push(resolve));
     }
@@ -400,14 +409,14 @@ export class ReplicaManager implements PartitionHost {
     this.#isMetadataCurrent = true;
     this.#dueOffsets.keepOnly(this.partitions());
     this.#wakeWaiting();
-    for (const hosted of this.partitions())
-      if (hosted.log !== null && this.#isRotten(hosted, hosted.log)) this.#reconcile(hosted);
+    for (const localReplica of this.partitions())
+      if (localReplica.log !== null && this.#hasCorruptEpoch(localReplica, localReplica.log)) this.#reconcile(localReplica);
     for (const log of [...logManager.logs()]) {
       const { topicName, partition } = partitionOfName(log.name);
-      const hosted = this.get(topicName, partition);
+      const localReplica = this.get(topicName, partition);
       // A log of an earlier topic with this name may remain in a directory that was offline when that topic was deleted.
-      if (hosted !== undefined && (hosted.log === null || hosted.log === log)) continue;
-      if (hosted === undefined && isServedElsewhere(log.topicId, partition)) {
+      if (localReplica !== undefined && (localReplica.log === null || localReplica.log === log)) continue;
+      if (localReplica === undefined && isServedElsewhere(log.topicId, partition)) {
         this.#enqueue(log.name, () => this.#removeMoved({ topicName, partition }, log));
         continue;
       }
@@ -443,13 +452,13 @@ export class ReplicaManager implements PartitionHost {
   }
 
   /** Moves an open partition into the role that the metadata prescribes. */
-  #reconcile(hosted: Partition): void {
-    if (hosted.log === null || hosted.storageFailure !== null || hosted.isRemoved || this.#isClosed) return;
-    const { state } = hosted.desired;
-    if (state.leader >= 0 && this.#hasRottenEpoch(hosted, hosted.log, state)) return;
-    if (state.leader === this.#options.nodeId) this.#lead(hosted, hosted.log, state);
-    else if (state.leader >= 0) this.#followLeader(hosted, hosted.log, state);
-    else this.#leaveRole(hosted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  #reconcile(localReplica: Partition): void {
+    if (localReplica.log === null || localReplica.storageFailure !== null || localReplica.isRemoved || this.#isClosed) return;
+    const { state } = localReplica.desired;
+    if (state.leader >= 0 && this.#checkCorruptEpoch(localReplica, localReplica.log, state)) return;
+    if (state.leader === this.#options.nodeId) this.#lead(localReplica, localReplica.log, state);
+    else if (state.leader >= 0) this.#followLeader(localReplica, localReplica.log, state);
+    else this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
   /**
@@ -457,101 +466,103 @@ export class ReplicaManager implements PartitionHost {
    * epoch (B3). The replica can then neither lead nor follow, unless no other can lead (`onLastCopy`). The check needs current
    * metadata, because after startup the metadata may be older than the log.
    */
-  #hasRottenEpoch(hosted: Partition, log: PartitionLog, { leaderEpoch }: PartitionState): boolean {
-    if (!this.#isRotten(hosted, log)) return false;
-    this.#leaveRole(hosted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-    this.onCorrupt(hosted, startOfDamagedEpoch(log, leaderEpoch));
+  #checkCorruptEpoch(localReplica: Partition, log: PartitionLog, { leaderEpoch }: PartitionState): boolean {
+    if (!this.#hasCorruptEpoch(localReplica, log)) return false;
+    this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    this.onCorrupt(localReplica, startOfDamagedEpoch(log, leaderEpoch));
     return true;
   }
 
-  #isRotten(hosted: Partition, log: PartitionLog): boolean {
-    if (!this.#isMetadataCurrent || hosted.desired.isLost) return false;
+  #hasCorruptEpoch(localReplica: Partition, log: PartitionLog): boolean {
+    if (!this.#isMetadataCurrent || localReplica.desired.isLost) return false;
     // Only this process can have written in an epoch that it was given after it registered.
     const isFirstTerm =
-      hosted.desired.state.leader === this.#options.nodeId && hosted.leaderEpoch > 0 && !this.#haveLed.has(hosted);
-    return (log.latestEpoch() ?? -1) > hosted.leaderEpoch - (isFirstTerm ? 1 : 0);
+      localReplica.desired.state.leader === this.#options.nodeId &&
+      localReplica.leaderEpoch > 0 &&
+      !this.#formerLeaders.has(localReplica);
+    return (log.latestEpoch() ?? -1) > localReplica.leaderEpoch - (isFirstTerm ? 1 : 0);
   }
 
-  #lead(hosted: Partition, log: PartitionLog, state: PartitionState): void {
-    if (hosted.role.kind === 'leader' && hosted.role.leader.leaderEpoch === state.leaderEpoch) {
-      hosted.role.leader.onMetadata(state, this.#options.clock.monotonicMs());
-      this.#options.isrMayChange(hosted);
+  #lead(localReplica: Partition, log: PartitionLog, state: PartitionState): void {
+    if (localReplica.role.kind === 'leader' && localReplica.role.leader.leaderEpoch === state.leaderEpoch) {
+      localReplica.role.leader.onMetadata(state, this.#options.clock.monotonicMs());
+      this.#options.isrMayChange(localReplica);
       return;
     }
     if ((log.latestEpoch() ?? -1) >= state.leaderEpoch) {
       sometimes('broker: told to lead in an epoch that its log has reached');
       // The log already has records from this epoch or a later one, so leading in it again could write different ones (A9).
-      this.#leaveRole(hosted, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
       const text = `elected leader in epoch ${state.leaderEpoch}, but its log has already reached epoch ${log.latestEpoch()}`;
-      this.#options.events.onFailure(hosted, new Error(text));
+      this.#options.events.onFailure(localReplica, new Error(text));
       return;
     }
-    this.#beginToLead(hosted, log, state);
+    this.#becomeLeader(localReplica, log, state);
   }
 
-  #beginToLead(hosted: Partition, log: PartitionLog, state: PartitionState): void {
-    this.#options.unfollow(hosted);
-    this.#haveLed.add(hosted);
+  #becomeLeader(localReplica: Partition, log: PartitionLog, state: PartitionState): void {
+    this.#options.unfollow(localReplica);
+    this.#formerLeaders.add(localReplica);
     const leader = new PartitionLeader({
       nodeId: this.#options.nodeId,
       state,
       log,
-      highWatermark: hosted.highWatermark,
+      highWatermark: localReplica.highWatermark,
       config: {
-        minInsyncReplicas: () => this.#options.minInsyncReplicas(hosted.topicName),
+        minInsyncReplicas: () => this.#options.minInsyncReplicas(localReplica.topicName),
         replicaLagTimeMaxMs: this.#options.replicaLagTimeMaxMs,
-        broker: (id) => this.#options.broker(id, hosted),
+        broker: (id) => this.#options.broker(id, localReplica),
         mayAppend: this.#options.mayAppend,
       },
       nowMs: this.#options.clock.monotonicMs(),
-      predecessor: hosted.leader,
-      onHighWatermark: () => hosted.notifyHighWatermark(),
-      onUnsettled: () => this.#options.isrUnsettled(hosted),
+      predecessor: localReplica.leader,
+      onHighWatermark: () => localReplica.notifyHighWatermark(),
+      onUnsettled: () => this.#options.isrUnsettled(localReplica),
     });
-    hosted.changeRole({ kind: 'leader', leader });
-    this.#options.onRole(hosted);
-    this.#options.events.onBecameLeader(hosted, state);
+    localReplica.changeRole({ kind: 'leader', leader });
+    this.#options.onRole(localReplica);
+    this.#options.events.onBecameLeader(localReplica, state);
     leader.takeOver(this.#options.clock.monotonicMs());
-    this.#options.isrMayChange(hosted);
+    this.#options.isrMayChange(localReplica);
   }
 
-  #followLeader(hosted: Partition, log: PartitionLog, state: PartitionState): void {
-    if (hosted.role.kind === 'follower') {
-      const { leaderEpoch, leader } = hosted.role.follower;
+  #followLeader(localReplica: Partition, log: PartitionLog, state: PartitionState): void {
+    if (localReplica.role.kind === 'follower') {
+      const { leaderEpoch, leader } = localReplica.role.follower;
       const isSame = leaderEpoch === state.leaderEpoch && leader === state.leader;
-      if (isSame && (!hosted.desired.isLost || hosted.isRefetching)) return;
+      if (isSame && (!localReplica.desired.isLost || localReplica.isRefetching)) return;
     }
-    this.#options.unfollow(hosted);
-    if (hosted.role.kind === 'leader') sometimes('broker: leader becomes a follower');
-    if (hosted.role.kind === 'leader') hosted.role.leader.resign();
-    if (hosted.desired.isLost && !hosted.isRefetching && !this.#cutDamage(hosted, log)) return;
-    const follower = new PartitionFollower({ state, log, highWatermark: hosted.highWatermark });
-    hosted.changeRole({ kind: 'follower', follower });
-    this.#options.onRole(hosted);
-    this.#options.events.onBecameFollower(hosted, state);
-    this.#options.follow(hosted, follower);
+    this.#options.unfollow(localReplica);
+    if (localReplica.role.kind === 'leader') sometimes('broker: leader becomes a follower');
+    if (localReplica.role.kind === 'leader') localReplica.role.leader.resign();
+    if (localReplica.desired.isLost && !localReplica.isRefetching && !this.#truncateCorruption(localReplica, log)) return;
+    const follower = new PartitionFollower({ state, log, highWatermark: localReplica.highWatermark });
+    localReplica.changeRole({ kind: 'follower', follower });
+    this.#options.onRole(localReplica);
+    this.#options.events.onBecameFollower(localReplica, state);
+    this.#options.follow(localReplica, follower);
   }
 
-  #cutDamage(hosted: Partition, log: PartitionLog): boolean {
+  #truncateCorruption(localReplica: Partition, log: PartitionLog): boolean {
     try {
-      cutDamagedLog(hosted, log);
+      truncateCorruptLog(localReplica, log);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      this.onStorageFailure(hosted, error);
+      this.onStorageFailure(localReplica, error);
       return false;
     }
     sometimes('broker: damaged log cut and fetched again');
-    this.#options.events.onRefetching(hosted, log.logEndOffset);
-    this.#options.directoryMayDiffer(hosted);
+    this.#options.events.onRefetching(localReplica, log.logEndOffset);
+    this.#options.directoryMayDiffer(localReplica);
     return true;
   }
 
-  #leaveRole(hosted: Partition, error: number): void {
-    this.#options.unfollow(hosted);
-    if (hosted.role.kind === 'leader') hosted.role.leader.resign(error);
-    if (hosted.role.kind === 'none') return;
-    hosted.changeRole({ kind: 'none' });
-    this.#options.onRole(hosted);
+  #leaveRole(localReplica: Partition, error: number): void {
+    this.#options.unfollow(localReplica);
+    if (localReplica.role.kind === 'leader') localReplica.role.leader.resign(error);
+    if (localReplica.role.kind === 'none') return;
+    localReplica.changeRole({ kind: 'none' });
+    this.#options.onRole(localReplica);
   }
 }
 
@@ -559,16 +570,16 @@ function startOfDamagedEpoch(log: PartitionLog, leaderEpoch: number): Offset {
   return log.endOffsetForEpoch(log.latestEpoch() === leaderEpoch ? leaderEpoch - 1 : leaderEpoch).endOffset;
 }
 
-function place(index: Map<string, Map<number, Partition>>, topic: string, hosted: Partition): void {
+function addToIndex(index: Map<string, Map<number, Partition>>, topic: string, localReplica: Partition): void {
   let ofTopic = index.get(topic);
   if (ofTopic === undefined) index.set(topic, (ofTopic = new Map<number, Partition>()));
-  ofTopic.set(hosted.partition, hosted);
+  ofTopic.set(localReplica.partition, localReplica);
 }
 
-function displace(index: Map<string, Map<number, Partition>>, topic: string, hosted: Partition): void {
+function removeFromIndex(index: Map<string, Map<number, Partition>>, topic: string, localReplica: Partition): void {
   const ofTopic = index.get(topic);
-  if (ofTopic?.get(hosted.partition) !== hosted) return;
-  ofTopic.delete(hosted.partition);
+  if (ofTopic?.get(localReplica.partition) !== localReplica) return;
+  ofTopic.delete(localReplica.partition);
   if (ofTopic.size === 0) index.delete(topic);
 }
 

@@ -41,7 +41,7 @@ export class ReplicaThrottle {
   }
 
   pauseMs(): number {
-    return this.#throttle.pauseMs(this.#options.clock.monotonicMs());
+    return this.#throttle.throttleTimeMs(this.#options.clock.monotonicMs());
   }
 
   record(partition: Named, bytes: number, isInSync: boolean): void {
@@ -59,7 +59,7 @@ export class ReplicaThrottle {
       partition.desired.state.isr.includes(this.#options.nodeId) ||
       follower.isAwaited(partition.leaderEndOffset, { nowMs, lagTimeMaxMs });
     this.#throttle.record(bytes, { nowMs, isInSync });
-    return isInSync ? 0 : this.#throttle.pauseMs(nowMs);
+    return isInSync ? 0 : this.#throttle.throttleTimeMs(nowMs);
   }
 
   /** The byte rate of the listed partitions, whether or not a limit is set. */

@@ -55,7 +55,7 @@ export class TopicConfigs {
   logConfigOf(topicName: string): LogConfig {
     const config = logConfigOf(this.of(topicName), this.#durability);
     // Disable retention, because pending records must be kept however old they are. The leader deletes delivered ones.
-    return this.scheduledOf(topicName) === null ? config : { ...config, ...ofSchedules };
+    return this.scheduledOf(topicName) === null ? config : { ...config, ...scheduleOverrides };
   }
 
   forget(topicName: string): void {
@@ -76,13 +76,13 @@ export function readOnlyText(topic: string, { mirror }: MirroredTopic): string {
 }
 
 /** A mirrored topic tracks its source, so it does no retention or compaction of its own. */
-const ofCopies = { isCompacting: false, isDeleting: true, retentionMs: -1, retentionBytes: -1 } as const;
+const mirrorOverrides = { isCompacting: false, isDeleting: true, retentionMs: -1, retentionBytes: -1 } as const;
 
-const ofSchedules = { isCompact: false, isDelete: true, retentionMs: -1, retentionBytes: -1 } as const;
+const scheduleOverrides = { isCompact: false, isDelete: true, retentionMs: -1, retentionBytes: -1 } as const;
 
 /** Derives the log config from a topic's configuration. */
 export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogConfig {
-  const config = ofTopic.mirrored === null ? ofTopic : { ...ofTopic, ...ofCopies };
+  const config = ofTopic.mirrored === null ? ofTopic : { ...ofTopic, ...mirrorOverrides };
   return {
     segmentBytes: config.segmentBytes,
     // The active segment is never compacted, so it must roll within the maximum compaction lag.

@@ -18,8 +18,8 @@ export interface TopicRef {
 }
 
 /** A partition that this broker currently leads. */
-export interface LedPartition {
-  readonly hosted: Partition;
+export interface LeaderPartition {
+  readonly replica: Partition;
   readonly leader: PartitionLeader;
   readonly log: PartitionLog;
 }
@@ -42,17 +42,17 @@ export function topicNameOf(
 }
 
 /** Returns the partition if this broker leads it, and otherwise an error code. */
-export function findLedPartition(
+export function findLeaderPartition(
   broker: { readonly replicas: ReplicaManager },
   topic: TopicImage,
   partition: number,
-): LedPartition | Code {
+): LeaderPartition | Code {
   if (!topic.partitions.has(partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  const hosted = broker.replicas.getById(topic.id, partition);
-  if (hosted === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-  if (hosted.storageFailure !== null) return ErrorCode.KAFKA_STORAGE_ERROR;
-  const { leader, log } = hosted;
-  return leader === null || log === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : { hosted, leader, log };
+  const replica = broker.replicas.getById(topic.id, partition);
+  if (replica === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  if (replica.storageFailure !== null) return ErrorCode.KAFKA_STORAGE_ERROR;
+  const { leader, log } = replica;
+  return leader === null || log === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : { replica, leader, log };
 }
 
 export interface LeaderHint {

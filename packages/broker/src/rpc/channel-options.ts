@@ -3,7 +3,7 @@
  */
 import type { ChannelOptions } from '@grpc/grpc-js';
 import { largestBatchBytes } from '@jackdaw/metadata';
-import { connectTimeoutOption, firstWordTimeoutOption } from './connect-deadline.ts';
+import { connectTimeoutOption, firstByteTimeoutOption } from './connect-deadline.ts';
 
 /** The allowance for message overhead around a batch. */
 const envelopeBytes = 1024 * 1024;
@@ -28,7 +28,7 @@ export const controlChannelOptions: ChannelOptions = {
   'grpc.max_reconnect_backoff_ms': 1_000,
   // Long enough for the first TCP SYN retransmission, which comes after one second.
   [connectTimeoutOption]: 1_500,
-  [firstWordTimeoutOption]: 5_000,
+  [firstByteTimeoutOption]: 5_000,
   // A recreated container or pod has a new address. By default, DNS is queried at most every 30 s.
   'grpc.dns_min_time_between_resolutions_ms': 500,
   // Compose and many companies set http_proxy globally, but inter-broker traffic must not use a proxy.

@@ -22,8 +22,8 @@ export interface PeerDirectory {
   /** `ssl.endpoint.identification.algorithm` */
   readonly areNamesChecked: boolean;
   /** Whether peers without a certificate are accepted, as they are while a cluster migrates to TLS. */
-  readonly areOthersTaken: boolean;
-  onRefused(nodeId: NodeId, certificate: X509Certificate): void;
+  readonly allowsPlaintextPeers: boolean;
+  onRejected(nodeId: NodeId, certificate: X509Certificate): void;
 }
 
 const nodeIdHeader = 'jackdaw-node-id';
@@ -33,11 +33,11 @@ const addressHeader = 'jackdaw-address';
 export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory): RpcHandlers {
   if (!directory.areNamesChecked) return handlers;
   const mayBe = (certificate: X509Certificate | null, nodeId: NodeId, named: readonly string[] = []): boolean => {
-    if (certificate === null) return directory.areOthersTaken;
+    if (certificate === null) return directory.allowsPlaintextPeers;
     const hosts = [...directory.hostsOf(nodeId), ...named];
     // An unregistered node only reads, so accept any host certificate (one with a subject alternative name), but no user's.
     const isItself = hosts.length === 0 ? certificate.subjectAltName !== undefined : isNamedFor(certificate, hosts);
-    if (!isItself) directory.onRefused(nodeId, certificate);
+    if (!isItself) directory.onRejected(nodeId, certificate);
     return isItself;
   };
   const { fetch, peerLink, peerClient, peerStats } = handlers;
@@ -47,16 +47,18 @@ export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory
   const forBrokers =
     <In, Out>(handler: RpcStreamHandler<In, Out>): RpcStreamHandler<In, Out> =>
     (stream, headers, certificate = null) =>
-      isBroker(certificate) || (certificate === null && directory.areOthersTaken) ? handler(stream, headers) : refuse(stream);
+      isBroker(certificate) || (certificate === null && directory.allowsPlaintextPeers)
+        ? handler(stream, headers)
+        : rejectStream(stream);
   return {
     ...handlers,
     raftLink: (stream, headers, certificate = null) => {
       const named = directory.mayVotersMove() ? hostOf(headers[addressHeader] ?? '') : [];
       if (mayBe(certificate, Number(headers[nodeIdHeader] ?? -1), named)) return handlers.raftLink(stream, headers);
-      return refuse(stream);
+      return rejectStream(stream);
     },
     controllerLink: checkingMessages(handlers.controllerLink, {
-      areOthersTaken: directory.areOthersTaken,
+      allowsPlaintextPeers: directory.allowsPlaintextPeers,
       isGood: (certificate, request) => mayBe(certificate, request.brokerId, registeredHosts(request)),
     }),
     ...(peerLink !== undefined && { peerLink: forBrokers(peerLink) }),
@@ -64,7 +66,7 @@ export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory
     ...(peerStats !== undefined && { peerStats: forBrokers(peerStats) }),
     ...(fetch !== undefined && {
       fetch: checkingMessages(fetch, {
-        areOthersTaken: directory.areOthersTaken,
+        allowsPlaintextPeers: directory.allowsPlaintextPeers,
         isGood: (certificate, { hello }) => !hello || mayBe(certificate, hello.brokerId),
       }),
     }),
@@ -73,26 +75,29 @@ export function withCheckedPeers(handlers: RpcHandlers, directory: PeerDirectory
 
 function checkingMessages<In, Out>(
   handler: RpcStreamHandler<In, Out>,
-  { areOthersTaken, isGood }: { areOthersTaken: boolean; isGood: (certificate: X509Certificate, message: In) => boolean },
+  {
+    allowsPlaintextPeers,
+    isGood,
+  }: { allowsPlaintextPeers: boolean; isGood: (certificate: X509Certificate, message: In) => boolean },
 ): RpcStreamHandler<In, Out> {
   return (stream, headers, certificate = null) => {
-    if (certificate === null) return areOthersTaken ? handler(stream, headers) : refuse(stream);
+    if (certificate === null) return allowsPlaintextPeers ? handler(stream, headers) : rejectStream(stream);
     const events = handler(stream, headers);
-    let isRefused = false;
+    let isRejected = false;
     const onMessage = (message: In): void => {
-      if (isRefused) return;
-      isRefused = !isGood(certificate, message);
-      if (isRefused) stream.cancel(new Error(refusal));
+      if (isRejected) return;
+      isRejected = !isGood(certificate, message);
+      if (isRejected) stream.cancel(new Error(certificateMismatch));
       else events.onMessage(message);
     };
     return { ...events, onMessage, onEnd: (end) => events.onEnd(end) };
   };
 }
 
-const refusal = 'the certificate is not valid for any address of this broker';
+const certificateMismatch = 'the certificate is not valid for any address of this broker';
 
-function refuse<In, Out>(stream: RpcStream<Out>): RpcStreamEvents<In> {
-  stream.cancel(new Error(refusal));
+function rejectStream<In, Out>(stream: RpcStream<Out>): RpcStreamEvents<In> {
+  stream.cancel(new Error(certificateMismatch));
   return noStreamEvents;
 }
 
@@ -104,10 +109,10 @@ export function hostOf(address: string): string[] {
 
 /** Returns the hosts in a BrokerRegistration or UpdateRaftVoter request. */
 function registeredHosts({ apiKey, apiVersion, payload }: ControllerRequestMessage): string[] {
-  const told = (): { listeners: readonly { host: string }[] } => {
+  const decode = (): { listeners: readonly { host: string }[] } => {
     const reader = new Reader(payload);
     if (apiKey === ApiKey.BrokerRegistration) return decodeBody(brokerRegistrationRequest, apiVersion, reader);
     return apiKey === ApiKey.UpdateRaftVoter ? decodeBody(updateRaftVoterRequest, apiVersion, reader) : { listeners: [] };
   };
-  return told().listeners.map(({ host }) => host);
+  return decode().listeners.map(({ host }) => host);
 }

@@ -12,7 +12,7 @@ import { secureLink, type LinkTarget } from './link-security.ts';
 /** Channel option: the TCP connect timeout in milliseconds. */
 export const connectTimeoutOption = 'jackdaw.connect_timeout_ms';
 /** Channel option: the timeout in milliseconds for the peer's first byte after connecting. */
-export const firstWordTimeoutOption = 'jackdaw.first_word_timeout_ms';
+export const firstByteTimeoutOption = 'jackdaw.first_word_timeout_ms';
 
 /** Channel option: a `LinkTarget`, set if the connection must use TLS. */
 export const linkTargetOption = 'jackdaw.link_target';
@@ -29,15 +29,15 @@ export function installConnectDeadline(): void {
   const withoutDeadline = connector.tcpConnect;
   connector.tcpConnect = function tcpConnect(address, options) {
     const connectMs = options[connectTimeoutOption];
-    const firstWordMs = options[firstWordTimeoutOption];
-    if (typeof connectMs !== 'number' || typeof firstWordMs !== 'number') return withoutDeadline.call(this, address, options);
+    const firstByteMs = options[firstByteTimeoutOption];
+    if (typeof connectMs !== 'number' || typeof firstByteMs !== 'number') return withoutDeadline.call(this, address, options);
     const target = options[linkTargetOption] as LinkTarget | undefined;
-    const dial = (): Promise<Socket> => connectInTime(address, { connectMs, firstWordMs });
+    const dial = (): Promise<Socket> => connectInTime(address, { connectMs, firstByteMs });
     return target === undefined ? dial() : dial().then((socket) => secureLink(socket, target, dial));
   };
 }
 
-function connectInTime(address: TcpNetConnectOpts, limits: { connectMs: number; firstWordMs: number }): Promise<Socket> {
+function connectInTime(address: TcpNetConnectOpts, limits: { connectMs: number; firstByteMs: number }): Promise<Socket> {
   const where = `${address.host}:${address.port}`;
   return new Promise((resolve, reject) => {
     const socket = connect(address);
@@ -54,14 +54,14 @@ function connectInTime(address: TcpNetConnectOpts, limits: { connectMs: number; 
     socket.once('connect', () => {
       clearTimeout(timer);
       socket.off('close', onClose);
-      expectFirstWord(socket, where, limits.firstWordMs);
+      expectFirstByte(socket, where, limits.firstByteMs);
       resolve(socket);
     });
   });
 }
 
 /** Closes the socket if nothing arrives in time. An HTTP/2 server always sends its settings first. */
-function expectFirstWord(socket: Socket, where: string, timeoutMs: number): void {
+function expectFirstByte(socket: Socket, where: string, timeoutMs: number): void {
   const timer = setTimeout(() => {
     if (socket.bytesRead === 0)
       socket.destroy(new Error(`${where} accepted the connection but sent nothing for ${timeoutMs} ms`));

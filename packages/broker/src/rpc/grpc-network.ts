@@ -64,7 +64,7 @@ function targetOf(address: string, security: LinkSecurity | null): ChannelOption
   return { [linkTargetOption]: { security, host } satisfies LinkTarget };
 }
 
-interface Place {
+interface ListenAddress {
   readonly host: string;
   readonly port: number;
   readonly security: LinkSecurity | null;
@@ -97,9 +97,9 @@ class GrpcChannel implements RpcChannel {
     const { path, requestSerialize, responseDeserialize } = method;
     const options = { deadline: Date.now() + timeoutMs };
     return new Promise((resolve) => {
-      this.#client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, options, (error, answer) => {
+      this.#client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, options, (error, reply) => {
         if (error !== null) resolve(isConnectionRefused(error.details) ? 'refused' : 'failed');
-        else resolve(answer ?? 'failed');
+        else resolve(reply ?? 'failed');
       });
     });
   }
@@ -109,12 +109,12 @@ class GrpcChannel implements RpcChannel {
   }
 }
 
-async function serve({ host, port, security }: Place, handlers: RpcHandlers): Promise<RpcServer> {
+async function serve({ host, port, security }: ListenAddress, handlers: RpcHandlers): Promise<RpcServer> {
   const server = new Server(serverOptions);
   server.addService(raftService, { Link: takeStream(handlers.raftLink) });
   server.addService(controllerService, {
     Link: takeStream(handlers.controllerLink),
-    Ping: answerCall(handlers.controllerPing),
+    Ping: unaryHandler(handlers.controllerPing),
   });
   server.addService(
     withoutSpareCopy(replicationService),
@@ -135,7 +135,10 @@ async function serve({ host, port, security }: Place, handlers: RpcHandlers): Pr
 }
 
 /** Serves with TLS. This code owns the listening socket, and passes only authenticated connections to gRPC. */
-async function serveSecured(server: Server, { host, port, security }: Place & { security: LinkSecurity }): Promise<RpcServer> {
+async function serveSecured(
+  server: Server,
+  { host, port, security }: ListenAddress & { security: LinkSecurity },
+): Promise<RpcServer> {
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const listener = createServer({ noDelay: true }, (socket) =>
     acceptLink(socket, security, (secured) => injector.injectConnection(secured)),
@@ -188,10 +191,10 @@ function takeStream<In extends object, Out extends object>(handler: RpcStreamHan
   };
 }
 
-function answerCall<Request extends object, Response extends object>(
+function unaryHandler<Request extends object, Response extends object>(
   handler: (request: Request) => Response,
 ): handleUnaryCall<Request, Response> {
-  return (call, answer) => answer(null, handler(call.request));
+  return (call, reply) => reply(null, handler(call.request));
 }
 
 function headersOf(metadata: Metadata): RpcHeaders {

@@ -17,13 +17,13 @@ interface GrpcCall<Out> {
 
 export class GrpcStream<Out> implements RpcStream<Out> {
   readonly #call: GrpcCall<Out>;
-  readonly #giveUp: (error?: Error) => void;
+  readonly #abort: (error?: Error) => void;
   #isWritable = true;
   #isOver = false;
 
-  constructor(call: GrpcCall<Out>, giveUp: (error?: Error) => void) {
+  constructor(call: GrpcCall<Out>, abort: (error?: Error) => void) {
     this.#call = call;
-    this.#giveUp = giveUp;
+    this.#abort = abort;
   }
 
   /** True once nothing more may be sent. The peer may still send. */
@@ -53,7 +53,7 @@ export class GrpcStream<Out> implements RpcStream<Out> {
   cancel(error?: Error): void {
     if (this.#isOver) return;
     this.onOver();
-    this.#giveUp(error);
+    this.#abort(error);
   }
 
   onOver(): void {
@@ -100,10 +100,10 @@ export function isConnectionRefused(details: string): boolean {
 /** Wraps the server's end without attaching listeners, so that a handler can write to it before it returns them. */
 export function serverStream<In, Out>(call: ServerDuplexStream<In, Out>): GrpcStream<Out> {
   // `destroy` would send no status, and the peer would keep waiting on a dead stream.
-  const giveUp = (error?: Error): void => {
+  const abort = (error?: Error): void => {
     process.nextTick(() => call.emit('error', error ?? new Error('the stream was cancelled')));
   };
-  return new GrpcStream<Out>(call, giveUp);
+  return new GrpcStream<Out>(call, abort);
 }
 
 export function listenToServerStream<In, Out>(
@@ -112,10 +112,10 @@ export function listenToServerStream<In, Out>(
   events: RpcStreamEvents<In>,
 ): void {
   const path = call.getPath();
-  let isTold = false;
+  let hasReportedEnd = false;
   const finish = (reason: string): void => {
-    if (isTold) return;
-    isTold = true;
+    if (hasReportedEnd) return;
+    hasReportedEnd = true;
     stream.onOver();
     events.onEnd({ reason, isRefused: false });
     call.end();

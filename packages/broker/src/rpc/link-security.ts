@@ -29,7 +29,7 @@ export interface LinkSecurity {
   readonly areNamesChecked: boolean;
   /** Whether plaintext connections are accepted, and used for peers that do not support TLS. */
   readonly isOptional: boolean;
-  readonly onRefused: (client: string, reason: string) => void;
+  readonly onRejected: (client: string, reason: string) => void;
 }
 
 /** The ALPN protocol list, which allows only HTTP/2. */
@@ -50,7 +50,7 @@ export async function secureLink(socket: Socket, { security, host }: LinkTarget,
     return await handshake(socket, { security, host });
   } catch (error) {
     socket.destroy();
-    if (security.isOptional && speaksPlainly(error)) return await again();
+    if (security.isOptional && isPlaintextPeer(error)) return await again();
     throw error;
   }
 }
@@ -80,7 +80,7 @@ function handshake(socket: Socket, { security, host }: LinkTarget): Promise<TLSS
 }
 
 /** Whether the handshake failed because the peer is a plaintext HTTP/2 server, whose first frame is not valid TLS. */
-function speaksPlainly(error: unknown): boolean {
+function isPlaintextPeer(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   return /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|BAD_RECORD|UNEXPECTED_MESSAGE|ECONNRESET|EPIPE/.test(code) || code === '';
 }
@@ -90,7 +90,7 @@ export function acceptLink(socket: Socket, security: LinkSecurity, take: (socket
   const client = socket.remoteAddress ?? '-';
   socket.on('error', () => undefined);
   const secure = (): void =>
-    security.acceptor.accept(socket, { onSecure: take, onFailed: ({ reason }) => security.onRefused(client, reason) });
+    security.acceptor.accept(socket, { onSecure: take, onFailed: ({ reason }) => security.onRejected(client, reason) });
   if (!security.isOptional) return secure();
   socket.once('data', (chunk: Uint8Array) => {
     socket.pause();

@@ -7,17 +7,17 @@
 import type { Clock, Timers } from '@jackdaw/base';
 import { sleep } from '../time/sleep.ts';
 
-interface Call<Answer> {
-  readonly resolve: (answer: Answer) => void;
+interface Call<Response> {
+  readonly resolve: (result: Response) => void;
   readonly reject: (error: Error) => void;
 }
 
 /** Correlation ids are unsigned 32-bit numbers on the wire. */
 const correlationIds = 0xffff_ffff;
 
-export class PendingCalls<Answer> {
+export class PendingCalls<Response> {
   readonly #timers: Timers;
-  readonly #calls = new Map<number, Call<Answer>>();
+  readonly #calls = new Map<number, Call<Response>>();
   #nextId = 1;
 
   constructor(timers: Timers) {
@@ -29,17 +29,17 @@ export class PendingCalls<Answer> {
   }
 
   /** Sends a request, and resolves with its response. Rejects with the caller's timeout error if none arrives in time. */
-  begin({ timeoutMs, send, silent }: PendingCall): Promise<Answer> {
+  begin({ timeoutMs, send, timeoutError }: PendingCall): Promise<Response> {
     return new Promise((resolve, reject) => {
       const id = this.#nextId++ % correlationIds;
       const timer = this.#timers.setTimer(timeoutMs, () => {
         this.#calls.delete(id);
-        reject(silent());
+        reject(timeoutError());
       });
       this.#calls.set(id, {
-        resolve: (answer) => {
+        resolve: (result) => {
           timer.cancel();
-          resolve(answer);
+          resolve(result);
         },
         reject: (error) => {
           timer.cancel();
@@ -51,8 +51,8 @@ export class PendingCalls<Answer> {
   }
 
   /** Completes a request. Returns false if it is no longer pending. */
-  resolve(id: number, answer: Answer): boolean {
-    return this.#end(id, (call) => call.resolve(answer));
+  resolve(id: number, result: Response): boolean {
+    return this.#end(id, (call) => call.resolve(result));
   }
 
   reject(id: number, error: Error): boolean {
@@ -66,7 +66,7 @@ export class PendingCalls<Answer> {
     for (const call of calls) call.reject(error);
   }
 
-  #end(id: number, settle: (call: Call<Answer>) => void): boolean {
+  #end(id: number, settle: (call: Call<Response>) => void): boolean {
     const call = this.#calls.get(id);
     this.#calls.delete(id);
     if (call !== undefined) settle(call);
@@ -77,17 +77,21 @@ export class PendingCalls<Answer> {
 export interface PendingCall {
   readonly timeoutMs: number;
   readonly send: (correlationId: number) => void;
-  readonly silent: () => Error;
+  readonly timeoutError: () => Error;
 }
 
 /** Applies a timeout to a local request, which can wait on other nodes for as long as a remote one. */
-export function answeredWithin<Answer>(
-  answer: Promise<Answer>,
-  { timers, timeoutMs, silent }: { readonly timers: Timers; readonly timeoutMs: number; readonly silent: () => Error },
-): Promise<Answer> {
+export function withTimeout<Response>(
+  result: Promise<Response>,
+  {
+    timers,
+    timeoutMs,
+    timeoutError,
+  }: { readonly timers: Timers; readonly timeoutMs: number; readonly timeoutError: () => Error },
+): Promise<Response> {
   return new Promise((resolve, reject) => {
-    const timer = timers.setTimer(timeoutMs, () => reject(silent()));
-    void answer.then(resolve, reject).finally(() => timer.cancel());
+    const timer = timers.setTimer(timeoutMs, () => reject(timeoutError()));
+    void result.then(resolve, reject).finally(() => timer.cancel());
   });
 }
 
@@ -96,12 +100,12 @@ export interface Retries {
   readonly timers: Timers;
   readonly timeoutMs: number;
   /** The initial retry backoff. It doubles with each attempt, up to the maximum. */
-  readonly firstPauseMs: number;
-  readonly maxPauseMs: number;
+  readonly initialBackoffMs: number;
+  readonly maxBackoffMs: number;
   /** Whether to retry an error. Other errors are thrown immediately. */
-  readonly isWorthRetrying: (error: unknown) => boolean;
+  readonly isRetriable: (error: unknown) => boolean;
   /** Returning false stops the retries early. */
-  readonly isWanted: () => boolean;
+  readonly shouldContinue: () => boolean;
 }
 
 /** Retries until the deadline. Throws a non-retriable error immediately, or `late(lastError)` when time runs out. */
@@ -110,19 +114,19 @@ export async function callUntil<T>(
   attempt: (leftMs: number) => Promise<T>,
   late: (last: unknown) => Error,
 ): Promise<T> {
-  const { clock, timers, timeoutMs, maxPauseMs, isWorthRetrying, isWanted } = retries;
+  const { clock, timers, timeoutMs, maxBackoffMs, isRetriable, shouldContinue } = retries;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   let last: unknown = null;
-  for (let pauseMs = retries.firstPauseMs; isWanted(); pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
+  for (let backoffMs = retries.initialBackoffMs; shouldContinue(); backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
     const leftMs = deadlineMs - clock.monotonicMs();
     if (leftMs <= 0) break;
     try {
       return await attempt(leftMs);
     } catch (error) {
-      if (!isWorthRetrying(error)) throw error;
+      if (!isRetriable(error)) throw error;
       last = error;
     }
-    await sleep(timers, Math.min(pauseMs, Math.max(0, deadlineMs - clock.monotonicMs())));
+    await sleep(timers, Math.min(backoffMs, Math.max(0, deadlineMs - clock.monotonicMs())));
   }
   throw late(last);
 }

@@ -12,7 +12,7 @@ import {
   compose,
   encodeNotes,
   sizeOf,
-  type Refusal,
+  type Rejection,
   type Route,
   type RoundNote,
   type ScheduleNote,
@@ -23,9 +23,9 @@ import {
 import { peerApis } from '../peers/peer-apis.ts';
 import { PeerError } from '../peers/peer-client.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
-import { passing } from '../share/dead-letter-writer.ts';
+import { retriableProduceErrors } from '../share/dead-letter-writer.ts';
 import { findTarget, type Target } from './delivery-targets.ts';
-import type { LedScheduleOptions } from './led-schedule.ts';
+import type { ScheduleLeaderOptions } from './schedule-leader.ts';
 import { PendingRecords } from './pending-records.ts';
 
 interface Producer {
@@ -35,30 +35,30 @@ interface Producer {
 }
 
 /** The backoff for a retriable error, after which the same batch is sent again. */
-const soonMs = 200;
+const retryBackoffMs = 200;
 /** The backoff when delivery is blocked until an operator acts. */
-const laterMs = 5_000;
+const blockedRetryMs = 5_000;
 const timeoutMs = 10_000;
 const maxProducers = 1_000;
 const maxSequence = 2_000_000_000;
 
 /** Errors that are retried with a new producer id. */
-const ofNumbers: ReadonlySet<number> = new Set([
+const sequenceErrors: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
   ErrorCode.INVALID_PRODUCER_EPOCH,
 ]);
 
 export class DeliveryRounds {
-  readonly #options: LedScheduleOptions;
+  readonly #options: ScheduleLeaderOptions;
   readonly #records: PendingRecords;
   /** The producer for each route and target topic, least recently used first. */
   readonly #producers = new Map<string, Producer>();
   /** The outcomes of shipments in unfinished rounds: the rejection, or null if the shipment was delivered. */
-  readonly #outcomes = new Map<string, Refusal | null>();
+  readonly #outcomes = new Map<string, Rejection | null>();
   #nextPartition = 0;
 
-  constructor(options: LedScheduleOptions) {
+  constructor(options: ScheduleLeaderOptions) {
     this.#options = options;
     this.#records = new PendingRecords(options);
   }
@@ -66,23 +66,24 @@ export class DeliveryRounds {
   /** Runs the next step. Resolves to null if a control record now drives the route, and otherwise to the retry backoff. */
   advance(work: Work): Promise<number | null> {
     // Check first, or each failed attempt would use up a producer id.
-    if (work.kind === 'begin' && !this.#mayNote) return Promise.resolve(soonMs);
+    if (work.kind === 'begin' && !this.#canAppend) return Promise.resolve(retryBackoffMs);
     return work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round);
   }
 
   async #begin(work: Work & { readonly kind: 'begin' }): Promise<number | null> {
     const { route, offsets } = work;
-    const { hosted, broker } = this.#options;
+    const { replica, broker } = this.#options;
     const found = await findTarget(route.name, this.#options);
     if (found.kind === 'later') {
-      broker.onWaiting(hosted.topicName, found.reason);
-      return laterMs;
+      broker.onBlocked(replica.topicName, found.reason);
+      return blockedRetryMs;
     }
     const atMs = broker.clock.wallMs();
-    if (found.kind === 'never') return this.#note({ kind: 'failed', route: route.name, atMs, offsets, reason: found.reason });
+    if (found.kind === 'never')
+      return this.#appendControlRecord({ kind: 'failed', route: route.name, atMs, offsets, reason: found.reason });
     const key = JSON.stringify([route.name, found.topicId]);
     const producer = await this.#producerFor(key);
-    if (producer === null) return soonMs;
+    if (producer === null) return retryBackoffMs;
     return await broker.copier.read(found.maxMessageBytes, () => this.#beginRound(work, found, { key, producer, atMs }));
   }
 
@@ -92,15 +93,23 @@ export class DeliveryRounds {
     { key, producer, atMs }: { readonly key: string; readonly producer: Producer; readonly atMs: number },
   ): Promise<number | null> {
     const { records, missing } = await this.#records.read(offsets, { maxMessageBytes: found.maxMessageBytes });
-    if (missing.length > 0) return this.#note({ kind: 'dropped', route: route.name, offsets: missing });
+    if (missing.length > 0) return this.#appendControlRecord({ kind: 'dropped', route: route.name, offsets: missing });
     const tooLarge = route.name.target === '' ? null : firstTooLarge(records, found.topic);
-    if (tooLarge !== null) return this.#note({ kind: 'failed', route: route.name, atMs, ...tooLarge });
+    if (tooLarge !== null) return this.#appendControlRecord({ kind: 'failed', route: route.name, atMs, ...tooLarge });
     const shipments = this.#shipments(found, { offsets, reasons, records, producer });
     this.#records.keep(records);
     const { topic, topicId } = found;
-    const noted = this.#note({ kind: 'round', route: route.name, topic, topicId, producerId: producer.id, atMs, shipments });
-    if (noted !== null) this.#producers.delete(key);
-    return noted;
+    const backoffMs = this.#appendControlRecord({
+      kind: 'round',
+      route: route.name,
+      topic,
+      topicId,
+      producerId: producer.id,
+      atMs,
+      shipments,
+    });
+    if (backoffMs !== null) this.#producers.delete(key);
+    return backoffMs;
   }
 
   /** Splits the records that were read into one shipment per target partition. */
@@ -135,27 +144,27 @@ export class DeliveryRounds {
   }
 
   async #send({ name }: Route, round: RoundNote): Promise<number | null> {
-    const { hosted, broker } = this.#options;
+    const { replica, broker } = this.#options;
     const keys = round.shipments.map(({ partition, baseSequence }) => `${round.producerId}/${partition}/${baseSequence}`);
     await Promise.all(
       round.shipments.map(async (shipment, index) => {
         const key = keys[index] ?? '';
         if (this.#outcomes.has(key)) return;
-        const outcome = await this.#ship(round, shipment);
-        if (typeof outcome === 'string') broker.onWaiting(hosted.topicName, outcome);
+        const outcome = await this.#sendBatch(round, shipment);
+        if (typeof outcome === 'string') broker.onBlocked(replica.topicName, outcome);
         else this.#outcomes.set(key, outcome);
       }),
     );
-    if (keys.some((key) => !this.#outcomes.has(key))) return soonMs;
+    if (keys.some((key) => !this.#outcomes.has(key))) return retryBackoffMs;
     const refusals = keys.flatMap((key) => this.#outcomes.get(key) ?? []);
     for (const key of keys) this.#outcomes.delete(key);
     // The rejected batch's sequence numbers were not used, so the route needs a new producer.
     if (refusals.length > 0) this.#producers.delete(JSON.stringify([name, round.topicId]));
-    return this.#note({ kind: 'settled', route: name, atMs: broker.clock.wallMs(), refusals });
+    return this.#appendControlRecord({ kind: 'settled', route: name, atMs: broker.clock.wallMs(), refusals });
   }
 
   /** Sends one batch. Returns null if it was delivered, a rejection, or a string with the reason to retry. */
-  async #ship(round: RoundNote, shipment: Shipment): Promise<Refusal | string | null> {
+  async #sendBatch(round: RoundNote, shipment: Shipment): Promise<Rejection | string | null> {
     const { broker } = this.#options;
     const { offsets, partition } = shipment;
     const { topic, topicId } = round;
@@ -172,21 +181,21 @@ export class DeliveryRounds {
     if ('reason' in outcome) return outcome;
     const { errorCode, errorMessage = null } = outcome;
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) return null;
-    if (passing.has(errorCode)) return `${topic}-${partition} is not accepting writes: ${errorName(errorCode)}`;
-    const why = errorMessage === null ? errorName(errorCode) : `${errorName(errorCode)}, ${errorMessage}`;
-    return { offsets, reason: `${topic} rejected the record: ${why}`, isFinal: !ofNumbers.has(errorCode) };
+    if (retriableProduceErrors.has(errorCode)) return `${topic}-${partition} is not accepting writes: ${errorName(errorCode)}`;
+    const detail = errorMessage === null ? errorName(errorCode) : `${errorName(errorCode)}, ${errorMessage}`;
+    return { offsets, reason: `${topic} rejected the record: ${detail}`, isFinal: !sequenceErrors.has(errorCode) };
   }
 
-  async #buildBatch(round: RoundNote, shipment: Shipment, maxMessageBytes: number): Promise<Uint8Array | { skipped: Refusal }> {
-    const { hosted, broker } = this.#options;
+  async #buildBatch(round: RoundNote, shipment: Shipment, maxMessageBytes: number): Promise<Uint8Array | { skipped: Rejection }> {
+    const { replica, broker } = this.#options;
     const { offsets } = shipment;
     const { records, missing } = await this.#records.read(offsets, { isComplete: true, maxMessageBytes });
     if (missing.length > 0) return { skipped: { offsets, reason: 'Some of these records were deleted.', isFinal: false } };
     // An older release may have begun this round, or max.message.bytes may have been lowered since.
     const tooLarge = shipment.reasons === undefined ? firstTooLarge(records, round.topic) : null;
     if (tooLarge !== null) return { skipped: { offsets, reason: tooLarge.reason, isFinal: true } };
-    const isRetry = broker.topicConfigs.scheduledOf(hosted.topicName)?.kind === 'retry';
-    const origin = { topic: hosted.topicName, partition: hosted.partition, isRetry };
+    const isRetry = broker.topicConfigs.scheduledOf(replica.topicName)?.kind === 'retry';
+    const origin = { topic: replica.topicName, partition: replica.partition, isRetry };
     return compose(round, shipment, { records, codecs: broker.codecs, maxBytes: maxMessageBytes, origin });
   }
 
@@ -225,21 +234,21 @@ export class DeliveryRounds {
   }
 
   /** Control records have the same requirements as acks=all writes (A13). */
-  get #mayNote(): boolean {
+  get #canAppend(): boolean {
     return this.#options.leader.checkAppend(-1) === ErrorCode.NONE;
   }
 
   /** Appends a control record. Returns null on success, and otherwise the retry backoff. */
-  #note(note: ScheduleNote): number | null {
-    const { hosted, leader, broker } = this.#options;
-    if (!this.#mayNote) return soonMs;
-    const result = hosted.append(leader, encodeNotes([note], broker.clock.wallMs()));
-    return result.kind === 'appended' ? null : soonMs;
+  #appendControlRecord(note: ScheduleNote): number | null {
+    const { replica, leader, broker } = this.#options;
+    if (!this.#canAppend) return retryBackoffMs;
+    const result = replica.append(leader, encodeNotes([note], broker.clock.wallMs()));
+    return result.kind === 'appended' ? null : retryBackoffMs;
   }
 }
 
 /** Finds a record that is too large to copy, and so cannot be delivered. */
-function firstTooLarge(records: ReadonlyMap<Offset, StoredRecord>, topic: string): Omit<Refusal, 'isFinal'> | null {
+function firstTooLarge(records: ReadonlyMap<Offset, StoredRecord>, topic: string): Omit<Rejection, 'isFinal'> | null {
   for (const { offset, omitted } of records.values()) {
     if (omitted !== undefined) return { offsets: [offset], reason: `Delivery to ${topic} failed: ${omitted.reason}.` };
   }

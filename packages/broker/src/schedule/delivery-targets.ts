@@ -3,8 +3,8 @@
  */
 import { isInternalTopic } from '@jackdaw/metadata';
 import type { RouteName } from '@jackdaw/schedule';
-import { deadLetterPlace } from '../share/dead-letter-place.ts';
-import type { LedScheduleOptions } from './led-schedule.ts';
+import { resolveDeadLetterPartition } from '../share/dead-letter-target.ts';
+import type { ScheduleLeaderOptions } from './schedule-leader.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
 
 export interface Target {
@@ -25,13 +25,13 @@ export type FoundTarget =
   /** The records go to the dead-letter topic. */
   | { readonly kind: 'never'; readonly reason: string };
 
-export async function findTarget(route: RouteName, { hosted, broker }: LedScheduleOptions): Promise<FoundTarget> {
-  const deadLetterTopic = broker.topicConfigs.scheduledOf(hosted.topicName)?.deadLetterTopic ?? '';
+export async function findTarget(route: RouteName, { replica, broker }: ScheduleLeaderOptions): Promise<FoundTarget> {
+  const deadLetterTopic = broker.topicConfigs.scheduledOf(replica.topicName)?.deadLetterTopic ?? '';
   const { image, topicConfigs, mayWrite } = broker;
   if (route.target === '') {
     // Release 0.3.0 did not record the writer of a record that was dead-lettered because its target rejected it.
     const isAllowed = deadLetterTopic === '' || route.writer.principal === '' || mayWrite(route.writer, deadLetterTopic);
-    if (isAllowed) return await findDeadLetters(deadLetterTopic, hosted.partition, broker);
+    if (isAllowed) return await findDeadLetterTarget(deadLetterTopic, replica.partition, broker);
     return {
       kind: 'later',
       reason:
@@ -40,15 +40,15 @@ export async function findTarget(route: RouteName, { hosted, broker }: LedSchedu
     };
   }
   const problem = targetProblem(route.target, broker);
-  const refusal =
+  const rejectionReason =
     problem ?? (mayWrite(route.writer, route.target) ? null : `${route.writer.principal} is not authorized to write to it`);
   const topic = image().topicByName(route.target);
-  if (refusal === null && topic !== null) {
+  if (rejectionReason === null && topic !== null) {
     const { maxMessageBytes } = topicConfigs.of(route.target);
     const { id: topicId, partitions } = topic;
     return { kind: 'found', topic: route.target, topicId, partitions: partitions.size, partition: null, maxMessageBytes };
   }
-  const reason = `cannot deliver to ${route.target}: ${refusal ?? 'the topic does not exist'}`;
+  const reason = `cannot deliver to ${route.target}: ${rejectionReason ?? 'the topic does not exist'}`;
   // Without a dead-letter topic, keep waiting: the target may still be created, or the permission granted.
   return { kind: deadLetterTopic === '' ? 'later' : 'never', reason };
 }
@@ -64,15 +64,15 @@ export function targetProblem(
   return topicConfigs.scheduledOf(name) === null ? null : 'it is itself a schedule or retry topic';
 }
 
-async function findDeadLetters(name: string, ownPartition: number, broker: SchedulingBroker): Promise<FoundTarget> {
+async function findDeadLetterTarget(name: string, ownPartition: number, broker: SchedulingBroker): Promise<FoundTarget> {
   if (name === '')
     return { kind: 'later', reason: 'some records are undeliverable, and the topic has no dead-letter topic configured' };
   const { image, view, topicConfigs, createTopic } = broker;
-  if (deadLetterPlace(name, ownPartition, { image: image(), view }) === null) await createTopic(name);
-  const place = deadLetterPlace(name, ownPartition, { image: image(), view });
-  if (place === null) return { kind: 'later', reason: `the dead-letter topic ${name} is being created` };
-  if (typeof place === 'string') return { kind: 'later', reason: `cannot write to the dead-letter topic ${name}: ${place}` };
-  const { topicId, partition } = place;
+  if (resolveDeadLetterPartition(name, ownPartition, { image: image(), view }) === null) await createTopic(name);
+  const target = resolveDeadLetterPartition(name, ownPartition, { image: image(), view });
+  if (target === null) return { kind: 'later', reason: `the dead-letter topic ${name} is being created` };
+  if (typeof target === 'string') return { kind: 'later', reason: `cannot write to the dead-letter topic ${name}: ${target}` };
+  const { topicId, partition } = target;
   const { maxMessageBytes } = topicConfigs.of(name);
   return { kind: 'found', topic: name, topicId, partitions: partition + 1, partition, maxMessageBytes };
 }

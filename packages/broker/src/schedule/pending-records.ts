@@ -5,7 +5,7 @@ import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchSizeInBytes, eachBatch, isControlBatch, RecordCursor } from '@jackdaw/protocol';
 import { copyRecord, sizeOf, type StoredRecord } from '@jackdaw/schedule';
 import { maxCopiedRecordBytes, maxDecompressedBytesPerTask } from '../share/record-copier.ts';
-import type { LedScheduleOptions } from './led-schedule.ts';
+import type { ScheduleLeaderOptions } from './schedule-leader.ts';
 import { memoryOf } from './record-cache.ts';
 
 /** The maximum size of the records in one round. */
@@ -35,10 +35,10 @@ interface Scan {
 
 /** Call `read` within a task of the broker's `RecordCopier`, which bounds the memory of all partitions together. */
 export class PendingRecords {
-  readonly #options: LedScheduleOptions;
+  readonly #options: ScheduleLeaderOptions;
   readonly #cacheKey = Symbol('pending records');
 
-  constructor(options: LedScheduleOptions) {
+  constructor(options: ScheduleLeaderOptions) {
     this.#options = options;
   }
 
@@ -49,9 +49,9 @@ export class PendingRecords {
 
   /** Reads the records in order, up to one round's size, or all of them if `isComplete` is set. */
   async read(offsets: readonly Offset[], { isComplete = false, maxMessageBytes = 0 } = {}): Promise<ReadRecords> {
-    const { hosted, broker } = this.#options;
+    const { replica, broker } = this.#options;
     const found = new Map<Offset, StoredRecord>();
-    const start = hosted.log?.logStartOffset ?? 0;
+    const start = replica.log?.logStartOffset ?? 0;
     const missing = offsets.filter((offset) => offset < start);
     if (missing.length > 0 && !isComplete) return { records: found, missing };
     const maxRecordBytes = Math.max(maxMessageBytes, maxCopiedRecordBytes);
@@ -67,7 +67,7 @@ export class PendingRecords {
         await this.#scanFrom(offset, scan);
         record = takeNearby(scan, offset);
       }
-      if (record === undefined) throw new Error(`${hosted.name} has no record at offset ${offset}`);
+      if (record === undefined) throw new Error(`${replica.name} has no record at offset ${offset}`);
       scan.wanted.delete(offset);
       sizeBytes += sizeOf(record);
       memoryBytes += memoryOf(record);
@@ -79,14 +79,14 @@ export class PendingRecords {
 
   /** Decodes the record at `offset`, and other wanted records from the same read while there is room for them. */
   async #scanFrom(offset: Offset, scan: Scan): Promise<void> {
-    const { hosted, leader, broker } = this.#options;
+    const { replica, leader, broker } = this.#options;
     let maxBytes = 1;
     for (let next = offset + 1; next <= offset + nearOffsets; next++) if (scan.wanted.has(next)) maxBytes = maxReadBytes;
-    const read = await hosted.read(leader, (log) => {
+    const read = await replica.read(leader, (log) => {
       return log.read({ fetchOffset: offset, maxOffset: leader.highWatermark, maxBytes, minOneBatch: true });
     });
     if (typeof read === 'number' || read.kind !== 'data') return;
-    const maxDecompressedBytes = broker.topicConfigs.of(hosted.topicName).maxDecompressedMessageBytes;
+    const maxDecompressedBytes = broker.topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;
     const ascending = [...scan.wanted].toSorted((one, other) => one - other);
     for (const chunk of read.chunks) {
       for (const position of eachBatch(chunk)) {

@@ -4,20 +4,20 @@
 import { configResourceTypes, scheduledTopicOf, type MetadataDelta } from '@jackdaw/metadata';
 import type { Writer } from '@jackdaw/schedule';
 import type { Partition, PartitionListener } from '../replica/partition.ts';
-import { LedSchedule, type ScheduleStats } from './led-schedule.ts';
+import { ScheduleLeader, type ScheduleStats } from './schedule-leader.ts';
 import { ScheduleBudget, type ScheduleBudgetOptions } from './schedule-budget.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
 import type { WaitingRecords } from './waiting-records.ts';
 
-interface HostedSchedule {
+interface TrackedReplica {
   readonly listener: PartitionListener;
-  led: LedSchedule | null;
+  scheduleLeader: ScheduleLeader | null;
 }
 
 export class ScheduleService {
   readonly #broker: () => SchedulingBroker;
   /** This broker's replicas of schedule and retry topics, both leaders and followers. */
-  readonly #hosted = new Map<Partition, HostedSchedule>();
+  readonly #replicas = new Map<Partition, TrackedReplica>();
   /** The names of the topics that are configured as schedule or retry topics. */
   readonly #topics = new Set<string>();
   readonly #budget: ScheduleBudget;
@@ -29,24 +29,24 @@ export class ScheduleService {
   }
 
   /** Reserves memory for a batch that is about to be appended. Returns null, or the reason to reject the batch. */
-  tryReserve(hosted: Partition, writer: Writer, bytes: number): string | null {
-    const isMeasured = this.#hosted.get(hosted)?.led?.watchNextAppend() ?? ((): boolean => true);
+  tryReserve(replica: Partition, writer: Writer, bytes: number): string | null {
+    const isMeasured = this.#replicas.get(replica)?.scheduleLeader?.watchNextAppend() ?? ((): boolean => true);
     return this.#budget.tryAdd({ writer, bytes, isMeasured });
   }
 
   *#sizes(): Generator<readonly [writer: Writer, bytes: number]> {
-    for (const { led } of this.#hosted.values()) if (led !== null) yield* led.sizes();
+    for (const { scheduleLeader } of this.#replicas.values()) if (scheduleLeader !== null) yield* scheduleLeader.sizes();
   }
 
   /** Yields statistics for the partitions that this broker leads. */
   *stats(): Generator<ScheduleStats & Pick<Partition, 'topicName' | 'partition'>> {
-    for (const [{ topicName, partition }, { led }] of this.#hosted)
-      if (led !== null) yield { topicName, partition, ...led.stats };
+    for (const [{ topicName, partition }, { scheduleLeader }] of this.#replicas)
+      if (scheduleLeader !== null) yield { topicName, partition, ...scheduleLeader.stats };
   }
 
   /** Returns the partition's pending records, or null unless this broker leads it. */
-  waitingIn(hosted: Partition): WaitingRecords | null {
-    return this.#hosted.get(hosted)?.led?.waiting ?? null;
+  waitingIn(replica: Partition): WaitingRecords | null {
+    return this.#replicas.get(replica)?.scheduleLeader?.waiting ?? null;
   }
 
   /** Called after partitions and configurations have been updated from the metadata. */
@@ -59,52 +59,52 @@ export class ScheduleService {
       const isScheduled = scheduledTopicOf(image().overridesOf(resourceType, resourceName)) !== null;
       if (isScheduled) this.#topics.add(resourceName);
       else if (!this.#topics.delete(resourceName)) continue;
-      this.#lookAt(resourceName);
+      this.#refreshTopic(resourceName);
     }
-    if (this.#topics.size === 0 && this.#hosted.size === 0) return;
-    for (const { topicName } of delta.partitions()) if (this.#topics.has(topicName)) this.#lookAt(topicName);
-    for (const hosted of this.#hosted.keys()) if (hosted.isRemoved) this.#forget(hosted);
+    if (this.#topics.size === 0 && this.#replicas.size === 0) return;
+    for (const { topicName } of delta.partitions()) if (this.#topics.has(topicName)) this.#refreshTopic(topicName);
+    for (const replica of this.#replicas.keys()) if (replica.isRemoved) this.#untrack(replica);
     for (const name of this.#topics) if (image().topicByName(name) === null) this.#topics.delete(name);
   }
 
   close(): void {
     this.#isClosed = true;
-    for (const hosted of [...this.#hosted.keys()]) this.#forget(hosted);
+    for (const replica of [...this.#replicas.keys()]) this.#untrack(replica);
   }
 
-  #lookAt(topicName: string): void {
+  #refreshTopic(topicName: string): void {
     const { replicas, topicConfigs } = this.#broker();
     const isScheduled = topicConfigs.scheduledOf(topicName) !== null;
-    for (const hosted of replicas.ofTopic(topicName)) {
-      const isKnown = this.#hosted.has(hosted);
-      if (isScheduled && !isKnown) this.#follow(hosted);
-      if (!isScheduled && isKnown) this.#forget(hosted);
+    for (const replica of replicas.ofTopic(topicName)) {
+      const isKnown = this.#replicas.has(replica);
+      if (isScheduled && !isKnown) this.#track(replica);
+      if (!isScheduled && isKnown) this.#untrack(replica);
     }
   }
 
-  #follow(hosted: Partition): void {
+  #track(replica: Partition): void {
     const listener = {
-      onRoleChanged: () => this.#onRole(hosted),
-      onHighWatermark: () => this.#hosted.get(hosted)?.led?.wake(),
+      onRoleChanged: () => this.#onRole(replica),
+      onHighWatermark: () => this.#replicas.get(replica)?.scheduleLeader?.wake(),
     };
-    this.#hosted.set(hosted, { listener, led: null });
-    hosted.listen(listener);
-    this.#onRole(hosted);
+    this.#replicas.set(replica, { listener, scheduleLeader: null });
+    replica.listen(listener);
+    this.#onRole(replica);
   }
 
-  #onRole(hosted: Partition): void {
-    const known = this.#hosted.get(hosted);
+  #onRole(replica: Partition): void {
+    const known = this.#replicas.get(replica);
     if (known === undefined) return;
-    known.led?.close();
-    const { leader } = hosted;
-    known.led = leader === null ? null : new LedSchedule({ hosted, leader, broker: this.#broker() });
+    known.scheduleLeader?.close();
+    const { leader } = replica;
+    known.scheduleLeader = leader === null ? null : new ScheduleLeader({ replica, leader, broker: this.#broker() });
   }
 
-  #forget(hosted: Partition): void {
-    const known = this.#hosted.get(hosted);
+  #untrack(replica: Partition): void {
+    const known = this.#replicas.get(replica);
     if (known === undefined) return;
-    this.#hosted.delete(hosted);
-    hosted.unlisten(known.listener);
-    known.led?.close();
+    this.#replicas.delete(replica);
+    replica.unlisten(known.listener);
+    known.scheduleLeader?.close();
   }
 }

@@ -26,6 +26,6 @@ export interface SchedulingBroker extends EventLoop {
   readonly createTopic: (name: string) => Promise<void>;
   readonly mayWrite: (writer: Writer, topic: string) => boolean;
   /** Called with the reason when delivery of the topic's due records is blocked. */
-  readonly onWaiting: (topic: string, reason: string) => void;
+  readonly onBlocked: (topic: string, reason: string) => void;
   readonly onError: (topic: string, error: unknown) => void;
 }

@@ -7,7 +7,7 @@ import type { Offset } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { attemptOf, encodeDecision, type SchedulePartition, type StoredRecord, type WaitingRecord } from '@jackdaw/schedule';
 import { sleep } from '../time/sleep.ts';
-import type { LedScheduleOptions } from './led-schedule.ts';
+import type { ScheduleLeaderOptions } from './schedule-leader.ts';
 import { PendingRecords, type ReadRecords } from './pending-records.ts';
 
 export interface ListedRecord extends WaitingRecord {
@@ -17,19 +17,19 @@ export interface ListedRecord extends WaitingRecord {
   readonly sizeInBytes: number;
 }
 
-export interface RefusedRecord {
+export interface RejectedRecord {
   readonly offset: Offset;
   readonly errorCode: number;
   readonly errorMessage: string;
 }
 
 export interface Decision {
-  readonly refused: readonly RefusedRecord[];
+  readonly refused: readonly RejectedRecord[];
   /** The decision takes effect once the log is replicated up to this offset. 0 if nothing was written. */
   readonly endOffset: Offset;
 }
 
-interface WaitingRecordsOptions extends LedScheduleOptions {
+interface WaitingRecordsOptions extends ScheduleLeaderOptions {
   readonly state: SchedulePartition;
   /** Whether the state reflects everything that is committed. */
   readonly isKnown: () => boolean;
@@ -51,8 +51,8 @@ export class WaitingRecords {
   async list(limit: number, deadlineMs: number): Promise<readonly ListedRecord[] | number> {
     const error = await this.#untilKnown(deadlineMs);
     if (error !== ErrorCode.NONE) return error;
-    const { state, hosted, broker } = this.#options;
-    const isRetry = broker.topicConfigs.scheduledOf(hosted.topicName)?.kind === 'retry';
+    const { state, replica, broker } = this.#options;
+    const isRetry = broker.topicConfigs.scheduledOf(replica.topicName)?.kind === 'retry';
     const found = new Map(state.soonest(limit).map((record) => [record.offset, record]));
     const listed: ListedRecord[] = [];
     for (let rest = [...found.keys()].toSorted((one, other) => one - other); rest.length > 0;) {
@@ -72,17 +72,17 @@ export class WaitingRecords {
     const error = await this.#untilKnown(deadlineMs);
     if (error !== ErrorCode.NONE) return error;
     // No awaits from here on, so that no record is delivered between the check and the append.
-    const { state, hosted, leader, broker } = this.#options;
-    const wanted = new Set(offsets);
-    const found = state.find(wanted);
-    const waiting = [...wanted].filter((offset) => found.get(offset) === 'waiting');
-    const refused = [...wanted].flatMap((offset) => {
-      return found.get(offset) === 'waiting' ? [] : [this.#refusalOf(offset, found.has(offset))];
+    const { state, replica, leader, broker } = this.#options;
+    const requested = new Set(offsets);
+    const found = state.find(requested);
+    const waiting = [...requested].filter((offset) => found.get(offset) === 'waiting');
+    const refused = [...requested].flatMap((offset) => {
+      return found.get(offset) === 'waiting' ? [] : [this.#rejectionOf(offset, found.has(offset))];
     });
     if (waiting.length === 0) return { refused, endOffset: 0 };
-    const refusal = leader.checkAppend(-1);
-    if (refusal !== ErrorCode.NONE) return refusal;
-    const result = hosted.append(leader, encodeDecision(kind, waiting, broker.clock.wallMs()));
+    const appendError = leader.checkAppend(-1);
+    if (appendError !== ErrorCode.NONE) return appendError;
+    const result = replica.append(leader, encodeDecision(kind, waiting, broker.clock.wallMs()));
     if (result.kind === 'error') return result.error;
     if (kind === 'cancelled') state.cancel(waiting);
     return { refused, endOffset: result.lastOffset + 1 };
@@ -92,8 +92,8 @@ export class WaitingRecords {
     return this.#options.broker.copier.read(0, () => this.#records.read(offsets));
   }
 
-  #refusalOf(offset: Offset, isLeaving: boolean): RefusedRecord {
-    const { name, log } = this.#options.hosted;
+  #rejectionOf(offset: Offset, isLeaving: boolean): RejectedRecord {
+    const { name, log } = this.#options.replica;
     const end = log?.logEndOffset ?? 0;
     if (offset < 0 || offset >= end) {
       const errorMessage = `${name} has no offset ${offset}; its log end offset is ${end}`;
@@ -107,9 +107,9 @@ export class WaitingRecords {
 
   /** Waits until a new leader has replayed the partition. */
   async #untilKnown(deadlineMs: number): Promise<number> {
-    const { hosted, leader, broker, isKnown } = this.#options;
+    const { replica, leader, broker, isKnown } = this.#options;
     for (;;) {
-      if (hosted.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      if (replica.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
       if (isKnown()) return ErrorCode.NONE;
       if (broker.clock.monotonicMs() >= deadlineMs) return ErrorCode.REQUEST_TIMED_OUT;
       await sleep(broker.timers, checkMs);

@@ -14,12 +14,12 @@ import {
   type Subject,
 } from '@jackdaw/metadata';
 import { operationsOfResource } from '@jackdaw/protocol';
-import { bitsOf, openGuard, type AccessGuard, type Need } from './access-guard.ts';
+import { bitsOf, openGuard, type AccessGuard, type AclAction } from './access-guard.ts';
 import type { AuditLog } from './audit-log.ts';
 import { principalText, type Principal } from './principal.ts';
 
 /** The principal and address to authorize, usually those of a connection. */
-export interface Speaker {
+export interface ClientIdentity {
   readonly principal: Principal;
   readonly remoteAddress: string;
 }
@@ -28,7 +28,7 @@ export class AccessControl {
   readonly #authorizer: Authorizer | null;
   readonly #audit: AuditLog;
   /** Caches each connection's authorization subject until its principal changes. */
-  readonly #subjects = new WeakMap<Speaker, { readonly principal: Principal; readonly subject: Subject }>();
+  readonly #subjects = new WeakMap<ClientIdentity, { readonly principal: Principal; readonly subject: Subject }>();
   /** The number of denied operations since startup. */
   denials = 0;
   /** Incremented whenever an ACL changes, so that cached decisions can be invalidated. */
@@ -53,7 +53,7 @@ export class AccessControl {
     for (const [id, acl] of acls) this.#authorizer?.update(id, acl);
   }
 
-  guardFor(connection: Speaker, apiKey: number | string): AccessGuard {
+  guardFor(connection: ClientIdentity, apiKey: number | string): AccessGuard {
     return this.#authorizer === null ? openGuard : this.guardOf(this.#subjectOf(connection), apiKey);
   }
 
@@ -85,11 +85,11 @@ export class AccessControl {
   }
 
   /** Returns the decision for any subject without writing to the audit log, or null if there is no authorizer. */
-  explain(subject: Subject, need: Need, resourceName: string): Decision | null {
+  explain(subject: Subject, need: AclAction, resourceName: string): Decision | null {
     return this.#authorizer?.decide(subject, need, resourceName) ?? null;
   }
 
-  #subjectOf(connection: Speaker): Subject {
+  #subjectOf(connection: ClientIdentity): Subject {
     const known = this.#subjects.get(connection);
     if (known?.principal === connection.principal) return known.subject;
     const { principal, remoteAddress } = connection;

@@ -7,12 +7,12 @@
 import { AclOperation, AclResource, operationsOfResource, type AclOperationName, type AclResourceName } from '@jackdaw/protocol';
 
 /** An ACL operation on a resource type. */
-export interface Need {
+export interface AclAction {
   readonly operation: number;
   readonly resourceType: number;
 }
 
-export function to(operation: AclOperationName, resource: AclResourceName): Need {
+export function to(operation: AclOperationName, resource: AclResourceName): AclAction {
   return { operation: AclOperation[operation], resourceType: AclResource[resource] };
 }
 
@@ -20,11 +20,11 @@ export interface AccessGuard {
   /** True if no authorizer is configured, so that every operation is allowed. */
   readonly isOpen: boolean;
   /** Authorizes the operation and writes a denial to the audit log. */
-  allows(need: Need, name: string): boolean;
+  allows(action: AclAction, name: string): boolean;
   /** Like `allows`, but does not write to the audit log. */
-  wouldAllow(need: Need, name: string): boolean;
+  wouldAllow(action: AclAction, name: string): boolean;
   /** True if the operation is allowed on at least one resource of this type (Kafka's `authorizeByResourceType`). */
-  allowsSomewhere(need: Need): boolean;
+  allowsSomewhere(action: AclAction): boolean;
   /** Returns the authorized operations on a resource as a bit field, in which bit n stands for AclOperation n (KIP-430). */
   operationsOn(resourceType: number, name: string): number;
 }

@@ -8,14 +8,14 @@
 import type { Clock } from '@jackdaw/base';
 import type { Decision, Subject } from '@jackdaw/metadata';
 import { AclOperation, AclPattern, AclResource, apiDefinitions } from '@jackdaw/protocol';
-import { LineBudget } from '../logging/line-budget.ts';
+import { LogRateLimiter } from '../logging/log-rate-limiter.ts';
 import { clientText, type Logger } from '../logging/logger.ts';
-import type { Need } from './access-guard.ts';
+import type { AclAction } from './access-guard.ts';
 
 /** An authorization check and its result. */
 export interface AuditedDecision {
   readonly subject: Subject;
-  readonly need: Need;
+  readonly need: AclAction;
   readonly resourceName: string;
   /** The Kafka API key, or the name of an HTTP application. */
   readonly apiKey: number | string;
@@ -23,21 +23,21 @@ export interface AuditedDecision {
 }
 
 const repeatMs = 10_000;
-const maxRemembered = 10_000;
+const maxTrackedDenials = 10_000;
 /** Lines above this rate are suppressed, and the next line reports how many. */
-const maxLinesInSecond = 100;
+const maxLinesPerSecond = 100;
 
 export class AuditLog {
   readonly #logger: () => Logger;
   readonly #clock: Clock;
   /** Recently logged denials, keyed by principal, host, operation and resource. */
-  readonly #told = new Map<string, { atMs: number; untold: number }>();
-  readonly #budget: LineBudget;
+  readonly #recentDenials = new Map<string, { atMs: number; suppressed: number }>();
+  readonly #rateLimiter: LogRateLimiter;
 
   constructor(logger: () => Logger, clock: Clock) {
     this.#logger = logger;
     this.#clock = clock;
-    this.#budget = new LineBudget(clock, maxLinesInSecond);
+    this.#rateLimiter = new LogRateLimiter(clock, maxLinesPerSecond);
   }
 
   onAllowed(audited: AuditedDecision): void {
@@ -50,18 +50,18 @@ export class AuditLog {
     const { subject, need, resourceName } = audited;
     const key = JSON.stringify([subject.principal, subject.host.text, need.operation, need.resourceType, resourceName]);
     const nowMs = this.#clock.monotonicMs();
-    const known = this.#told.get(key);
-    if ((known !== undefined && nowMs - known.atMs < repeatMs) || !this.#budget.hasRoom()) {
-      if (known !== undefined) known.untold++;
-      else this.#budget.leaveOut();
+    const known = this.#recentDenials.get(key);
+    if ((known !== undefined && nowMs - known.atMs < repeatMs) || !this.#rateLimiter.hasRoom()) {
+      if (known !== undefined) known.suppressed++;
+      else this.#rateLimiter.countSuppressed();
       if (logger.isLevelEnabled('debug')) logger.debug(fieldsOf(audited), lineOf(audited, 'denied'));
       return;
     }
-    if (this.#told.size >= maxRemembered) this.#told.clear();
-    this.#told.set(key, { atMs: nowMs, untold: 0 });
+    if (this.#recentDenials.size >= maxTrackedDenials) this.#recentDenials.clear();
+    this.#recentDenials.set(key, { atMs: nowMs, suppressed: 0 });
     const counts = {
-      ...(known !== undefined && known.untold > 0 && { repeated: known.untold }),
-      ...this.#budget.takeLeftOut(),
+      ...(known !== undefined && known.suppressed > 0 && { repeated: known.suppressed }),
+      ...this.#rateLimiter.takeSuppressedCount(),
     };
     logger.info({ ...fieldsOf(audited), ...counts }, lineOf(audited, 'denied'));
   }

@@ -24,14 +24,14 @@ import type { TlsIdentity } from './tls-identity.ts';
 const refreshMs = 5_000;
 const dayMs = 86_400_000;
 /** A daily warning is logged once a certificate expires within this time. */
-const noticeMs = 30 * dayMs;
+const expiryWarningMs = 30 * dayMs;
 /** The listener names of the HTTP ports. */
 const adminName = 'admin';
 export const apiName = 'schema.registry';
 
 /** The TLS setup of an HTTPS port. */
 export interface HttpTls {
-  readonly isClientAsked: boolean;
+  readonly requiresClientCertificate: boolean;
   /** Installs the current certificates on the server, and updates them when they are replaced. */
   serve(server: Server): void;
 }
@@ -58,7 +58,7 @@ export class BrokerSecurity {
   readonly #platform: Platform;
   readonly #log: SecurityLog;
   readonly #contexts = new Map<string, TlsContexts>();
-  readonly #noticedMs = new Map<string, number>();
+  readonly #lastExpiryWarningMs = new Map<string, number>();
   readonly #timers: Timer[] = [];
   #layers: object;
   #users: ConfiguredUsers | null = null;
@@ -74,10 +74,10 @@ export class BrokerSecurity {
     this.adminTls = admin !== null && view.string('admin.security.protocol') === 'SSL' ? this.#openHttp(adminName) : null;
     this.apiTls = api !== null && view.string('schema.registry.security.protocol') === 'SSL' ? this.#openHttp(apiName) : null;
     this.links = linkSecurityOf(config, () => this.#open(config.controllerListener.name), log);
-    for (const name of this.#contexts.keys()) this.#noticeExpiry(name);
+    for (const name of this.#contexts.keys()) this.#warnIfExpiring(name);
     if (this.#contexts.size > 0) this.#timers.push(setRepeating(platform.scheduler, refreshMs, () => this.#refresh()));
     if (config.listeners.some(({ protocol }) => protocol.startsWith('SASL')))
-      this.#timers.push(setRepeating(platform.scheduler, dayMs, () => this.#warnOfUsers()));
+      this.#timers.push(setRepeating(platform.scheduler, dayMs, () => this.#warnAboutConfiguredUsers()));
   }
 
   /** The platform with these security settings applied to its inter-broker RPC. */
@@ -126,10 +126,10 @@ export class BrokerSecurity {
       nodeIds: () => [...image().brokers.keys()],
       mayVotersMove: () => members.areInLog,
       areNamesChecked: linkProtection === 'certificates' && this.links?.areNamesChecked === true,
-      areOthersTaken: this.links?.isOptional === true,
-      onRefused: (nodeId, certificate) => {
+      allowsPlaintextPeers: this.links?.isOptional === true,
+      onRejected: (nodeId, certificate) => {
         const fields = { nodeId, certificate: subjectOf(certificate.raw), names: certificate.subjectAltName };
-        this.#log.warnSometimes(
+        this.#log.warnRateLimited(
           fields,
           `inter-broker link rejected: the certificate does not match any address of broker ${nodeId}`,
         );
@@ -142,7 +142,7 @@ export class BrokerSecurity {
   }
 
   /** Repeats the startup warning about configured users for as long as it applies. */
-  #warnOfUsers(): void {
+  #warnAboutConfiguredUsers(): void {
     const warning = this.#users?.warning() ?? null;
     if (warning !== null) this.#log.warn({}, warning);
   }
@@ -150,7 +150,10 @@ export class BrokerSecurity {
   #openHttp(name: string): HttpTls {
     const settings = new ListenerSettings(this.#config.view, name);
     const contexts = this.#open(name);
-    return { isClientAsked: settings.string('ssl.client.auth') === 'required', serve: (server) => contexts.serve(server) };
+    return {
+      requiresClientCertificate: settings.string('ssl.client.auth') === 'required',
+      serve: (server) => contexts.serve(server),
+    };
   }
 
   #open(name: string): TlsContexts {
@@ -165,20 +168,20 @@ export class BrokerSecurity {
         if (contexts.refresh(this.#platform.clock.wallMs())) {
           const expires = new Date(contexts.expiresMs).toISOString();
           this.#log.info({ listener: name, expires }, 'reloaded the TLS certificates');
-          this.#noticedMs.delete(name);
+          this.#lastExpiryWarningMs.delete(name);
         }
       } catch (error) {
         this.#log.error(error, `failed to load the new certificates of listener ${name}; keeping the old ones`);
       }
-      this.#noticeExpiry(name);
+      this.#warnIfExpiring(name);
     }
   }
 
-  #noticeExpiry(name: string): void {
+  #warnIfExpiring(name: string): void {
     const nowMs = this.#platform.clock.wallMs();
     const expiresMs = this.#contexts.get(name)?.expiresMs ?? Number.POSITIVE_INFINITY;
-    if (expiresMs - nowMs > noticeMs || nowMs - (this.#noticedMs.get(name) ?? 0) < dayMs) return;
-    this.#noticedMs.set(name, nowMs);
+    if (expiresMs - nowMs > expiryWarningMs || nowMs - (this.#lastExpiryWarningMs.get(name) ?? 0) < dayMs) return;
+    this.#lastExpiryWarningMs.set(name, nowMs);
     const fields = { listener: name, expires: new Date(expiresMs).toISOString() };
     if (expiresMs > nowMs)
       this.#log.warn(fields, `a certificate of listener ${name} expires in ${Math.floor((expiresMs - nowMs) / dayMs)} days`);

@@ -28,7 +28,7 @@ export function expectReplacement(settings: ListenerSettings, { before, after, n
 }
 
 /** Returns the next wall-clock time at which {@link expectReplacement} may give a different result for the same certificates. */
-export function nextJudgementMs({ before, after, nowMs }: Replacement): number {
+export function nextRevalidationMs({ before, after, nowMs }: Replacement): number {
   const starts = after.entries.flatMap(({ chain }) => chain.map(({ validFrom }) => Date.parse(validFrom)));
   const ends = before.entries.flatMap(({ chain }) => chain.map(({ validTo }) => Date.parse(validTo)));
   return Math.min(...[...starts, ...ends].filter((ms) => ms > nowMs));
@@ -40,8 +40,8 @@ export function nextJudgementMs({ before, after, nowMs }: Replacement): number {
  */
 export function certificateWarnings(identity: TlsIdentity, { host, nowMs }: { host: string | null; nowMs: number }): string[] {
   const { entries, hasLoose } = identity;
-  const problems = entries.map(({ chain }) => faultOf(chain, nowMs) ?? (hasLoose ? missingIssuer(chain) : null));
-  const isNamed = host === null || entries.some(({ chain: [own] }) => own !== undefined && isNamedFor(own, [host]));
+  const problems = entries.map(({ chain }) => chainProblem(chain, nowMs) ?? (hasLoose ? missingIssuer(chain) : null));
+  const isNamed = host === null || entries.some(({ chain: [leaf] }) => leaf !== undefined && isNamedFor(leaf, [host]));
   return [
     ...problems.flatMap((problem) => (problem === null ? [] : [`${problem}: clients and brokers will reject it`])),
     ...(isNamed ? [] : [`its certificate does not match the advertised host ${host}: clients and brokers will reject it`]),
@@ -60,8 +60,8 @@ interface Successor {
  * new first entry. Other entries are matched by their names.
  */
 function successorOf(old: KeyEntry, i: number, { entries }: TlsIdentity): KeyEntry | undefined {
-  const isAsNamed = (entry: KeyEntry): boolean => missingNames({ old, next: entry }).length === 0;
-  return i === 0 ? entries[0] : (entries.find(isAsNamed) ?? entries[i]);
+  const hasSameNames = (entry: KeyEntry): boolean => missingNames({ old, next: entry }).length === 0;
+  return i === 0 ? entries[0] : (entries.find(hasSameNames) ?? entries[i]);
 }
 
 /** Applies Kafka's rule for names in certificates that are replaced at runtime (`SslFactory.CertificateEntries`). */
@@ -84,14 +84,14 @@ function missingNames({ old, next }: Successor): string[] {
   return namesOf(old).filter((name) => !names.includes(name));
 }
 
-function namesOf({ chain: [own] }: KeyEntry): string[] {
-  return (own?.subjectAltName ?? '').split(', ').filter((name) => name !== '');
+function namesOf({ chain: [leaf] }: KeyEntry): string[] {
+  return (leaf?.subjectAltName ?? '').split(', ').filter((name) => name !== '');
 }
 
 /** Returns a problem of the new certificate that the old one did not have, or null. */
 function qualityProblem({ old, next, nowMs }: Successor & { readonly nowMs: number }, { trusted }: TlsIdentity): string | null {
-  if (next === undefined || faultOf(old.chain, nowMs) !== null) return null;
-  const problem = faultOf(next.chain, nowMs);
+  if (next === undefined || chainProblem(old.chain, nowMs) !== null) return null;
+  const problem = chainProblem(next.chain, nowMs);
   if (problem !== null || next.chain.length >= old.chain.length) return problem;
   // A shorter chain is acceptable if its last issuer also signed the old chain or is in the trust store.
   const last = next.chain.at(-1);
@@ -103,7 +103,7 @@ function qualityProblem({ old, next, nowMs }: Successor & { readonly nowMs: numb
 }
 
 /** True if the first certificate chains to a certificate in this listener's trust store. */
-export function isTrustedHere({ entries, trusted }: TlsIdentity): boolean {
+export function chainsToTrustStore({ entries, trusted }: TlsIdentity): boolean {
   const chain = entries[0]?.chain ?? [];
   return (trusted ?? []).some((anchor) => {
     return chain.some((one) => one.raw.equals(anchor.raw) || (one.checkIssued(anchor) && one.verify(anchor.publicKey)));
@@ -111,11 +111,11 @@ export function isTrustedHere({ entries, trusted }: TlsIdentity): boolean {
 }
 
 /** Returns the reason why any client would reject this server certificate chain, or null. */
-function faultOf(chain: readonly X509Certificate[], nowMs: number): string | null {
-  const [own] = chain;
-  if (own === undefined || isMadeFor(own, serverAuth)) return timeProblem(chain, nowMs);
+function chainProblem(chain: readonly X509Certificate[], nowMs: number): string | null {
+  const [leaf] = chain;
+  if (leaf === undefined || allowsKeyUsage(leaf, serverAuth)) return timeProblem(chain, nowMs);
   return (
-    `the certificate of ${subjectOf(own.raw)} is not valid for server authentication (extendedKeyUsage lacks ` + 'serverAuth)'
+    `the certificate of ${subjectOf(leaf.raw)} is not valid for server authentication (extendedKeyUsage lacks ` + 'serverAuth)'
   );
 }
 
@@ -123,7 +123,7 @@ export const clientAuth = '1.3.6.1.5.5.7.3.2';
 const serverAuth = '1.3.6.1.5.5.7.3.1';
 const anyUsage = '2.5.29.37.0';
 
-export function isMadeFor(certificate: X509Certificate, usage: string): boolean {
+export function allowsKeyUsage(certificate: X509Certificate, usage: string): boolean {
   // Node's `keyUsage` holds the extended key usages, and is undefined if there are none.
   const usages = certificate.keyUsage as readonly string[] | undefined;
   return usages === undefined || usages.length === 0 || usages.includes(usage) || usages.includes(anyUsage);
@@ -163,8 +163,8 @@ function trustWarnings(identity: TlsIdentity, nowMs: number): string[] {
   return problems.slice(0, 1).map((problem) => `in the trust store, ${problem}${others}: certificates signed by it are rejected`);
 }
 
-function subjectOfEntry({ chain: [own] }: KeyEntry): string {
-  return own === undefined ? '' : subjectOf(own.raw);
+function subjectOfEntry({ chain: [leaf] }: KeyEntry): string {
+  return leaf === undefined ? '' : subjectOf(leaf.raw);
 }
 
 function isoOf(date: string): string {

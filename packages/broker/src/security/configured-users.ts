@@ -8,7 +8,7 @@
  */
 import type { Timers } from '@jackdaw/base';
 import { minScramIterations, saltedPassword, scramKeys } from '@jackdaw/client/security';
-import { jackdawLevel, jackdawLevels, mayBringUsers, scramMechanisms, type MetadataImage } from '@jackdaw/metadata';
+import { jackdawLevel, jackdawLevels, canImportUsers, scramMechanisms, type MetadataImage } from '@jackdaw/metadata';
 import { layeredCredentials, type CredentialStore, type ScramCredential, type ScramMechanism } from './credentials.ts';
 import { saltFor } from './scram-salts.ts';
 
@@ -24,7 +24,7 @@ export interface ConfiguredUsersOptions {
   readonly log: {
     info(fields: object, message: string): void;
     warn(fields: object, message: string): void;
-    warnSometimes(fields: object, message: string): void;
+    warnRateLimited(fields: object, message: string): void;
   };
 }
 
@@ -42,9 +42,9 @@ export class ConfiguredUsers {
   /** The users of all listeners, keyed by mechanism and name. For a duplicate name, the first listener wins. */
   readonly #users = new Map<string, ConfiguredUser>();
   #whenSettled: (() => void) | null = null;
-  #handover: Promise<void> | null = null;
+  #pendingImport: Promise<void> | null = null;
   #isRetrying = false;
-  #isTold = false;
+  #hasLoggedStatus = false;
 
   constructor(options: ConfiguredUsersOptions) {
     this.#options = options;
@@ -64,11 +64,11 @@ export class ConfiguredUsers {
         if (!this.#users.has(key)) this.#users.set(key, { name, mechanism: scramMechanisms[mechanism], ...credential });
       }
     }
-    const own: CredentialStore = {
-      scram: (user, mechanism) => (this.#doesCount(user) ? (known.get(`${mechanism} ${user}`) ?? null) : null),
+    const fromConfig: CredentialStore = {
+      scram: (user, mechanism) => (this.#isConfigInEffect(user) ? (known.get(`${mechanism} ${user}`) ?? null) : null),
       token: () => null,
     };
-    return layeredCredentials(this.#options.credentials, own);
+    return layeredCredentials(this.#options.credentials, fromConfig);
   }
 
   /** Calls back when clients may be served, which is immediately unless users must be imported first. */
@@ -79,23 +79,24 @@ export class ConfiguredUsers {
 
   /** Called when the metadata changes and when this broker becomes ready to serve. */
   onMetadata(): void {
-    const isNobodyThere = this.#users.size === 0;
-    if (!isNobodyThere && !this.#isCaughtUp) return;
-    if (isNobodyThere || this.#isSettled) {
-      this.#tell();
+    const hasNoUsers = this.#users.size === 0;
+    if (!hasNoUsers && !this.#isCaughtUp) return;
+    if (hasNoUsers || this.#isSettled) {
+      this.#logStatusOnce();
       const callback = this.#whenSettled;
       this.#whenSettled = null;
       callback?.();
-    } else if (this.#handover === null && !this.#isRetrying) this.handOver().catch((error: unknown) => this.#retry(error));
+    } else if (this.#pendingImport === null && !this.#isRetrying)
+      this.importUsers().catch((error: unknown) => this.#retry(error));
   }
 
   /** Resolves when this broker has no users left to import. Rejects with the controller's error. */
-  handOver(): Promise<void> {
+  importUsers(): Promise<void> {
     if (!this.#isCaughtUp || this.#isSettled) return Promise.resolve();
-    this.#handover ??= this.#handOver().finally(() => {
-      this.#handover = null;
+    this.#pendingImport ??= this.#importUsers().finally(() => {
+      this.#pendingImport = null;
     });
-    return this.#handover;
+    return this.#pendingImport;
   }
 
   /** Returns a warning for operators while the configured users have not been imported, or null. */
@@ -108,7 +109,7 @@ export class ConfiguredUsers {
   }
 
   #retry(error: unknown): void {
-    this.#options.log.warnSometimes({ err: error }, 'failed to import the configured users into the cluster; retrying');
+    this.#options.log.warnRateLimited({ err: error }, 'failed to import the configured users into the cluster; retrying');
     this.#isRetrying = true;
     this.#options.timers.setTimer(retryMs, () => {
       this.#isRetrying = false;
@@ -116,22 +117,22 @@ export class ConfiguredUsers {
     });
   }
 
-  async #handOver(): Promise<void> {
+  async #importUsers(): Promise<void> {
     await this.#options.register([...this.#users.values()], () => this.#isSettled);
     this.onMetadata();
   }
 
   /** Rejects configured users until the metadata has caught up, because they may have been deleted in the meantime. */
-  #doesCount(user: string): boolean {
+  #isConfigInEffect(user: string): boolean {
     if (!this.#isCaughtUp) return false;
     if (jackdawLevel(this.#image) < jackdawLevels.guarded) return true;
-    return !this.#image.access.users.has(user) && mayBringUsers(this.#image, this.#options.brokerEpoch());
+    return !this.#image.access.users.has(user) && canImportUsers(this.#image, this.#options.brokerEpoch());
   }
 
   get #isSettled(): boolean {
     const image = this.#image;
     if (this.#users.size === 0 || jackdawLevel(image) < jackdawLevels.guarded) return true;
-    if (!mayBringUsers(image, this.#options.brokerEpoch())) return true;
+    if (!canImportUsers(image, this.#options.brokerEpoch())) return true;
     return image.firstUsersEnd !== null && this.#unknown().length === 0;
   }
 
@@ -151,9 +152,9 @@ export class ConfiguredUsers {
   }
 
   /** Logs once why passwords in the config file may have no effect. */
-  #tell(): void {
-    if (this.#isTold || this.#users.size === 0) return;
-    this.#isTold = true;
+  #logStatusOnce(): void {
+    if (this.#hasLoggedStatus || this.#users.size === 0) return;
+    this.#hasLoggedStatus = true;
     const warning = this.warning();
     if (warning !== null) this.#options.log.warn({}, warning);
     const unknown = this.#unknown();

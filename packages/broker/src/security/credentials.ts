@@ -39,9 +39,9 @@ export function layeredCredentials(...stores: readonly CredentialStore[]): Crede
   };
 }
 
-function firstKnown<T>(stores: readonly CredentialStore[], ask: (store: CredentialStore) => T | null): T | null {
+function firstKnown<T>(stores: readonly CredentialStore[], lookUp: (store: CredentialStore) => T | null): T | null {
   for (const store of stores) {
-    const known = ask(store);
+    const known = lookUp(store);
     if (known !== null) return known;
   }
   return null;

@@ -51,7 +51,7 @@ export function passwordSourcesOf(view: ConfigView, listeners: readonly Listener
     };
   }
   // If no listener authenticates anyone, a password bypasses nothing, and it is the only way past an authorizer.
-  const isAnonymous = withSasl.length === 0 && !listeners.some((listener) => asksForCertificate(view, listener));
+  const isAnonymous = withSasl.length === 0 && !listeners.some((listener) => requestsCertificate(view, listener));
   if (isAnonymous) return { listeners: [], storedMechanisms: scramMechanisms };
   const interBroker = listeners.length > 1 ? view.string('inter.broker.listener.name')?.toUpperCase() : undefined;
   const accepted = withSasl
@@ -60,13 +60,13 @@ export function passwordSourcesOf(view: ConfigView, listeners: readonly Listener
   return { listeners: accepted.map(({ name }) => name), storedMechanisms: [] };
 }
 
-function asksForCertificate(view: ConfigView, { name, protocol }: Listener): boolean {
+function requestsCertificate(view: ConfigView, { name, protocol }: Listener): boolean {
   const clientAuth = new ListenerSettings(view, name).string('ssl.client.auth');
   return protocol === 'SSL' && (clientAuth === 'required' || clientAuth === 'requested');
 }
 
 /** As in Kafka, a SASL listener ignores `ssl.client.auth` unless it has the listener's prefix. */
 function requiresCertificateWithSasl(view: ConfigView, { name, protocol }: Listener): boolean {
-  const hasOwnSetting = new ListenerSettings(view, name).ownText('ssl.client.auth') !== null;
+  const hasOwnSetting = new ListenerSettings(view, name).prefixedText('ssl.client.auth') !== null;
   return protocol === 'SASL_SSL' && hasOwnSetting && requiresCertificate(view, name);
 }

@@ -11,7 +11,7 @@ import type { Clock } from '@jackdaw/base';
 import { scramMechanisms, type AccessDelta, type MetadataImage } from '@jackdaw/metadata';
 import type { CredentialStore, ScramCredential, ScramMechanism, TokenCredential } from './credentials.ts';
 import type { Principal } from './principal.ts';
-import { credentialNow, credentialOf, type Password } from './scram-keys.ts';
+import { credentialOfSync, credentialOf, type Password } from './scram-keys.ts';
 
 interface ImageCredentialsOptions {
   readonly image: () => MetadataImage;
@@ -42,7 +42,7 @@ export class ImageCredentials implements CredentialStore {
     const { image, clock, secretOf } = this.#options;
     const token = image().access.tokens.get(tokenId);
     if (token === undefined || secretOf === null || token.expirationTimestamp <= clock.wallMs()) return null;
-    const known = this.#derived.get(tokenId)?.get(mechanism) ?? credentialNow(mechanism, passwordOf(secretOf(tokenId)));
+    const known = this.#derived.get(tokenId)?.get(mechanism) ?? credentialOfSync(mechanism, passwordOf(secretOf(tokenId)));
     this.#keep(tokenId, mechanism, known);
     return { ...known, owner: ownerOf(token.owner), expiresMs: token.expirationTimestamp };
   }

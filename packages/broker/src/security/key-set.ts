@@ -15,8 +15,8 @@ export interface KeySetOptions {
 }
 
 /** Tokens that match no key trigger at most one request to the provider in this interval. */
-const unknownKeyPauseMs = 10_000;
-const answerTimeoutMs = 10_000;
+const unknownKeyRefreshMs = 10_000;
+const responseTimeoutMs = 10_000;
 /** Only asymmetric keys are accepted, because a published symmetric key would let anyone forge tokens. */
 const keyTypes = ['RSA', 'EC', 'OKP'];
 
@@ -24,7 +24,7 @@ export class KeySet {
   readonly #options: KeySetOptions;
   #keys: readonly JWK[] = [];
   #fetchedMs = Number.NEGATIVE_INFINITY;
-  #askedMs = Number.NEGATIVE_INFINITY;
+  #lastAttemptMs = Number.NEGATIVE_INFINITY;
   #fetching: Promise<void> | null = null;
 
   constructor(options: KeySetOptions) {
@@ -39,14 +39,14 @@ export class KeySet {
       if (now - this.#fetchedMs > this.#options.refreshMs) void this.refresh();
       return found;
     }
-    if (this.#fetching === null && now - this.#askedMs < unknownKeyPauseMs) return null;
+    if (this.#fetching === null && now - this.#lastAttemptMs < unknownKeyRefreshMs) return null;
     await this.refresh();
     return this.#firstNow(keyId, check);
   }
 
   /** Fetches the keys again. Failures go to `onFailure`, so the promise never rejects. */
   refresh(): Promise<void> {
-    this.#askedMs = this.#options.clock.monotonicMs();
+    this.#lastAttemptMs = this.#options.clock.monotonicMs();
     this.#fetching ??= this.#fetch().finally(() => {
       this.#fetching = null;
     });
@@ -56,7 +56,7 @@ export class KeySet {
   async #fetch(): Promise<void> {
     const { url, ca, clock, onFailure } = this.#options;
     try {
-      const keys = keysIn(await requestJson({ url, ca, timeoutMs: answerTimeoutMs }));
+      const keys = keysIn(await requestJson({ url, ca, timeoutMs: responseTimeoutMs }));
       if (keys.length === 0) throw new Error('the key set contains no signing key');
       this.#keys = keys;
       this.#fetchedMs = clock.monotonicMs();

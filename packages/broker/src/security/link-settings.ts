@@ -11,9 +11,9 @@ import type { TlsOptions, ConnectionOptions } from 'node:tls';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { Notices } from '../logging/notices.ts';
 import { linkProtocols, type LinkSecurity } from '../rpc/link-security.ts';
-import { clientAuth, isMadeFor, isTrustedHere } from './certificate-rules.ts';
+import { clientAuth, allowsKeyUsage, chainsToTrustStore } from './certificate-rules.ts';
 import { ListenerSettings } from './listener-settings.ts';
-import { ownLogin, SaslSettingError, type OwnLogin } from './sasl-settings.ts';
+import { brokerLoginOf, SaslSettingError, type BrokerLogin } from './sasl-settings.ts';
 import { TlsAcceptor } from './tls-acceptor.ts';
 import { noResumption, type TlsContexts } from './tls-contexts.ts';
 import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
@@ -26,18 +26,18 @@ export function linkSecurityOf(config: BrokerConfig, open: () => TlsContexts, lo
   const settings = new ListenerSettings(config.view, config.controllerListener.name);
   const common = {
     isOptional: config.view.boolean('jackdaw.plaintext.brokers.allowed'),
-    onRefused: (client: string, reason: string) =>
-      log.warnSometimes({ client, reason }, `rejected an inter-broker link from ${client}: ${reason}`),
+    onRejected: (client: string, reason: string) =>
+      log.warnRateLimited({ client, reason }, `rejected an inter-broker link from ${client}: ${reason}`),
   };
   if (config.linkProtection === 'login') {
-    const { server, client } = sharedSecret(expectOwnLogin(settings));
+    const { server, client } = sharedSecret(expectBrokerLogin(settings));
     const acceptor = new TlsAcceptor({ contexts: null, clientAuth: 'none', handshakeTimeoutMs, others: server });
     return { ...common, acceptor, client: () => client, areNamesChecked: false };
   }
   const contexts = open();
-  contexts.demand((identity, before) => {
+  contexts.addValidator((identity, before) => {
     expectUsable(identity, settings);
-    if (before !== null && isTrustedHere(before)) expectTrustedHere(identity, settings);
+    if (before !== null && chainsToTrustStore(before)) expectTrustedHere(identity, settings);
   });
   const others = { ALPNProtocols: [...linkProtocols] };
   const acceptor = new TlsAcceptor({ contexts, clientAuth: 'required', handshakeTimeoutMs, others });
@@ -51,8 +51,8 @@ export function expectUsable({ entries, trusted }: TlsIdentity, settings: Listen
     const problem = 'brokers authenticate each other with certificates, so a trust store with the CA that signs them is required';
     throw new TlsSettingError(settings.nameOf('ssl.truststore.location'), problem);
   }
-  const own = entries[0]?.chain[0];
-  if (own === undefined || isMadeFor(own, clientAuth)) return;
+  const leaf = entries[0]?.chain[0];
+  if (leaf === undefined || allowsKeyUsage(leaf, clientAuth)) return;
   const problem =
     'brokers also use this certificate as clients, but it is valid only for servers (extendedKeyUsage lacks ' +
     `clientAuth); configure one that allows both under listener.name.${settings.listener.toLowerCase()}.`;
@@ -64,17 +64,17 @@ export const notTrustedHere =
 
 /** Applies Kafka's rule for replacing inter-broker certificates (`SslFactory.SslEngineValidator`). */
 function expectTrustedHere(identity: TlsIdentity, settings: ListenerSettings): void {
-  if (!isTrustedHere(identity)) throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), notTrustedHere);
+  if (!chainsToTrustStore(identity)) throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), notTrustedHere);
 }
 
 /** Returns the SASL login with which brokers authenticate each other. Throws SaslSettingError if there is none. */
-export function expectOwnLogin(settings: ListenerSettings): OwnLogin {
+export function expectBrokerLogin(settings: ListenerSettings): BrokerLogin {
   const mechanism = settings.string('sasl.mechanism.inter.broker.protocol')?.toUpperCase() ?? '';
-  const between = new ListenerSettings(settings.view, settings.string('inter.broker.listener.name') ?? 'SASL_PLAINTEXT');
+  const interBroker = new ListenerSettings(settings.view, settings.string('inter.broker.listener.name') ?? 'SASL_PLAINTEXT');
   const names = mechanism === 'GSSAPI' ? ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] : [mechanism];
-  for (const one of [between, settings]) {
+  for (const one of [interBroker, settings]) {
     for (const name of names) {
-      const login = ownLogin(one, name);
+      const login = brokerLoginOf(one, name);
       if (login !== null) return login;
     }
   }
@@ -88,7 +88,7 @@ export function expectOwnLogin(settings: ListenerSettings): OwnLogin {
  * Sets up TLS with a pre-shared key (RFC 5489). Both ends prove that they know the password without revealing it, and traffic
  * is encrypted. Key derivation is deliberately slow, because passwords are short.
  */
-function sharedSecret({ username, password }: OwnLogin): { server: TlsOptions; client: ConnectionOptions } {
+function sharedSecret({ username, password }: BrokerLogin): { server: TlsOptions; client: ConnectionOptions } {
   const psk = scryptSync(password, `jackdaw brokers ${username}`, 32, { N: 2 ** 15, r: 8, maxmem: 64 * 1024 * 1024 });
   const identity = createHash('sha256').update(username).digest('hex').slice(0, 32);
   const common = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const;

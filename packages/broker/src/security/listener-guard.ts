@@ -44,7 +44,7 @@ export interface LoginReport {
 
 export interface LoginLog {
   onLogin(login: LoginReport): void;
-  onLoginRefused(login: LoginReport, reason: string): void;
+  onLoginFailed(login: LoginReport, reason: string): void;
 }
 
 /** The logger for all listener security events. */
@@ -54,7 +54,7 @@ export interface SecurityLog extends LoginLog, Notices {
 
 export interface LoginCounts {
   accepted: number;
-  refused: number;
+  rejected: number;
   acceptedAgain: number;
   refusedAgain: number;
   /** The number of connections that sent a request after their SASL session had expired. */
@@ -67,15 +67,15 @@ export interface SecuredSocket {
 }
 
 /** A connection that has not authenticated yet. */
-interface Arriving {
+interface UnauthenticatedConnection {
   readonly remoteAddress: string;
-  letIn(principal: Principal): void;
+  markAuthenticated(principal: Principal): void;
   /** Closes the connection after sending the responses to earlier requests. */
-  endAfterAnswers(reason: string): void;
+  closeAfterResponses(reason: string): void;
 }
 
 export class ListenerGuard {
-  readonly counts: LoginCounts = { accepted: 0, refused: 0, acceptedAgain: 0, refusedAgain: 0, expired: 0 };
+  readonly counts: LoginCounts = { accepted: 0, rejected: 0, acceptedAgain: 0, refusedAgain: 0, expired: 0 };
   readonly maxLoginFrameBytes: number;
   readonly loginTimeoutMs: number;
   readonly #options: ListenerGuardOptions;
@@ -103,7 +103,7 @@ export class ListenerGuard {
     const client = socket.remoteAddress ?? '-';
     acceptor.accept(socket, {
       onFailed: ({ reason, certificate }) => {
-        this.#refuse({ client, mechanism: 'TLS', user: certificate === null ? null : subjectOf(certificate) }, reason);
+        this.#recordFailure({ client, mechanism: 'TLS', user: certificate === null ? null : subjectOf(certificate) }, reason);
         done(null);
       },
       onSecure: (secured) => {
@@ -115,31 +115,31 @@ export class ListenerGuard {
   }
 
   /** Creates a connection's SASL authenticator. Returns null if the listener has no SASL. */
-  loginOf(connection: Arriving): SaslLogin | null {
+  loginOf(connection: UnauthenticatedConnection): SaslLogin | null {
     const { mechanisms, failureDelayMs, clock, timers } = this.#options;
     if (mechanisms === null) return null;
-    const onFirst = (principal: Principal): void => connection.letIn(principal);
-    const end = (reason: string): void => connection.endAfterAnswers(reason);
+    const onFirst = (principal: Principal): void => connection.markAuthenticated(principal);
+    const end = (reason: string): void => connection.closeAfterResponses(reason);
     return new SaslLogin({ mechanisms, failureDelayMs, clock, timers, events: this.#eventsOf(connection), onFirst, end });
   }
 
-  onLoginTimeout(connection: Arriving): void {
-    this.#refuse(
+  onLoginTimeout(connection: UnauthenticatedConnection): void {
+    this.#recordFailure(
       { client: connection.remoteAddress, mechanism: null, user: null },
       `the client did not authenticate within ${this.loginTimeoutMs} ms`,
     );
   }
 
-  #eventsOf({ remoteAddress: client }: Arriving): LoginEvents {
+  #eventsOf({ remoteAddress: client }: UnauthenticatedConnection): LoginEvents {
     return {
       onAccepted: ({ mechanism, principal, isAgain }) => {
         if (isAgain) this.counts.acceptedAgain++;
         else this.counts.accepted++;
         this.#options.log.onLogin({ listener: this.#options.listener, client, mechanism, user: principal.name });
       },
-      onRefused: ({ mechanism, user, reason, isAgain }) => {
+      onRejected: ({ mechanism, user, reason, isAgain }) => {
         if (isAgain) this.counts.refusedAgain++;
-        this.#refuse({ client, mechanism, user }, reason);
+        this.#recordFailure({ client, mechanism, user }, reason);
       },
       onExpired: () => void this.counts.expired++,
     };
@@ -152,7 +152,10 @@ export class ListenerGuard {
     const subject = certificate === null || mapping === null ? null : subjectOf(certificate);
     const name = subject === null ? anonymous.name : (mapping?.(subject) ?? null);
     if (name === null) {
-      this.#refuse({ client, mechanism: 'TLS', user: subject }, 'no rule in ssl.principal.mapping.rules matches its certificate');
+      this.#recordFailure(
+        { client, mechanism: 'TLS', user: subject },
+        'no rule in ssl.principal.mapping.rules matches its certificate',
+      );
       return null;
     }
     this.counts.accepted++;
@@ -160,8 +163,8 @@ export class ListenerGuard {
     return userPrincipal(name);
   }
 
-  #refuse(login: Omit<LoginReport, 'listener'>, reason: string): void {
-    this.counts.refused++;
-    this.#options.log.onLoginRefused({ listener: this.#options.listener, ...login }, reason);
+  #recordFailure(login: Omit<LoginReport, 'listener'>, reason: string): void {
+    this.counts.rejected++;
+    this.#options.log.onLoginFailed({ listener: this.#options.listener, ...login }, reason);
   }
 }

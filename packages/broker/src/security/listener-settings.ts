@@ -16,10 +16,10 @@ import {
 } from '@jackdaw/metadata';
 
 /** Matches keys whose values are file paths or URLs. */
-const placeKeys = /\.(location|url|file)$/;
+const locationKeys = /\.(location|url|file)$/;
 
-export function isPlaceKey(key: string): boolean {
-  return placeKeys.test(key);
+export function isLocationKey(key: string): boolean {
+  return locationKeys.test(key);
 }
 
 export class ListenerSettings {
@@ -32,10 +32,11 @@ export class ListenerSettings {
   constructor(view: ConfigView, listener: string, mechanism?: string) {
     this.view = view;
     this.listener = listener;
-    const own = `${listenerKeyPrefix}${listener.toLowerCase()}.`;
-    this.#prefixes = mechanism === undefined ? [own] : [`${own}${mechanism.toLowerCase()}.`, own];
+    const listenerPrefix = `${listenerKeyPrefix}${listener.toLowerCase()}.`;
+    this.#prefixes =
+      mechanism === undefined ? [listenerPrefix] : [`${listenerPrefix}${mechanism.toLowerCase()}.`, listenerPrefix];
     const entries = [...view.layers.staticBroker].map(([name, text]): [string, string] => [name.toLowerCase(), text]);
-    this.#static = new Map(entries.filter(([name]) => name.startsWith(own)));
+    this.#static = new Map(entries.filter(([name]) => name.startsWith(listenerPrefix)));
   }
 
   /** Returns the settings of one SASL mechanism on this listener. */
@@ -44,10 +45,10 @@ export class ListenerSettings {
   }
 
   /** Returns the value set with this listener's prefix, or null. */
-  ownText(key: string): string | null {
+  prefixedText(key: string): string | null {
     const { dynamicBroker } = this.view.layers;
     for (const prefix of this.#prefixes) {
-      const dynamic = placeKeys.test(key) ? undefined : dynamicBroker.get(prefix + key);
+      const dynamic = locationKeys.test(key) ? undefined : dynamicBroker.get(prefix + key);
       const text = dynamic ?? this.#static.get(prefix + key);
       if (text !== undefined) return text;
     }
@@ -56,12 +57,14 @@ export class ListenerSettings {
 
   /** True if the key is set for this listener or for the whole broker. */
   isSet(key: string): boolean {
-    return this.ownText(key) !== null || this.view.layers.staticBroker.has(key);
+    return this.prefixedText(key) !== null || this.view.layers.staticBroker.has(key);
   }
 
   text(key: string): string | null {
     const { staticBroker } = this.view.layers;
-    return this.ownText(key) ?? staticBroker.get(key) ?? expectDefined(brokerConfigKeys.get(key), `no key ${key}`).defaultValue;
+    return (
+      this.prefixedText(key) ?? staticBroker.get(key) ?? expectDefined(brokerConfigKeys.get(key), `no key ${key}`).defaultValue
+    );
   }
 
   string(key: string): string | null {

@@ -6,7 +6,7 @@
 import { Buffer } from 'node:buffer';
 import { TokenError, verifyToken, type AccessToken, type TokenKeys, type TokenRules } from './json-web-token.ts';
 import { userPrincipal } from './principal.ts';
-import { maxNameLength, noAnswer, refused, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
+import { maxNameLength, noAuthBytes, saslFailure, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
 
 export interface OAuthOptions {
   readonly keys: TokenKeys;
@@ -24,9 +24,9 @@ export function oauthExchange(options: OAuthOptions): SaslExchange {
     step: async (message) => {
       if (failure !== null) return failure;
       const step = await check(message.toString('utf8'), options);
-      if (step.kind !== 'refused' || step.told !== null) return step;
-      failure = { ...step, told: invalidToken.toString() };
-      return { kind: 'challenge', answer: invalidToken };
+      if (step.kind !== 'refused' || step.clientMessage !== null) return step;
+      failure = { ...step, clientMessage: invalidToken.toString() };
+      return { kind: 'challenge', authBytes: invalidToken };
     },
   };
 }
@@ -37,18 +37,18 @@ async function check(message: string, options: OAuthOptions): Promise<SaslStep> 
   const bearer = pairs.find((pair) => pair.startsWith('auth='));
   const token = /^auth=bearer +([\w~+/.-]+=*)$/i.exec(bearer ?? '')?.[1];
   if (authorization === null || token === undefined || pairs.at(-1) !== '' || pairs.at(-2) !== '') {
-    const sentence = 'Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER';
-    return refused(null, 'malformed OAUTHBEARER message', sentence);
+    const errorMessage = 'Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER';
+    return saslFailure(null, 'malformed OAUTHBEARER message', errorMessage);
   }
   const accepted = await accessTokenIn(token, options);
-  if (typeof accepted === 'string') return refused(null, `token rejected: ${accepted}`);
+  if (typeof accepted === 'string') return saslFailure(null, `token rejected: ${accepted}`);
   const { subject, expiresMs } = accepted;
-  const asked = authorization[1]?.replaceAll('=2C', ',').replaceAll('=3D', '=') ?? '';
-  if (asked !== '' && asked !== subject) {
-    const sentence = 'Authentication failed: Client requested an authorization id that is different from that of the token';
-    return refused(subject, sentence, sentence);
+  const authorizationId = authorization[1]?.replaceAll('=2C', ',').replaceAll('=3D', '=') ?? '';
+  if (authorizationId !== '' && authorizationId !== subject) {
+    const errorMessage = 'Authentication failed: Client requested an authorization id that is different from that of the token';
+    return saslFailure(subject, errorMessage, errorMessage);
   }
-  return { kind: 'accepted', answer: noAnswer, principal: userPrincipal(subject), expiresMs };
+  return { kind: 'accepted', authBytes: noAuthBytes, principal: userPrincipal(subject), expiresMs };
 }
 
 /** Returns the verified token, or the reason for rejecting it. */

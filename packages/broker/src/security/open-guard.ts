@@ -57,7 +57,7 @@ export async function openGuard(
 /** A SASL listener requests client certificates only if `ssl.client.auth` is set with the listener's prefix (KIP-684). */
 export function clientAuthOf(settings: ListenerSettings, hasSasl: boolean): ClientAuth {
   const key = 'ssl.client.auth';
-  if (hasSasl && settings.ownText(key) === null) return 'none';
+  if (hasSasl && settings.prefixedText(key) === null) return 'none';
   return (settings.string(key) ?? 'none') as ClientAuth;
 }
 

@@ -40,7 +40,7 @@ async function scram(exchange: SaslExchange, mechanism: ScramMechanism, login: P
   const firstBare = `n=${scramName(login.user)},r=${randomBytes(24).toString('base64url')}`;
   const challenge = await exchange.step(Buffer.from(`n,,${firstBare}`));
   if (challenge.kind !== 'challenge') return null;
-  const serverFirst = Buffer.from(challenge.answer).toString();
+  const serverFirst = Buffer.from(challenge.authBytes).toString();
   const fields = new Map(serverFirst.split(',').map((field) => [field.slice(0, 1), field.slice(2)]));
   const withoutProof = `c=biws,r=${fields.get('r') ?? ''}`;
   const salt = Buffer.from(fields.get('s') ?? '', 'base64');

@@ -5,7 +5,7 @@
 import type { Buffer } from 'node:buffer';
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { userPrincipal } from './principal.ts';
-import { maxNameLength, noAnswer, refused, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
+import { maxNameLength, noAuthBytes, saslFailure, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
 
 /** Passwords are compared by their HMACs, which have a fixed length and can be compared in constant time. */
 const hashKey = randomBytes(32);
@@ -18,26 +18,26 @@ function check(message: Buffer, passwords: ReadonlyMap<string, string>): SaslSte
   const parts = message.toString('utf8').split('\0');
   if (parts.length !== 3) {
     const problem = `Invalid SASL/PLAIN response: expected 3 tokens, got ${Math.min(parts.length, 4)}`;
-    return refused(null, problem, problem);
+    return saslFailure(null, problem, problem);
   }
   const [authorizationId = '', user = '', password = ''] = parts;
-  if (user === '') return told(null, 'Authentication failed: username not specified');
-  if (password === '') return told(user, 'Authentication failed: password not specified');
+  if (user === '') return rejectWithMessage(null, 'Authentication failed: username not specified');
+  if (password === '') return rejectWithMessage(user, 'Authentication failed: password not specified');
   const expected = passwords.get(user);
   // Compare even for unknown users, so that timing does not reveal whether a user exists.
   const isSame = timingSafeEqual(hashOf(password), hashOf(expected ?? ''));
   if (!isSame || expected === undefined || user.length > maxNameLength) {
     const reason = expected === undefined ? 'unknown user' : 'wrong password';
-    return refused(user, reason, 'Authentication failed: Invalid username or password');
+    return saslFailure(user, reason, 'Authentication failed: Invalid username or password');
   }
   if (authorizationId !== '' && authorizationId !== user) {
-    return told(user, 'Authentication failed: Client requested an authorization id that is different from username');
+    return rejectWithMessage(user, 'Authentication failed: Client requested an authorization id that is different from username');
   }
-  return { kind: 'accepted', answer: noAnswer, principal: userPrincipal(user), expiresMs: null };
+  return { kind: 'accepted', authBytes: noAuthBytes, principal: userPrincipal(user), expiresMs: null };
 }
 
-function told(user: string | null, sentence: string): SaslStep {
-  return refused(user, sentence, sentence);
+function rejectWithMessage(user: string | null, errorMessage: string): SaslStep {
+  return saslFailure(user, errorMessage, errorMessage);
 }
 
 function hashOf(text: string): Buffer {

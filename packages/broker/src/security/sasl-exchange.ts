@@ -7,10 +7,10 @@ import type { Principal } from './principal.ts';
 
 export type SaslStep =
   /** The client must respond to this challenge. */
-  | { readonly kind: 'challenge'; readonly answer: Uint8Array }
+  | { readonly kind: 'challenge'; readonly authBytes: Uint8Array }
   | {
       readonly kind: 'accepted';
-      readonly answer: Uint8Array;
+      readonly authBytes: Uint8Array;
       readonly principal: Principal;
       /** When the client's credential expires, in wall-clock ms, or null if it never does. */
       readonly expiresMs: number | null;
@@ -18,7 +18,7 @@ export type SaslStep =
   | {
       readonly kind: 'refused';
       /** The error message for the client. If null, a generic message is sent that does not reveal what was wrong. */
-      readonly told: string | null;
+      readonly clientMessage: string | null;
       /** The reason to log. It never contains a secret sent by the client. */
       readonly reason: string;
       /** The user name that the client claimed, if it got that far. */
@@ -29,11 +29,11 @@ export interface SaslExchange {
   step(message: Buffer): SaslStep | Promise<SaslStep>;
 }
 
-export const noAnswer = new Uint8Array(0);
+export const noAuthBytes = new Uint8Array(0);
 
 /** The maximum user name length. Real names are shorter, and longer ones would only fill memory and logs. */
 export const maxNameLength = 1_024;
 
-export function refused(user: string | null, reason: string, told: string | null = null): SaslStep {
-  return { kind: 'refused', told, reason, user };
+export function saslFailure(user: string | null, reason: string, clientMessage: string | null = null): SaslStep {
+  return { kind: 'refused', clientMessage, reason, user };
 }

@@ -11,7 +11,7 @@ import type { Clock, Timers } from '@jackdaw/base';
 import { ErrorCode, type SaslAuthenticateResponseDraft, type SaslHandshakeResponseDraft } from '@jackdaw/protocol';
 import { sleep } from '../time/sleep.ts';
 import type { Principal } from './principal.ts';
-import { noAnswer, refused, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
+import { noAuthBytes, saslFailure, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
 
 export interface SaslMechanism {
   /** Starts a new authentication exchange. */
@@ -22,7 +22,7 @@ export interface SaslMechanism {
 
 export interface LoginEvents {
   onAccepted(login: { readonly mechanism: string; readonly principal: Principal; readonly isAgain: boolean }): void;
-  onRefused(login: {
+  onRejected(login: {
     readonly mechanism: string | null;
     readonly user: string | null;
     readonly reason: string;
@@ -65,7 +65,7 @@ export class SaslLogin {
   #conversation: Conversation | null = null;
   #session: Session | null = null;
   /** When the last re-authentication began. The initial authentication does not count. */
-  #renewedMs = Number.NEGATIVE_INFINITY;
+  #lastReauthMs = Number.NEGATIVE_INFINITY;
   #hasFailed = false;
 
   constructor(options: SaslLoginOptions) {
@@ -91,7 +91,7 @@ export class SaslLogin {
   async onHandshake(mechanism: string, version: number): Promise<SaslHandshakeResponseDraft> {
     const { clock, mechanisms } = this.#options;
     const names = [...mechanisms.keys()];
-    if (this.isDone && !this.#mayRenew) return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] };
+    if (this.isDone && !this.#mayReauthenticate) return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] };
     if (this.#conversation !== null || this.#hasFailed) {
       await this.#fail('received SaslHandshake while authentication was in progress');
       return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] };
@@ -101,7 +101,7 @@ export class SaslLogin {
       await this.#fail(`mechanism ${mechanism.slice(0, 40)} is not enabled; this listener supports ${names.join(', ')}`);
       return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms: names };
     }
-    if (this.#session !== null) this.#renewedMs = clock.monotonicMs();
+    if (this.#session !== null) this.#lastReauthMs = clock.monotonicMs();
     this.#conversation = { mechanism, exchange: this.#exchangeOf(mechanism, offered), hasBareTokens: version === 0 };
     return { errorCode: ErrorCode.NONE, mechanisms: names };
   }
@@ -116,18 +116,19 @@ export class SaslLogin {
     const step = await this.#step(this.#conversation, token);
     if (step.kind !== 'refused') {
       const sessionLifetimeMs = step.kind === 'accepted' ? this.#lifetimeMs() : 0;
-      return { errorCode: ErrorCode.NONE, errorMessage: null, authBytes: step.answer, sessionLifetimeMs };
+      return { errorCode: ErrorCode.NONE, errorMessage: null, authBytes: step.authBytes, sessionLifetimeMs };
     }
     const errorMessage =
-      step.told ?? `Authentication failed during ${this.#what} due to invalid credentials with SASL mechanism ${mechanism}`;
-    return { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage, authBytes: noAnswer };
+      step.clientMessage ??
+      `Authentication failed during ${this.#phase} due to invalid credentials with SASL mechanism ${mechanism}`;
+    return { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage, authBytes: noAuthBytes };
   }
 
   /** Returns the response bytes, or null to close the connection without a response, as these old clients expect. */
   async onBareToken(token: Buffer): Promise<Uint8Array | null> {
     if (this.#conversation === null) return null;
     const step = await this.#step(this.#conversation, token);
-    return step.kind === 'refused' ? null : step.answer;
+    return step.kind === 'refused' ? null : step.authBytes;
   }
 
   /** Fails the authentication, because the client sent a request that requires it to be complete. */
@@ -140,21 +141,21 @@ export class SaslLogin {
   }
 
   /** As in Kafka (`KafkaChannel.maybeBeginServerReauthentication`), only a session that expires can be re-authenticated. */
-  get #mayRenew(): boolean {
+  get #mayReauthenticate(): boolean {
     const endsMs = this.#session?.endsMs ?? null;
-    return endsMs !== null && this.#options.clock.monotonicMs() - this.#renewedMs >= minReauthIntervalMs;
+    return endsMs !== null && this.#options.clock.monotonicMs() - this.#lastReauthMs >= minReauthIntervalMs;
   }
 
-  get #what(): string {
+  get #phase(): string {
     return this.#session === null ? 'authentication' : 're-authentication';
   }
 
   #exchangeOf(mechanism: string, offered: SaslMechanism): SaslExchange {
     const before = this.#session?.mechanism ?? mechanism;
     if (before === mechanism) return offered.begin();
-    const sentence =
+    const errorMessage =
       `SASL mechanism '${mechanism}' requested by client is not supported ` + `for re-authentication of mechanism '${before}'`;
-    return { step: () => refused(null, sentence, sentence) };
+    return { step: () => saslFailure(null, errorMessage, errorMessage) };
   }
 
   async #step(conversation: Conversation, token: Buffer): Promise<SaslStep> {
@@ -170,8 +171,8 @@ export class SaslLogin {
     if (step.kind !== 'accepted' || before === undefined) return step;
     const { type, name } = step.principal;
     if (type === before.type && name === before.name) return step;
-    const sentence = `Cannot change principals during re-authentication from ${before.type}.${before.name}: ${type}.${name}`;
-    return refused(name, sentence, sentence);
+    const errorMessage = `Cannot change principals during re-authentication from ${before.type}.${before.name}: ${type}.${name}`;
+    return saslFailure(name, errorMessage, errorMessage);
   }
 
   #succeed({ mechanism }: Conversation, { principal, expiresMs }: Extract<SaslStep, { kind: 'accepted' }>): void {
@@ -198,12 +199,12 @@ export class SaslLogin {
   async #fail(reason: string, user: string | null = null): Promise<void> {
     const { events, timers, failureDelayMs, end } = this.#options;
     this.#hasFailed = true;
-    events.onRefused({ mechanism: this.#conversation?.mechanism ?? null, user, reason, isAgain: this.#session !== null });
+    events.onRejected({ mechanism: this.#conversation?.mechanism ?? null, user, reason, isAgain: this.#session !== null });
     if (failureDelayMs > 0) await sleep(timers, failureDelayMs);
     end(`authentication failed: ${reason}`);
   }
 }
 
 function illegalState(errorMessage: string): SaslAuthenticateResponseDraft {
-  return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, errorMessage, authBytes: noAnswer };
+  return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, errorMessage, authBytes: noAuthBytes };
 }

@@ -32,7 +32,7 @@ export interface ProviderSettings {
 }
 
 /** The broker's own SASL login. Other brokers treat it as one more user. */
-export interface OwnLogin {
+export interface BrokerLogin {
   readonly username: string;
   readonly password: string;
 }
@@ -54,7 +54,7 @@ export function saslSettings(settings: ListenerSettings): MechanismSettings[] {
 }
 
 /** Returns `username` and `password` from a mechanism's JAAS config, or null if unset. Throws {@link SaslSettingError}. */
-export function ownLogin(settings: ListenerSettings, mechanism: string): OwnLogin | null {
+export function brokerLoginOf(settings: ListenerSettings, mechanism: string): BrokerLogin | null {
   const options = loginModule(settings.forMechanism(mechanism), mechanism)?.options;
   const [username, password] = [options?.get('username'), options?.get('password')];
   return username === undefined || password === undefined ? null : { username, password };
@@ -64,16 +64,18 @@ function mechanismNames(settings: ListenerSettings): string[] {
   const isSet = settings.isSet(mechanismsKey);
   const names = settings.list(mechanismsKey).map((name) => name.toUpperCase());
   // Kafka defaults to GSSAPI. If the key is unset, enable the mechanisms that have a JAAS config instead.
-  const wanted = isSet ? names : [...moduleNames.keys()].filter((name) => settings.forMechanism(name).ownText(jaasKey) !== null);
+  const enabled = isSet
+    ? names
+    : [...moduleNames.keys()].filter((name) => settings.forMechanism(name).prefixedText(jaasKey) !== null);
   const key = settings.nameOf(mechanismsKey);
-  if (wanted.length === 0 || wanted.includes('GSSAPI')) {
+  if (enabled.length === 0 || enabled.includes('GSSAPI')) {
     const isDefault = isSet ? '' : ", which is Kafka's default,";
     throw new SaslSettingError(key, `GSSAPI (Kerberos)${isDefault} is not supported; use one or more of ${supported}`);
   }
-  const unknown = wanted.filter((name) => !moduleNames.has(name));
+  const unknown = enabled.filter((name) => !moduleNames.has(name));
   if (unknown.length > 0)
     throw new SaslSettingError(key, `unknown mechanism ${unknown.join(', ')}; supported mechanisms are ${supported}`);
-  return [...new Set(wanted)];
+  return [...new Set(enabled)];
 }
 
 function mechanismSettings(settings: ListenerSettings, name: string): MechanismSettings {
@@ -111,21 +113,21 @@ function usersOf(module: LoginModule | null): Map<string, string> {
  */
 function loginModule(settings: ListenerSettings, mechanism: string): LoginModule | null {
   const pattern = moduleNames.get(mechanism);
-  const isMeant = (module: LoginModule): boolean => pattern?.test(module.name) === true;
-  const own = settings.ownText(jaasKey);
+  const matchesMechanism = (module: LoginModule): boolean => pattern?.test(module.name) === true;
+  const own = settings.prefixedText(jaasKey);
   if (own !== null) {
     const module = parsed(settings.nameOf(jaasKey), () => parseJaasLine(own));
-    if (isMeant(module)) return module;
+    if (matchesMechanism(module)) return module;
     throw new SaslSettingError(settings.nameOf(jaasKey), `${module.name.slice(0, 100)} is not a login module for ${mechanism}`);
   }
   const common = settings.text(jaasKey);
   const module = common === null ? null : parsed(jaasKey, () => parseJaasLine(common));
-  if (module !== null && isMeant(module)) return module;
+  if (module !== null && matchesMechanism(module)) return module;
   const file = settings.string('jackdaw.jaas.file');
   if (file === null) return null;
   const contexts = parsed('jackdaw.jaas.file', () => parseJaasFile(readFileSync(file, 'utf8')));
   const modules = contexts.get(`${settings.listener.toLowerCase()}.KafkaServer`) ?? contexts.get('KafkaServer') ?? [];
-  const found = modules.find(isMeant);
+  const found = modules.find(matchesMechanism);
   return found === undefined ? null : withValues(found, settings);
 }
 
@@ -164,10 +166,10 @@ function providerSettings(settings: ListenerSettings): ProviderSettings {
   }
   const audiences = settings.list('sasl.oauthbearer.expected.audience');
   const issuer = settings.string('sasl.oauthbearer.expected.issuer');
-  const isAnyAudienceTaken = settings.boolean('sasl.oauthbearer.allow.unverified.audience');
-  const isAnyIssuerTaken = settings.boolean('sasl.oauthbearer.allow.unverified.issuer');
-  if (audiences.length === 0 && !isAnyAudienceTaken) throw unverified('audience', 'intended for another service');
-  if (issuer === null && !isAnyIssuerTaken) throw unverified('issuer', 'from another issuer with the same keys');
+  const allowsAnyAudience = settings.boolean('sasl.oauthbearer.allow.unverified.audience');
+  const allowsAnyIssuer = settings.boolean('sasl.oauthbearer.allow.unverified.issuer');
+  if (audiences.length === 0 && !allowsAnyAudience) throw unverified('audience', 'intended for another service');
+  if (issuer === null && !allowsAnyIssuer) throw unverified('issuer', 'from another issuer with the same keys');
   const rules: TokenRules = {
     audiences,
     issuer,

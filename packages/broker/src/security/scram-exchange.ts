@@ -9,8 +9,8 @@ import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { minScramIterations, serverSignature, storedKeyOfProof } from '@jackdaw/client/security';
 import type { CredentialStore, ScramCredential, ScramMechanism } from './credentials.ts';
 import { userPrincipal, type Principal } from './principal.ts';
-import { maxNameLength, refused, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
-import { keyOfNobody, saltFor } from './scram-salts.ts';
+import { maxNameLength, saslFailure, type SaslExchange, type SaslStep } from './sasl-exchange.ts';
+import { decoyKey, saltFor } from './scram-salts.ts';
 
 export interface ScramOptions {
   readonly mechanism: ScramMechanism;
@@ -44,18 +44,18 @@ export function scramExchange(options: ScramOptions): SaslExchange {
       const message = bytes.toString('utf8');
       if (second !== null) {
         const finish = second;
-        second = () => refused(null, 'the SCRAM exchange has already finished');
+        second = () => saslFailure(null, 'the SCRAM exchange has already finished');
         return finish(message);
       }
       const first = begin(message, options);
       if ('kind' in first) return first;
       second = (final) => finishLogin(final, first, options);
-      return { kind: 'challenge', answer: Buffer.from(first.serverFirst) };
+      return { kind: 'challenge', authBytes: Buffer.from(first.serverFirst) };
     },
   };
 }
 
-interface Begun {
+interface ScramState {
   readonly candidate: Candidate;
   readonly header: string;
   readonly clientFirstBare: string;
@@ -63,13 +63,13 @@ interface Begun {
   readonly nonce: string;
 }
 
-function begin(message: string, options: ScramOptions): Begun | SaslStep {
+function begin(message: string, options: ScramOptions): ScramState | SaslStep {
   const match = clientFirst.exec(message);
-  if (match === null) return refused(null, 'malformed SCRAM client-first message');
+  if (match === null) return saslFailure(null, 'malformed SCRAM client-first message');
   const [, authorizationId, clientFirstBare = '', name = '', clientNonce = '', extensions = ''] = match;
   const user = plainName(name);
   if (user.length > maxNameLength || clientNonce.length > maxNonceLength)
-    return refused(null, 'the name or the nonce is too long');
+    return saslFailure(null, 'the name or the nonce is too long');
   const isToken = /,tokenauth=true(,|$)/.test(extensions);
   const candidate = candidateFor(
     user,
@@ -83,23 +83,23 @@ function begin(message: string, options: ScramOptions): Begun | SaslStep {
   return { candidate, header, clientFirstBare, serverFirst, nonce };
 }
 
-function finishLogin(message: string, begun: Begun, { mechanism }: ScramOptions): SaslStep {
-  const { candidate, header, clientFirstBare, serverFirst, nonce } = begun;
+function finishLogin(message: string, state: ScramState, { mechanism }: ScramOptions): SaslStep {
+  const { candidate, header, clientFirstBare, serverFirst, nonce } = state;
   const { user, credential, principal, expiresMs, flaw } = candidate;
   const match = clientFinal.exec(message);
-  if (match === null) return refused(user, 'malformed SCRAM client-final message');
+  if (match === null) return saslFailure(user, 'malformed SCRAM client-final message');
   const [, withoutProof = '', binding = '', finalNonce = '', proofText = ''] = match;
-  if (finalNonce !== nonce) return refused(user, 'the nonce in the client-final message does not match');
+  if (finalNonce !== nonce) return saslFailure(user, 'the nonce in the client-final message does not match');
   if (Buffer.from(binding, 'base64').toString('utf8') !== header)
-    return refused(user, 'the channel binding in the client-final message does not match');
+    return saslFailure(user, 'the channel binding in the client-final message does not match');
   const conversation = `${clientFirstBare},${serverFirst},${withoutProof}`;
   const proof = Buffer.from(proofText, 'base64');
   const { storedKey, serverKey } = credential;
-  if (proof.length !== storedKey.length) return refused(user, 'the client proof has the wrong length');
+  if (proof.length !== storedKey.length) return saslFailure(user, 'the client proof has the wrong length');
   const isProven = timingSafeEqual(storedKeyOfProof(mechanism, proof, { storedKey, conversation }), storedKey);
-  if (!isProven || flaw !== null) return refused(user, flaw ?? 'wrong password');
-  const answer = Buffer.from(`v=${serverSignature(mechanism, serverKey, conversation).toString('base64')}`);
-  return { kind: 'accepted', answer, principal, expiresMs };
+  if (!isProven || flaw !== null) return saslFailure(user, flaw ?? 'wrong password');
+  const serverFinal = Buffer.from(`v=${serverSignature(mechanism, serverKey, conversation).toString('base64')}`);
+  return { kind: 'accepted', authBytes: serverFinal, principal, expiresMs };
 }
 
 function candidateFor(
@@ -122,7 +122,7 @@ function candidateFor(
 }
 
 function decoy(user: string, { mechanism }: ScramOptions): ScramCredential {
-  const key = keyOfNobody(mechanism === 'SCRAM-SHA-256' ? 32 : 64);
+  const key = decoyKey(mechanism === 'SCRAM-SHA-256' ? 32 : 64);
   return { salt: saltFor(mechanism, user), storedKey: key, serverKey: key, iterations: minScramIterations };
 }
 

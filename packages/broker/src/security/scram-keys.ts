@@ -25,7 +25,7 @@ export async function credentialOf(mechanism: ScramMechanism, password: Password
 }
 
 /** Synchronous version of `credentialOf`. It blocks for a few milliseconds. */
-export function credentialNow(mechanism: ScramMechanism, password: Password): ScramCredential {
+export function credentialOfSync(mechanism: ScramMechanism, password: Password): ScramCredential {
   const { salt, iterations } = password;
   return { salt, iterations, ...keysOf(mechanism, saltedPasswordNow(mechanism, password.password, password)) };
 }

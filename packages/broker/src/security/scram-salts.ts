@@ -19,6 +19,6 @@ export function saltFor(mechanism: ScramMechanism, user: string): Buffer {
 }
 
 /** Returns a random key that matches no password. */
-export function keyOfNobody(bytes: number): Buffer {
+export function decoyKey(bytes: number): Buffer {
   return randomBytes(bytes);
 }

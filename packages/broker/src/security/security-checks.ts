@@ -3,7 +3,7 @@
  * cluster that is only partly secured. A config that asks for security must never start a broker without it.
  */
 import type { ConfigView } from '@jackdaw/metadata';
-import { certificateWarnings, isTrustedHere } from './certificate-rules.ts';
+import { certificateWarnings, chainsToTrustStore } from './certificate-rules.ts';
 import {
   acceptsCertificates,
   isHttpLoginRequired,
@@ -12,55 +12,55 @@ import {
   scramMechanisms,
   type HttpPortName,
 } from './http-login.ts';
-import { expectOwnLogin, expectUsable, notTrustedHere } from './link-settings.ts';
+import { expectBrokerLogin, expectUsable, notTrustedHere } from './link-settings.ts';
 import { ListenerSettings } from './listener-settings.ts';
 import { principalMapping } from './principal-mapping.ts';
 import { SaslSettingError, saslSettings } from './sasl-settings.ts';
 import { TlsContexts } from './tls-contexts.ts';
 import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';
-import type { Complaints } from '../config/complaints.ts';
+import type { ConfigDiagnostics } from '../config/diagnostics.ts';
 import { apiHostOf } from '../config/broker-config.ts';
 import { isLoopbackHost } from '../config/endpoints.ts';
 import type { NetworkConfig } from '../config/network-config.ts';
 
-export function checkSecurity(view: ConfigView, network: NetworkConfig, complaints: Complaints): void {
-  const certificates = new CertificateChecks(complaints);
+export function checkSecurity(view: ConfigView, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {
+  const certificates = new CertificateChecks(diagnostics);
   for (const { name, protocol, advertised } of network.listeners) {
     const settings = new ListenerSettings(view, name);
-    if (protocol.endsWith('SSL')) tried(complaints, () => void certificates.check(settings, advertised?.host ?? null));
-    if (protocol.startsWith('SASL')) tried(complaints, () => checkSasl(settings, protocol, complaints));
-    if (protocol === 'SSL') checkMapping(settings, complaints);
+    if (protocol.endsWith('SSL')) reportingErrors(diagnostics, () => void certificates.check(settings, advertised?.host ?? null));
+    if (protocol.startsWith('SASL')) reportingErrors(diagnostics, () => checkSasl(settings, protocol, diagnostics));
+    if (protocol === 'SSL') checkMapping(settings, diagnostics);
   }
   const { controllerListener, linkProtection } = network;
   const links = new ListenerSettings(view, controllerListener.name);
   if (linkProtection === 'certificates') {
-    tried(complaints, () => {
+    reportingErrors(diagnostics, () => {
       const identity = certificates.check(links, controllerListener.advertised?.host ?? null);
       expectUsable(identity, links);
-      if (!isTrustedHere(identity)) certificates.add(links.listener, notTrustedHere);
+      if (!chainsToTrustStore(identity)) certificates.add(links.listener, notTrustedHere);
     });
   }
-  if (linkProtection === 'login') tried(complaints, () => void expectOwnLogin(links));
+  if (linkProtection === 'login') reportingErrors(diagnostics, () => void expectBrokerLogin(links));
   if (view.number('admin.port') >= 0 && view.string('admin.security.protocol') === 'SSL') {
-    tried(complaints, () => void certificates.check(new ListenerSettings(view, 'admin'), null));
+    reportingErrors(diagnostics, () => void certificates.check(new ListenerSettings(view, 'admin'), null));
   }
   if (view.number('schema.registry.port') >= 0 && view.string('schema.registry.security.protocol') === 'SSL') {
-    tried(complaints, () => void certificates.check(new ListenerSettings(view, 'schema.registry'), null));
+    reportingErrors(diagnostics, () => void certificates.check(new ListenerSettings(view, 'schema.registry'), null));
   }
-  certificates.tell();
-  checkPasswordSources(view, network, complaints);
+  certificates.report();
+  checkPasswordSources(view, network, diagnostics);
   // The SASL settings cannot be read if they have errors.
-  if (complaints.errors.length === 0) checkHttpLogins(view, network, complaints);
-  checkHalfSecured(view, network, complaints);
+  if (diagnostics.errors.length === 0) checkHttpLogins(view, network, diagnostics);
+  checkHalfSecured(view, network, diagnostics);
 }
 
 /** Collects certificate warnings, so that a problem in a certificate shared by several listeners is reported once. */
 class CertificateChecks {
-  readonly #complaints: Complaints;
+  readonly #diagnostics: ConfigDiagnostics;
   readonly #listeners = new Map<string, string[]>();
 
-  constructor(complaints: Complaints) {
-    this.#complaints = complaints;
+  constructor(diagnostics: ConfigDiagnostics) {
+    this.#diagnostics = diagnostics;
   }
 
   /** `host` is the listener's advertised host. Throws TlsSettingError if the certificates cannot be loaded. */
@@ -76,47 +76,47 @@ class CertificateChecks {
     this.#listeners.set(warning, [...(this.#listeners.get(warning) ?? []), listener]);
   }
 
-  tell(): void {
+  report(): void {
     for (const [warning, names] of this.#listeners)
-      this.#complaints.warn(`${names.length > 1 ? 'listeners' : 'listener'} ${names.join(', ')}: ${warning}`);
+      this.#diagnostics.warn(`${names.length > 1 ? 'listeners' : 'listener'} ${names.join(', ')}: ${warning}`);
   }
 }
 
-function tried(complaints: Complaints, check: () => void): void {
+function reportingErrors(diagnostics: ConfigDiagnostics, check: () => void): void {
   try {
     check();
   } catch (error) {
     if (!(error instanceof TlsSettingError) && !(error instanceof SaslSettingError)) throw error;
-    complaints.error(error.key, error.message);
+    diagnostics.error(error.key, error.message);
   }
 }
 
-function checkSasl(settings: ListenerSettings, protocol: string, complaints: Complaints): void {
+function checkSasl(settings: ListenerSettings, protocol: string, diagnostics: ConfigDiagnostics): void {
   const mechanisms = saslSettings(settings).map(({ name }) => name);
   if (protocol !== 'SASL_PLAINTEXT' || !mechanisms.some((name) => name === 'PLAIN' || name === 'OAUTHBEARER')) return;
-  complaints.warn(
+  diagnostics.warn(
     `listener ${settings.listener} uses SASL_PLAINTEXT with ${mechanisms.join(', ')}: anyone who can intercept network ` +
       'traffic can read passwords and tokens; use SASL_SSL, or SCRAM on a private network',
   );
 }
 
-function checkMapping(settings: ListenerSettings, complaints: Complaints): void {
+function checkMapping(settings: ListenerSettings, diagnostics: ConfigDiagnostics): void {
   const key = 'ssl.principal.mapping.rules';
   try {
     principalMapping(settings.string(key) ?? 'DEFAULT');
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    complaints.error(settings.nameOf(key), error.message);
+    diagnostics.error(settings.nameOf(key), error.message);
   }
 }
 
-function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
+function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, diagnostics: ConfigDiagnostics): void {
   // A controller may share its config file with the brokers.
   if (listeners.length === 0) return;
   const known = [...listeners.filter(({ protocol }) => protocol.startsWith('SASL')).map(({ name }) => name), ...scramMechanisms];
   for (const source of view.list(passwordSourcesKey)) {
     if (known.includes(source.toUpperCase())) continue;
-    complaints.error(
+    diagnostics.error(
       passwordSourcesKey,
       `${source} is neither a SASL listener nor a SCRAM mechanism; use one or more of ${known.join(', ')}`,
     );
@@ -124,24 +124,25 @@ function checkPasswordSources(view: ConfigView, { listeners }: NetworkConfig, co
 }
 
 /** Warns about an HTTP port that accepts no logins, or on which passwords cross the network without TLS. */
-function checkHttpLogins(view: ConfigView, { listeners }: NetworkConfig, complaints: Complaints): void {
+function checkHttpLogins(view: ConfigView, { listeners }: NetworkConfig, diagnostics: ConfigDiagnostics): void {
   if (listeners.length === 0 || !isHttpLoginRequired(view, listeners)) return;
   const isExposed = (port: HttpPortName, host: string): boolean =>
     view.string(`${port}.security.protocol`) !== 'SSL' && !isLoopbackHost(host);
   if (view.number('admin.port') >= 0 && view.string('jackdaw.console') !== 'off') {
     const host = view.string('admin.host') ?? '';
-    if (!hasLogins(view, listeners, 'admin')) complaints.warn(noLoginsWarning('the console', 'admin'));
+    if (!hasLogins(view, listeners, 'admin')) diagnostics.warn(noLoginsWarning('the console', 'admin'));
     else if (isExposed('admin', host)) {
-      complaints.warn(
+      diagnostics.warn(
         `admin.host=${host} serves the console to other machines without TLS: anyone who can intercept network traffic ` +
           "can read its users' passwords; set admin.security.protocol=SSL, admin.host=127.0.0.1 or jackdaw.console=off",
       );
     }
   }
   if (view.number('schema.registry.port') < 0) return;
-  if (!hasLogins(view, listeners, 'schema.registry')) complaints.warn(noLoginsWarning('schema.registry.port', 'schema.registry'));
+  if (!hasLogins(view, listeners, 'schema.registry'))
+    diagnostics.warn(noLoginsWarning('schema.registry.port', 'schema.registry'));
   else if (isExposed('schema.registry', apiHostOf(view, listeners))) {
-    complaints.warn(
+    diagnostics.warn(
       'schema.registry.port is served to other machines without TLS: anyone who can intercept network traffic can read ' +
         "its users' passwords; set schema.registry.security.protocol=SSL or schema.registry.host=127.0.0.1",
     );
@@ -164,24 +165,24 @@ function noLoginsWarning(subject: string, port: HttpPortName): string {
 }
 
 /** Detects a config in which clients must authenticate but anyone can impersonate a broker on the controller listener. */
-function checkHalfSecured(view: ConfigView, network: NetworkConfig, complaints: Complaints): void {
+function checkHalfSecured(view: ConfigView, network: NetworkConfig, diagnostics: ConfigDiagnostics): void {
   const { listeners, controllerListener, linkProtection } = network;
   const secured = listeners.find(({ protocol }) => protocol !== 'PLAINTEXT');
   if (secured === undefined || linkProtection !== 'none' || isLoopbackHost(controllerListener.host)) return;
   const { name, port } = controllerListener;
   const open = `inter-broker traffic on ${name}, port ${port}, is unauthenticated and unencrypted`;
-  const isMeant =
+  const isExplicit =
     view.isSet('security.inter.broker.protocol') ||
     view.isSet('inter.broker.listener.name') ||
     (view.isSet('listener.security.protocol.map') &&
       (view.string('listener.security.protocol.map') ?? '').toUpperCase().includes(`${name}:`));
-  if (isMeant) {
-    complaints.warn(
+  if (isExplicit) {
+    diagnostics.warn(
       `listener ${secured.name} is secured, but ${open}: anyone who can reach that port can read and modify all data`,
     );
     return;
   }
-  complaints.error(
+  diagnostics.error(
     'security.inter.broker.protocol',
     `listener ${secured.name} is secured, but ${open}; set this to SSL (with certificates), or to PLAINTEXT if only ` +
       'brokers can reach that port',

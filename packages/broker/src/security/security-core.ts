@@ -9,7 +9,7 @@ import { authorizerSettingsOf } from '../config/access-config.ts';
 import type { Loggers } from '../logging/loggers.ts';
 import { AccessControl } from './access-control.ts';
 import { AuditLog } from './audit-log.ts';
-import { ClientBudgets } from './client-budgets.ts';
+import { ClientQuotaManager } from './client-quotas.ts';
 import { ConfiguredUsers, type ConfiguredUsersOptions } from './configured-users.ts';
 import { ImageCredentials } from './image-credentials.ts';
 import { TokenSecrets } from './token-secrets.ts';
@@ -25,7 +25,7 @@ interface SecurityOptions {
 /** Creates the components, and a `publish` function that passes metadata changes to them. */
 export function newSecurity({ view, clock, loggers, image, users }: SecurityOptions) {
   const access = new AccessControl(authorizerSettingsOf(view), new AuditLog(() => loggers.of('authorizer'), clock));
-  const budgets = new ClientBudgets({
+  const quotas = new ClientQuotaManager({
     clock,
     image,
     windows: { count: view.number('quota.window.num'), lengthMs: 1_000 * view.number('quota.window.size.seconds') },
@@ -38,7 +38,7 @@ export function newSecurity({ view, clock, loggers, image, users }: SecurityOpti
   const credentials = new ImageCredentials({ image, clock, secretOf: tokens.hmacOf });
   const configuredUsers = new ConfiguredUsers({ ...users, image, credentials });
   const publish = (delta: AccessDelta): void => {
-    for (const part of [access, budgets, tokens, credentials]) part.publish(delta);
+    for (const part of [access, quotas, tokens, credentials]) part.publish(delta);
   };
-  return { access, budgets, tokens, credentials, configuredUsers, publish };
+  return { access, quotas, tokens, credentials, configuredUsers, publish };
 }

@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 import { createServer, type SecureContext, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
 import type { TlsContexts } from './tls-contexts.ts';
 import { tlsFailureText } from './tls-failures.ts';
-import { alertRefused } from './tls-refusal.ts';
+import { sendCertificateAlert } from './tls-alert.ts';
 
 export type ClientAuth = 'none' | 'requested' | 'required';
 
@@ -74,7 +74,7 @@ export class TlsAcceptor {
     const key = keyOf(socket);
     const handshake = this.#handshakes.get(key);
     if (problem !== null) {
-      if (handshake !== undefined) alertRefused(handshake.socket, socket);
+      if (handshake !== undefined) sendCertificateAlert(handshake.socket, socket);
       this.#settle(socket, { reason: problem, certificate });
       dropSecured(socket);
       return;

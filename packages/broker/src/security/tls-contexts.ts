@@ -7,7 +7,7 @@
 import { constants } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions, type Server, type TlsOptions } from 'node:tls';
 import { openSslCipher, protocolRange, trustOptions } from '@jackdaw/client/security';
-import { expectReplacement, nextJudgementMs } from './certificate-rules.ts';
+import { expectReplacement, nextRevalidationMs } from './certificate-rules.ts';
 import type { ListenerSettings } from './listener-settings.ts';
 import { fingerprintOf, pemOfChain, readTlsIdentity, soonestExpiry, TlsSettingError, type TlsIdentity } from './tls-identity.ts';
 
@@ -20,15 +20,15 @@ interface Loaded {
 }
 
 /** An additional certificate check that throws {@link TlsSettingError}. `before` holds the certificates being replaced. */
-export type CertificateDemand = (identity: TlsIdentity, before: TlsIdentity | null) => void;
+export type CertificateValidator = (identity: TlsIdentity, before: TlsIdentity | null) => void;
 
 export class TlsContexts {
   readonly #settings: ListenerSettings;
   readonly #servers = new Map<Server, TlsOptions>();
-  readonly #demands: CertificateDemand[] = [];
+  readonly #validators: CertificateValidator[] = [];
   #loaded: Loaded;
   /** The wall-clock time at which to check rejected certificates again, because they become valid or the old ones expire. */
-  #againMs = Number.POSITIVE_INFINITY;
+  #revalidateAtMs = Number.POSITIVE_INFINITY;
 
   /** Throws {@link TlsSettingError} if the certificates cannot be loaded. */
   constructor(settings: ListenerSettings) {
@@ -71,9 +71,9 @@ export class TlsContexts {
   }
 
   /** Applies a check to the current certificates and to every replacement. Throws {@link TlsSettingError}. */
-  demand(demand: CertificateDemand): void {
-    demand(this.identity, null);
-    this.#demands.push(demand);
+  addValidator(validate: CertificateValidator): void {
+    validate(this.identity, null);
+    this.#validators.push(validate);
   }
 
   /**
@@ -82,16 +82,16 @@ export class TlsContexts {
    */
   refresh(nowMs: number): boolean {
     const fingerprint = fingerprintOf(this.#settings);
-    if (fingerprint === this.#loaded.fingerprint && nowMs < this.#againMs) return false;
+    if (fingerprint === this.#loaded.fingerprint && nowMs < this.#revalidateAtMs) return false;
     const { identity: before } = this.#loaded;
     this.#loaded = { ...this.#loaded, fingerprint };
-    this.#againMs = Number.POSITIVE_INFINITY;
+    this.#revalidateAtMs = Number.POSITIVE_INFINITY;
     const next = load(this.#settings);
     const replacement = { before, after: next.identity, nowMs };
-    this.#againMs = nextJudgementMs(replacement);
+    this.#revalidateAtMs = nextRevalidationMs(replacement);
     expectReplacement(this.#settings, replacement);
-    for (const demand of this.#demands) demand(next.identity, before);
-    this.#againMs = Number.POSITIVE_INFINITY;
+    for (const validate of this.#validators) validate(next.identity, before);
+    this.#revalidateAtMs = Number.POSITIVE_INFINITY;
     this.#loaded = next;
     for (const [server, others] of this.#servers) this.#install(server, others);
     return true;

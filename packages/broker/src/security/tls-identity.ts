@@ -40,7 +40,7 @@ export function readTlsIdentity(settings: ListenerSettings): TlsIdentity {
 
 /** Returns a string that changes when the certificates are replaced. It covers file metadata and inline settings. */
 export function fingerprintOf(settings: ListenerSettings): string {
-  const files = ['ssl.keystore.location', 'ssl.truststore.location'].map((key) => fileSigns(settings.string(key)));
+  const files = ['ssl.keystore.location', 'ssl.truststore.location'].map((key) => fileSignature(settings.string(key)));
   return JSON.stringify([files, changeableTexts.map((key) => settings.string(key))]);
 }
 
@@ -126,9 +126,9 @@ function explained(key: string, read: () => KeyStore): KeyStore {
 }
 
 /** Follows symlinks, because orchestrators replace secrets by pointing a symlink at a new directory. */
-function fileSigns(path: string | null): string | null {
+function fileSignature(path: string | null): string | null {
   if (path === null) return null;
-  if (isDirectory(path)) return secretFiles.map((name) => fileSigns(join(path, name))).join();
+  if (isDirectory(path)) return secretFiles.map((name) => fileSignature(join(path, name))).join();
   const stat = statSync(path, { throwIfNoEntry: false });
   return stat === undefined ? 'missing' : `${stat.ino}:${stat.size}:${stat.mtimeMs}`;
 }

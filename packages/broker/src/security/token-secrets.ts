@@ -5,7 +5,7 @@ import type { AccessDelta } from '@jackdaw/metadata';
 import { tokenHmac } from './scram-keys.ts';
 
 /** Twice the number of tokens in a busy cluster. The limit is needed because a controller is not notified of deleted tokens. */
-const maxRemembered = 20_000;
+const maxCacheEntries = 20_000;
 
 export class TokenSecrets {
   readonly #known = new Map<string, Uint8Array>();
@@ -22,7 +22,7 @@ export class TokenSecrets {
 
   #hmacOf(secretKey: string, tokenId: string): Uint8Array {
     let hmac = this.#known.get(tokenId);
-    if (this.#known.size >= maxRemembered) this.#known.clear();
+    if (this.#known.size >= maxCacheEntries) this.#known.clear();
     if (hmac === undefined) this.#known.set(tokenId, (hmac = tokenHmac(secretKey, tokenId)));
     return hmac;
   }

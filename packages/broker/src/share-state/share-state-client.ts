@@ -25,39 +25,39 @@ export interface ShareStateClientOptions {
   readonly timeoutMs: () => number;
 }
 
-interface OfPartition {
+interface HasPartition {
   readonly partition: number;
 }
 
-interface OfTopic extends OfPartition {
+interface HasTopicPartition extends HasPartition {
   readonly topicId: string;
 }
 
-interface Answered extends OfPartition {
+interface PartitionResult extends HasPartition {
   readonly errorCode: number;
 }
 
-interface StateRequest<Asked> {
+interface StateRequest<PartitionRequest> {
   readonly groupId: string;
-  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly Asked[] }[];
+  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly PartitionRequest[] }[];
 }
 
-interface StateResponse<Answer> {
-  readonly results: readonly { readonly topicId: string; readonly partitions: readonly Answer[] }[];
+interface StateResponse<PartitionResponse> {
+  readonly results: readonly { readonly topicId: string; readonly partitions: readonly PartitionResponse[] }[];
 }
 
 /** A request about some partitions of one group. */
-interface Question<Asked, Answer> {
-  readonly api: PeerApi<unknown, StateRequest<Asked>, StateResponse<Answer>, unknown>;
+interface StateCall<PartitionRequest, PartitionResponse> {
+  readonly api: PeerApi<unknown, StateRequest<PartitionRequest>, StateResponse<PartitionResponse>, unknown>;
   readonly groupId: string;
-  readonly partitions: readonly (Asked & OfTopic)[];
+  readonly partitions: readonly (PartitionRequest & HasTopicPartition)[];
   /** Checked before each retry. Retries stop when it returns false. */
-  readonly isWanted?: () => boolean;
+  readonly shouldRetry?: () => boolean;
 }
 
 const always = (): boolean => true;
 
-export interface NewShareState extends OfTopic {
+export interface NewShareState extends HasTopicPartition {
   readonly stateEpoch: number;
   /** If −1, the first leader that reads the state chooses the start offset. */
   readonly startOffset: number;
@@ -76,12 +76,12 @@ export interface WrittenShareState extends KnownShareState {
   readonly deliveryCompleteCount: number;
 }
 
-const firstPauseMs = 20;
-const maxPauseMs = 1_000;
+const initialBackoffMs = 20;
+const maxBackoffMs = 1_000;
 /** A request with more partitions than this is a bulk request. Each coordinator gets one of those at a time. */
 const maxSmallRequestPartitions = 100;
 
-const passing: ReadonlySet<number> = new Set([
+const retriableErrors: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.NOT_COORDINATOR,
@@ -103,31 +103,31 @@ export class ShareStateClient {
   /** Returns the state or an error code. Reading fences writes from leaders with an older epoch. */
   async read({ groupId, topicId, partition }: ShareStateKey, leaderEpoch: number): Promise<KnownShareState | number> {
     const partitions = [{ topicId, partition, leaderEpoch }];
-    const [answer] = await this.#ask({ api: peerApis.readShareGroupState, groupId, partitions });
-    if (typeof answer !== 'object') return answer ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-    const { errorCode, stateEpoch, startOffset, stateBatches: batches } = answer;
+    const [response] = await this.#sendWithRetries({ api: peerApis.readShareGroupState, groupId, partitions });
+    if (typeof response !== 'object') return response ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+    const { errorCode, stateEpoch, startOffset, stateBatches: batches } = response;
     return errorCode === ErrorCode.NONE ? { stateEpoch, startOffset, batches } : errorCode;
   }
 
   /** Resolves to an error code. */
   async write({ groupId, topicId, partition }: ShareStateKey, { batches, ...state }: WrittenShareState): Promise<number> {
     const partitions = [{ ...state, topicId, partition, stateBatches: batches }];
-    const [errorCode] = errorsOf(await this.#ask({ api: peerApis.writeShareGroupState, groupId, partitions }));
+    const [errorCode] = errorsOf(await this.#sendWithRetries({ api: peerApis.writeShareGroupState, groupId, partitions }));
     return errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
   }
 
   /** Resolves to an error code for each partition, in request order. The methods below also preserve that order. */
-  async initialize(groupId: string, partitions: readonly NewShareState[], isWanted = always): Promise<number[]> {
-    return errorsOf(await this.#ask({ api: peerApis.initializeShareGroupState, groupId, partitions, isWanted }));
+  async initialize(groupId: string, partitions: readonly NewShareState[], shouldRetry = always): Promise<number[]> {
+    return errorsOf(await this.#sendWithRetries({ api: peerApis.initializeShareGroupState, groupId, partitions, shouldRetry }));
   }
 
-  async delete(groupId: string, partitions: readonly OfTopic[], isWanted = always): Promise<number[]> {
-    return errorsOf(await this.#ask({ api: peerApis.deleteShareGroupState, groupId, partitions, isWanted }));
+  async delete(groupId: string, partitions: readonly HasTopicPartition[], shouldRetry = always): Promise<number[]> {
+    return errorsOf(await this.#sendWithRetries({ api: peerApis.deleteShareGroupState, groupId, partitions, shouldRetry }));
   }
 
-  async summarize(groupId: string, partitions: readonly OfTopic[]): Promise<(ShareSummary | number)[]> {
-    const asked = partitions.map((one) => ({ ...one, leaderEpoch: 0 }));
-    return await this.#ask({ api: peerApis.readShareGroupStateSummary, groupId, partitions: asked });
+  async summarize(groupId: string, partitions: readonly HasTopicPartition[]): Promise<(ShareSummary | number)[]> {
+    const requests = partitions.map((one) => ({ ...one, leaderEpoch: 0 }));
+    return await this.#sendWithRetries({ api: peerApis.readShareGroupStateSummary, groupId, partitions: requests });
   }
 
   close(): void {
@@ -135,72 +135,72 @@ export class ShareStateClient {
   }
 
   /** Sends the request with retries. Returns each partition's response, or an error code if there was none, in request order. */
-  async #ask<Asked extends OfPartition, Answer extends Answered>(
-    question: Question<Asked, Answer>,
-  ): Promise<(Answer | number)[]> {
+  async #sendWithRetries<PartitionRequest extends HasPartition, PartitionResponse extends PartitionResult>(
+    call: StateCall<PartitionRequest, PartitionResponse>,
+  ): Promise<(PartitionResponse | number)[]> {
     const { clock, timers, timeoutMs } = this.#options;
     const untilMs = clock.monotonicMs() + timeoutMs();
-    const answers = new Map<string, Answer | number>();
-    let waiting = question.partitions;
+    const responses = new Map<string, PartitionResponse | number>();
+    let waiting = call.partitions;
     let isUnavailable = false;
-    for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
+    for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
       // While no coordinator answers, retry only a sample, and a different one each time.
-      const asked: typeof waiting = isUnavailable ? waiting.slice(0, maxSmallRequestPartitions) : waiting;
-      await this.#askOnce({ ...question, partitions: asked }, answers);
-      const failed: typeof waiting = asked.filter((one) => this.#mayPass(one, errorOf(answers.get(nameOf(one)))));
-      isUnavailable = failed.length === asked.length;
-      waiting = [...waiting.slice(asked.length), ...failed];
-      if (waiting.length === 0 || this.#isClosed || clock.monotonicMs() + pauseMs >= untilMs) break;
-      await sleep(timers, pauseMs);
-      if (question.isWanted?.() === false) break;
+      const requests: typeof waiting = isUnavailable ? waiting.slice(0, maxSmallRequestPartitions) : waiting;
+      await this.#sendOnce({ ...call, partitions: requests }, responses);
+      const failed: typeof waiting = requests.filter((one) => this.#isRetriable(one, errorOf(responses.get(nameOf(one)))));
+      isUnavailable = failed.length === requests.length;
+      waiting = [...waiting.slice(requests.length), ...failed];
+      if (waiting.length === 0 || this.#isClosed || clock.monotonicMs() + backoffMs >= untilMs) break;
+      await sleep(timers, backoffMs);
+      if (call.shouldRetry?.() === false) break;
     }
-    return question.partitions.map((one) => answers.get(nameOf(one)) ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+    return call.partitions.map((one) => responses.get(nameOf(one)) ?? ErrorCode.UNKNOWN_SERVER_ERROR);
   }
 
   /** UNKNOWN_TOPIC_OR_PARTITION is retried only if this broker knows the partition, since the coordinator's metadata may lag. */
-  #mayPass({ topicId, partition }: OfTopic, errorCode: number): boolean {
-    if (!passing.has(errorCode)) return false;
+  #isRetriable({ topicId, partition }: HasTopicPartition, errorCode: number): boolean {
+    if (!retriableErrors.has(errorCode)) return false;
     if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return true;
     return this.#options.image().topicsById.get(topicId)?.partitions.has(partition) === true;
   }
 
-  async #askOnce<Asked extends OfPartition, Answer extends Answered>(
-    { api, groupId, partitions, isWanted = always }: Question<Asked, Answer>,
-    answers: Map<string, Answer | number>,
+  async #sendOnce<PartitionRequest extends HasPartition, PartitionResponse extends PartitionResult>(
+    { api, groupId, partitions, shouldRetry = always }: StateCall<PartitionRequest, PartitionResponse>,
+    responses: Map<string, PartitionResponse | number>,
   ): Promise<void> {
     const { image, createTopic, peers, timeoutMs } = this.#options;
     const { name } = coordinatorTopics.share;
     if (image().topicByName(name) === null) await createTopic(name);
-    const byLeader = new Map<NodeId, (Asked & OfTopic)[]>();
+    const byLeader = new Map<NodeId, (PartitionRequest & HasTopicPartition)[]>();
     for (const one of partitions) {
       const leader = this.#leaderOf({ groupId, topicId: one.topicId, partition: one.partition });
       const ofLeader = byLeader.get(leader);
-      if (leader < 0) answers.set(nameOf(one), ErrorCode.COORDINATOR_NOT_AVAILABLE);
+      if (leader < 0) responses.set(nameOf(one), ErrorCode.COORDINATOR_NOT_AVAILABLE);
       else if (ofLeader === undefined) byLeader.set(leader, [one]);
       else ofLeader.push(one);
     }
-    const send = async (leader: NodeId, ofLeader: readonly (Asked & OfTopic)[]): Promise<void> => {
+    const send = async (leader: NodeId, ofLeader: readonly (PartitionRequest & HasTopicPartition)[]): Promise<void> => {
       try {
         const request = { groupId, topics: topicsOf(ofLeader) };
         const { results } = await peers.call(leader, api, { request, timeoutMs: timeoutMs() });
         for (const { topicId, partitions: ofTopic } of results) {
-          for (const answer of ofTopic) answers.set(nameOf({ topicId, partition: answer.partition }), answer);
+          for (const response of ofTopic) responses.set(nameOf({ topicId, partition: response.partition }), response);
         }
       } catch (error) {
         if (!(error instanceof PeerError)) throw error;
-        for (const one of ofLeader) answers.set(nameOf(one), error.errorCode);
+        for (const one of ofLeader) responses.set(nameOf(one), error.errorCode);
       }
     };
-    const asked = Array.from(byLeader, ([leader, ofLeader]) => {
+    const requests = Array.from(byLeader, ([leader, ofLeader]) => {
       if (ofLeader.length <= maxSmallRequestPartitions) return send(leader, ofLeader);
       const queue = this.#bulkRequests.get(leader) ?? new TaskQueue();
       this.#bulkRequests.set(leader, queue);
       return queue.run(async () => {
-        if (isWanted() && !this.#isClosed) await send(leader, ofLeader);
-        else for (const one of ofLeader) answers.set(nameOf(one), ErrorCode.COORDINATOR_NOT_AVAILABLE);
+        if (shouldRetry() && !this.#isClosed) await send(leader, ofLeader);
+        else for (const one of ofLeader) responses.set(nameOf(one), ErrorCode.COORDINATOR_NOT_AVAILABLE);
       });
     });
-    await Promise.all(asked);
+    await Promise.all(requests);
   }
 
   /** Returns the broker that coordinates this key, or −1 if there is none. */
@@ -210,20 +210,22 @@ export class ShareStateClient {
   }
 }
 
-function nameOf({ topicId, partition }: OfTopic): string {
+function nameOf({ topicId, partition }: HasTopicPartition): string {
   return `${topicId}:${partition}`;
 }
 
-function errorOf(answer: Answered | number | undefined): number {
-  return typeof answer === 'object' ? answer.errorCode : (answer ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+function errorOf(response: PartitionResult | number | undefined): number {
+  return typeof response === 'object' ? response.errorCode : (response ?? ErrorCode.UNKNOWN_SERVER_ERROR);
 }
 
-function errorsOf(answers: readonly (Answered | number)[]): number[] {
-  return answers.map(errorOf);
+function errorsOf(responses: readonly (PartitionResult | number)[]): number[] {
+  return responses.map(errorOf);
 }
 
-function topicsOf<Asked extends OfTopic>(partitions: readonly Asked[]): { topicId: string; partitions: Asked[] }[] {
-  const byTopic = new Map<string, Asked[]>();
+function topicsOf<PartitionRequest extends HasTopicPartition>(
+  partitions: readonly PartitionRequest[],
+): { topicId: string; partitions: PartitionRequest[] }[] {
+  const byTopic = new Map<string, PartitionRequest[]>();
   for (const one of partitions) {
     const ofTopic = byTopic.get(one.topicId);
     if (ofTopic === undefined) byTopic.set(one.topicId, [one]);

@@ -16,49 +16,58 @@ import type {
 import { startInSlices } from '../time/start-in-slices.ts';
 import type { ShareStateService } from './share-state-service.ts';
 
-interface OfPartition {
+interface HasPartition {
   readonly partition: number;
 }
 
-interface StateRequest<Asked> {
+interface StateRequest<PartitionRequest> {
   readonly groupId: string;
-  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly Asked[] }[];
+  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly PartitionRequest[] }[];
 }
 
-interface StateResponse<Answer> {
-  readonly results: { readonly topicId: string; readonly partitions: (Answer & OfPartition)[] }[];
+interface StateResponse<PartitionResponse> {
+  readonly results: { readonly topicId: string; readonly partitions: (PartitionResponse & HasPartition)[] }[];
 }
 
-type Answers<Result> = Promise<StateResponse<Result | ShareStateFailure>>;
+type ShareStateResponses<Result> = Promise<StateResponse<Result | ShareStateFailure>>;
 
 export function initializeStates(
   states: ShareStateService,
   request: InitializeShareGroupStateRequest,
-): Answers<ShareStateResult> {
-  return answerEach(states, request, (shard, call) => shard.initialize(call));
+): ShareStateResponses<ShareStateResult> {
+  return handleEachPartition(states, request, (shard, call) => shard.initialize(call));
 }
 
-export function readStates(states: ShareStateService, request: ReadShareGroupStateRequest): Answers<ShareStateRead> {
-  return answerEach(states, request, (shard, call) => shard.read(call));
+export function readStates(states: ShareStateService, request: ReadShareGroupStateRequest): ShareStateResponses<ShareStateRead> {
+  return handleEachPartition(states, request, (shard, call) => shard.read(call));
 }
 
-export function writeStates(states: ShareStateService, request: WriteShareGroupStateRequest): Answers<ShareStateResult> {
-  return answerEach(states, request, (shard, call) => shard.write(call));
+export function writeStates(
+  states: ShareStateService,
+  request: WriteShareGroupStateRequest,
+): ShareStateResponses<ShareStateResult> {
+  return handleEachPartition(states, request, (shard, call) => shard.write(call));
 }
 
-export function deleteStates(states: ShareStateService, request: DeleteShareGroupStateRequest): Answers<ShareStateResult> {
-  return answerEach(states, request, (shard, call) => shard.delete(call));
+export function deleteStates(
+  states: ShareStateService,
+  request: DeleteShareGroupStateRequest,
+): ShareStateResponses<ShareStateResult> {
+  return handleEachPartition(states, request, (shard, call) => shard.delete(call));
 }
 
 export function summarizeStates(
   states: ShareStateService,
   request: ReadShareGroupStateSummaryRequest,
-): Answers<ShareStateSummary> {
-  return answerEach(states, request, (shard, call) => shard.summarize(call));
+): ShareStateResponses<ShareStateSummary> {
+  return handleEachPartition(states, request, (shard, call) => shard.summarize(call));
 }
 
 /** Builds the error response for a client that lacks the ClusterAction permission. */
-export function refuseStates({ topics }: StateRequest<OfPartition>, errorCode: number): StateResponse<ShareStateFailure> {
+export function shareStateErrorResponse(
+  { topics }: StateRequest<HasPartition>,
+  errorCode: number,
+): StateResponse<ShareStateFailure> {
   const failure = shareStateFailure(errorCode);
   return {
     results: topics.map(({ topicId, partitions }) => ({
@@ -69,23 +78,26 @@ export function refuseStates({ topics }: StateRequest<OfPartition>, errorCode: n
 }
 
 /** As in Kafka, a request with an empty group id gets an empty response. */
-async function answerEach<Asked extends OfPartition, Result extends object>(
+async function handleEachPartition<PartitionRequest extends HasPartition, Result extends object>(
   states: ShareStateService,
-  { groupId, topics }: StateRequest<Asked>,
-  ask: (shard: ShareStateShard, call: ShareStateCall<Asked, Result>) => void,
-): Answers<Result> {
+  { groupId, topics }: StateRequest<PartitionRequest>,
+  handle: (shard: ShareStateShard, call: ShareStateCall<PartitionRequest, Result>) => void,
+): ShareStateResponses<Result> {
   if (groupId === '') return { results: [] };
-  const answerOne = async (topicId: string, asked: Asked): Promise<(Result | ShareStateFailure) & OfPartition> => {
+  const handlePartition = async (
+    topicId: string,
+    asked: PartitionRequest,
+  ): Promise<(Result | ShareStateFailure) & HasPartition> => {
     const { partition } = asked;
     const key = { groupId, topicId, partition };
     const shard = states.shardOf(key);
     if (typeof shard === 'number') return { ...shareStateFailure(shard), partition };
-    const result = await new Promise<Result>((reply) => ask(shard, { key, asked, now: states.now(), reply }));
+    const result = await new Promise<Result>((reply) => handle(shard, { key, asked, now: states.now(), reply }));
     return { ...result, partition };
   };
   const all = topics.flatMap(({ topicId, partitions }) => partitions.map((asked) => ({ topicId, asked })));
   const answers = await startInSlices({ work: 'share state', loop: states.loop }, all, (one) =>
-    answerOne(one.topicId, one.asked),
+    handlePartition(one.topicId, one.asked),
   );
   let end = 0;
   return {

@@ -59,7 +59,7 @@ export class ShareStateService implements Coordinator {
   }
 
   /** Yields the share partitions in this broker's shards that have records waiting to be dead-lettered. */
-  *owingLetters(): Generator<ShareStateKey, void> {
+  *pendingDeadLetters(): Generator<ShareStateKey, void> {
     for (const shard of this.#runtime.loadedShards()) yield* shard.owingLetters();
   }
 
@@ -71,8 +71,8 @@ export class ShareStateService implements Coordinator {
     return this.#runtime.now();
   }
 
-  onRole(hosted: Partition): void {
-    this.#runtime.onRole(hosted);
+  onRole(replica: Partition): void {
+    this.#runtime.onRole(replica);
   }
 
   onTopicsDeleted(topicIds: ReadonlySet<string>): void {

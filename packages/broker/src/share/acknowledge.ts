@@ -9,7 +9,7 @@ import type { TopicPartitionId } from './share-partitions.ts';
 import type { ShareService } from './share-service.ts';
 import type { ShareSession } from './share-sessions.ts';
 
-export interface PartitionWords extends TopicPartitionId {
+export interface PartitionAcknowledgements extends TopicPartitionId {
   readonly batches: readonly AcknowledgementBatch[];
 }
 
@@ -32,16 +32,16 @@ const maxTypesPerTurn = 10_000;
 
 export async function acknowledgeAll(
   service: ShareService,
-  words: readonly PartitionWords[],
+  acknowledgements: readonly PartitionAcknowledgements[],
   options: AcknowledgeOptions,
 ): Promise<AcknowledgeResult[]> {
   const results: Promise<AcknowledgeResult>[] = [];
-  const resultOf = async (one: PartitionWords): Promise<AcknowledgeResult> => {
+  const resultOf = async (one: PartitionAcknowledgements): Promise<AcknowledgeResult> => {
     return { topicId: one.topicId, partition: one.partition, errorCode: await acknowledgeOne(service, one, options) };
   };
   let slices: Slices | undefined;
   let types = 0;
-  for (const one of words) {
+  for (const one of acknowledgements) {
     if (types >= maxTypesPerTurn) {
       slices ??= new Slices('ShareAcknowledge', options.loop, { owner: options.owner });
       await new Promise<void>(slices.next);
@@ -58,13 +58,13 @@ export async function acknowledgeAll(
 
 function acknowledgeOne(
   service: ShareService,
-  { batches, ...place }: PartitionWords,
+  { batches, ...topicPartition }: PartitionAcknowledgements,
   { session, mayRead, mayRenew }: AcknowledgeOptions,
 ): Promise<number> | number {
   const ranges = parseAcknowledgements(batches, { mayRenew });
   if (typeof ranges === 'number') return ranges;
-  if (!mayRead(place.topicId)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-  const partition = service.partitions.open(session.groupId, place);
+  if (!mayRead(topicPartition.topicId)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  const partition = service.partitions.open(session.groupId, topicPartition);
   if (typeof partition === 'number') return partition;
   const { acknowledgements } = service;
   for (const { firstOffset, lastOffset, type } of ranges) {

@@ -20,7 +20,7 @@ export interface DeadLetterReminderOptions {
   readonly image: () => MetadataImage;
   readonly peers: PeerClient;
   /** Returns the share partitions in this broker's coordinator shards that have pending dead-letter records. */
-  readonly owingLetters: () => Iterable<ShareStateKey>;
+  readonly pendingDeadLetters: () => Iterable<ShareStateKey>;
 }
 
 const intervalMs = 5_000;
@@ -41,22 +41,22 @@ export class DeadLetterReminder {
   }
 
   #remind(): void {
-    const { image, owingLetters } = this.#options;
+    const { image, pendingDeadLetters } = this.#options;
     if (!hasDeadLetters(image())) return;
     const due = new Map<NodeId, Map<string, ShareStateKey[]>>();
     let count = 0;
-    for (const key of owingLetters()) {
+    for (const key of pendingDeadLetters()) {
       const leader = image().partition(key.topicId, key.partition)?.leader ?? -1;
       if (leader < 0) continue;
       const ofLeader = due.get(leader) ?? new Map<string, ShareStateKey[]>();
       due.set(leader, ofLeader.set(key.groupId, [...(ofLeader.get(key.groupId) ?? []), key]));
       if (++count >= maxKeys) break;
     }
-    for (const [leader, groups] of due) for (const [groupId, keys] of groups) void this.#tell(leader, groupId, keys);
+    for (const [leader, groups] of due) for (const [groupId, keys] of groups) void this.#notifyLeader(leader, groupId, keys);
   }
 
   /** Sends a ShareAcknowledge request without acknowledgements, which only names the partitions. */
-  async #tell(leader: NodeId, groupId: string, keys: readonly ShareStateKey[]): Promise<void> {
+  async #notifyLeader(leader: NodeId, groupId: string, keys: readonly ShareStateKey[]): Promise<void> {
     const topics = keys.map(({ topicId, partition: partitionIndex }) => {
       return { topicId, partitions: [{ partitionIndex, acknowledgementBatches: [] }] };
     });
@@ -70,7 +70,7 @@ export class DeadLetterReminder {
 }
 
 /** Handles a reminder on the leader. Loading a share partition resumes writing its dead-letter records. */
-export function goOnWithLetters(
+export function resumeDeadLetters(
   partitions: Pick<SharePartitions, 'open'>,
   { groupId, topics }: ShareAcknowledgeRequest,
 ): ShareAcknowledgeResponseDraft {

@@ -23,14 +23,14 @@ import { peerApis } from '../peers/peer-apis.ts';
 import { type PeerClient, PeerError } from '../peers/peer-client.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
-import type { LedPartition } from '../replica/topic-lookup.ts';
+import type { LeaderPartition } from '../replica/topic-lookup.ts';
 import { sleep } from '../time/sleep.ts';
-import { deadLetterPlace, type DeadLetterPlace } from './dead-letter-place.ts';
+import { resolveDeadLetterPartition, type DeadLetterPartition } from './dead-letter-target.ts';
 import { maxDecompressedBytesPerTask, type RecordCopier } from './record-copier.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
 
 /** The broker services shared by all dead-letter writers. */
-export interface DeadLetterOffice {
+export interface DeadLetterContext {
   readonly view: ConfigView;
   readonly copier: RecordCopier;
   readonly peers: PeerClient;
@@ -38,18 +38,18 @@ export interface DeadLetterOffice {
   readonly nextProducerId: () => Promise<number>;
   /** Creates the topic. Resolves when it is usable, or after a short wait. */
   readonly createTopic: (name: string) => Promise<void>;
-  readonly onWaiting: (groupId: string, topic: string, reason: string) => void;
+  readonly onBlocked: (groupId: string, topic: string, reason: string) => void;
 }
 
-export interface DeadLetterWriterOptions extends DeadLetterOffice {
+export interface DeadLetterWriterOptions extends DeadLetterContext {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly image: () => MetadataImage;
   readonly key: SharePartitionKey;
-  readonly led: LedPartition;
+  readonly leaderPartition: LeaderPartition;
   readonly config: () => ShareGroupConfig;
   /** Returns false once this share partition has been unloaded, for example after a leader change. */
-  readonly isWanted: () => boolean;
+  readonly isActive: () => boolean;
 }
 
 type Content = Pick<RecordToWrite, 'key' | 'value'>;
@@ -61,8 +61,8 @@ interface Producer {
   nextSequence: number;
 }
 
-const firstPauseMs = 50;
-const maxPauseMs = 5_000;
+const initialBackoffMs = 50;
+const maxBackoffMs = 5_000;
 const timeoutMs = 10_000;
 /** The maximum size of one read from the source log. */
 const maxReadBytes = 1 << 20;
@@ -71,7 +71,7 @@ const maxReadBytes = 1 << 20;
  * After these errors the batch may have been written or may succeed later, so it is resent unchanged. After other errors, a new
  * batch is built with a new producer id.
  */
-export const passing: ReadonlySet<number> = new Set([
+export const retriableProduceErrors: ReadonlySet<number> = new Set([
   ErrorCode.NETWORK_EXCEPTION,
   ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
@@ -102,10 +102,10 @@ export class DeadLetterWriter {
    * cover many of them.
    */
   async write(ranges: readonly DeadLetters[], onWritten: (part: readonly DeadLetters[]) => Promise<void>): Promise<void> {
-    const { key, timers, config, isWanted, onWaiting } = this.#options;
+    const { key, timers, config, isActive, onBlocked } = this.#options;
     let remaining = ranges;
-    let pauseMs = firstPauseMs;
-    while (remaining.length > 0 && isWanted()) {
+    let backoffMs = initialBackoffMs;
+    while (remaining.length > 0 && isActive()) {
       const { deadLetterTopic } = config();
       if (deadLetterTopic === null) break;
       const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => String(error));
@@ -113,31 +113,31 @@ export class DeadLetterWriter {
         const { head, tail } = splitAfter(remaining, outcome);
         await onWritten(head);
         remaining = tail;
-        pauseMs = firstPauseMs;
+        backoffMs = initialBackoffMs;
       } else {
-        if (pauseMs > firstPauseMs) onWaiting(key.groupId, deadLetterTopic, outcome);
-        await sleep(timers, pauseMs);
-        pauseMs = Math.min(2 * pauseMs, maxPauseMs);
+        if (backoffMs > initialBackoffMs) onBlocked(key.groupId, deadLetterTopic, outcome);
+        await sleep(timers, backoffMs);
+        backoffMs = Math.min(2 * backoffMs, maxBackoffMs);
       }
     }
     this.#openCount = null;
   }
 
   /** Writes one batch. Returns the number of records written, or the reason for the failure. */
-  async #writeSome(topic: string, letters: readonly DeadLetters[]): Promise<number | string> {
-    const { led, image, view, createTopic } = this.#options;
-    const place = deadLetterPlace(topic, led.hosted.partition, { image: image(), view });
-    if (place === null) await createTopic(topic);
-    if (place === null) return 'it is being created';
-    if (typeof place === 'string') return place;
-    if (place.leader < 0) return 'it has no leader';
-    const producer = await this.#producerFor(place);
+  async #writeSome(topic: string, deadLetters: readonly DeadLetters[]): Promise<number | string> {
+    const { leaderPartition, image, view, createTopic } = this.#options;
+    const target = resolveDeadLetterPartition(topic, leaderPartition.replica.partition, { image: image(), view });
+    if (target === null) await createTopic(topic);
+    if (target === null) return 'it is being created';
+    if (typeof target === 'string') return target;
+    if (target.leader < 0) return 'it has no leader';
+    const producer = await this.#producerFor(target);
     if (producer === null) return 'failed to get a producer id from the controller';
     const { maxMessageBytes } = this.#options.topicConfigs.of(topic);
     const errorCode = await this.#options.copier.copy(
       maxMessageBytes,
-      () => this.#buildBatch(letters, producer, maxMessageBytes),
-      (batch) => this.#send(place, batch),
+      () => this.#buildBatch(deadLetters, producer, maxMessageBytes),
+      (batch) => this.#send(target, batch),
     );
     const count = this.#openCount ?? 0;
     if (errorCode === ErrorCode.NONE) {
@@ -146,11 +146,11 @@ export class DeadLetterWriter {
       this.written += count;
       return count;
     }
-    if (!passing.has(errorCode)) this.#producer = null;
+    if (!retriableProduceErrors.has(errorCode)) this.#producer = null;
     return errorName(errorCode);
   }
 
-  async #producerFor({ topicId, partition }: DeadLetterPlace): Promise<Producer | null> {
+  async #producerFor({ topicId, partition }: DeadLetterPartition): Promise<Producer | null> {
     if (this.#producer?.topicId === topicId && this.#producer.partition === partition) return this.#producer;
     const id = await this.#nextProducerId();
     this.#openCount = null;
@@ -159,12 +159,12 @@ export class DeadLetterWriter {
   }
 
   async #buildBatch(
-    letters: readonly DeadLetters[],
+    deadLetters: readonly DeadLetters[],
     { id: producerId, nextSequence: baseSequence }: Producer,
     maxBytes: number,
   ): Promise<Uint8Array | { skipped: number }> {
     const retried = this.#openCount;
-    const records = await this.#compose(retried === null ? letters : splitAfter(letters, retried).head, maxBytes);
+    const records = await this.#compose(retried === null ? deadLetters : splitAfter(deadLetters, retried).head, maxBytes);
     // Retention or a config change has altered the batch. Its sequence numbers may be used up, so it needs a new producer id.
     if (retried !== null && records.length !== retried) return { skipped: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER };
     this.#openCount = records.length;
@@ -180,7 +180,7 @@ export class DeadLetterWriter {
     }
   }
 
-  async #send({ leader, topicId, partition: index }: DeadLetterPlace, records: Uint8Array): Promise<number> {
+  async #send({ leader, topicId, partition: index }: DeadLetterPartition, records: Uint8Array): Promise<number> {
     const request = { acks: -1, timeoutMs, topicData: [{ topicId, partitionData: [{ index, records }] }] };
     try {
       const { responses } = await this.#options.peers.call(leader, peerApis.produce, { request, timeoutMs: 2 * timeoutMs });
@@ -197,10 +197,10 @@ export class DeadLetterWriter {
     const timestamp = this.#options.clock.wallMs();
     const records: RecordToWrite[] = [];
     let sizeBytes = batchHeaderBytes;
-    for (const { offset, letters } of eachOffset(ranges)) {
+    for (const { offset, deadLetters } of eachOffset(ranges)) {
       if (offset >= endOffset) break;
       const { key = null, value = null } = originals.get(offset) ?? {};
-      const headers = this.#headersOf(offset, letters);
+      const headers = this.#headersOf(offset, deadLetters);
       const record = { key, value, timestamp, headers };
       const isTooLarge = sizeBytes + sizeOf(record) > maxBytes;
       if (isTooLarge && records.length > 0) break;
@@ -211,9 +211,9 @@ export class DeadLetterWriter {
   }
 
   #headersOf(offset: Offset, { deliveryCount, isRejected }: DeadLetters): { key: string; value: Uint8Array }[] {
-    const { key, led } = this.#options;
+    const { key, leaderPartition } = this.#options;
     const texts = {
-      topic: led.hosted.topicName,
+      topic: leaderPartition.replica.topicName,
       partition: key.partition,
       offset,
       group: key.groupId,
@@ -230,22 +230,22 @@ export class DeadLetterWriter {
   ): Promise<{ records: ReadonlyMap<Offset, Content>; endOffset: Offset }> {
     const { firstOffset, lastOffset: lastOfFirstRange } = ranges[0] as DeadLetters;
     const { lastOffset } = ranges.at(-1) as DeadLetters;
-    const { led, config, copier, topicConfigs } = this.#options;
-    const { hosted, leader, log } = led;
+    const { leaderPartition, config, copier, topicConfigs } = this.#options;
+    const { replica, leader, log } = leaderPartition;
     const records = new Map<Offset, Content>();
     const endOffset = lastOffset + 1;
     if (!config().copiesDeadLetters) return { records, endOffset };
     if (firstOffset < log.logStartOffset) return { records, endOffset: Math.min(endOffset, log.logStartOffset) };
     // Delivered records are committed, even if a new leader's high watermark has not reached them yet.
     const maxOffset = log.logEndOffset;
-    const read = await hosted.read(leader, async (open) => {
+    const read = await replica.read(leader, async (open) => {
       return await open.read({ fetchOffset: firstOffset, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
     });
     if (typeof read === 'number' || read.kind !== 'data' || read.nextOffset <= firstOffset) {
       // The other ranges may still be readable.
       return { records, endOffset: lastOfFirstRange + 1 };
     }
-    const maxDecompressedBytes = topicConfigs.of(hosted.topicName).maxDecompressedMessageBytes;
+    const maxDecompressedBytes = topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;
     let copiedBytes = 0;
     let decompressedBytes = 0;
     // Returns the offset of the first record that has to wait for the next batch, or null. Headers are not copied.
@@ -275,9 +275,9 @@ export class DeadLetterWriter {
   }
 }
 
-function* eachOffset(ranges: readonly DeadLetters[]): Generator<{ offset: Offset; letters: DeadLetters }, void> {
-  for (const letters of ranges) {
-    for (let offset = letters.firstOffset; offset <= letters.lastOffset; offset++) yield { offset, letters };
+function* eachOffset(ranges: readonly DeadLetters[]): Generator<{ offset: Offset; deadLetters: DeadLetters }, void> {
+  for (const deadLetters of ranges) {
+    for (let offset = deadLetters.firstOffset; offset <= deadLetters.lastOffset; offset++) yield { offset, deadLetters };
   }
 }
 

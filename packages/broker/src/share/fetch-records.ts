@@ -11,7 +11,7 @@ import { logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share'
 import { readPartition } from '../fetch/read-partition.ts';
 import type { ReadingBroker } from '../fetch/reading-broker.ts';
 import { withinMemory } from '../fetch/within-memory.ts';
-import type { LedSharePartition } from './led-share-partition.ts';
+import type { SharePartitionLeader } from './share-partition-leader.ts';
 import type { SharePartitions, TopicPartitionId } from './share-partitions.ts';
 import type { SessionConnection, ShareSession } from './share-sessions.ts';
 
@@ -19,7 +19,7 @@ export interface FetchingBroker extends ReadingBroker, EventLoop {
   readonly timers: Timers;
 }
 
-export interface ShareWish {
+export interface ShareFetchParams {
   readonly session: ShareSession;
   readonly connection: SessionConnection;
   readonly maxWaitMs: number;
@@ -30,27 +30,27 @@ export interface ShareWish {
   readonly isRecordLimit: boolean;
   readonly mayRead: (topicId: string) => boolean;
   /** Charges the bytes to the member's quota and returns 0, or returns the throttle time if they may not be sent. */
-  readonly pauseMs: (bytes: number) => number;
+  readonly chargeQuota: (bytes: number) => number;
   /** Refunds charged bytes that were not sent, because the member did not acquire those records. */
-  readonly notSent: (bytes: number) => void;
+  readonly refundQuota: (bytes: number) => void;
 }
 
-export interface ShareAnswer {
+export interface ShareFetchResult {
   readonly throttleTimeMs: number;
-  readonly partitions: readonly PartitionAnswer[];
+  readonly partitions: readonly SharePartitionResult[];
 }
 
 /** The result for a partition that has records or an error. */
-export interface PartitionAnswer extends TopicPartitionId {
+export interface SharePartitionResult extends TopicPartitionId {
   readonly errorCode: number;
   readonly records: readonly Uint8Array[];
   readonly acquired: readonly AcquiredRecords[];
 }
 
 interface Read {
-  readonly place: TopicPartitionId;
+  readonly topicPartition: TopicPartitionId;
   readonly errorCode: number;
-  readonly source: LedSharePartition | null;
+  readonly source: SharePartitionLeader | null;
   /** The source's change counter before the read. */
   readonly changes: number;
   readonly fromOffset: number;
@@ -60,25 +60,29 @@ interface Read {
 
 /** The consumer's default fetch size per partition. Share consumers send no such limit, and need only a few records at a time. */
 const maxReadBytes = 1 << 20;
-const leastReadBytes = 16 << 10;
+const minReadBytes = 16 << 10;
 
-export async function fetchRecords(broker: FetchingBroker, partitions: SharePartitions, wish: ShareWish): Promise<ShareAnswer> {
-  const deadlineMs = broker.clock.monotonicMs() + Math.max(0, wish.maxWaitMs);
+export async function fetchRecords(
+  broker: FetchingBroker,
+  partitions: SharePartitions,
+  params: ShareFetchParams,
+): Promise<ShareFetchResult> {
+  const deadlineMs = broker.clock.monotonicMs() + Math.max(0, params.maxWaitMs);
   for (;;) {
-    const reads = await readWithinMemory(broker, partitions, wish);
+    const reads = await readWithinMemory(broker, partitions, params);
     const leftMs = deadlineMs - broker.clock.monotonicMs();
     // The session may belong to another connection of the same member, so check both.
-    if (!wish.session.isOpen || wish.connection.isClosed) return { throttleTimeMs: 0, partitions: [] };
-    if (leftMs <= 0 || isEnough(reads, wish)) {
-      const throttleTimeMs = wish.pauseMs(sizeOf(reads));
+    if (!params.session.isOpen || params.connection.isClosed) return { throttleTimeMs: 0, partitions: [] };
+    if (leftMs <= 0 || isEnough(reads, params)) {
+      const throttleTimeMs = params.chargeQuota(sizeOf(reads));
       if (throttleTimeMs > 0) return { throttleTimeMs, partitions: [] };
-      const answers = take(reads, wish);
-      wish.notSent(sizeOf(reads) - sentBytes(answers));
-      if (answers.length > 0 || leftMs <= 0) return { throttleTimeMs: 0, partitions: answers };
+      const results = acquireRecords(reads, params);
+      params.refundQuota(sizeOf(reads) - sentBytes(results));
+      if (results.length > 0 || leftMs <= 0) return { throttleTimeMs: 0, partitions: results };
       // Other members acquired the records first, or none were deliverable. Read again from the next available offset.
-      if (hasMoved(reads, wish.connection.owner)) continue;
+      if (hasMoved(reads, params.connection.owner)) continue;
     }
-    await somethingChanged(broker.timers, { reads, leftMs, wish });
+    await waitForChange(broker.timers, { reads, leftMs, params });
   }
 }
 
@@ -86,13 +90,13 @@ function sizeOf(reads: readonly Read[]): number {
   return reads.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
-function sentBytes(answers: readonly PartitionAnswer[]): number {
+function sentBytes(results: readonly SharePartitionResult[]): number {
   let bytes = 0;
-  for (const { records } of answers) for (const { length } of records) bytes += length;
+  for (const { records } of results) for (const { length } of records) bytes += length;
   return bytes;
 }
 
-function isEnough(reads: readonly Read[], { minBytes }: ShareWish): boolean {
+function isEnough(reads: readonly Read[], { minBytes }: ShareFetchParams): boolean {
   return (
     reads.length === 0 || reads.some(({ errorCode }) => errorCode !== ErrorCode.NONE) || sizeOf(reads) >= Math.max(1, minBytes)
   );
@@ -105,34 +109,42 @@ function hasMoved(reads: readonly Read[], owner: string): boolean {
   });
 }
 
-function readWithinMemory(broker: FetchingBroker, partitions: SharePartitions, wish: ShareWish): Promise<Read[]> {
-  const { session, connection } = wish;
-  const mostBytes = Math.min(wish.maxBytes, broker.config.view.number('fetch.max.bytes'));
-  const wantedBytes = Math.min(mostBytes, maxReadBytes * session.partitions.size);
-  const planned = { connection, wantedBytes, partitions: session.partitions.values() };
-  return withinMemory(broker, planned, (maxBytes) => readAll(broker, partitions, { wish, maxBytes }));
+function readWithinMemory(broker: FetchingBroker, partitions: SharePartitions, params: ShareFetchParams): Promise<Read[]> {
+  const { session, connection } = params;
+  const maxResponseBytes = Math.min(params.maxBytes, broker.config.view.number('fetch.max.bytes'));
+  const requestedBytes = Math.min(maxResponseBytes, maxReadBytes * session.partitions.size);
+  const planned = { connection, requestedBytes, partitions: session.partitions.values() };
+  return withinMemory(broker, planned, (maxBytes) => readAll(broker, partitions, { params, maxBytes }));
 }
 
 async function readAll(
   broker: FetchingBroker,
   partitions: SharePartitions,
-  { wish, maxBytes }: { readonly wish: ShareWish; readonly maxBytes: number },
+  { params, maxBytes }: { readonly params: ShareFetchParams; readonly maxBytes: number },
 ): Promise<Read[]> {
-  const { session, mayRead } = wish;
+  const { session, mayRead } = params;
   const isCommittedOnly = partitions.configOf(session.groupId).isolationLevel.toLowerCase() === 'read_committed';
   let leftBytes = maxBytes;
-  let leftRecords = wish.maxRecords;
+  let leftRecords = params.maxRecords;
   const reads: Read[] = [];
-  const slices = session.partitions.size < 100 ? null : new Slices('ShareFetch', broker, { owner: wish.connection.owner });
-  for (const place of session.partitions.values()) {
+  const slices = session.partitions.size < 100 ? null : new Slices('ShareFetch', broker, { owner: params.connection.owner });
+  for (const topicPartition of session.partitions.values()) {
     if (slices?.isOver === true) await new Promise<void>(slices.next);
     if (leftRecords <= 0 || !session.isOpen) break;
-    const source = mayRead(place.topicId) ? partitions.open(session.groupId, place) : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    const source = mayRead(topicPartition.topicId)
+      ? partitions.open(session.groupId, topicPartition)
+      : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     if (typeof source === 'number') {
-      reads.push({ place, errorCode: source, source: null, changes: 0, fromOffset: -1, batches: [], sizeBytes: 0 });
+      reads.push({ topicPartition, errorCode: source, source: null, changes: 0, fromOffset: -1, batches: [], sizeBytes: 0 });
     } else {
-      const options = { leftBytes, leftRecords, isCommittedOnly, isFirst: leftBytes === maxBytes, owner: wish.connection.owner };
-      const read = await readOne(broker, { place, source }, options);
+      const options = {
+        leftBytes,
+        leftRecords,
+        isCommittedOnly,
+        isFirst: leftBytes === maxBytes,
+        owner: params.connection.owner,
+      };
+      const read = await readOne(broker, { topicPartition, source }, options);
       leftBytes -= read.sizeBytes;
       leftRecords -= countOf(read.batches);
       reads.push(read);
@@ -151,20 +163,34 @@ interface ReadLimits {
 
 async function readOne(
   broker: FetchingBroker,
-  { place, source }: { readonly place: TopicPartitionId; readonly source: LedSharePartition },
+  { topicPartition, source }: { readonly topicPartition: TopicPartitionId; readonly source: SharePartitionLeader },
   { leftBytes, leftRecords, isCommittedOnly, isFirst, owner }: ReadLimits,
 ): Promise<Read> {
   const { changes, errorCode } = source;
   const fromOffset = source.nextOffset(owner);
-  const none = (code: number): Read => ({ place, errorCode: code, source, changes, fromOffset: -1, batches: [], sizeBytes: 0 });
+  const none = (code: number): Read => ({
+    topicPartition,
+    errorCode: code,
+    source,
+    changes,
+    fromOffset: -1,
+    batches: [],
+    sizeBytes: 0,
+  });
   if (errorCode !== ErrorCode.NONE || fromOffset === null) return none(errorCode);
-  const wantedBytes = Math.max(leastReadBytes, Math.min(maxReadBytes, leftRecords * source.recordBytes));
+  const requestedBytes = Math.max(minReadBytes, Math.min(maxReadBytes, leftRecords * source.recordBytes));
   const read = await readPartition(
     broker,
     {
-      ...{ topic: '', topicId: place.topicId, partition: place.partition, fetchOffset: fromOffset, maxBytes: wantedBytes },
       ...{
-        currentLeaderEpoch: source.led.leader.leaderEpoch,
+        topic: '',
+        topicId: topicPartition.topicId,
+        partition: topicPartition.partition,
+        fetchOffset: fromOffset,
+        maxBytes: requestedBytes,
+      },
+      ...{
+        currentLeaderEpoch: source.leaderPartition.leader.leaderEpoch,
         lastFetchedEpoch: -1,
         sentHighWatermark: -1,
         sentLogStartOffset: -1,
@@ -174,14 +200,14 @@ async function readOne(
   );
   // Either retention deleted the offset, or it is beyond this leader's log end, in which case the fetch waits for more data.
   if (read.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-    if (source.led.log.logStartOffset > fromOffset) source.onLogStart();
+    if (source.leaderPartition.log.logStartOffset > fromOffset) source.onLogStart();
     return none(ErrorCode.NONE);
   }
   if (read.errorCode !== ErrorCode.NONE) return none(read.errorCode);
   const batches = logBatches(read.records, read.abortedTransactions);
   const count = countOf(batches);
   if (count > 0) source.recordBytes = Math.ceil(read.sizeBytes / count);
-  return { place, errorCode, source, changes, fromOffset, batches, sizeBytes: read.sizeBytes };
+  return { topicPartition, errorCode, source, changes, fromOffset, batches, sizeBytes: read.sizeBytes };
 }
 
 function countOf(batches: readonly LogBatch[]): number {
@@ -189,13 +215,13 @@ function countOf(batches: readonly LogBatch[]): number {
 }
 
 /** Acquires the records for the member and builds the partition results. */
-function take(reads: readonly Read[], wish: ShareWish): PartitionAnswer[] {
-  const { session, connection, maxRecords, batchSize, isRecordLimit } = wish;
+function acquireRecords(reads: readonly Read[], params: ShareFetchParams): SharePartitionResult[] {
+  const { session, connection, maxRecords, batchSize, isRecordLimit } = params;
   let left = maxRecords;
-  const answers: PartitionAnswer[] = [];
-  for (const { place, source, errorCode, fromOffset, batches } of reads) {
+  const results: SharePartitionResult[] = [];
+  for (const { topicPartition, source, errorCode, fromOffset, batches } of reads) {
     if (errorCode !== ErrorCode.NONE || source === null) {
-      answers.push({ ...place, errorCode, records: [], acquired: [] });
+      results.push({ ...topicPartition, errorCode, records: [], acquired: [] });
       continue;
     }
     if (batches.length === 0 || left <= 0) continue;
@@ -205,9 +231,9 @@ function take(reads: readonly Read[], wish: ShareWish): PartitionAnswer[] {
       connection.owner,
     );
     for (const { firstOffset, lastOffset } of acquired) left -= lastOffset - firstOffset + 1;
-    if (acquired.length > 0) answers.push({ ...place, errorCode, records: recordsOf(batches, acquired), acquired });
+    if (acquired.length > 0) results.push({ ...topicPartition, errorCode, records: recordsOf(batches, acquired), acquired });
   }
-  return answers;
+  return results;
 }
 
 /** Returns the batches that contain acquired records. Both lists must be in ascending offset order. */
@@ -220,11 +246,11 @@ function recordsOf(batches: readonly LogBatch[], acquired: readonly AcquiredReco
 }
 
 /** Resolves when more records may be available, the wait times out or the connection closes. */
-function somethingChanged(
+function waitForChange(
   timers: Timers,
-  { reads, leftMs, wish }: { readonly reads: readonly Read[]; readonly leftMs: number; readonly wish: ShareWish },
+  { reads, leftMs, params }: { readonly reads: readonly Read[]; readonly leftMs: number; readonly params: ShareFetchParams },
 ): Promise<void> {
-  const { connection } = wish;
+  const { connection } = params;
   return new Promise((resolve) => {
     const finish = (): void => {
       timer.cancel();

@@ -7,9 +7,9 @@ import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { SharePersister } from '@jackdaw/share';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import { findLedPartition } from '../replica/topic-lookup.ts';
-import type { DeadLetterOffice } from './dead-letter-writer.ts';
-import { LedSharePartition } from './led-share-partition.ts';
+import { findLeaderPartition } from '../replica/topic-lookup.ts';
+import type { DeadLetterContext } from './dead-letter-writer.ts';
+import { SharePartitionLeader } from './share-partition-leader.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
 import type { ShareStateBudget } from './share-state-budget.ts';
 
@@ -20,7 +20,7 @@ export interface SharePartitionsOptions {
   readonly replicas: ReplicaManager;
   readonly persister: SharePersister;
   readonly budget: ShareStateBudget;
-  readonly deadLetters: DeadLetterOffice;
+  readonly deadLetters: DeadLetterContext;
   readonly configOf: (groupId: string) => ShareGroupConfig;
   /** True if any member of the group has a session on this broker. */
   readonly hasMembers: (groupId: string) => boolean;
@@ -33,7 +33,7 @@ export interface TopicPartitionId {
 
 export class SharePartitions {
   readonly #options: SharePartitionsOptions;
-  readonly #groups = new Map<string, Map<string, LedSharePartition>>();
+  readonly #groups = new Map<string, Map<string, SharePartitionLeader>>();
 
   constructor(options: SharePartitionsOptions) {
     this.#options = options;
@@ -44,37 +44,37 @@ export class SharePartitions {
   }
 
   /** Returns the share partition, creating it on first use, or an error code. */
-  open(groupId: string, place: TopicPartitionId): LedSharePartition | number {
-    const known = this.get(groupId, place);
+  open(groupId: string, topicPartition: TopicPartitionId): SharePartitionLeader | number {
+    const known = this.get(groupId, topicPartition);
     if (known !== undefined) return known;
     const { image, replicas, configOf, hasMembers, ...shared } = this.#options;
-    const topic = image().topicsById.get(place.topicId);
+    const topic = image().topicsById.get(topicPartition.topicId);
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
-    const led = findLedPartition({ replicas }, topic, place.partition);
-    if (typeof led === 'number') return led;
-    const name = nameOf(place);
-    const group = this.#groups.get(groupId) ?? new Map<string, LedSharePartition>();
+    const leaderPartition = findLeaderPartition({ replicas }, topic, topicPartition.partition);
+    if (typeof leaderPartition === 'number') return leaderPartition;
+    const name = nameOf(topicPartition);
+    const group = this.#groups.get(groupId) ?? new Map<string, SharePartitionLeader>();
     this.#groups.set(groupId, group);
-    const made: LedSharePartition = new LedSharePartition({
+    const created: SharePartitionLeader = new SharePartitionLeader({
       ...{ ...shared, image },
-      key: { groupId, ...place },
-      led,
+      key: { groupId, ...topicPartition },
+      leaderPartition,
       config: () => configOf(groupId),
       hasMembers: () => hasMembers(groupId),
       onEnded: () => {
-        if (group.get(name) === made) group.delete(name);
+        if (group.get(name) === created) group.delete(name);
         if (group.size === 0 && this.#groups.get(groupId) === group) this.#groups.delete(groupId);
       },
     });
-    group.set(name, made);
-    return made;
+    group.set(name, created);
+    return created;
   }
 
-  get(groupId: string, place: TopicPartitionId): LedSharePartition | undefined {
-    return this.#groups.get(groupId)?.get(nameOf(place));
+  get(groupId: string, topicPartition: TopicPartitionId): SharePartitionLeader | undefined {
+    return this.#groups.get(groupId)?.get(nameOf(topicPartition));
   }
 
-  *all(): Iterable<readonly [groupId: string, partition: LedSharePartition]> {
+  *all(): Iterable<readonly [groupId: string, partition: SharePartitionLeader]> {
     for (const [groupId, group] of this.#groups) for (const partition of group.values()) yield [groupId, partition];
   }
 

@@ -6,7 +6,7 @@ import { SharePartitions, type SharePartitionsOptions } from './share-partitions
 import { ShareSessions } from './share-sessions.ts';
 
 export interface ShareServiceOptions
-  extends Omit<SharePartitionsOptions, 'hasMembers'>, Pick<DeadLetterReminderOptions, 'owingLetters'> {
+  extends Omit<SharePartitionsOptions, 'hasMembers'>, Pick<DeadLetterReminderOptions, 'pendingDeadLetters'> {
   readonly maxSessions: () => number;
 }
 
@@ -17,13 +17,13 @@ export class ShareService {
   readonly acknowledgements = { records: [0, 0, 0, 0, 0] };
   readonly #reminder: DeadLetterReminder;
 
-  constructor({ maxSessions, owingLetters, ...options }: ShareServiceOptions) {
+  constructor({ maxSessions, pendingDeadLetters, ...options }: ShareServiceOptions) {
     this.sessions = new ShareSessions({
       maxSessions,
       onClosed: ({ groupId, memberId }) => void this.partitions.release(groupId, memberId),
     });
     this.partitions = new SharePartitions({ ...options, hasMembers: (groupId) => this.sessions.hasMembers(groupId) });
-    this.#reminder = new DeadLetterReminder({ ...options, peers: options.deadLetters.peers, owingLetters });
+    this.#reminder = new DeadLetterReminder({ ...options, peers: options.deadLetters.peers, pendingDeadLetters });
   }
 
   close(): void {

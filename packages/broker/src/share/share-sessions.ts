@@ -27,7 +27,7 @@ export interface ShareSession {
   isOpen: boolean;
 }
 
-interface KeptSession extends ShareSession {
+interface CachedSession extends ShareSession {
   nextEpoch: number;
   readonly connection: SessionConnection;
   readonly evict: () => void;
@@ -60,7 +60,7 @@ export const maxShareSessionPartitions = 100_000;
 
 export class ShareSessions {
   readonly #options: ShareSessionsOptions;
-  readonly #groups = new Map<string, Map<string, KeptSession>>();
+  readonly #groups = new Map<string, Map<string, CachedSession>>();
   readonly #slots: FairBudget;
   readonly #partitions = new FairBudget(maxShareSessionPartitions);
   /** The number of sessions closed by a disconnect or evicted to make room for another user. */
@@ -92,11 +92,11 @@ export class ShareSessions {
     if (request.epoch === firstEpoch) return this.#begin(request, change, connection);
     const session = this.#advance(request, connection.owner);
     if (typeof session === 'number' || request.epoch === finalEpoch) return session;
-    for (const place of change.added) {
-      const key = keyOf(place);
-      if (!session.partitions.has(key)) session.partitions.set(key, place);
+    for (const topicPartition of change.added) {
+      const key = keyOf(topicPartition);
+      if (!session.partitions.has(key)) session.partitions.set(key, topicPartition);
     }
-    for (const place of change.forgotten) session.partitions.delete(keyOf(place));
+    for (const topicPartition of change.forgotten) session.partitions.delete(keyOf(topicPartition));
     const growth = session.partitions.size - session.size.amount;
     if (growth < 0) session.size.shrink(-growth);
     if (growth <= 0 || session.size.tryGrow(growth)) return session;
@@ -109,7 +109,7 @@ export class ShareSessions {
     return this.#advance(request, owner);
   }
 
-  #advance({ groupId, memberId, epoch }: SessionRequest, owner: string): KeptSession | number {
+  #advance({ groupId, memberId, epoch }: SessionRequest, owner: string): CachedSession | number {
     if (epoch === firstEpoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
     const session = this.#groups.get(groupId)?.get(memberId);
     if (session?.connection.owner !== owner) return ErrorCode.SHARE_SESSION_NOT_FOUND;
@@ -130,11 +130,11 @@ export class ShareSessions {
       this.evictions++;
       this.close(session);
     };
-    const session: KeptSession = {
+    const session: CachedSession = {
       groupId,
       memberId,
       connection,
-      partitions: new Map(added.map((place) => [keyOf(place), place])),
+      partitions: new Map(added.map((topicPartition) => [keyOf(topicPartition), topicPartition])),
       isOpen: true,
       nextEpoch: 1,
       evict,
@@ -146,7 +146,7 @@ export class ShareSessions {
       if (former !== undefined) this.#options.onClosed(former);
       return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
     }
-    const group = this.#groups.get(groupId) ?? new Map<string, KeptSession>();
+    const group = this.#groups.get(groupId) ?? new Map<string, CachedSession>();
     this.#groups.set(groupId, group.set(memberId, session));
     connection.addCloseListener(evict);
     return session;
@@ -154,13 +154,13 @@ export class ShareSessions {
 
   /** Closes the session and releases the member's acquired records. */
   close(session: ShareSession): void {
-    const kept = this.#groups.get(session.groupId)?.get(session.memberId);
-    if (kept !== session) return;
-    this.#remove(kept);
+    const cached = this.#groups.get(session.groupId)?.get(session.memberId);
+    if (cached !== session) return;
+    this.#remove(cached);
     this.#options.onClosed(session);
   }
 
-  #remove(session: KeptSession): void {
+  #remove(session: CachedSession): void {
     const { groupId, memberId, connection, evict } = session;
     const group = this.#groups.get(groupId);
     group?.delete(memberId);
@@ -173,10 +173,10 @@ export class ShareSessions {
 }
 
 /** Moves partitions that returned data to the end of the read order, so that the others are not starved. */
-export function moveToEnd({ partitions }: ShareSession, places: readonly TopicPartitionId[]): void {
-  for (const place of places) {
-    const key = keyOf(place);
-    if (partitions.delete(key)) partitions.set(key, place);
+export function moveToEnd({ partitions }: ShareSession, topicPartitions: readonly TopicPartitionId[]): void {
+  for (const topicPartition of topicPartitions) {
+    const key = keyOf(topicPartition);
+    if (partitions.delete(key)) partitions.set(key, topicPartition);
   }
 }
 

@@ -1,19 +1,23 @@
 /** Resolves a share group's start offset in a partition that it has never read (`share.auto.offset.reset`). */
 import type { Clock, Offset } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { LedPartition } from '../replica/topic-lookup.ts';
+import type { LeaderPartition } from '../replica/topic-lookup.ts';
 
 const byDuration = /^by_duration:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i;
 
 /** Returns the start offset, or an error code, for example while a new leader's high watermark is not yet known. */
-export async function startOffsetOf(led: LedPartition, reset: string, clock: Clock): Promise<Offset | { errorCode: number }> {
-  const { log, leader, hosted } = led;
+export async function startOffsetOf(
+  leaderPartition: LeaderPartition,
+  reset: string,
+  clock: Clock,
+): Promise<Offset | { errorCode: number }> {
+  const { log, leader, replica } = leaderPartition;
   if (reset.toLowerCase() === 'earliest') return log.logStartOffset;
-  const end = hosted.readableEnd;
+  const end = replica.readableEnd;
   if (end === null || !leader.isHighWatermarkReady) return { errorCode: ErrorCode.OFFSET_NOT_AVAILABLE };
   const durationMs = durationMsOf(reset);
   if (durationMs === null) return end;
-  const found = await hosted.read(leader, async (open) => ({
+  const found = await replica.read(leader, async (open) => ({
     at: await open.offsetForTimestamp(clock.wallMs() - durationMs, end),
   }));
   if (typeof found === 'number') return { errorCode: found };

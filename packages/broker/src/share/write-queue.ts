@@ -7,7 +7,7 @@
 import type { SharePartitionKey, SharePersister, ShareWrite } from '@jackdaw/share';
 import { ErrorCode } from '@jackdaw/protocol';
 
-interface Waiting {
+interface QueuedWrite {
   readonly write: ShareWrite;
   readonly settle: (errorCode: number) => void;
 }
@@ -16,7 +16,7 @@ export class WriteQueue {
   readonly #persister: SharePersister;
   readonly #key: SharePartitionKey;
   readonly #leaderEpoch: number;
-  #waiting: Waiting[] = [];
+  #waiting: QueuedWrite[] = [];
   #isWriting = false;
 
   constructor(
@@ -45,7 +45,7 @@ export class WriteQueue {
     while (this.#waiting.length > 0) {
       const together = this.#waiting;
       this.#waiting = [];
-      const { write: newest } = together.at(-1) as Waiting;
+      const { write: newest } = together.at(-1) as QueuedWrite;
       const batches = together.flatMap(({ write }) => write.batches);
       const errorCode = await this.#send({ ...newest, batches });
       for (const { settle } of together) settle(errorCode);

@@ -25,7 +25,7 @@ export interface DirectoryFailuresOptions {
 }
 
 /** The delay before rechecking the directory's replicas. By then the heartbeat has normally removed them from their ISRs. */
-const secondLookMs = 1_000;
+const recheckDelayMs = 1_000;
 
 export class DirectoryFailures {
   readonly #options: DirectoryFailuresOptions;
@@ -51,11 +51,11 @@ export class DirectoryFailures {
     replicas.onDirectoryFailed(directory, cause);
     lifecycle.onDirectoriesChanged();
     // The heartbeat does not cover replicas that the controller has recorded in another directory.
-    timers.setTimer(secondLookMs, () => replicas.checkDirectoryOf(directory));
-    const patienceMs = config.view.number('log.dir.failure.timeout.ms');
-    timers.setTimer(patienceMs, () => {
-      if (lifecycle.hasTold(directory.directoryId)) return;
-      const message = `log directory ${directory.path} failed, and the controller could not be notified within ${patienceMs} ms`;
+    timers.setTimer(recheckDelayMs, () => replicas.checkDirectoryOf(directory));
+    const timeoutMs = config.view.number('log.dir.failure.timeout.ms');
+    timers.setTimer(timeoutMs, () => {
+      if (lifecycle.hasReported(directory.directoryId)) return;
+      const message = `log directory ${directory.path} failed, and the controller could not be notified within ${timeoutMs} ms`;
       onFatal(new Error(message, { cause }));
     });
   }

@@ -18,7 +18,7 @@ export interface CleanerEvents {
 export interface Cleaning {
   readonly highWatermarkOf: (log: PartitionLog) => number;
   /** Returns false when the broker is stopping, which aborts a compaction in progress. */
-  readonly isWanted: () => boolean;
+  readonly shouldContinue: () => boolean;
   readonly events: CleanerEvents;
 }
 
@@ -40,12 +40,12 @@ export async function cleanLogs(broker: MaintainedBroker, cleaning: Cleaning): P
     ...cleaning,
     codecs,
     maxKeys,
-    pace: pacer(broker),
+    throttle: pacer(broker),
     mayCompact: (log) => !uncleanable.has(log) && !isInternalTopic(replicas.ofLog(log)?.topicName ?? ''),
     onResult: (log, result) => {
-      const hosted = replicas.ofLog(log);
+      const replica = replicas.ofLog(log);
       if (result.kind === 'compacted') events.onCompacted(log.name, result.bytesBefore, result.bytesAfter);
-      else if (result.kind === 'corrupt' && hosted !== undefined) replicas.onCorrupt(hosted, result.baseOffset);
+      else if (result.kind === 'corrupt' && replica !== undefined) replicas.onCorrupt(replica, result.baseOffset);
       else if (result.kind === 'unreadable') {
         uncleanable.add(log);
         events.onUncleanable(log.name, result.baseOffset);
@@ -55,11 +55,11 @@ export async function cleanLogs(broker: MaintainedBroker, cleaning: Cleaning): P
 }
 
 /** Throttles compaction reads to `log.cleaner.io.max.bytes.per.second`. */
-function pacer({ config, timers }: MaintainedBroker): CompactionRun['pace'] {
+function pacer({ config, timers }: MaintainedBroker): CompactionRun['throttle'] {
   let owedMs = 0;
-  return async (bytes, isWanted) => {
+  return async (bytes, shouldContinue) => {
     owedMs += (bytes * 1_000) / config.view.number('log.cleaner.io.max.bytes.per.second');
-    while (owedMs >= minPauseMs && isWanted()) {
+    while (owedMs >= minPauseMs && shouldContinue()) {
       const pauseMs = Math.min(owedMs, maxPauseMs);
       owedMs -= pauseMs;
       await sleep(timers, pauseMs);

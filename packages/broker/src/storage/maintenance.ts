@@ -5,7 +5,7 @@
 import { during, settleWork, type Timer, type Timers } from '@jackdaw/base';
 import type { PartitionLog } from '@jackdaw/log';
 import type { MaintainedBroker } from './maintained-broker.ts';
-import { releaseCutOff } from '../replica/cut-off.ts';
+import { failIsolatedProducers } from '../replica/isolated-leader.ts';
 import type { IsrUpdater } from '../replica/isr-updater.ts';
 import { cleanLogs, type CleanerEvents } from './log-cleaner.ts';
 
@@ -66,8 +66,8 @@ export class Maintenance {
         intervalMs: () => Math.max(50, Math.min(1_000, view.number('replica.lag.time.max.ms') / 4)),
         run: () => {
           isrUpdater.tick();
-          broker.replicas.openAgain();
-          return releaseCutOff(broker);
+          broker.replicas.retryPendingOpens();
+          return failIsolatedProducers(broker);
         },
       },
       { name: 'producer limit', intervalMs: () => 1_000, run: this.#options.limitProducers },
@@ -84,7 +84,7 @@ export class Maintenance {
       {
         name: 'compaction',
         intervalMs: () => view.number('log.cleaner.backoff.ms'),
-        run: () => cleanLogs(broker, { highWatermarkOf, events, isWanted: () => !this.#isClosed }),
+        run: () => cleanLogs(broker, { highWatermarkOf, events, shouldContinue: () => !this.#isClosed }),
       },
       {
         name: 'high watermark checkpoint',
@@ -136,6 +136,6 @@ function flushIntervalMs({ config }: MaintainedBroker): number {
 
 /** Returns the high watermark of the log's replica, or 0 if it has none. Retention and compaction must stay below it. */
 export function highWatermark(broker: MaintainedBroker, log: PartitionLog): number {
-  const hosted = broker.replicas.ofLog(log);
-  return hosted?.highWatermark ?? 0;
+  const replica = broker.replicas.ofLog(log);
+  return replica?.highWatermark ?? 0;
 }

@@ -42,7 +42,7 @@ export interface OpenLogsOptions {
 const tailCache = { maxTotalBytes: 16 * 1024 * 1024, maxBytesPerLog: 512 * 1024 };
 
 export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): Promise<LogManager> {
-  for (const directory of config.logDirs) makeOrLeave(options.platform.fs, directory);
+  for (const directory of config.logDirs) tryMakeDirectory(options.platform.fs, directory);
   const manager = await openDirectories(config, options);
   for (const { path, error } of manager.failed)
     options.log.error(
@@ -63,7 +63,7 @@ export async function openLogs(config: BrokerConfig, options: OpenLogsOptions): 
 }
 
 /** Creates the directory, ignoring storage errors. The log manager decides whether the node can run without it. */
-function makeOrLeave(fs: Fs, directory: string): void {
+function tryMakeDirectory(fs: Fs, directory: string): void {
   try {
     makeDirectoryDurable(fs, directory);
   } catch (error) {

@@ -6,7 +6,7 @@
  */
 import type { PartitionLog } from '@jackdaw/log';
 
-type Log = Pick<PartitionLog, 'producerCount' | 'evictSilentProducers'>;
+type Log = Pick<PartitionLog, 'producerCount' | 'evictIdleProducers'>;
 
 /** The broker tracks one producer entry per this many bytes of its memory. */
 export const memoryBytesPerProducer = 4_096;
@@ -21,7 +21,7 @@ export function limitProducers(logs: readonly Log[], maxProducers: number): numb
   let remaining = Math.floor(maxProducers * keptShare);
   for (const [i, log] of logs.toSorted((a, b) => a.producerCount - b.producerCount).entries()) {
     const share = Math.max(1, Math.floor(remaining / (logs.length - i)));
-    if (log.producerCount > share) log.evictSilentProducers(share);
+    if (log.producerCount > share) log.evictIdleProducers(share);
     remaining -= log.producerCount;
   }
   return before - countAll();

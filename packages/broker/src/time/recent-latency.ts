@@ -12,7 +12,7 @@ const bucketCount = 288;
 /** Two windows alternate, so that a result covers the last 5 to 10 s. */
 const windowMs = 5_000;
 /** With fewer samples, the p99 is just noise. */
-const leastCount = 200;
+const minSamples = 200;
 /** The half-width of the confidence interval, in standard deviations of the number of slower requests. */
 const deviations = 3;
 
@@ -44,7 +44,7 @@ export class RecentLatency {
     const countOf = (bucket: number): number => (this.#last[bucket] ?? 0) + (this.#current[bucket] ?? 0);
     let total = 0;
     for (let bucket = 0; bucket < bucketCount; bucket++) total += countOf(bucket);
-    if (total < leastCount) return null;
+    if (total < minSamples) return null;
     const slowest = total / 100;
     const spread = deviations * Math.sqrt(slowest);
     let above = 0;
@@ -53,9 +53,9 @@ export class RecentLatency {
       while (bucket > 0 && above <= count) above += countOf(--bucket);
       return firstBucketMs * Math.exp(bucket * bucketRatio);
     };
-    const mostMs = withAbove(Math.max(0, slowest - spread));
+    const upperMs = withAbove(Math.max(0, slowest - spread));
     const ms = withAbove(slowest);
-    return { ms, mostMs, leastMs: withAbove(slowest + spread) };
+    return { ms, mostMs: upperMs, leastMs: withAbove(slowest + spread) };
   }
 
   #turn(): void {

@@ -6,12 +6,12 @@
 import type { ProducerIdentity } from '@jackdaw/coordinator';
 import type { Verification } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { LedPartition } from '../replica/topic-lookup.ts';
+import type { LeaderPartition } from '../replica/topic-lookup.ts';
 import type { TransactionalBroker } from './transactional-broker.ts';
-import { enlist } from './enlist.ts';
+import { verifyTransaction } from './verify-transaction.ts';
 
 export interface FirstBatch extends ProducerIdentity {
-  readonly led: LedPartition;
+  readonly leaderPartition: LeaderPartition;
   readonly baseSequence: number;
   /** Appends the batch, or fails it with the coordinator's error. Called exactly once. */
   readonly settle: (errorCode: number, verification: Verification | undefined) => void;
@@ -33,8 +33,8 @@ export class FirstBatches {
   readonly #behind = new Map<string, FirstBatch[]>();
 
   /** Whether the batch must go through `append`. Otherwise it can be appended immediately. */
-  mustWait(batch: Pick<FirstBatch, 'led' | 'producerId' | 'producerEpoch'>): boolean {
-    return !batch.led.log.hasOpenTransaction(batch.producerId, batch.producerEpoch) || this.#behind.has(keyOf(batch));
+  mustWait(batch: Pick<FirstBatch, 'leaderPartition' | 'producerId' | 'producerEpoch'>): boolean {
+    return !batch.leaderPartition.log.hasOpenTransaction(batch.producerId, batch.producerEpoch) || this.#behind.has(keyOf(batch));
   }
 
   /** Verifies and appends one producer's batches. Resolves when all of them are settled. */
@@ -57,15 +57,18 @@ export class FirstBatches {
     const [first] = heads;
     if (first === undefined) return;
     const { producerId, producerEpoch } = first.batch;
-    const partitions = heads.map(({ batch: { led } }) => ({ topic: led.hosted.topicName, partition: led.hosted.partition }));
+    const partitions = heads.map(({ batch: { leaderPartition } }) => ({
+      topic: leaderPartition.replica.topicName,
+      partition: leaderPartition.replica.partition,
+    }));
     const again: Head[] = [];
     let errors: readonly number[] = [];
     try {
-      errors = await enlist(broker, { ...transaction, producerId, producerEpoch, partitions });
+      errors = await verifyTransaction(broker, { ...transaction, producerId, producerEpoch, partitions });
     } finally {
       for (const [index, { batch, verification }] of heads.entries()) {
         const errorCode = errors[index] ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-        if (errorCode === ErrorCode.NONE && mustAskAgain(batch, { verification, transaction })) {
+        if (errorCode === ErrorCode.NONE && mustVerifyAgain(batch, { verification, transaction })) {
           again.push({ batch, verification: beginVerification(batch, transaction) });
         } else this.#settle(batch, errorCode, verification);
       }
@@ -81,17 +84,20 @@ export class FirstBatches {
     const behind = this.#behind.get(keyOf(head)) ?? [];
     this.#behind.delete(keyOf(head));
     for (const batch of [head, ...behind]) {
-      const { producerId, producerEpoch, led } = batch;
+      const { producerId, producerEpoch, leaderPartition } = batch;
       // A batch with another epoch belongs to another transaction, which needs its own verification.
       const isOther = producerEpoch !== head.producerEpoch;
-      const isOpen = led.log.hasOpenTransaction(producerId, producerEpoch);
+      const isOpen = leaderPartition.log.hasOpenTransaction(producerId, producerEpoch);
       batch.settle(isOther ? ErrorCode.CONCURRENT_TRANSACTIONS : errorCode, isOpen ? undefined : verification);
     }
   }
 }
 
-function beginVerification({ led, producerId, producerEpoch, baseSequence }: FirstBatch, { mayAdd }: Transaction): Verification {
-  return led.log.beginVerification({ producerId, producerEpoch, baseSequence, supportsEpochBump: mayAdd });
+function beginVerification(
+  { leaderPartition, producerId, producerEpoch, baseSequence }: FirstBatch,
+  { mayAdd }: Transaction,
+): Verification {
+  return leaderPartition.log.beginVerification({ producerId, producerEpoch, baseSequence, supportsEpochBump: mayAdd });
 }
 
 /**
@@ -100,15 +106,15 @@ function beginVerification({ led, producerId, producerEpoch, baseSequence }: Fir
  * If it was this one's, the coordinator will now say so. Older producers wait for the markers, so theirs can only be this
  * transaction's.
  */
-function mustAskAgain(
-  { led, producerId, producerEpoch }: Pick<FirstBatch, 'led' | 'producerId' | 'producerEpoch'>,
+function mustVerifyAgain(
+  { leaderPartition, producerId, producerEpoch }: Pick<FirstBatch, 'leaderPartition' | 'producerId' | 'producerEpoch'>,
   { verification, transaction }: { readonly verification: Verification; readonly transaction: Transaction },
 ): boolean {
-  return transaction.mayAdd && verification.isOver && !led.log.hasOpenTransaction(producerId, producerEpoch);
+  return transaction.mayAdd && verification.isOver && !leaderPartition.log.hasOpenTransaction(producerId, producerEpoch);
 }
 
-function keyOf({ led, producerId }: Pick<FirstBatch, 'led' | 'producerId'>): string {
-  return `${producerId} ${led.hosted.name}`;
+function keyOf({ leaderPartition, producerId }: Pick<FirstBatch, 'leaderPartition' | 'producerId'>): string {
+  return `${producerId} ${leaderPartition.replica.name}`;
 }
 
 function withCallback(batch: FirstBatch, onSettled: () => void): FirstBatch {

@@ -5,7 +5,7 @@
  * existed when it was added to the transaction, so one that is missing now has been deleted and needs no marker.
  */
 import type { NodeId, Scheduler } from '@jackdaw/base';
-import { markerOutcome, type MarkerOrder, type TopicPartition } from '@jackdaw/coordinator';
+import { markerOutcome, type MarkerRequest, type TopicPartition } from '@jackdaw/coordinator';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, type WriteTxnMarkersRequestDraft, type WriteTxnMarkersResponse } from '@jackdaw/protocol';
 import { peerApis } from '../peers/peer-apis.ts';
@@ -22,7 +22,7 @@ export interface MarkerSenderOptions {
 
 /** Tracks how many of one transaction's partitions still lack their marker. */
 interface Delivery {
-  readonly order: MarkerOrder;
+  readonly order: MarkerRequest;
   missing: number;
   isOver: boolean;
 }
@@ -32,7 +32,7 @@ interface MarkerBatch {
   readonly delivery: Delivery;
   readonly partitions: TopicPartition[];
   /** The backoff before the next retry. */
-  readonly pauseMs: number;
+  readonly backoffMs: number;
 }
 
 interface Destination {
@@ -47,8 +47,8 @@ interface Destination {
 const maxRequests = 4;
 /** Bounds the markers in flight: many transactions with thousands of partitions each can end at the same time. */
 const maxMarkersPerRequest = 1_000;
-const firstPauseMs = 10;
-const maxPauseMs = 250;
+const initialBackoffMs = 10;
+const maxBackoffMs = 250;
 
 export class MarkerSender {
   readonly #options: MarkerSenderOptions;
@@ -71,13 +71,13 @@ export class MarkerSender {
     return this.#withoutLeader;
   }
 
-  send(order: MarkerOrder): void {
+  send(order: MarkerRequest): void {
     this.#openOrders++;
     const delivery: Delivery = { order, missing: order.partitions.length, isOver: false };
     // Start asynchronously, so that the calling coordinator is not re-entered.
     const begin = (): void => {
       if (delivery.missing === 0) this.#end(delivery, true);
-      else this.#dispatch({ delivery, partitions: [...order.partitions], pauseMs: firstPauseMs });
+      else this.#dispatch({ delivery, partitions: [...order.partitions], backoffMs: initialBackoffMs });
     };
     this.#options.scheduler.defer(begin);
   }
@@ -98,7 +98,7 @@ export class MarkerSender {
     if (delivery.missing === 0) this.#end(delivery, true);
   }
 
-  #dispatch({ delivery, partitions, pauseMs }: MarkerBatch): void {
+  #dispatch({ delivery, partitions, backoffMs }: MarkerBatch): void {
     if (this.#isClosed || !delivery.order.isWanted()) {
       this.#end(delivery, false);
       return;
@@ -117,7 +117,7 @@ export class MarkerSender {
       else ofLeader.push(one);
     }
     for (const [leader, ofLeader] of byLeader) {
-      const batch = { delivery, partitions: ofLeader, pauseMs };
+      const batch = { delivery, partitions: ofLeader, backoffMs };
       if (leader < 0) this.#awaitLeader(batch);
       else this.#enqueue(leader, batch);
     }
@@ -127,12 +127,12 @@ export class MarkerSender {
   #awaitLeader(batch: MarkerBatch): void {
     const count = batch.partitions.length;
     this.#withoutLeader += count;
-    this.#tryLater(batch, () => (this.#withoutLeader -= count));
+    this.#retryLater(batch, () => (this.#withoutLeader -= count));
   }
 
-  #tryLater({ pauseMs, ...batch }: MarkerBatch, onOver?: () => void): void {
-    const next = { ...batch, pauseMs: Math.min(2 * pauseMs, maxPauseMs) };
-    this.#options.scheduler.setTimer(pauseMs, () => {
+  #retryLater({ backoffMs, ...batch }: MarkerBatch, onOver?: () => void): void {
+    const next = { ...batch, backoffMs: Math.min(2 * backoffMs, maxBackoffMs) };
+    this.#options.scheduler.setTimer(backoffMs, () => {
       onOver?.();
       this.#dispatch(next);
     });
@@ -153,12 +153,12 @@ export class MarkerSender {
     const batches = takeRequest(destination);
     destination.requests++;
     const { peers, timeoutMs, onFailure } = this.#options;
-    const asked = peers.call(brokerId, peerApis.writeTxnMarkers, { request: requestOf(batches), timeoutMs: timeoutMs() });
-    const settled = asked.then(
+    const pending = peers.call(brokerId, peerApis.writeTxnMarkers, { request: requestOf(batches), timeoutMs: timeoutMs() });
+    const settled = pending.then(
       (response) => this.#onResponse(batches, response),
       (error: unknown) => {
         if (!(error instanceof PeerError)) onFailure(error);
-        for (const batch of batches) this.#tryLater(batch);
+        for (const batch of batches) this.#retryLater(batch);
       },
     );
     void settled.finally(() => {
@@ -169,7 +169,7 @@ export class MarkerSender {
   }
 
   #onResponse(batches: readonly MarkerBatch[], { markers }: WriteTxnMarkersResponse): void {
-    for (const [index, { delivery, partitions, pauseMs }] of batches.entries()) {
+    for (const [index, { delivery, partitions, backoffMs }] of batches.entries()) {
       const errors = errorsOf(markers[index]);
       const retried: TopicPartition[] = [];
       let written = 0;
@@ -178,7 +178,7 @@ export class MarkerSender {
         if (outcome === 'written') written++;
         else retried.push(one);
       }
-      if (retried.length > 0) this.#tryLater({ delivery, partitions: retried, pauseMs });
+      if (retried.length > 0) this.#retryLater({ delivery, partitions: retried, backoffMs });
       this.#settle(delivery, written);
     }
   }

@@ -4,7 +4,7 @@
  * markers.
  */
 import { buggify } from '@jackdaw/base';
-import { partitionFor, TransactionShard, type MarkerOrder, type NewProducerId, type Now } from '@jackdaw/coordinator';
+import { partitionFor, TransactionShard, type MarkerRequest, type NewProducerId, type Now } from '@jackdaw/coordinator';
 import type { TransactionConfig, TransactionEvent } from '@jackdaw/coordinator';
 import { internalTopics, transactionVersionFeature, type MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -21,10 +21,10 @@ export interface TransactionServiceOptions extends RuntimeOptions {
   readonly image: () => MetadataImage;
   /** Allocates a producer id. Rejects with an error whose `errorCode` is a Kafka error code. */
   readonly nextProducerId: () => Promise<number>;
-  readonly sendMarkers: (order: MarkerOrder) => void;
+  readonly sendMarkers: (order: MarkerRequest) => void;
   readonly onEvent: (event: TransactionEvent, partition: number) => void;
   /** Called for each request that is rejected because the cluster does not support transactions yet. */
-  readonly onRefused: (reason: string) => void;
+  readonly onRejected: (reason: string) => void;
 }
 
 export class TransactionService implements Coordinator {
@@ -66,16 +66,16 @@ export class TransactionService implements Coordinator {
     return this.#runtime.shards();
   }
 
-  tellRefusal(reason: string): void {
-    this.#options.onRefused(reason);
+  reportRejection(reason: string): void {
+    this.#options.onRejected(reason);
   }
 
   now(): Now {
     return this.#runtime.now();
   }
 
-  onRole(hosted: Partition): void {
-    this.#runtime.onRole(hosted);
+  onRole(replica: Partition): void {
+    this.#runtime.onRole(replica);
   }
 
   close(): void {

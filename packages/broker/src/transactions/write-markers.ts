@@ -8,7 +8,7 @@
  */
 import type { EndOfTransaction } from '@jackdaw/coordinator';
 import { encodeEndTxnMarker, ErrorCode, type WriteTxnMarkersRequest, type WriteTxnMarkersResponseDraft } from '@jackdaw/protocol';
-import { findLedPartition, findTopic, type LedPartition } from '../replica/topic-lookup.ts';
+import { findLeaderPartition, findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
 import { startInSlices } from '../time/start-in-slices.ts';
 import type { TransactionalBroker } from './transactional-broker.ts';
 import { offsetsTopic } from '../groups/group-service.ts';
@@ -24,7 +24,7 @@ export async function writeMarkers(
   broker: TransactionalBroker,
   { markers }: WriteTxnMarkersRequest,
 ): Promise<WriteTxnMarkersResponseDraft> {
-  const answers = markers.map((marker) => ({
+  const results = markers.map((marker) => ({
     marker,
     topics: marker.topics.map(({ name, partitionIndexes }) => ({
       name,
@@ -34,13 +34,13 @@ export async function writeMarkers(
       })),
     })),
   }));
-  const writes = answers.flatMap(({ marker, topics }) =>
+  const writes = results.flatMap(({ marker, topics }) =>
     topics.flatMap(({ name, partitions }) => partitions.map((result) => ({ marker, topic: name, result }))),
   );
   await startInSlices({ work: 'transaction markers', loop: broker }, writes, async ({ marker, topic, result }) => {
     result.errorCode = await writeMarker(broker, marker, { topic, partition: result.partitionIndex });
   });
-  return { markers: answers.map(({ marker, topics }) => ({ producerId: marker.producerId, topics })) };
+  return { markers: results.map(({ marker, topics }) => ({ producerId: marker.producerId, topics })) };
 }
 
 function writeMarker(
@@ -50,17 +50,17 @@ function writeMarker(
 ): Promise<number> | number {
   const found = findTopic(broker.image(), { name: topic, id: '' });
   if (typeof found === 'number') return found;
-  const led = findLedPartition(broker, found, partition);
-  if (typeof led === 'number') return led;
+  const leaderPartition = findLeaderPartition(broker, found, partition);
+  if (typeof leaderPartition === 'number') return leaderPartition;
   if (topic === offsetsTopic) return broker.groups.endTransaction(partition, endOf(marker));
   // A mirrored topic cannot contain the transaction's records, and a marker would shift its offsets.
   if (broker.topicConfigs.of(topic).mirrored !== null) return ErrorCode.NONE;
-  const refusal = led.leader.checkAppend(-1);
-  if (refusal !== ErrorCode.NONE) return refusal;
+  const appendError = leaderPartition.leader.checkAppend(-1);
+  if (appendError !== ErrorCode.NONE) return appendError;
   const { transactionVersion, ...end } = endOf(marker);
   const batch = encodeEndTxnMarker({ ...end, timestamp: broker.clock.wallMs() });
-  const result = led.hosted.append(led.leader, batch, { origin: 'coordinator', transactionVersion });
-  return result.kind === 'error' ? result.error : whenReplicated(broker, led, result.lastOffset + 1);
+  const result = leaderPartition.replica.append(leaderPartition.leader, batch, { origin: 'coordinator', transactionVersion });
+  return result.kind === 'error' ? result.error : whenReplicated(broker, leaderPartition, result.lastOffset + 1);
 }
 
 function endOf({ transactionResult: isCommit, ...marker }: Marker): EndOfTransaction {
@@ -68,7 +68,7 @@ function endOf({ transactionResult: isCommit, ...marker }: Marker): EndOfTransac
   return { producerId, producerEpoch, coordinatorEpoch, transactionVersion, isCommit };
 }
 
-function whenReplicated(broker: TransactionalBroker, { leader }: LedPartition, endOffset: number): Promise<number> {
+function whenReplicated(broker: TransactionalBroker, { leader }: LeaderPartition, endOffset: number): Promise<number> {
   return new Promise((resolve) => {
     const timeoutMs = broker.config.view.number('request.timeout.ms');
     const timer = broker.timers.setTimer(timeoutMs, () => {

@@ -130,7 +130,7 @@ export class WebCore {
         sources: passwordSourcesOf(view, services.config.listeners, apiName),
         listeners,
         credentials: services.credentials,
-        certificateNames: tls?.isClientAsked === true ? principalMapping(rules) : null,
+        certificateNames: tls?.requiresClientCertificate === true ? principalMapping(rules) : null,
         failureDelayMs: view.number('connection.failed.authentication.delay.ms'),
         ...{ clock: platform.clock, timers: platform.scheduler, log },
       }),

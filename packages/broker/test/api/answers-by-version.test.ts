@@ -55,7 +55,7 @@ test('Fetch below v6 reports a storage error as NOT_LEADER_OR_FOLLOWER', () => {
   const errorOf = (version: number): number | undefined => {
     const request = { topics: [{ topic: 't', topicId, partitions: [{ partition: 0 }] }] };
     const refusal = { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage: '' };
-    const answer = fetchHandler.refuse(request, refusal, contextOf(version)) as FetchResponseDraft;
+    const answer = fetchHandler.errorResponse(request, refusal, contextOf(version)) as FetchResponseDraft;
     return answer.responses[0]?.partitions[0]?.errorCode;
   };
   assert.equal(errorOf(5), ErrorCode.NOT_LEADER_OR_FOLLOWER);

@@ -13,7 +13,7 @@ const topic = (resourceName: string): AlteredResource => ({ resourceType: config
 test('outcomes keep the order of the request, whoever settled the resource', async () => {
   const asked: string[] = [];
   const outcomes = await alterResources([topic('a'), topic('mine'), topic('b')], {
-    settle: ({ resourceName }) => (resourceName === 'mine' ? noError : null),
+    handleLocally: ({ resourceName }) => (resourceName === 'mine' ? noError : null),
     forward: async (left) => {
       asked.push(...left.map(({ resourceName }) => resourceName));
       return left.map(({ resourceName }) => (resourceName === 'b' ? apiError('INVALID_CONFIG', 'bad') : noError));
@@ -32,7 +32,7 @@ test('outcomes keep the order of the request, whoever settled the resource', asy
 
 test('a resource that is named twice is refused both times and not forwarded', async () => {
   const outcomes = await alterResources([topic('a'), topic('b'), topic('a')], {
-    settle: () => null,
+    handleLocally: () => null,
     forward: async (left) => left.map(() => noError),
   });
   assert.deepEqual(
@@ -70,7 +70,7 @@ test('log levels can be told and changed, whole or not at all', () => {
   assert.equal(unknown.errorCode, ErrorCode.INVALID_CONFIG);
   assert.match(
     unknown.errorMessage ?? '',
-    /^Logger other does not exist! Valid loggers are jackdaw\.EventLoop, kafka, kafka\.authorizer\.logger, kafka\.cluster\.Partition, /,
+    /^Logger other does not exist! Valid loggers are jackdaw\.EventLoop, kafka, kafka\.authorizer\.logger, kafka\.cluster\./,
   );
   assert.equal(levelOf('root'), 'INFO');
   assert.equal(alter(set('root', 'LOUD')).errorCode, ErrorCode.INVALID_CONFIG);

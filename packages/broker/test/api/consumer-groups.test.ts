@@ -42,12 +42,20 @@ const limited = { access: { ...openGuard, isOpen: false, allows, wouldAllow: all
 
 async function beat(broker: BrokerServices, fields: object): Promise<ConsumerGroupHeartbeatResponse> {
   const request = { groupId: 'billing', subscribedTopicNames: null, ...fields };
-  return (await consumerGroupHeartbeatHandler.admit(broker, request, contextOf(1, limited))) as ConsumerGroupHeartbeatResponse;
+  return (await consumerGroupHeartbeatHandler.authorizeAndHandle(
+    broker,
+    request,
+    contextOf(1, limited),
+  )) as ConsumerGroupHeartbeatResponse;
 }
 
 async function describe(groupIds: readonly string[], context = contextOf(1, limited)): Promise<[string, number, number][]> {
   const request = { groupIds, includeAuthorizedOperations: false };
-  const answer = (await consumerGroupDescribeHandler.admit(brokerWith(), request, context)) as ConsumerGroupDescribeResponse;
+  const answer = (await consumerGroupDescribeHandler.authorizeAndHandle(
+    brokerWith(),
+    request,
+    context,
+  )) as ConsumerGroupDescribeResponse;
   return answer.groups.map(({ groupId, errorCode, members }) => [groupId, errorCode, members.length]);
 }
 

@@ -32,9 +32,9 @@ async function dispatch(options: { handle: () => Answer | Promise<Answer>; refus
   const seen = { sent: 0, aborted: 0, errors: 0, responses: [] as number[] };
   const handler = defineHandler({
     api: apis.findCoordinator,
-    access: ({ everybody }) => everybody('a test'),
+    access: ({ allowAll: everybody }) => everybody('a test'),
     handle: options.handle,
-    refuse: options.refuse,
+    errorResponse: options.refuse,
   });
   const dispatcher = new Dispatcher(
     {
@@ -116,9 +116,9 @@ test('a large response is encoded in time slices, and encoding errors are still 
     const notExpected = (): void => assert.fail('it has an answer');
     const handler = defineHandler({
       api: apis.metadata,
-      access: ({ everybody }) => everybody('a test'),
+      access: ({ allowAll: everybody }) => everybody('a test'),
       handle: () => body,
-      refuse: () => ({ ...answer, topics: [] }),
+      errorResponse: () => ({ ...answer, topics: [] }),
     });
     const broker = {
       clock: { monotonicMs: () => (nowMs += 5), wallMs: () => 0 },
@@ -151,10 +151,10 @@ test('a producer over its quota is muted before the response, so pipelined reque
   const told: string[] = [];
   const handler = defineHandler({
     api: apis.produce,
-    access: ({ everybody }) => everybody('a test'),
+    access: ({ allowAll: everybody }) => everybody('a test'),
     // Never completes, as if the replicas did not respond.
     handle: () => new Promise(() => told.push('handled')),
-    refuse: () => ({ responses: [] }),
+    errorResponse: () => ({ responses: [] }),
   });
   const budget = { produced: (bytes: number) => (told.push(`${bytes > 0 ? 'counted' : 'empty'}`), 700) };
   const broker = {

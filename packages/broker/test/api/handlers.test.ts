@@ -20,7 +20,7 @@ test('there is one handler per API, sorted by API key', () => {
 test('a handler that does not declare its required access cannot be defined', () => {
   const forgotten = { api: apis.metadata, access: undefined as never };
   assert.throws(
-    () => defineHandler({ ...forgotten, handle: () => assert.fail(), refuse: () => closeConnection }),
+    () => defineHandler({ ...forgotten, handle: () => assert.fail(), errorResponse: () => closeConnection }),
     /does not declare what access it requires/,
   );
 });
@@ -33,7 +33,7 @@ test('F9: every handler can build an error response for every version of its API
     const firstVersion = definition.name === 'DescribeLogDirs' ? 3 : definition.minVersion;
     for (let version = firstVersion; version <= definition.maxVersion; version++) {
       const context = contextOf(version);
-      const answer = handler.refuse(sampleRequest(handler.request, version), refusal, context);
+      const answer = handler.errorResponse(sampleRequest(handler.request, version), refusal, context);
       const decoded = decodeWhole(handler.response, version, encodeBody(handler.response, version, answer));
       assert.ok(holds(decoded, refusal.errorCode), `${definition.name} v${version}: ${JSON.stringify(decoded)}`);
     }
@@ -43,7 +43,7 @@ test('F9: every handler can build an error response for every version of its API
 test('a failed Produce with acks=0 closes the connection, as in Kafka', () => {
   const produce = handlers.find(({ apiKey }) => apiKey === ApiKey.Produce);
   const body = { acks: 0, topicData: [], timeoutMs: 1, transactionalId: null };
-  assert.equal(produce?.refuse(body, refusal, contextOf(9)), closeConnection);
+  assert.equal(produce?.errorResponse(body, refusal, contextOf(9)), closeConnection);
 });
 
 /** Whether the number appears anywhere in the response. */

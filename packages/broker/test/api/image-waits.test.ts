@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
-import { whenClientFinds, type ImageWatcher } from '../../src/api/image-waits.ts';
+import { waitForImageWhileConnected, type ImageWatcher } from '../../src/api/image-waits.ts';
 import { imageOfTopics } from '../test-images.ts';
 
 /** Starts a client's wait for a topic on a broker whose metadata never changes. */
@@ -29,7 +29,7 @@ function waitingClient(): { waiting: Promise<boolean>; leave: () => void; pass: 
     for (const callback of [...callbacks]) callback();
   };
   const limits = { deadlineMs: 300_000, connection };
-  const waiting = whenClientFinds(broker, ({ topicIdsByName }) => topicIdsByName.has('gone'), limits);
+  const waiting = waitForImageWhileConnected(broker, ({ topicIdsByName }) => topicIdsByName.has('gone'), limits);
   return { waiting, leave: callAll(listeners), pass: callAll(timers), listeners };
 }
 

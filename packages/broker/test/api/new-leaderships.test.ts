@@ -1,7 +1,7 @@
 /** Tests Produce requests for partitions that the broker is about to lead. They wait only if necessary, and keep their order. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { whenLed } from '../../src/api/new-leaderships.ts';
+import { whenLeaderReady } from '../../src/api/pending-leadership.ts';
 
 const topicId = 'aaaaaaaaaaaaaaaaaaaaaa';
 
@@ -30,7 +30,7 @@ function brokerThatLeads(partitions: number) {
     const topicData = [{ name: 't', topicId: '', partitionData: indexes.map((index) => ({ index })) }];
     const request = { topicData, timeoutMs: 30_000 };
     const attempt = { request, connection, proceed: () => void started.push(name) };
-    return whenLed(broker as never, attempt as never);
+    return whenLeaderReady(broker as never, attempt as never);
   };
   const pass = async (ms: number) => {
     world.nowMs += ms;

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { segmentOffsets } from '../../src/api/segment-offsets.ts';
-import type { LedPartition } from '../../src/replica/topic-lookup.ts';
+import type { LeaderPartition } from '../../src/replica/topic-lookup.ts';
 
 const segmentTimes = [0, 10, 20].map((baseOffset, i) => ({ baseOffset, lastAppendMs: 1_000 * (i + 1) }));
 const log = { segmentTimes, logStartOffset: 0, logEndOffset: 25, activeSegmentBaseOffset: 20 };
@@ -19,7 +19,7 @@ function ask(
   const led = { log: { ...log, ...partition.log }, leader: { ...leader, ...partition.leader } };
   // Without a delivery delay, consumers may read up to the high watermark.
   const hosted = { readableEnd: led.leader.highWatermark };
-  return segmentOffsets({ ...led, hosted } as unknown as LedPartition, { timestamp, maxNumOffsets }, 9_000);
+  return segmentOffsets({ ...led, hosted } as unknown as LeaderPartition, { timestamp, maxNumOffsets }, 9_000);
 }
 
 test('latest returns the end offset and then segment base offsets, and earliest the start offset', () => {

@@ -5,5 +5,5 @@ import { anonymous } from '../../src/security/principal.ts';
 
 export function contextOf(version: number, fields: Partial<RequestContext> = {}): RequestContext {
   const connection = { listenerName: 'PLAINTEXT', principal: anonymous, remoteAddress: '127.0.0.1', login: null };
-  return { version, connection, access: openGuard, budget: null, ...fields } as RequestContext;
+  return { version, connection, access: openGuard, quota: null, ...fields } as RequestContext;
 }

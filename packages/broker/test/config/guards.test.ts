@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { brokerConfigKeys, guardKeys, validateBrokerConfigChange } from '@jackdaw/metadata';
-import { lastingWarnings } from '../../src/config/lasting-warnings.ts';
+import { recurringWarnings } from '../../src/config/recurring-warnings.ts';
 import { loadConfig, type LoadedConfig } from '../../src/load-config.ts';
 
 function load(keys: Record<string, string>, env: Record<string, string> = {}): LoadedConfig {
@@ -55,7 +55,7 @@ test('an unsupported plug-in key fails startup with a remedy and an override', (
       started.warnings.join('\n'),
       new RegExp(`^${name} is ignored because it is listed in jackdaw\\.ignored\\.guards: `, 'm'),
     );
-    assert.equal(lastingWarnings(started.config).length, 1);
+    assert.equal(recurringWarnings(started.config).length, 1);
   }
 });
 

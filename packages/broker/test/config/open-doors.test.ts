@@ -1,7 +1,7 @@
 /** Tests that insecure settings meant for migrations cause a warning at every startup and once a day. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lastingWarnings } from '../../src/config/lasting-warnings.ts';
+import { recurringWarnings } from '../../src/config/recurring-warnings.ts';
 import { loadConfig } from '../../src/load-config.ts';
 import { tlsSettings } from '../security/secured-brokers.ts';
 
@@ -13,7 +13,7 @@ function toldBy(settings: Readonly<Record<string, string>>): string {
   const sets = Object.entries({ ...secured, ...settings }).map(([key, value]) => `${key}=${value}`);
   const loaded = loadConfig({ env: {}, sets });
   assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
-  const lasting = lastingWarnings(loaded.config);
+  const lasting = recurringWarnings(loaded.config);
   for (const sentence of lasting) assert.equal(loaded.warnings.filter((warning) => warning === sentence).length, 1, sentence);
   return lasting.join('\n');
 }

@@ -21,7 +21,7 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StorageError } from '@jackdaw/log';
 import { openLevelDatabase } from '../../src/database/level-database.ts';
-import { expectSoundTables } from '../../src/database/level-tables.ts';
+import { verifyTables } from '../../src/database/level-tables.ts';
 
 function smallDisk(context: TestContext): string | undefined {
   const path = mkdtempSync(join(tmpdir(), 'jackdaw-level-'));
@@ -140,7 +140,7 @@ test('an unreadable table is reported as an I/O error, with the file name', (con
   // A directory cannot be read as a file, even by root.
   mkdirSync(join(directory, '000005.ldb'));
   assert.throws(
-    () => expectSoundTables(directory, new Map([[5, 100]])),
+    () => verifyTables(directory, new Map([[5, 100]])),
     (error) => error instanceof StorageError && error.kind === 'io' && error.message.includes('000005.ldb'),
   );
 });

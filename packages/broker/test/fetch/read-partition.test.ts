@@ -129,9 +129,9 @@ test('only an in-sync follower serves consumers, up to its high watermark (KIP-3
   assert.equal(await codeOf(11), ErrorCode.OFFSET_NOT_AVAILABLE, 'the leader has it');
   assert.equal(await codeOf(13), ErrorCode.OFFSET_OUT_OF_RANGE);
   assert.equal(await codeOf(0, -1), ErrorCode.NOT_LEADER_OR_FOLLOWER, 'who knows no epoch may have come for the leader');
-  hosted.want(desired([1, 3]));
+  hosted.setDesired(desired([1, 3]));
   assert.equal(await codeOf(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  hosted.want(desired([1, 2]));
+  hosted.setDesired(desired([1, 2]));
   lifecycle.isOutOfTouch = true;
   assert.equal(await codeOf(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });

@@ -28,7 +28,7 @@ function fixture(): { bursts: LineBursts; lines: string[]; debug: string[]; cloc
 
 test('a thousand simultaneous elections log ten lines and one summary', () => {
   const { bursts, lines, debug, fire } = fixture();
-  for (let i = 0; i < 1_000; i++) bursts.tell('info', { partition: i }, 'leader elected');
+  for (let i = 0; i < 1_000; i++) bursts.log('info', { partition: i }, 'leader elected');
   fire();
   assert.equal(lines.length, 11);
   assert.equal(debug.length, 990);
@@ -37,17 +37,17 @@ test('a thousand simultaneous elections log ten lines and one summary', () => {
 
 test('each message is counted separately, and the limit resets every second', () => {
   const { bursts, lines, debug, clock } = fixture();
-  for (let i = 0; i < 10; i++) bursts.tell('info', {}, 'leader elected');
-  bursts.tell('warn', {}, 'ISR shrunk');
+  for (let i = 0; i < 10; i++) bursts.log('info', {}, 'leader elected');
+  bursts.log('warn', {}, 'ISR shrunk');
   clock.advance(1_000);
-  bursts.tell('info', {}, 'leader elected');
+  bursts.log('info', {}, 'leader elected');
   assert.equal(lines.length, 12);
   assert.equal(debug.length, 0);
 });
 
 test('the pending summary is logged once at shutdown', () => {
   const { bursts, lines, fire } = fixture();
-  for (let i = 0; i < 12; i++) bursts.tell('info', {}, 'leader elected');
+  for (let i = 0; i < 12; i++) bursts.log('info', {}, 'leader elected');
   bursts.end();
   assert.equal(lines.length, 11);
   fire();

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, readEndTxnMarker } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition } from '../../src/replica/partition.ts';
-import { LedCopy } from '../../src/mirror/led-copy.ts';
+import { MirrorPartition } from '../../src/mirror/mirror-partition.ts';
 
 const old = 'fxxOoHJ9TPeLxI0z2A5YyQ';
 const other = 'QkFzZTY0VVJMaXNIZXJlIQ';
@@ -38,8 +38,8 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
   };
   const hosted = { topicName: 'orders', topicId, partition: 0, log, leader, appendCopied };
   const settings = { mirror: 'old', sourceTopic: 'orders', sourceTopicId: '', state: state as 'finishing' };
-  const copy = new LedCopy({
-    ...{ hosted: hosted as unknown as Partition, leader: leader as unknown as PartitionLeader },
+  const copy = new MirrorPartition({
+    ...{ replica: hosted as unknown as Partition, leader: leader as unknown as PartitionLeader },
     ...{ settings: () => settings, isCompacted: () => false, wallMs: () => 1 },
   });
   return { copy, log };

@@ -29,7 +29,7 @@ class PlayedSocket {
 /** Creates three listeners. Only listener 2 has its own limits. */
 async function networkWith(
   changes: Partial<ConnectionQuotas>,
-  own: ListenerQuotas = { most: () => 1_000, perSecond: () => 1_000 },
+  own: ListenerQuotas = { maxConnections: () => 1_000, perSecond: () => 1_000 },
 ) {
   const clock = new ManualClock();
   clock.advance(100_000);
@@ -48,10 +48,10 @@ async function networkWith(
           return { cancel: () => void timers.delete(timer) };
         },
       },
-      onRefused: (address, reason) => refusals.push(`${address}: ${reason}`),
+      onRejected: (address, reason) => refusals.push(`${address}: ${reason}`),
       quotas: {
-        most: () => 1_000,
-        mostOf: () => 1_000,
+        maxConnections: () => 1_000,
+        maxConnectionsOf: () => 1_000,
         perSecond: () => 1_000,
         perSecondOf: () => null,
         windows: { count: 11, lengthMs: 1_000 },
@@ -63,7 +63,7 @@ async function networkWith(
   const listen = () => network.listen({ ...options, onSocket: (socket) => served.push(socket) });
   const servers = [await listen(), await listen()];
   const onSocket = (socket: ClientSocket): unknown => served.push(socket);
-  servers.push(await network.withOwn(own).listen({ ...options, onSocket }));
+  servers.push(await network.withListenerQuotas(own).listen({ ...options, onSocket }));
   const connect = (address = '10.0.0.1', door = 0): PlayedSocket => {
     const socket = new PlayedSocket(address);
     doors[door]?.onSocket(socket as unknown as ClientSocket);
@@ -77,7 +77,10 @@ async function networkWith(
 }
 
 test('limits apply across all listeners, and closing a connection frees a slot', async () => {
-  const { connect, refusals, served } = await networkWith({ most: () => 3, mostOf: (ip) => (ip === '10.0.0.1' ? 2 : 1) });
+  const { connect, refusals, served } = await networkWith({
+    maxConnections: () => 3,
+    maxConnectionsOf: (ip) => (ip === '10.0.0.1' ? 2 : 1),
+  });
   const first = connect('10.0.0.1', 0);
   // The same address over an IPv6 socket.
   connect('::ffff:10.0.0.1', 1);
@@ -121,7 +124,7 @@ test('connections above the broker-wide rate wait, unless they or their listener
 });
 
 test('a per-listener connection limit does not affect other listeners', async () => {
-  const { connect, refusals } = await networkWith({}, { most: () => 2, perSecond: () => 1_000 });
+  const { connect, refusals } = await networkWith({}, { maxConnections: () => 2, perSecond: () => 1_000 });
   const first = connect('10.0.0.1', 2);
   connect('10.0.0.2', 2);
   assert.ok(connect('10.0.0.3', 2).isDestroyed);
@@ -132,7 +135,7 @@ test('a per-listener connection limit does not affect other listeners', async ()
 });
 
 test('a per-listener connection rate does not delay other listeners', async () => {
-  const { connect, pass, served } = await networkWith({}, { most: () => 1_000, perSecond: () => 1 });
+  const { connect, pass, served } = await networkWith({}, { maxConnections: () => 1_000, perSecond: () => 1 });
   for (let i = 0; i < 20; i++) connect('10.0.0.1', 2);
   const taken = served.length;
   assert.ok(taken < 20, `${taken} of 20 at once, at one a second`);
@@ -143,8 +146,8 @@ test('a per-listener connection rate does not delay other listeners', async () =
 });
 
 test('the inter-broker listener is counted separately from the other listeners', async () => {
-  const own = { most: () => 1_000, perSecond: () => 1_000, isApart: true };
-  const { connect, refusals, served } = await networkWith({ most: () => 30, perSecond: () => 1 }, own);
+  const own = { maxConnections: () => 1_000, perSecond: () => 1_000, isExempt: true };
+  const { connect, refusals, served } = await networkWith({ maxConnections: () => 30, perSecond: () => 1 }, own);
   for (let i = 0; i < 31; i++) connect('10.0.0.1', 0);
   assert.deepEqual(refusals, ['10.0.0.1: max.connections=30 reached']);
   const taken = served.length;

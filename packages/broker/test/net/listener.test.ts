@@ -40,7 +40,7 @@ function listenerWith(changes: Partial<ListenerOptions> = {}): { listener: Liste
       onRequest: () => undefined,
       onClosed: (_connection, reason) => closed.push(reason),
     },
-    onRefused: (_remoteAddress, reason) => refusals.push(reason),
+    onRejected: (_remoteAddress, reason) => refusals.push(reason),
     ...changes,
   });
   return { listener, refusals, closed };

@@ -1,7 +1,7 @@
 /** Tests how long a newly started broker delays reporting that it is ready. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FirstSettling } from '../../src/node/first-settling.ts';
+import { ReadinessDelay } from '../../src/node/readiness-delay.ts';
 
 const fine = { isOk: true, reasons: [] };
 const unsettled = { isOk: false, reasons: ['2 partition(s) not in sync on this broker yet: a-0, a-1'] };
@@ -9,7 +9,7 @@ const unsettled = { isOk: false, reasons: ['2 partition(s) not in sync on this b
 function settlingAfter(patienceMs: number) {
   let nowMs = 5_000;
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
-  return { settling: new FirstSettling(clock, patienceMs), pass: (ms: number) => (nowMs += ms) };
+  return { settling: new ReadinessDelay(clock, patienceMs), pass: (ms: number) => (nowMs += ms) };
 }
 
 test('a broker becomes ready once the cluster has settled, and stays ready', () => {

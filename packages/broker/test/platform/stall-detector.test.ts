@@ -43,7 +43,7 @@ class FakeLoop {
 
   look(): void {
     const { nowMs, idleMs, cpuMs, queuedMs } = this;
-    const { lagMs, stall } = this.detector.look({ nowMs, idleMs, cpuMs, queuedMs }, 20);
+    const { lagMs, stall } = this.detector.sample({ nowMs, idleMs, cpuMs, queuedMs }, 20);
     this.lags.push(lagMs);
     if (stall !== null) this.stalls.push(stall);
   }

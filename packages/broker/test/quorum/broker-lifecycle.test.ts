@@ -36,10 +36,10 @@ test('F12: a shutdown without a quorum ends immediately, and its pending calls a
     onRegistered: () => undefined,
     onUnfenced: () => undefined,
     onFenced: () => undefined,
-    onForgotten: () => undefined,
+    onRegistrationLost: () => undefined,
     onDuplicate: () => undefined,
     onFailure: (what) => failures.push(what),
-    onRefused: (error) => assert.fail(error),
+    onRejected: (error) => assert.fail(error),
   });
   const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   lifecycle.start();
@@ -96,10 +96,10 @@ class Life {
       onRegistered: note('registered'),
       onUnfenced: note('unfenced'),
       onFenced: note('fenced'),
-      onForgotten: note('forgotten'),
+      onRegistrationLost: note('forgotten'),
       onDuplicate: note('duplicate'),
       onFailure: () => undefined,
-      onRefused: ({ name }) => void this.events.push(name),
+      onRejected: ({ name }) => void this.events.push(name),
     };
   }
 
@@ -128,17 +128,17 @@ test('E13: a replaced broker rejects writes, keeps retrying registration, and re
   const life = new Life();
   life.lifecycle.start();
   await life.pass(500);
-  assert.deepEqual([life.events.splice(0), life.lifecycle.whyOut], [['registered', 'unfenced'], null]);
+  assert.deepEqual([life.events.splice(0), life.lifecycle.writeRejectionReason], [['registered', 'unfenced'], null]);
   life.heartbeat = stale;
   life.registration = duplicate;
   await life.pass(60_000);
-  assert.equal(life.lifecycle.whyOut, 'the controller has fenced or unregistered this broker');
+  assert.equal(life.lifecycle.writeRejectionReason, 'the controller has fenced or unregistered this broker');
   assert.deepEqual([...new Set(life.events)], ['forgotten', 'duplicate']);
   assert.ok(life.events.length < 100, 'it does not ask continuously');
   life.heartbeat = well;
   life.registration = { errorCode: ErrorCode.NONE, brokerEpoch: 7 };
   await life.pass(1_500);
-  assert.deepEqual([life.events.slice(-2), life.lifecycle.whyOut], [['registered', 'unfenced'], null]);
+  assert.deepEqual([life.events.slice(-2), life.lifecycle.writeRejectionReason], [['registered', 'unfenced'], null]);
   life.lifecycle.stop();
 });
 
@@ -157,17 +157,17 @@ test('A26: after a process pause, writes are rejected until a heartbeat succeeds
   life.lifecycle.start();
   await life.pass(500);
   life.clock.advance(5_000);
-  assert.match(life.lifecycle.whyOut ?? '', /was paused/, 'at once, whatever comes first then');
+  assert.match(life.lifecycle.writeRejectionReason ?? '', /was paused/, 'at once, whatever comes first then');
   life.heartbeat = null;
   await life.pass(1_000);
-  assert.match(life.lifecycle.whyOut ?? '', /was paused/);
+  assert.match(life.lifecycle.writeRejectionReason ?? '', /was paused/);
   life.heartbeat = well;
   await life.pass(200);
-  assert.equal(life.lifecycle.whyOut, null);
+  assert.equal(life.lifecycle.writeRejectionReason, null);
   life.clock.advance(5_000);
   life.heartbeat = null;
   await life.pass(9_100);
-  assert.equal(life.lifecycle.whyOut, null, 'who can be served is served');
+  assert.equal(life.lifecycle.writeRejectionReason, null, 'who can be served is served');
   life.lifecycle.stop();
 });
 
@@ -178,7 +178,7 @@ test('A26: an unavailable controller does not make a broker reject writes', asyn
   life.heartbeat = null;
   for (let second = 0; second < 20; second++) {
     await life.pass(1_000);
-    assert.equal(life.lifecycle.whyOut, null);
+    assert.equal(life.lifecycle.writeRejectionReason, null);
   }
   life.lifecycle.stop();
 });

@@ -1,7 +1,7 @@
 /** Tests which of two processes with copies of one data directory is accepted as the node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judge, type Presence } from '../../src/quorum/copied-directory.ts';
+import { resolveDuplicate, type Presence } from '../../src/quorum/copied-directory.ts';
 import type { NodeStream } from '../../src/quorum/node-streams.ts';
 
 const nodeId = 3;
@@ -20,7 +20,7 @@ async function verdict(
   answers: Readonly<Record<string, Presence>>,
 ): Promise<[wrong: readonly NodeStream[], holder: string]> {
   const { older = [], expectedAt = null } = claim;
-  const { wrong, holder } = await judge({ nodeId, newcomer: claim.newcomer, older, expectedAt }, (address) =>
+  const { wrong, holder } = await resolveDuplicate({ nodeId, newcomer: claim.newcomer, older, expectedAt }, (address) =>
     Promise.resolve(answers[address] ?? null),
   );
   return [wrong, holder];

@@ -34,7 +34,7 @@ const status: RaftStatus = {
   snapshotIndex: 0,
   uncommittedBytes: 0,
   transferringTo: null,
-  voters: [1, 2, 3].map((id) => ({ id, data: null, directoryId, strangerDirectoryId: null })),
+  voters: [1, 2, 3].map((id) => ({ id, data: null, directoryId, mismatchedDirectoryId: null })),
   areVotersInLog: false,
   pendingChange: null,
   peers: [peer(1, {}), peer(3, { matchIndex: 4 })],

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
 import { defaultLogConfig, MemoryFs, type LogManager, type PartitionLog } from '@jackdaw/log';
 import { encodeBatch, uuidOf } from '@jackdaw/protocol';
-import { forgetLastRegistration, formerRun, saveLastRegistration } from '../../src/quorum/last-registration.ts';
+import { forgetLastRegistration, previousRun, saveLastRegistration } from '../../src/quorum/last-registration.ts';
 import { openTestLogs } from '../test-logs.ts';
 
 const directory = '/data';
@@ -41,7 +41,7 @@ function rot(fs: MemoryFs): void {
 
 /** Returns the previous incarnations that this startup may claim, and records the new incarnation. */
 function named(fs: MemoryFs, manager: LogManager, incarnation: number): readonly string[] {
-  const { incarnationIds } = formerRun(fs, manager);
+  const { incarnationIds } = previousRun(fs, manager);
   saveLastRegistration(fs, [directory], { incarnationIds: [...incarnationIds, id(incarnation)], durability: 'fsync' });
   return incarnationIds;
 }
@@ -70,13 +70,13 @@ test('A18: no registration is claimed after a page-cache crash, or from an inval
   const fs = new MemoryFs();
   await write(await start(fs), 3);
   saveLastRegistration(fs, [directory], { incarnationIds: [id(1)], durability: 'page-cache' });
-  assert.deepEqual(formerRun(fs, await start(fs)), { brokerEpoch: -1, incarnationIds: [] });
+  assert.deepEqual(previousRun(fs, await start(fs)), { brokerEpoch: -1, incarnationIds: [] });
   for (const text of ['{"brokerEpoch":12,"durability":"fsync"}', '{"incarnationIds":["x"],"durability":"fsync"}', '[']) {
     const file = fs.open(`${directory}/last-registration.json`, 'write');
     fs.truncate(file, 0);
     fs.write(file, [Buffer.from(text)], 0);
     fs.close(file);
-    assert.deepEqual(formerRun(fs, await start(fs)), { brokerEpoch: -1, incarnationIds: [] }, text);
+    assert.deepEqual(previousRun(fs, await start(fs)), { brokerEpoch: -1, incarnationIds: [] }, text);
   }
 });
 
@@ -84,7 +84,7 @@ test('A18: only the latest 100 incarnations are claimed', async () => {
   const fs = new MemoryFs();
   await write(await start(fs), 1);
   for (let incarnation = 0; incarnation < 150; incarnation++) named(fs, await start(fs), incarnation);
-  const { incarnationIds } = formerRun(fs, await start(fs));
+  const { incarnationIds } = previousRun(fs, await start(fs));
   assert.deepEqual([incarnationIds.length, incarnationIds.at(-1)], [100, id(149)]);
 });
 
@@ -104,7 +104,7 @@ const two = ['/data', '/more'];
 /** Restarts with these directories and records the incarnation in each. Returns the incarnations that it may claim. */
 async function restart(fs: MemoryFs, incarnation: number, directories: readonly string[] = two): Promise<readonly string[]> {
   const manager = await openTestLogs({ fs, clock: new ManualClock(0, 1_700_000_000_000) }, { directories });
-  const { incarnationIds } = formerRun(fs, manager);
+  const { incarnationIds } = previousRun(fs, manager);
   const directoryIds = manager.directories.map(({ directoryId }) => directoryId);
   const registration = { incarnationIds: [...incarnationIds, id(incarnation)], durability: 'fsync' as const, directoryIds };
   saveLastRegistration(fs, directories, registration);
@@ -121,7 +121,10 @@ test('A18: a startup with a missing log directory claims no previous registratio
   await restart(fs, 1);
   assert.deepEqual(await restart(fs, 2), [id(1)]);
   fs.deadPaths.add('/more');
-  assert.deepEqual(formerRun(fs, await openTestLogs({ fs, clock: new ManualClock() }, { directories: two })).incarnationIds, []);
+  assert.deepEqual(
+    previousRun(fs, await openTestLogs({ fs, clock: new ManualClock() }, { directories: two })).incarnationIds,
+    [],
+  );
   fs.deadPaths.clear();
   assert.deepEqual(await restart(fs, 3, ['/data']), [], 'it is not configured any more');
   assert.deepEqual(await restart(fs, 4, ['/data']), [id(3)]);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock, type Timer } from '@jackdaw/base';
-import { OwnId, type OwnIdOptions } from '../../src/quorum/own-id.ts';
+import { NodeIdGuard, type NodeIdGuardOptions } from '../../src/quorum/node-id-guard.ts';
 import type { PingResponseMessage } from '../../src/rpc/messages.ts';
 import type { RpcNetwork } from '../../src/rpc/rpc-network.ts';
 
@@ -15,10 +15,10 @@ class World {
   addresses: readonly string[] = [];
   isSettled = false;
   #due: { atMs: number; callback: () => void }[] = [];
-  readonly ownId: OwnId;
+  readonly ownId: NodeIdGuard;
 
-  constructor(options: Partial<OwnIdOptions> = {}) {
-    this.ownId = new OwnId({
+  constructor(options: Partial<NodeIdGuardOptions> = {}) {
+    this.ownId = new NodeIdGuard({
       rpc: {
         channel: (address: string) => ({
           call: () => {
@@ -42,10 +42,10 @@ class World {
       ownAddress: () => 'here:1',
       addresses: () => this.addresses,
       isSettled: () => this.isSettled,
-      patienceMs: 5_000,
+      giveUpAfterMs: 5_000,
       onTaken: (message) => this.told.push(message),
       onFree: () => this.told.push('free'),
-      onRefused: ({ name }) => this.told.push(name),
+      onRejected: ({ name }) => this.told.push(name),
       ...options,
     });
   }
@@ -96,7 +96,7 @@ test('a process that never joined gives up after a timeout, and one that had joi
     assert.deepEqual(world.told, []);
     world.isSettled = false;
     world.runAt('there:1', 'other');
-    world.ownId.onTold('there:1');
+    world.ownId.onDuplicateReported('there:1');
     await world.pass(9_000);
     assert.equal(
       world.told.some((line) => line === 'NodeIdTakenError'),

@@ -22,7 +22,7 @@ function transportWith(answering: ReadonlyMap<string, string>) {
     ...{ rpc, nodeId: 1, timers: { setTimer: () => ({ cancel: ignore }) } },
     ...{ ownAddress: () => 'one:1', incarnationId: () => 'own', clusterId: () => 'c', registeredAt: () => 'two:1' },
     ...{ onMessage: ignore, onReached: ignore, onBroken: ignore, onUnreachable: ignore, onNotReached: ignore, onIdTaken: ignore },
-    onRefused: (_peer, reason) => events.push(`refused ${reason}`),
+    onRejected: (_peer, reason) => events.push(`refused ${reason}`),
   });
   const connect = async (address: string, incarnationId: string): Promise<void> => {
     const stream = { queuedMessages: 0, write: () => true, end: ignore, cancel: () => events.push(`${incarnationId} is ended`) };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
-import { arrivalPatienceMs, Arrivals, mostArrivals } from '../../src/replica/arrivals.ts';
+import { incomingStallTimeoutMs, IncomingReplicaLimiter, maxIncomingReplicas } from '../../src/replica/incoming-replicas.ts';
 
 const nodeId = 4;
 
@@ -20,7 +20,7 @@ type Replica = ReturnType<typeof arriving>;
 
 function begin(count: number) {
   const clock = new ManualClock(0, 0);
-  const arrivals = new Arrivals({ nodeId, clock });
+  const arrivals = new IncomingReplicaLimiter({ nodeId, clock });
   const begun: Replica[] = [];
   const replicas = Array.from({ length: count }, arriving);
   for (const replica of replicas) {
@@ -32,10 +32,10 @@ function begin(count: number) {
 }
 
 test('a queued replica starts whenever another one joins the ISR', async () => {
-  const { arrivals, begun, replicas } = begin(3 * mostArrivals);
-  assert.deepEqual(begun, replicas.slice(0, mostArrivals));
+  const { arrivals, begun, replicas } = begin(3 * maxIncomingReplicas);
+  assert.deepEqual(begun, replicas.slice(0, maxIncomingReplicas));
   for (const [i, replica] of replicas.entries()) {
-    assert.equal(begun.length, Math.min(replicas.length, mostArrivals + i));
+    assert.equal(begun.length, Math.min(replicas.length, maxIncomingReplicas + i));
     replica.desired.state = { adding: [nodeId], isr: [1, 2, nodeId], leader: 1 };
     arrivals.onUpdate(replica);
     await Promise.resolve();
@@ -44,18 +44,18 @@ test('a queued replica starts whenever another one joins the ISR', async () => {
 });
 
 test('stalled replicas lose their slots, and a progressing one keeps its slot', async () => {
-  const { clock, arrivals, begun } = begin(2 * mostArrivals);
+  const { clock, arrivals, begun } = begin(2 * maxIncomingReplicas);
   const [first] = begun;
-  clock.advance(arrivalPatienceMs);
+  clock.advance(incomingStallTimeoutMs);
   (first as Replica).log = { logEndOffset: 7 };
-  arrivals.look();
+  arrivals.releaseStalled();
   await Promise.resolve();
-  assert.equal(begun.length, 2 * mostArrivals - 1);
+  assert.equal(begun.length, 2 * maxIncomingReplicas - 1);
 });
 
 test('a queued replica stops waiting if it is cancelled, removed or elected leader', async () => {
-  const { arrivals, begun, replicas } = begin(mostArrivals + 3);
-  const [calledOff, removed, elected] = replicas.slice(mostArrivals) as [Replica, Replica, Replica];
+  const { arrivals, begun, replicas } = begin(maxIncomingReplicas + 3);
+  const [calledOff, removed, elected] = replicas.slice(maxIncomingReplicas) as [Replica, Replica, Replica];
   calledOff.desired.state.adding = [];
   removed.isRemoved = true;
   elected.desired.state.leader = nodeId;
@@ -65,7 +65,7 @@ test('a queued replica stops waiting if it is cancelled, removed or elected lead
 });
 
 test('replicas that are not being added by a reassignment never wait', () => {
-  const { arrivals } = begin(mostArrivals);
+  const { arrivals } = begin(maxIncomingReplicas);
   const needed = arriving();
   needed.desired.state.adding = [];
   assert.equal(arrivals.turnOf(needed), null);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
-import { cannotAcknowledge, mayMissRecords, releaseCutOff } from '../../src/replica/cut-off.ts';
+import { cannotAcknowledge, mayMissRecords, failIsolatedProducers } from '../../src/replica/isolated-leader.ts';
 
 function leaderWith(options: { isHeldUp: boolean; replicas: number }) {
   const failures: number[] = [];
@@ -31,14 +31,14 @@ test('A26: without a controller, only producers waiting for an unresponsive foll
   const served = leaderWith({ isHeldUp: false, replicas: 3 });
   const broker = services(true, [stranded.leader, served.leader]);
   assert.deepEqual([cannotAcknowledge(broker, stranded.leader), cannotAcknowledge(broker, served.leader)], [true, false]);
-  await releaseCutOff(broker);
+  await failIsolatedProducers(broker);
   assert.deepEqual([stranded.failures, served.failures], [[ErrorCode.NOT_LEADER_OR_FOLLOWER], []]);
 });
 
 test('A26: with a controller, no producer is failed because of an unresponsive follower', async () => {
   const stranded = leaderWith({ isHeldUp: true, replicas: 3 });
   const broker = services(false, [stranded.leader]);
-  await releaseCutOff(broker);
+  await failIsolatedProducers(broker);
   assert.deepEqual([cannotAcknowledge(broker, stranded.leader), stranded.failures], [false, []]);
 });
 

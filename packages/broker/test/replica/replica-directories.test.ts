@@ -71,7 +71,7 @@ test('a replica on a replaced disk is reported until the metadata has its new di
   await turn();
   const expected = [{ id: newDirectory, topics: [{ topicId, partitions: [{ partitionIndex: 3 }] }] }];
   assert.deepEqual(told, [{ brokerId: 1, brokerEpoch: 7, directories: expected }]);
-  hosted.want(desired(newDirectory));
+  hosted.setDesired(desired(newDirectory));
   await turn();
   await turn();
   assert.equal(told.length, 1);
@@ -105,7 +105,7 @@ test('the replicas of a replaced disk are reported 100 at a time', async () => {
   await turn();
   const partitions = told.map((request) => request.directories.length);
   assert.deepEqual(partitions, [100, 100, 50]);
-  for (const one of hosted) one.want(desired(newDirectory));
+  for (const one of hosted) one.setDesired(desired(newDirectory));
   await turn();
   assert.equal(told.length, 3);
   directories.close();

@@ -75,7 +75,7 @@ async function start({ fs, clock }: Disk, isServedElsewhere = false): Promise<Br
       onFailure: (_, error) => void failures.push(error),
       onCorrupt: (_, offset) => void damage.push(offset),
       onLastCopy: ({ damagedFrom }) => void unmended.push(damagedFrom),
-      onEpochsMended: (_, offset) => void mended.push(offset),
+      onEpochsRepaired: (_, offset) => void mended.push(offset),
       onSalvaged: () => undefined,
       onRefetching: () => undefined,
       onRemoved: () => undefined,
@@ -167,12 +167,12 @@ test('B10: a log that could not be created on a full disk is opened later, witho
   replicas.update(keyOf(formerId), leading(0));
   await settle();
   assert.equal(failures.length, 1);
-  replicas.openAgain();
+  replicas.retryPendingOpens();
   await settle();
   assert.equal(replicas.getById(formerId, 0)?.log, null, 'it waits a moment before the next try');
   disk.fs.capacityBytes = Infinity;
   disk.clock.advance(1_000);
-  replicas.openAgain();
+  replicas.retryPendingOpens();
   await settle();
   assert.equal(replicas.getById(formerId, 0)?.role.kind, 'leader');
   assert.deepEqual(

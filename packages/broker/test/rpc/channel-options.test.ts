@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
 import { dataChannelOptions, serverOptions } from '../../src/rpc/channel-options.ts';
-import { connectTimeoutOption, firstWordTimeoutOption } from '../../src/rpc/connect-deadline.ts';
+import { connectTimeoutOption, firstByteTimeoutOption } from '../../src/rpc/connect-deadline.ts';
 
 test('grpc-js recognizes every channel option except our own two', () => {
   const { recognizedOptions } = createRequire(import.meta.url)('@grpc/grpc-js/build/src/channel-options.js') as {
     recognizedOptions: object;
   };
   const unknown = Object.keys({ ...dataChannelOptions, ...serverOptions }).filter((name) => !(name in recognizedOptions));
-  assert.deepEqual(unknown, [connectTimeoutOption, firstWordTimeoutOption]);
+  assert.deepEqual(unknown, [connectTimeoutOption, firstByteTimeoutOption]);
 });

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { controlChannelOptions } from '../../src/rpc/channel-options.ts';
-import { firstWordTimeoutOption } from '../../src/rpc/connect-deadline.ts';
+import { firstByteTimeoutOption } from '../../src/rpc/connect-deadline.ts';
 import { createGrpcNetwork } from '../../src/rpc/grpc-network.ts';
 import { noStreamEvents, type RpcEnd } from '../../src/rpc/rpc-network.ts';
 import { rpcMethods } from '../../src/rpc/services.ts';
@@ -35,7 +35,7 @@ test('a connection to a peer that never responds times out', async (context) => 
   });
   assert.match(end.reason, /sent nothing/);
   assert.equal(end.isRefused, false);
-  assert.ok(performance.now() - began >= Number(controlChannelOptions[firstWordTimeoutOption]) - 100);
+  assert.ok(performance.now() - began >= Number(controlChannelOptions[firstByteTimeoutOption]) - 100);
 });
 
 test('inter-broker links ignore the http_proxy variable', async (context) => {

@@ -108,7 +108,7 @@ function checker(url: string): Checker {
       const step = await exchange.step(Buffer.from(`n,,\u0001auth=Bearer ${token}\u0001\u0001`));
       if (step.kind === 'accepted') return `${step.principal.name} until ${step.expiresMs}`;
       const end = await exchange.step(Buffer.of(1));
-      assert.ok(step.kind === 'challenge' && end.kind === 'refused' && end.told === '{"status":"invalid_token"}');
+      assert.ok(step.kind === 'challenge' && end.kind === 'refused' && end.clientMessage === '{"status":"invalid_token"}');
       return end.reason;
     },
   };

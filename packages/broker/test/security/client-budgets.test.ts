@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
 import { MetadataImage } from '@jackdaw/metadata';
-import { withinBudget } from '../../src/api/mutation-budget.ts';
-import { ClientBudgets, type ClientBudget } from '../../src/security/client-budgets.ts';
+import { chargeMutationQuota } from '../../src/api/mutation-quota.ts';
+import { ClientQuotaManager, type ClientQuota } from '../../src/security/client-quotas.ts';
 import { contextOf } from '../api/test-context.ts';
 
 const windows = { count: 11, lengthMs: 1_000 };
 
 /** Creates a quota manager with a single quota, at the start of a window. */
-function budgetWith(key: string, value: number): { budget: ClientBudget; budgets: ClientBudgets; clock: ManualClock } {
+function budgetWith(key: string, value: number): { budget: ClientQuota; budgets: ClientQuotaManager; clock: ManualClock } {
   const image = new MetadataImage();
   image.replay({ type: 'clientQuota', entity: [{ entityType: 'user', entityName: 'alice' }], key, value, remove: false });
   const clock = new ManualClock(1_000_000);
-  const budgets = new ClientBudgets({ clock, image: () => image, windows, controllerWindows: windows });
+  const budgets = new ClientQuotaManager({ clock, image: () => image, windows, controllerWindows: windows });
   const budget = budgets.of('alice', 'app');
   assert.ok(budget !== null);
   return { budget, budgets, clock };
@@ -23,34 +23,34 @@ function budgetWith(key: string, value: number): { budget: ClientBudget; budgets
 test('request_percentage is a share of one thread, and throttle time is capped at one window', () => {
   const { budget, budgets, clock } = budgetWith('request_percentage', 10);
   // 10% of ten windows is 1,000 ms.
-  assert.equal(budget.worked(1_000), 0);
-  assert.equal(budget.worked(50), 500);
-  assert.equal(budget.worked(1_000), 1_000);
+  assert.equal(budget.recordRequestTime(1_000), 0);
+  assert.equal(budget.recordRequestTime(50), 500);
+  assert.equal(budget.recordRequestTime(1_000), 1_000);
   assert.deepEqual(budgets.pauses.request, { count: 2, ms: 1_500 });
   clock.advance(11_000);
-  budget.alsoWorked(1_000);
-  assert.equal(budget.worked(20), 200);
+  budget.recordExtraRequestTime(1_000);
+  assert.equal(budget.recordRequestTime(20), 200);
 });
 
 test('a fetch above its quota is not counted, and fetches without a quota are not measured', () => {
   const { budget, clock } = budgetWith('consumer_byte_rate', 1_000);
-  assert.equal(budget.mostFetchBytes, 10_000);
+  assert.equal(budget.maxFetchBytes, 10_000);
   assert.equal(
-    budget.fetched(() => 10_000),
+    budget.recordFetch(() => 10_000),
     0,
   );
   assert.equal(
-    budget.fetched(() => 2_000),
+    budget.recordFetch(() => 2_000),
     2_000,
   );
   clock.advance(500);
   assert.equal(
-    budget.fetched(() => 500),
+    budget.recordFetch(() => 500),
     0,
   );
   const { budget: other } = budgetWith('producer_byte_rate', 1_000);
   assert.equal(
-    other.fetched(() => assert.fail('nobody asks for its size')),
+    other.recordFetch(() => assert.fail('nobody asks for its size')),
     0,
   );
 });
@@ -58,8 +58,12 @@ test('a fetch above its quota is not counted, and fetches without a quota are no
 test('a mutation that exceeds the quota succeeds, and the next is rejected until the debt is repaid', () => {
   const { budget, clock } = budgetWith('controller_mutation_rate', 2);
   const create = (version: number, ...sizes: number[]) => {
-    const context = contextOf(version, { budget });
-    const { refused, pauseMs } = withinBudget(context, { changes: sizes, partitionsOf: (size) => size, strictSince: 6 });
+    const context = contextOf(version, { quota: budget });
+    const { rejected: refused, throttleTimeMs: pauseMs } = chargeMutationQuota(context, {
+      changes: sizes,
+      partitionsOf: (size) => size,
+      strictSince: 6,
+    });
     return { refused, pauseMs };
   };
   // The burst allowance is 22 partitions, and this request exceeds it by 8.

@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { alterConfigs, Cluster, createTopics, describeConfigs } from '@jackdaw/client';
 import { brokerConfigKeys } from '@jackdaw/metadata';
-import { isPlaceKey } from '../../src/security/listener-settings.ts';
+import { isLocationKey } from '../../src/security/listener-settings.ts';
 import { certificateOf, startSecured, tlsSettings } from './secured-brokers.ts';
 
 test('no client-supplied config makes the broker open a file or URL', async (context) => {
@@ -28,7 +28,7 @@ test('no client-supplied config makes the broker open a file or URL', async (con
   });
   const cluster = await Cluster.connect({ bootstrapServers });
   context.after(() => cluster.close());
-  const places = [...brokerConfigKeys.keys()].filter(isPlaceKey);
+  const places = [...brokerConfigKeys.keys()].filter(isLocationKey);
   assert.ok(places.includes('ssl.keystore.location') && places.includes('sasl.oauthbearer.jwks.endpoint.url'));
   for (const key of places) {
     for (const name of [key, `listener.name.sasl_ssl.${key}`]) {

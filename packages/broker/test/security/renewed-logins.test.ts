@@ -33,7 +33,7 @@ function loginAt(clock: { nowMs: number }, maxReauthMs: number): SaslLogin {
     failureDelayMs: 0,
     clock: { monotonicMs: () => clock.nowMs, wallMs: () => clock.nowMs },
     timers: { setTimer: () => ({ cancel: () => undefined }) },
-    events: { onAccepted: () => undefined, onRefused: () => undefined, onExpired: () => undefined },
+    events: { onAccepted: () => undefined, onRejected: () => undefined, onExpired: () => undefined },
     onFirst: () => undefined,
     end: () => undefined,
   });

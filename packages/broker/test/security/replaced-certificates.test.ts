@@ -50,7 +50,7 @@ function installed(context: TestContext, text: string, { isForLinks = false } = 
   assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
   const { config } = loaded;
   const contexts = new TlsContexts(new ListenerSettings(config.view, isForLinks ? 'CONTROLLER' : 'SSL'));
-  if (isForLinks) linkSecurityOf(config, () => contexts, { warnSometimes: () => undefined } as never);
+  if (isForLinks) linkSecurityOf(config, () => contexts, { warnRateLimited: () => undefined } as never);
   const shown = (): string => String(contexts.identity.entries[0]?.chain[0]?.serialNumber);
   return { contexts, install, shown };
 }

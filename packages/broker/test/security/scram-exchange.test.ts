@@ -41,7 +41,7 @@ async function login({
   const exchange = scramExchange({ mechanism, credentials: store ?? (await storeOf()), nonce: () => nonce });
   const challenge = await exchange.step(Buffer.from(first));
   if (challenge.kind !== 'challenge') return challenge;
-  const serverFirst = Buffer.from(challenge.answer).toString();
+  const serverFirst = Buffer.from(challenge.authBytes).toString();
   const [, r = '', s = '', i = ''] = /^r=(.*),s=(.*),i=(\d+)$/.exec(serverFirst) ?? [];
   const header = first.slice(0, first.indexOf('n=', 2));
   const withoutProof = `c=${Buffer.from(header).toString('base64')},r=${r}`;
@@ -54,19 +54,20 @@ test('the example exchange from RFC 7677 is reproduced exactly', async () => {
   const exchange = scramExchange({ mechanism, credentials: await storeOf(), nonce: () => nonce });
   const challenge = await exchange.step(Buffer.from('n,,n=user,r=rOprNGfwEbeRWgbNEkqO'));
   assert.equal(challenge.kind, 'challenge');
-  assert.equal(Buffer.from(challenge.answer).toString(), `r=rOprNGfwEbeRWgbNEkqO${nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`);
+  assert.equal(Buffer.from(challenge.authBytes).toString(), `r=rOprNGfwEbeRWgbNEkqO${nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`);
   const done = await exchange.step(
     Buffer.from(`c=biws,r=rOprNGfwEbeRWgbNEkqO${nonce},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=`),
   );
   assert.equal(done.kind, 'accepted');
-  assert.equal(Buffer.from(done.answer).toString(), 'v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=');
+  assert.equal(Buffer.from(done.authBytes).toString(), 'v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=');
   assert.deepEqual([done.principal.name, done.expiresMs], ['user', null]);
 });
 
 test('a wrong password and an unknown user both fail at the proof, indistinguishably', async () => {
   const wrong = await login({ password: 'pen' });
   const unknown = await login({ first: 'n,,n=nobody,r=abcdefgh' });
-  for (const step of [wrong, unknown]) assert.deepEqual([step.kind, 'told' in step ? step.told : ''], ['refused', null]);
+  for (const step of [wrong, unknown])
+    assert.deepEqual([step.kind, 'clientMessage' in step ? step.clientMessage : ''], ['refused', null]);
   assert.deepEqual(
     ['reason' in wrong && wrong.reason, 'reason' in unknown && unknown.reason],
     ['wrong password', 'unknown user'],
@@ -76,7 +77,7 @@ test('a wrong password and an unknown user both fail at the proof, indistinguish
 test('an unknown user has the same salt each time', async () => {
   const saltOf = async (): Promise<string> => {
     const step = await scramExchange({ mechanism, credentials: await storeOf() }).step(Buffer.from('n,,n=nobody,r=abc'));
-    return /s=([^,]+)/.exec('answer' in step ? Buffer.from(step.answer).toString() : '')?.[1] ?? '';
+    return /s=([^,]+)/.exec('authBytes' in step ? Buffer.from(step.authBytes).toString() : '')?.[1] ?? '';
   };
   const [first, second] = [await saltOf(), await saltOf()];
   assert.equal(first, second);

@@ -11,7 +11,7 @@ import {
   type ShareAcknowledgeRequest,
 } from '@jackdaw/protocol';
 import { nodeCodecs } from '../../src/codecs/codecs.ts';
-import type { DeadLetterOffice } from '../../src/share/dead-letter-writer.ts';
+import type { DeadLetterContext } from '../../src/share/dead-letter-writer.ts';
 import { FairTaskQueue } from '../../src/time/task-queue.ts';
 import { RecordCopier } from '../../src/share/record-copier.ts';
 
@@ -35,7 +35,7 @@ export class MemoryOffice {
   onReminder: (request: ShareAcknowledgeRequest) => object = () => assert.fail('nobody is reminded');
   #nextProducerId = 100;
 
-  get office(): DeadLetterOffice {
+  get office(): DeadLetterContext {
     const office: unknown = {
       view: new ConfigView(this.settings),
       copier: new RecordCopier({
@@ -54,7 +54,7 @@ export class MemoryOffice {
       createTopic: (name: string) => Promise.resolve(void this.created.push(name)),
       onWaiting: (_group: string, _topic: string, reason: string) => void this.reasons.push(reason),
     };
-    return office as DeadLetterOffice;
+    return office as DeadLetterContext;
   }
 
   #take({ topicData }: ProduceRequestDraft): Promise<object> {

@@ -17,9 +17,9 @@ import { ResponseMemory } from '../../src/net/response-memory.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { Partition } from '../../src/replica/partition.ts';
 import type { ReplicaManager } from '../../src/replica/replica-manager.ts';
-import type { ClientBudget } from '../../src/security/client-budgets.ts';
+import type { ClientQuota } from '../../src/security/client-quotas.ts';
 import type { ShareGroupConfig } from '../../src/share/share-group-config.ts';
-import { goOnWithLetters } from '../../src/share/dead-letter-reminder.ts';
+import { resumeDeadLetters } from '../../src/share/dead-letter-reminder.ts';
 import { ShareService } from '../../src/share/share-service.ts';
 import { ShareStateBudget } from '../../src/share/share-state-budget.ts';
 import { contextOf } from '../api/test-context.ts';
@@ -103,9 +103,9 @@ export class ShareBroker {
       ...{ ...common, persister, configOf: () => this.config, deadLetters: this.office.office },
       budget: new ShareStateBudget({ maxBytes: maxStateBytes, clock, onExhausted: () => undefined }),
       maxSessions: () => maxSessions,
-      owingLetters: () => persister.owingLetters(),
+      pendingDeadLetters: () => persister.owingLetters(),
     });
-    this.office.onReminder = (request) => goOnWithLetters(shares.partitions, request);
+    this.office.onReminder = (request) => resumeDeadLetters(shares.partitions, request);
     const services: unknown = {
       ...{ ...common, nodeId: 1, shares, lifecycle: { isOutOfTouch: false }, responseMemory: new ResponseMemory(systemPlatform) },
       config: { view: { number: () => 55 << 20 } },
@@ -157,7 +157,7 @@ type Words = ShareFetchRequest['topics'][number]['partitions'][number]['acknowle
 export class TestMember {
   connection = new TestConnection();
   /** The member's client quota. */
-  budget: ClientBudget | null = null;
+  budget: ClientQuota | null = null;
   epoch = 0;
   readonly #services: BrokerServices;
   readonly #names: { readonly groupId: string; readonly memberId: string };
@@ -176,7 +176,7 @@ export class TestMember {
     };
     this.epoch++;
     const { connection, budget } = this;
-    const context = contextOf(apis.shareFetch.request.versions[1], { connection: connection as never, budget });
+    const context = contextOf(apis.shareFetch.request.versions[1], { connection: connection as never, quota: budget });
     return (await shareFetchHandler.handle(this.#services, request, context)) as ShareFetchResponseDraft;
   }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { ClientBudget } from '../../src/security/client-budgets.ts';
+import type { ClientQuota } from '../../src/security/client-quotas.ts';
 import { ShareBroker, TestConnection, type TestMember } from './share-broker.ts';
 
 const accept = [1];
@@ -108,7 +108,7 @@ describe('ShareFetch', () => {
         return pauseMs;
       },
       notSent: (unsent: number) => void (bytes -= unsent),
-    } as unknown as ClientBudget;
+    } as unknown as ClientQuota;
     const { throttleTimeMs, responses } = await one.ask();
     assert.deepEqual([throttleTimeMs, responses], [700, []]);
     pauseMs = 0;

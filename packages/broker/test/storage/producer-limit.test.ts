@@ -6,7 +6,7 @@ import { limitProducers } from '../../src/storage/producer-limit.ts';
 function countsAfter(counts: readonly number[], maxProducers: number): number[] {
   const logs = counts.map((producerCount) => ({
     producerCount,
-    evictSilentProducers(keep: number): void {
+    evictIdleProducers(keep: number): void {
       this.producerCount = keep;
     },
   }));

@@ -50,7 +50,7 @@ class Scene {
         return verification;
       },
     },
-  } as unknown as FirstBatch['led'];
+  } as unknown as FirstBatch['leaderPartition'];
 
   get questions(): number {
     return this.#asked.length;
@@ -61,7 +61,7 @@ class Scene {
       if (errorCode === ErrorCode.NONE) this.isOpen = true;
       this.settled.push(`${baseSequence}: ${errorCode}${verification?.isOver === true ? ', but over' : ''}`);
     };
-    const batch = { led: this.#led, producerId: 7, producerEpoch: 1, baseSequence, settle };
+    const batch = { leaderPartition: this.#led, producerId: 7, producerEpoch: 1, baseSequence, settle };
     return this.batches.append(this.#broker, { ...transaction, mayAdd }, [batch]);
   }
 

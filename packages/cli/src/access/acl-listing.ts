@@ -3,7 +3,7 @@
  */
 import type { Acl } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
-import { resourceText, wordOf } from './acl-words.ts';
+import { resourceText, toKebabCase } from './acl-args.ts';
 
 export function aclListing(acls: readonly Acl[], whenEmpty: string): Listing<Acl> {
   const sorted = acls.toSorted((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
@@ -11,12 +11,12 @@ export function aclListing(acls: readonly Acl[], whenEmpty: string): Listing<Acl
     rows: sorted,
     columns: [
       { header: 'USER', value: ({ principal }) => principal },
-      { header: 'PERMISSION', value: ({ permission }) => wordOf(permission), tone: toneOf },
-      { header: 'OPERATION', value: ({ operation }) => wordOf(operation) },
+      { header: 'PERMISSION', value: ({ permission }) => toKebabCase(permission), tone: toneOf },
+      { header: 'OPERATION', value: ({ operation }) => toKebabCase(operation) },
       { header: 'RESOURCE', value: resourceText },
       { header: 'HOST', value: ({ host }) => host },
     ],
-    name: (acl) => `${acl.principal} ${wordOf(acl.permission)} ${wordOf(acl.operation)} ${resourceText(acl)}`,
+    name: (acl) => `${acl.principal} ${toKebabCase(acl.permission)} ${toKebabCase(acl.operation)} ${resourceText(acl)}`,
     kafka: () => kafkaLines('Current', sorted),
     whenEmpty,
   };

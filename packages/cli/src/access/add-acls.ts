@@ -7,8 +7,8 @@ import { exitCodes, UsageError } from '../failure.ts';
 import { repeated } from '../input/options.ts';
 import { printOutcomes } from '../outcomes.ts';
 import { kafkaLines } from './acl-listing.ts';
-import { allAcls, whereWithoutEffect } from './authorizer-settings.ts';
-import { expectResources, hostsOf, operationsOf, principalOf, resourceText, withResources, wordOf } from './acl-words.ts';
+import { allAcls, fetchEnforcementWarning } from './authorizer-settings.ts';
+import { expectResources, hostsOf, operationsOf, principalOf, resourceText, withResources, toKebabCase } from './acl-args.ts';
 
 export function addingCommand(permission: 'ALLOW' | 'DENY'): Command {
   return defineCommand({
@@ -26,12 +26,13 @@ export function addingCommand(permission: 'ALLOW' | 'DENY'): Command {
         })
         .option('host', repeated('Apply only to this IP address or range, such as 10.0.0.0/8')),
     run: async (args, context) => {
-      const words = args.operations ?? [];
-      if (words.length === 0) throw new UsageError('no operation specified', 'for example produce, consume, read or all');
+      const operationNames = args.operations ?? [];
+      if (operationNames.length === 0)
+        throw new UsageError('no operation specified', 'for example produce, consume, read or all');
       const principal = principalOf(args.user);
       const hosts = hostsOf(args.host);
       const acls = expectResources(args).flatMap((resource) =>
-        operationsOf(words, resource.resourceType).flatMap((operation) =>
+        operationsOf(operationNames, resource.resourceType).flatMap((operation) =>
           hosts.map((host): Acl => ({ ...resource, principal, host, operation, permission })),
         ),
       );
@@ -43,8 +44,8 @@ export function addingCommand(permission: 'ALLOW' | 'DENY'): Command {
         done: permission === 'ALLOW' ? 'allowed' : 'denied',
         kafkaFailed: (_name, message) => `Error while executing ACL command: ${message}`,
       });
-      const remark = code === exitCodes.failed ? null : await whereWithoutEffect(cluster);
-      if (remark !== null) context.out.warn(remark);
+      const warning = code === exitCodes.failed ? null : await fetchEnforcementWarning(cluster);
+      if (warning !== null) context.out.warn(warning);
       return code;
     },
   });
@@ -52,5 +53,5 @@ export function addingCommand(permission: 'ALLOW' | 'DENY'): Command {
 
 function shortText(acl: Acl): string {
   const from = acl.host === '*' ? '' : ` from ${acl.host}`;
-  return `${acl.principal} ${wordOf(acl.operation)} ${resourceText(acl)}${from}`;
+  return `${acl.principal} ${toKebabCase(acl.operation)} ${resourceText(acl)}${from}`;
 }

@@ -24,6 +24,6 @@ export async function changeQuotas(
 }
 
 /** Whether a listed entity is exactly the requested one. Listing a user's quotas also returns its per-client-id quotas. */
-function isSame({ entity }: EntityQuotas, wanted: QuotaEntity): boolean {
-  return Object.keys(entity).length === Object.keys(wanted).length;
+function isSame({ entity }: EntityQuotas, requested: QuotaEntity): boolean {
+  return Object.keys(entity).length === Object.keys(requested).length;
 }

@@ -17,8 +17,8 @@ type Settings = ReadonlyMap<number, AuthorizerSettings | null>;
 
 /** Returns the settings by broker id. Null means that the broker has no authorizer and allows everything. */
 export async function authorizers(cluster: Cluster): Promise<Settings> {
-  const told = await settingsOfBrokers(cluster, keys);
-  return new Map([...told].map(([id, values]) => [id, settingsOf(values)]));
+  const configs = await settingsOfBrokers(cluster, keys);
+  return new Map([...configs].map(([id, values]) => [id, settingsOf(values)]));
 }
 
 function settingsOf(values: ReadonlyMap<string, string>): AuthorizerSettings | null {
@@ -35,7 +35,7 @@ export function commonSettings(found: Settings): AuthorizerSettings | null {
 }
 
 /** Returns a warning that names the brokers that do not enforce ACLs, or null if all of them do. */
-export function withoutEffect(found: Settings): string | null {
+export function enforcementWarning(found: Settings): string | null {
   const open = [...found].filter(([, settings]) => settings === null).map(([id]) => id);
   if (open.length === 0) return null;
   if (open.length === found.size) return 'ACLs are not enforced: the cluster has no authorizer, so all requests are allowed';
@@ -47,6 +47,6 @@ export function withoutEffect(found: Settings): string | null {
  * Fetches the brokers' settings and returns a warning if ACLs are not enforced. Null if they are, or if the configs cannot be
  * read.
  */
-export async function whereWithoutEffect(cluster: Cluster): Promise<string | null> {
-  return authorizers(cluster).then(withoutEffect, () => null);
+export async function fetchEnforcementWarning(cluster: Cluster): Promise<string | null> {
+  return authorizers(cluster).then(enforcementWarning, () => null);
 }

@@ -51,8 +51,8 @@ const partitionName = '__cluster_metadata-0';
 const controlTypes = { leaderChange: 2, snapshotHeader: 3, snapshotFooter: 4 } as const;
 /** The frame version that starts every metadata record (see Kafka's `AbstractApiMessageSerde`). */
 const frameVersion = 1;
-const whatToGive = `specify a Kafka controller's ${partitionName} directory, or the latest *.checkpoint file in it`;
-const whatToRepeat = 'copy the files again, or copy them from another controller';
+const inputHint = `specify a Kafka controller's ${partitionName} directory, or the latest *.checkpoint file in it`;
+const recopyHint = 'copy the files again, or copy them from another controller';
 /** No codecs are needed: Kafka does not compress its metadata, and compressed batches are rejected. */
 const noCodecs = {} as Codecs;
 
@@ -92,13 +92,13 @@ function filesAt(path: string): string[] {
     // A newly rolled segment is empty until the next record is written.
     .filter((file) => !file.endsWith('.log') || statSync(file).size > 0);
   if (files.length === 0)
-    throw failure(path, 'it contains no snapshot (*.checkpoint) and no segment (*.log) with records', whatToGive);
+    throw failure(path, 'it contains no snapshot (*.checkpoint) and no segment (*.log) with records', inputHint);
   return files;
 }
 
 /** Classifies a file as a snapshot or a segment by its first batch, because copied files may have been renamed. */
 function identify(path: string): MetadataFile {
-  if (!statSync(path).isFile()) throw failure(path, 'it is neither a file nor a directory', whatToGive);
+  if (!statSync(path).isFile()) throw failure(path, 'it is neither a file nor a directory', inputHint);
   const first: SegmentBatch[] = [];
   try {
     readSegment(path, Infinity, (batch) => first.push(batch) === 0);
@@ -107,7 +107,7 @@ function identify(path: string): MetadataFile {
   }
   const [batch] = first;
   if (batch === undefined || batchMagic(batch.bytes, 0) !== 2) {
-    throw failure(path, `its ${statSync(path).size} bytes do not start with a Kafka record batch`, whatToGive);
+    throw failure(path, `its ${statSync(path).size} bytes do not start with a Kafka record batch`, inputHint);
   }
   if (!batch.hasValidCrc) throw damagedAt(path, 0);
   const type = controlTypeOf(path, batch);
@@ -129,7 +129,7 @@ function readSnapshot(path: string, onRecord: OnRecord): number {
     last.writtenMs = batchMaxTimestamp(batch.bytes, 0);
     if (last.type === null) for (const record of recordsOf(path, batch)) onRecord(unframed(path, record));
   });
-  if (last.type !== controlTypes.snapshotFooter) throw failure(path, 'the snapshot is truncated: it has no footer', whatToRepeat);
+  if (last.type !== controlTypes.snapshotFooter) throw failure(path, 'the snapshot is truncated: it has no footer', recopyHint);
   return last.writtenMs;
 }
 
@@ -142,7 +142,7 @@ function readLog(path: string, position: { nextOffset: number; writtenMs: number
     const framed = records.map((record) => unframed(path, record));
     const baseOffset = batchBaseOffset(bytes, 0);
     if (baseOffset > nextOffset) {
-      throw failure(path, `offsets ${nextOffset} to ${baseOffset - 1} are missing from the files`, whatToGive);
+      throw failure(path, `offsets ${nextOffset} to ${baseOffset - 1} are missing from the files`, inputHint);
     }
     for (const record of framed) onRecord(record);
     position.nextOffset = batchLastOffset(bytes, 0) + 1;
@@ -162,14 +162,14 @@ function eachBatchOf(path: string, onBatch: (batch: SegmentBatch) => void): void
       });
     } catch (error) {
       if (!(error instanceof CorruptRecordError || error instanceof ProtocolError)) throw error;
-      throw failure(path, `the batch at byte ${reached} cannot be read: ${error.message}`, whatToRepeat);
+      throw failure(path, `the batch at byte ${reached} cannot be read: ${error.message}`, recopyHint);
     }
   });
   if (trailingBytes === 0) return;
   throw failure(
     path,
     `it is truncated: the last ${trailingBytes} bytes, from byte ${validBytes}, are not a complete batch`,
-    whatToRepeat,
+    recopyHint,
   );
 }
 
@@ -198,19 +198,19 @@ function reading<T>(path: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    if (error instanceof CorruptRecordError) throw failure(path, error.message, whatToRepeat);
+    if (error instanceof CorruptRecordError) throw failure(path, error.message, recopyHint);
     if (error instanceof CommandError || !(error instanceof Error && 'syscall' in error)) throw error;
     const isMissing = 'code' in error && error.code === 'ENOENT';
-    throw failure(path, isMissing ? 'no such file or directory' : error.message, whatToGive);
+    throw failure(path, isMissing ? 'no such file or directory' : error.message, inputHint);
   }
 }
 
 function damagedAt(path: string, position: number): CommandError {
-  return failure(path, `the batch at byte ${position} is corrupt: checksum mismatch`, whatToRepeat);
+  return failure(path, `the batch at byte ${position} is corrupt: checksum mismatch`, recopyHint);
 }
 
 function notMetadata(path: string): CommandError {
-  return failure(path, "it contains a topic's records, not Kafka metadata", whatToGive);
+  return failure(path, "it contains a topic's records, not Kafka metadata", inputHint);
 }
 
 function failure(path: string, problem: string, hint: string): CommandError {

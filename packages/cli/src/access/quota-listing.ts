@@ -3,7 +3,7 @@
  */
 import { quotaEntityText, type EntityQuotas, type QuotaEntity } from '@jackdaw/client';
 import type { Listing } from '../output/output.ts';
-import { quotaWords } from './quota-words.ts';
+import { quotaTypes } from './quota-args.ts';
 
 export function quotaListing(quotas: readonly EntityQuotas[], whenEmpty: string): Listing<EntityQuotas> {
   const rows = quotas.toSorted((a, b) => (quotaEntityText(a.entity) < quotaEntityText(b.entity) ? -1 : 1));
@@ -11,7 +11,7 @@ export function quotaListing(quotas: readonly EntityQuotas[], whenEmpty: string)
     rows,
     columns: [
       { header: 'WHOSE', value: ({ entity }) => quotaEntityText(entity) },
-      ...quotaWords.map(({ word, key, show }) => ({
+      ...quotaTypes.map(({ word, key, show }) => ({
         header: word.toUpperCase(),
         align: 'right' as const,
         value: ({ values }: EntityQuotas) => (values[key] === undefined ? null : show(values[key])),

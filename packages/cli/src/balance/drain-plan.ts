@@ -6,12 +6,12 @@
  */
 import type { DescribedBroker } from '@jackdaw/client';
 import { planMoves, type Layout, type LayoutPartition, type PlannedMove } from '@jackdaw/metadata';
-import { shellWord } from '../call.ts';
+import { shellQuote } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
 import { formatBytes } from '../input/quantities.ts';
 import { brokersText } from '../moves/obstacles.ts';
 import type { Move } from '../moves/plan.ts';
-import { layoutOf, type BalanceSituation } from './situation.ts';
+import { layoutOf, type BalanceState } from './balance-state.ts';
 
 export interface DrainPlan {
   /** The reassignments of partitions that have a replica on a drained broker. */
@@ -28,13 +28,13 @@ export interface DrainOptions {
 }
 
 /** Plans the drain. Throws if a broker is unknown or a replica cannot be moved to any other broker. */
-export function planDrain(situation: BalanceSituation, ids: readonly number[], options: DrainOptions): DrainPlan {
+export function planDrain(situation: BalanceState, ids: readonly number[], options: DrainOptions): DrainPlan {
   for (const id of ids) expectKnown(situation, id);
   const drained = { ...situation, drain: new Set([...situation.drain, ...ids]) };
   const layout = layoutOf(drained);
   const moves = planMoves(layout).filter(({ before }) => before.some((id) => ids.includes(id)));
   const [first] = stuckReplicas(layout, moves, ids);
-  if (first !== undefined) throw whyStuck(drained, first, options);
+  if (first !== undefined) throw stuckReplicaError(drained, first, options);
   return { moves: moves.map(moveOf), lostRacks: lostRacks(situation, drained) };
 }
 
@@ -63,7 +63,7 @@ export function expectKnown({ brokers }: { readonly brokers: readonly DescribedB
 }
 
 /** Returns the brokers that can accept new replicas. */
-function openBrokers({ brokers, drain }: BalanceSituation): BalanceSituation['brokers'] {
+function eligibleBrokers({ brokers, drain }: BalanceState): BalanceState['brokers'] {
   return brokers.filter(({ nodeId, isFenced, isCordoned }) => !drain.has(nodeId) && !isFenced && !isCordoned);
 }
 
@@ -74,14 +74,14 @@ export interface Stuck {
 }
 
 /** Builds the error that explains why a replica cannot be moved, with a remedy as its hint. */
-export function whyStuck(situation: BalanceSituation, { topic, partition, id }: Stuck, options: DrainOptions): CommandError {
+export function stuckReplicaError(situation: BalanceState, { topic, partition, id }: Stuck, options: DrainOptions): CommandError {
   const minIsr = options.minIsr.get(topic) ?? 1;
   const name = `${topic}-${partition.partitionId}`;
   const count = partition.replicas.length;
-  const open = openBrokers(situation).map(({ nodeId }) => nodeId);
+  const open = eligibleBrokers(situation).map(({ nodeId }) => nodeId);
   if (partition.freedom === 'fixed') {
     return new CommandError('LEADER_NOT_AVAILABLE', `${name} has no leader, so its replica on broker ${id} cannot be moved`, {
-      hint: `start the brokers listed by \`jackdaw topic describe ${shellWord(topic)}\`, or delete the topic`,
+      hint: `start the brokers listed by \`jackdaw topic describe ${shellQuote(topic)}\`, or delete the topic`,
     });
   }
   if (open.length >= count) {
@@ -95,15 +95,15 @@ export function whyStuck(situation: BalanceSituation, { topic, partition, id }: 
   const down = situation.brokers.filter(({ nodeId, isFenced }) => isFenced && !situation.drain.has(nodeId));
   const again = down.length === 0 ? '' : `restart ${brokersText(down.map(({ nodeId }) => nodeId))}, or `;
   const add = `${again}${options.toAdd ?? 'add a broker with `jackdaw server start --join HOST:PORT`'}`;
-  const fewer = `lower its replication factor with \`jackdaw partition move ${shellWord(topic)} --to ${open.join(',')}\``;
+  const fewer = `lower its replication factor with \`jackdaw partition move ${shellQuote(topic)} --to ${open.join(',')}\``;
   const lower = `, after lowering min.insync.replicas, which is ${minIsr}`;
   const hint = open.length === 0 ? add : `${add}, or ${fewer}${open.length < minIsr ? lower : ''}`;
   return new CommandError('NOT_ENOUGH_BROKERS', `${name} has ${count} replica(s), one on broker ${id}, and ${others}`, { hint });
 }
 
-function lostRacks(before: BalanceSituation, after: BalanceSituation): string[] {
-  const racksIn = (situation: BalanceSituation): Set<string> =>
-    new Set(openBrokers(situation).flatMap(({ rack }) => (rack === null ? [] : [rack])));
+function lostRacks(before: BalanceState, after: BalanceState): string[] {
+  const racksIn = (situation: BalanceState): Set<string> =>
+    new Set(eligibleBrokers(situation).flatMap(({ rack }) => (rack === null ? [] : [rack])));
   const left = racksIn(after);
   return [...racksIn(before)].filter((rack) => !left.has(rack));
 }

@@ -20,11 +20,11 @@ import { listingLines } from '../output/output.ts';
 import { paintNothing } from '../output/style.ts';
 import { watch } from '../output/watch.ts';
 import { obstaclesIn } from './obstacles.ts';
-import { balanceKeys, readBalance, type BalanceSituation } from './situation.ts';
+import { balanceKeys, readBalance, type BalanceState } from './balance-state.ts';
 
 const quietIntervalMs = 250;
 
-export async function beginDrain(cluster: Cluster, { fill }: BalanceSituation, ids: readonly number[]): Promise<void> {
+export async function beginDrain(cluster: Cluster, { fill }: BalanceState, ids: readonly number[]): Promise<void> {
   const filled = ids.filter((id) => fill.has(id));
   await changeBalance(cluster, [
     { key: balanceKeys.drain, operation: 'append', value: ids.join(',') },
@@ -44,19 +44,19 @@ export async function followDrain(
   { ids, intervalMs }: { readonly ids: readonly number[]; readonly intervalMs: number },
 ): Promise<boolean> {
   const meter = new ProgressMeter(cluster);
-  const questions = storageFanOut(cluster);
+  const fanOut = storageFanOut(cluster);
   let left = Number.POSITIVE_INFINITY;
   await watch(context, intervalMs, async (paint) => {
-    const situation = await readBalance(cluster, questions);
+    const situation = await readBalance(cluster, fanOut);
     left = replicasOn(situation.topics, ids);
     if (left === 0) return null;
     const leaving = situation.ongoing.filter((one) => isLeaving(one, ids));
-    const moves = meter.measure(leaving, situation.told);
+    const moves = meter.measure(leaving, situation.storageReports);
     const lines = await listingLines(progressListing(moves), context.out.format, paint);
-    if (!context.out.isForPeople) return lines;
+    if (!context.out.isHumanReadable) return lines;
     const obstacles = obstaclesIn({ ...situation, drain: new Set(ids), ongoing: leaving });
     const state = `${brokersText(ids)}: ${left} replica(s) left${moves.length === 0 ? '' : `; ${summary(moves)}`}`;
-    return [...lines, '', state, ...obstacleLines(obstacles, paint).map((line) => context.out.typeable(line))];
+    return [...lines, '', state, ...obstacleLines(obstacles, paint).map((line) => context.out.expandCommands(line))];
   });
   return left === 0;
 }
@@ -67,22 +67,22 @@ export async function waitForDrain(
   id: number,
   { signal, tell }: { readonly signal: AbortSignal; readonly tell: (line: string) => void },
 ): Promise<boolean> {
-  const told = new Set<string>();
-  const questions = storageFanOut(cluster);
-  for (let looks = 1; ; looks++) {
+  const reported = new Set<string>();
+  const fanOut = storageFanOut(cluster);
+  for (let polls = 1; ; polls++) {
     if (replicasOn(await listTopics(cluster), [id]) === 0) return true;
     if (signal.aborted) return false;
-    if (looks % looksUntilWhy === 0) {
-      const obstacles = obstaclesIn({ ...(await readBalance(cluster, questions)), drain: new Set([id]) });
-      for (const line of obstacleLines(obstacles, paintNothing)) if (!told.has(line)) tell(line);
-      for (const line of obstacleLines(obstacles, paintNothing)) told.add(line);
+    if (polls % pollsPerObstacleCheck === 0) {
+      const obstacles = obstaclesIn({ ...(await readBalance(cluster, fanOut)), drain: new Set([id]) });
+      for (const line of obstacleLines(obstacles, paintNothing)) if (!reported.has(line)) tell(line);
+      for (const line of obstacleLines(obstacles, paintNothing)) reported.add(line);
     }
     await sleep(quietIntervalMs, undefined, { signal }).catch(() => undefined);
   }
 }
 
 /** The number of polls between checks for obstacles, which amounts to five seconds. */
-const looksUntilWhy = 20;
+const pollsPerObstacleCheck = 20;
 
 export function isLeaving({ removing }: OngoingReassignment, ids: readonly number[]): boolean {
   return removing.some((id) => ids.includes(id));

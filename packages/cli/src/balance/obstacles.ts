@@ -4,11 +4,11 @@
 import { planMoves } from '@jackdaw/metadata';
 import { brokersText, namesText, obstacleOfProducers, obstaclesToMoves, type Obstacle } from '../moves/obstacles.ts';
 import { heldRates } from '../moves/progress.ts';
-import { stuckReplicas, whyStuck } from './drain-plan.ts';
-import { layoutOf, type BalanceSituation } from './situation.ts';
+import { stuckReplicas, stuckReplicaError } from './drain-plan.ts';
+import { layoutOf, type BalanceState } from './balance-state.ts';
 
-export function obstaclesIn(situation: BalanceSituation): Obstacle[] {
-  const { drain, ongoing, topics, told, isPaused } = situation;
+export function obstaclesIn(situation: BalanceState): Obstacle[] {
+  const { drain, ongoing, topics, storageReports: told, isPaused } = situation;
   const left = topics.flatMap(({ name, partitions }) =>
     partitions.filter(({ replicas }) => replicas.some((id) => drain.has(id))).map(({ partition }) => `${name}-${partition}`),
   );
@@ -23,7 +23,7 @@ export function obstaclesIn(situation: BalanceSituation): Obstacle[] {
 }
 
 /** Whether the broker is unresponsive or not registered. */
-function isDown({ brokers, told }: BalanceSituation, id: number): boolean {
+function isDown({ brokers, storageReports: told }: BalanceState, id: number): boolean {
   return told.silent.has(id) || !brokers.some(({ nodeId }) => nodeId === id);
 }
 
@@ -32,12 +32,12 @@ function pausedBy(waiting: readonly string[]): Obstacle {
   return { reason: `${namesText(waiting)}, because balancing is paused`, remedy };
 }
 
-function whyNotBegun(situation: BalanceSituation, waiting: readonly string[]): Obstacle[] {
+function whyNotBegun(situation: BalanceState, waiting: readonly string[]): Obstacle[] {
   const { drain, pace } = situation;
   const layout = layoutOf(situation);
   const stuck = stuckReplicas(layout, planMoves(layout), [...drain])
     .filter(({ topic, partition }) => waiting.includes(`${topic}-${partition.partitionId}`))
-    .map((one) => whyStuck(situation, one, { minIsr: new Map() }));
+    .map((one) => stuckReplicaError(situation, one, { minIsr: new Map() }));
   const obstacles = [...new Set(stuck.map(({ code }) => code))].map((code) => {
     const [first, ...alike] = stuck.filter((one) => one.code === code);
     const more = alike.length === 0 ? '' : `, and ${alike.length} more with the same problem`;

@@ -10,7 +10,7 @@ import type { Paint } from '../output/style.ts';
 import { renderFacts, renderTable } from '../output/table.ts';
 import { obstaclesIn } from './obstacles.ts';
 import { moveOf } from './drain-plan.ts';
-import { layoutOf, type BalanceSituation } from './situation.ts';
+import { layoutOf, type BalanceState } from './balance-state.ts';
 
 export interface BrokerShare {
   readonly id: number;
@@ -29,7 +29,7 @@ export interface BrokerShare {
 }
 
 export interface Overview {
-  readonly mode: BalanceSituation['mode'];
+  readonly mode: BalanceState['mode'];
   readonly isPaused: boolean;
   readonly brokers: readonly BrokerShare[];
   /** The number of reassignments in progress. */
@@ -43,7 +43,7 @@ export interface Overview {
   readonly obstacles: readonly Obstacle[];
 }
 
-export function overviewOf(situation: BalanceSituation): Overview {
+export function overviewOf(situation: BalanceState): Overview {
   const layout = layoutOf(filled(situation));
   const planned = planMoves(layout);
   const partitions = [...layout.topics].flatMap((topic) => topic.partitions);
@@ -72,13 +72,13 @@ export function overviewOf(situation: BalanceSituation): Overview {
 }
 
 /** Returns a copy of the cluster state in which every broker is marked to receive its share of replicas. */
-function filled(situation: BalanceSituation): BalanceSituation {
+function filled(situation: BalanceState): BalanceState {
   return { ...situation, fill: new Set(situation.brokers.map(({ nodeId }) => nodeId)) };
 }
 
 function stateOf(
-  { nodeId, isFenced, isCordoned }: BalanceSituation['brokers'][number],
-  { drain, fill }: BalanceSituation,
+  { nodeId, isFenced, isCordoned }: BalanceState['brokers'][number],
+  { drain, fill }: BalanceState,
 ): BrokerShare['state'] {
   if (drain.has(nodeId)) return 'draining';
   if (isFenced) return 'down';
@@ -90,7 +90,7 @@ function stateOf(
 export function overviewSheet(overview: Overview, typeable: (text: string) => string): Sheet {
   return {
     data: overview,
-    name: evenness(overview) === null ? 'even' : 'uneven',
+    name: describeImbalance(overview) === null ? 'even' : 'uneven',
     lines: (paint, isWide) => [
       ...factLines(overview, paint),
       ...obstacleLines(overview.obstacles, paint).map(typeable),
@@ -101,7 +101,7 @@ export function overviewSheet(overview: Overview, typeable: (text: string) => st
 }
 
 /** Describes the imbalance, or returns null if the cluster is balanced. */
-function evenness({ moves, copiedBytes, brokers }: Overview): string | null {
+function describeImbalance({ moves, copiedBytes, brokers }: Overview): string | null {
   if (moves.length > 0) return `${moves.length} partition(s) would move, ${formatBytes(copiedBytes)} to copy`;
   const left = brokers.filter(({ state, replicas }) => state === 'draining' && replicas > 0);
   return left.length === 0 ? null : left.map(({ id, replicas }) => `broker ${id} still has ${replicas} replica(s)`).join(', ');
@@ -110,7 +110,7 @@ function evenness({ moves, copiedBytes, brokers }: Overview): string | null {
 function factLines(overview: Overview, paint: Paint): string[] {
   const { mode, isPaused, moving } = overview;
   const balancing = isPaused ? 'paused' : modeTexts[mode];
-  const uneven = evenness(overview);
+  const uneven = describeImbalance(overview);
   return renderFacts(
     [
       ['Balancing', balancing, isPaused ? 'warn' : 'plain'],

@@ -38,7 +38,7 @@ export const command = defineCommand({
     const reached = await checkBootstrap(context, found);
     if (reached) await checkBrokers(context, found);
     const findings = found.map((finding) =>
-      finding.remedy === undefined ? finding : { ...finding, remedy: context.out.typeable(finding.remedy) },
+      finding.remedy === undefined ? finding : { ...finding, remedy: context.out.expandCommands(finding.remedy) },
     );
     const worst = findings.some((finding) => finding.verdict === 'bad');
     await context.out.sheet({

@@ -213,7 +213,7 @@ async function sendAll(context: Context, producer: ProduceSink, { source, base, 
     );
   }
   const ending = isInterrupted ? ', and was interrupted' : '';
-  if (context.out.isForPeople) context.out.note(`produced ${tally.delivered} record(s) to ${base.topic}${ending}`);
+  if (context.out.isHumanReadable) context.out.note(`produced ${tally.delivered} record(s) to ${base.topic}${ending}`);
   return isInterrupted ? exitCodes.interrupted : exitCodes.done;
 }
 

@@ -39,29 +39,29 @@ export async function printRecords(context: Context, { source, printer, limits, 
   let rest: ConsumedRecord[] = [];
   let lastRecordMs = performance.now();
   // Show the waiting message only on a terminal, to keep it out of script output.
-  let hasToldOfWaiting = out.stderr.isTTY !== true;
+  let hasReportedWaiting = out.stderr.isTTY !== true;
   const onEnd = (): void => source.interrupt();
   end.addEventListener('abort', onEnd, { once: true });
   try {
     while (!end.aborted && count < limits.maxMessages && !isAtEnd(source, limits.ends, finished)) {
       rest = await source.poll(Math.min(pollMs, limits.timeoutMs));
-      if (!hasToldOfWaiting && performance.now() - lastRecordMs >= waitingMs && rest.length === 0) {
-        hasToldOfWaiting = true;
+      if (!hasReportedWaiting && performance.now() - lastRecordMs >= waitingMs && rest.length === 0) {
+        hasReportedWaiting = true;
         out.note(whenWaiting);
       }
       if (rest.length > 0) lastRecordMs = performance.now();
       else if (performance.now() - lastRecordMs >= limits.timeoutMs) break;
       let dealtWith = 0;
-      const isWanted = verdictsOf(rest, printer.filter);
+      const passesFilter = verdictsOf(rest, printer.filter);
       try {
         for (const [i, record] of rest.entries()) {
           if (count >= limits.maxMessages || end.aborted) break;
-          const isMeant = !isPastLimit(record, limits, finished) && (isWanted === null || (await isWanted(i)));
+          const shouldPrint = !isPastLimit(record, limits, finished) && (passesFilter === null || (await passesFilter(i)));
           // Ctrl-C may have arrived while the filter was running.
           if (end.aborted) break;
-          if (isMeant) {
+          if (shouldPrint) {
             out.raw(printer.write(record));
-            if (out.isPending) await out.taken(end);
+            if (out.isPending) await out.flush(end);
             if (out.isPending || out.failure !== undefined) break;
             count++;
           }
@@ -85,20 +85,20 @@ export async function printRecords(context: Context, { source, printer, limits, 
 function verdictsOf(
   records: readonly ConsumedRecord[],
   filter: RecordFilter | undefined,
-): ((place: number) => boolean | Promise<boolean>) | null {
+): ((index: number) => boolean | Promise<boolean>) | null {
   if (filter === undefined) return null;
   let verdicts: readonly boolean[] = [];
   let first = 0;
-  const look = async (place: number): Promise<boolean> => {
-    first = place;
-    verdicts = await filter(records.slice(place, place + maxLook));
+  const evaluateFrom = async (index: number): Promise<boolean> => {
+    first = index;
+    verdicts = await filter(records.slice(index, index + maxFilterChunk));
     return verdicts[0] === true;
   };
-  return (place) => verdicts[place - first] ?? look(place);
+  return (index) => verdicts[index - first] ?? evaluateFrom(index);
 }
 
 /** The maximum number of records passed to the filter at once. A slow filter evaluates fewer. */
-const maxLook = 1_000;
+const maxFilterChunk = 1_000;
 
 function isPastLimit(record: ConsumedRecord, { ends, until }: Printing['limits'], finished: Set<string>): boolean {
   const key = partitionKey(record.topic, record.partition);

@@ -85,7 +85,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
   });
   const close = async ({ rest, isOutputWhole }: SourceEnd): Promise<void> => {
     const assigned = new Set(consumer.assignment.map((one) => partitionKey(one.topic, one.partition)));
-    const unread = isOutputWhole ? noteFirst(new Map(), rest) : handedOut;
+    const unread = isOutputWhole ? addFirstOffsets(new Map(), rest) : handedOut;
     for (const [key, one] of unread) if (assigned.has(key)) consumer.seek(one.topic, one.partition, one.offset);
     await consumer.close();
   };
@@ -95,7 +95,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
     // The caller has processed all earlier records by the time it polls again, so this poll may commit them.
     poll: async (timeoutMs) => {
       const records = await consumer.poll(timeoutMs);
-      noteFirst(handedOut, records);
+      addFirstOffsets(handedOut, records);
       return records;
     },
     position: () => undefined,
@@ -109,7 +109,7 @@ interface FirstOffset extends TopicPartition {
 }
 
 /** Records the first offset of each partition that is not in the map yet. */
-function noteFirst(first: Map<string, FirstOffset>, records: readonly ConsumedRecord[]): Map<string, FirstOffset> {
+function addFirstOffsets(first: Map<string, FirstOffset>, records: readonly ConsumedRecord[]): Map<string, FirstOffset> {
   for (const { topic, partition, offset } of records) {
     const key = partitionKey(topic, partition);
     if (!first.has(key)) first.set(key, { topic, partition, offset });

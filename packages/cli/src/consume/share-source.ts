@@ -22,8 +22,8 @@ export interface ShareChoice {
 }
 
 /** Options that filter records. They are rejected with --share, because skipped records would be lost to the other members. */
-const choosing = ['partition', 'range', 'filter', 'contains', 'where'] as const;
-const placing = ['offset', 'from-beginning'] as const;
+const filterOptions = ['partition', 'range', 'filter', 'contains', 'where'] as const;
+const positionOptions = ['offset', 'from-beginning'] as const;
 
 /** Validates `--share` and its related options. Returns null without `--share`. */
 export function shareChoiceOf(args: ShareArgs & Readonly<Record<string, unknown>>): ShareChoice | null {
@@ -33,14 +33,14 @@ export function shareChoiceOf(args: ShareArgs & Readonly<Record<string, unknown>
   if (reject && release) throw new UsageError('--reject and --release are mutually exclusive');
   if (group === undefined) throw new UsageError('--share requires a group', 'specify it with --group');
   const isGiven = (name: string): boolean => args[name] !== undefined && args[name] !== false;
-  const choice = choosing.find(isGiven);
+  const choice = filterOptions.find(isGiven);
   if (choice !== undefined) {
     throw new UsageError(`--${choice} cannot be combined with --share: the group would lose the records that it filters out`);
   }
-  const place = placing.find(isGiven);
-  if (place !== undefined) {
+  const positionOption = positionOptions.find(isGiven);
+  if (positionOption !== undefined) {
     throw new UsageError(
-      `--${place} cannot be combined with --share: all members share the group's position`,
+      `--${positionOption} cannot be combined with --share: all members share the group's position`,
       `to start a new group at the earliest offset, run \`jackdaw group config set ${group} ` +
         'share.auto.offset.reset=earliest`',
     );
@@ -69,9 +69,9 @@ export function openShare(cluster: Cluster, { groupId, type, topics, maxMessages
   let remaining = maxMessages;
   let held: readonly SharedRecord[] = [];
   const acknowledge = async (records: readonly SharedRecord[]): Promise<void> => {
-    const refusals = await consumer.acknowledge(records, type);
-    const [first] = refusals;
-    if (first !== undefined) warn(`${refusals.length} record(s) may be redelivered: ${first.error.message}`);
+    const failures = await consumer.acknowledge(records, type);
+    const [first] = failures;
+    if (first !== undefined) warn(`${failures.length} record(s) may be redelivered: ${first.error.message}`);
   };
   return {
     warnings: [],

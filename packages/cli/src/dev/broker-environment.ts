@@ -4,7 +4,7 @@
  */
 import { fromBroker } from '../broker-package.ts';
 import type { Context } from '../command.ts';
-import type { Surroundings } from './broker-process.ts';
+import type { SpawnOptions } from './broker-process.ts';
 import { clientHost } from './ports.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -15,7 +15,7 @@ export interface BrokerEnvironment {
    * The inherited `KAFKA_` variables that will configure the brokers, which may surprise a user who set them for something
    * else.
    */
-  readonly ofKafka: readonly string[];
+  readonly kafkaVariables: readonly string[];
 }
 
 /** Matches the config keys that `dev up` sets itself, or that depend on ones that it sets. */
@@ -26,18 +26,18 @@ const otherOwnKeys =
 
 export async function brokerEnvironment(shell: Env): Promise<BrokerEnvironment> {
   // Avoid loading the large broker package if no variable is relevant.
-  if (!Object.keys(shell).some((name) => /^((KAFKA|JACKDAW)_|CLUSTER_ID$)/.test(name))) return { env: shell, ofKafka: [] };
+  if (!Object.keys(shell).some((name) => /^((KAFKA|JACKDAW)_|CLUSTER_ID$)/.test(name))) return { env: shell, kafkaVariables: [] };
   const readEnvironment = await fromBroker('readEnvironment');
   const env: Record<string, string | undefined> = { ...shell };
-  const ofKafka: string[] = [];
+  const kafkaVariables: string[] = [];
   for (const { variable, name, isKnown } of readEnvironment(shell)) {
     if (ownKeys.test(name) || otherOwnKeys.test(name)) delete env[variable];
-    else if (isKnown && variable.startsWith('KAFKA_')) ofKafka.push(variable);
+    else if (isKnown && variable.startsWith('KAFKA_')) kafkaVariables.push(variable);
   }
-  return { env, ofKafka };
+  return { env, kafkaVariables };
 }
 
 /** Returns the listener host, invocation and environment for the brokers that this command spawns. */
-export async function surroundingsOf({ env, out }: Context): Promise<Surroundings & BrokerEnvironment> {
+export async function spawnOptionsOf({ env, out }: Context): Promise<SpawnOptions & BrokerEnvironment> {
   return { host: await clientHost(), call: out.call, ...(await brokerEnvironment(env)) };
 }

@@ -9,7 +9,7 @@ import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { Call } from '../call.ts';
+import type { Invocation } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
 import { identityOf, isWindows, signalProcess, stateOf, type ProcessIdentity } from './process-identity.ts';
 import { securityFile, withOwnLogin } from './security.ts';
@@ -30,7 +30,7 @@ export function voterCount(brokers: number): number {
 const leanAllocation = { MALLOC_ARENA_MAX: '1' };
 
 /** Returns a broker's `key=value` settings: the cluster's own, followed by the user's overrides. */
-export function brokerSettings(state: DevState, broker: DevBroker, { host, call }: Omit<Surroundings, 'env'>): string[] {
+export function brokerSettings(state: DevState, broker: DevBroker, { host, call }: Omit<SpawnOptions, 'env'>): string[] {
   const count = state.brokers.length;
   const name = state.isSecure === true ? 'SASL_SSL' : 'PLAINTEXT';
   return [
@@ -72,16 +72,16 @@ function quorumSettings({ brokers, hasChanged }: DevState, broker: DevBroker): s
   ];
 }
 
-export interface Surroundings {
+export interface SpawnOptions {
   /** The host that the client listener binds to. */
   readonly host: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The program name and options that the console uses in the CLI commands that it suggests. */
-  readonly call: Pick<Call, 'program' | 'place'>;
+  readonly call: Pick<Invocation, 'program' | 'place'>;
 }
 
 /** Spawns the broker and returns its process identity without waiting for it to serve clients. */
-export function spawnBroker(state: DevState, broker: DevBroker, surroundings: Surroundings): ProcessIdentity {
+export function spawnBroker(state: DevState, broker: DevBroker, surroundings: SpawnOptions): ProcessIdentity {
   mkdirSync(broker.dataDir, { recursive: true });
   const bin = fileURLToPath(new URL('../../../bin/jackdaw.js', import.meta.url));
   const sets = brokerSettings(state, broker, surroundings).flatMap((setting) => ['--set', setting]);

@@ -6,7 +6,7 @@
  * connect to the original at those addresses, mistake it for their own cluster and fetch from its partitions.
  */
 import { Cluster } from '@jackdaw/client';
-import { shellWord } from '../call.ts';
+import { shellQuote } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
 import { stateOf } from './process-identity.ts';
 import { originalOf, type DevState } from './state.ts';
@@ -29,7 +29,7 @@ export async function expectNoCopyRunning(directory: string, state: DevState): P
   throw new CommandError('SAME_CLUSTER', `127.0.0.1:${ports[at]} serves cluster ${state.clusterId}, ${which}`, {
     hint:
       'stop that cluster first' +
-      `${original === undefined ? '' : `, with \`jackdaw dev down --data-dir ${shellWord(original)}\``}; you can ` +
+      `${original === undefined ? '' : `, with \`jackdaw dev down --data-dir ${shellQuote(original)}\``}; you can ` +
       'restart it once this copy is running on different ports (--port)',
   });
 }

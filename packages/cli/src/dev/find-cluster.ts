@@ -8,7 +8,7 @@ import { stateOf } from './process-identity.ts';
 import { devDirectory, readState } from './state.ts';
 
 /** The data directory of `npm start` (see package.json), relative to the clone. */
-const directoryOfStart = 'data';
+const npmStartDirectory = 'data';
 
 /**
  * Returns the given directory, or else the default one. Prefers ./data if its cluster ranks higher (running, then stopped, then
@@ -16,14 +16,14 @@ const directoryOfStart = 'data';
  */
 export function clusterDirectory(given: string | undefined, { env, out }: Pick<Context, 'env' | 'out'>): string {
   const usual = devDirectory(given, env);
-  const ofStart = resolve(directoryOfStart);
-  if (given !== undefined || usual === ofStart || lifeIn(ofStart) <= lifeIn(usual)) return usual;
-  out.nameCluster(directoryOfStart);
+  const ofStart = resolve(npmStartDirectory);
+  if (given !== undefined || usual === ofStart || rankDirectory(ofStart) <= rankDirectory(usual)) return usual;
+  out.nameCluster(npmStartDirectory);
   return ofStart;
 }
 
 /** Ranks a directory: 0 if it has no cluster, 1 if its cluster is stopped, and 2 if it is running. */
-function lifeIn(directory: string): number {
+function rankDirectory(directory: string): number {
   try {
     const state = readState(directory);
     if (state === undefined) return 0;

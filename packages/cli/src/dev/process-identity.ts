@@ -41,7 +41,7 @@ export function stateOf(identity: ProcessIdentity | null): ProcessState {
 }
 
 /** Throws on Windows, which cannot suspend a process. */
-export function expectPauses(): void {
+export function expectPauseSupport(): void {
   if (!isWindows) return;
   const hint = 'to simulate a crash, use `jackdaw dev kill ID`';
   throw new CommandError('NOT_ON_WINDOWS', 'Windows cannot pause a process', { hint });

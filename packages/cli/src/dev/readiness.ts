@@ -14,7 +14,7 @@ import { bootstrapOf, type DevBroker, type DevState } from './state.ts';
 
 const checkIntervalMs = 100;
 /** A generous timeout, because a broker under load responds slowly. */
-const answerTimeoutMs = 5_000;
+const responseTimeoutMs = 5_000;
 
 interface Waiting {
   /** The brokers to wait for. The wait fails if any of them exits. */
@@ -26,13 +26,13 @@ interface Waiting {
 
 /** Resolves when the brokers serve clients. Throws if one of them exits or the wait times out. */
 export async function waitUntilServing(state: DevState, { brokers, timeoutMs, signal }: Waiting): Promise<void> {
-  const patience = new Patience(timeoutMs, performance.now());
+  const timeout = new ProgressTimeout(timeoutMs, performance.now());
   while (!signal.aborted) {
     expectAlive(brokers);
-    const problem = await whatIsMissing(state, brokers);
+    const problem = await findNotReadyReason(state, brokers);
     if (problem === undefined) return;
     const signs = [problem, ...brokers.map(({ logFile }) => statSync(logFile, { throwIfNoEntry: false })?.size ?? 0)].join();
-    if (patience.isOver(performance.now(), signs))
+    if (timeout.isOver(performance.now(), signs))
       throw new CommandError('TIMEOUT', `timed out waiting for the cluster to start: ${problem}`, {
         hint: `check the logs, such as ${brokers[0]?.logFile ?? ''}, or increase --timeout`,
       });
@@ -73,7 +73,7 @@ function expectAlive(brokers: readonly DevBroker[]): void {
  * A timeout that restarts whenever there is progress. It always expires after ten times its length, in case brokers only keep
  * logging errors.
  */
-export class Patience {
+export class ProgressTimeout {
   readonly #quietMs: number;
   readonly #startMs: number;
   #changedMs: number;
@@ -93,15 +93,15 @@ export class Patience {
   }
 }
 
-async function whatIsMissing(state: DevState, brokers: readonly DevBroker[]): Promise<string | undefined> {
+async function findNotReadyReason(state: DevState, brokers: readonly DevBroker[]): Promise<string | undefined> {
   let cluster: Cluster | undefined;
   try {
     cluster = await Cluster.connect({
       bootstrapServers: bootstrapOf(state),
       ...clientSecurity(state),
-      connectTimeoutMs: answerTimeoutMs,
-      requestTimeoutMs: answerTimeoutMs,
-      deadlineMs: answerTimeoutMs,
+      connectTimeoutMs: responseTimeoutMs,
+      requestTimeoutMs: responseTimeoutMs,
+      deadlineMs: responseTimeoutMs,
     });
     const described = await describeCluster(cluster);
     if (described.controllerId < 0) return 'there is no controller';
@@ -109,7 +109,7 @@ async function whatIsMissing(state: DevState, brokers: readonly DevBroker[]): Pr
     const missing = brokers.filter((broker) => !up.has(broker.id)).map((broker) => broker.id);
     return missing.length === 0 ? undefined : `broker(s) ${missing.join(', ')} have not registered`;
   } catch (error) {
-    if (error instanceof KafkaError && loginErrors.has(error.codeName)) throw refusedLogin(error);
+    if (error instanceof KafkaError && loginErrors.has(error.codeName)) throw authenticationError(error);
     return error instanceof Error ? error.message : String(error);
   } finally {
     await cluster?.close();
@@ -119,7 +119,7 @@ async function whatIsMissing(state: DevState, brokers: readonly DevBroker[]): Pr
 /** Authentication errors are not retried: a retry cannot succeed, and each failure adds a line to the broker's log. */
 const loginErrors: ReadonlySet<string> = new Set(['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM']);
 
-function refusedLogin(error: KafkaError): CommandError {
+function authenticationError(error: KafkaError): CommandError {
   const hint = 'the brokers and `dev` commands read their credentials from the security directory; check whether it was modified';
   return new CommandError(error.codeName, `the brokers rejected this command's credentials: ${error.message}`, {
     hint,

@@ -12,13 +12,13 @@ import {
   brokerSecurity,
   clientLogin,
   clientProperties,
-  closedTo,
+  authorizerEntries,
   newAuthority,
   newCertificate,
   newLogin,
   plainModule,
 } from '@jackdaw/client/security';
-import { insist, removeFile } from '@jackdaw/log/system-files';
+import { retryIfDenied, removeFile } from '@jackdaw/log/system-files';
 import { parseProperties } from '../input/properties.ts';
 import { securityOptions } from '../input/security.ts';
 import { propertiesText, writeSecretFiles } from '../security/secret-files.ts';
@@ -49,7 +49,7 @@ export function prepareSecurity(directory: string, state: DevState): void {
   const authority = newAuthority(nowMs);
   const own = newCertificate(authority, { name: 'localhost', hosts, nowMs });
   const login = newLogin(administrator);
-  const ofBrokers = [...brokerSecurity(authority.certificate, own, login), ...closedTo([administrator])];
+  const ofBrokers = [...brokerSecurity(authority.certificate, own, login), ...authorizerEntries([administrator])];
   writeSecretFiles(
     dirname(file),
     new Map([
@@ -81,7 +81,7 @@ function replaceProperties(file: string, entries: ReadonlyMap<string, string>): 
 }
 
 /** Whether the brokers have an authorizer, configured in broker.properties or with `--set`. */
-export function isClosed(directory: string, { sets }: DevState): boolean {
+export function hasAuthorizer(directory: string, { sets }: DevState): boolean {
   const isSet = (value: string | undefined): boolean => (value ?? '').trim() !== '';
   const set = sets.findLast((one) => one.startsWith('authorizer.class.name='));
   if (set !== undefined) return isSet(set.slice(set.indexOf('=') + 1));
@@ -126,8 +126,8 @@ export function clientSecurity(state: DevState): Pick<ClientOptions, 'tls' | 'sa
 export function removeSecurity(directory: string): string | null {
   const path = join(directory, 'security');
   if (!existsSync(path)) return null;
-  for (const name of files) insist(() => removeFile(join(path, name)));
+  for (const name of files) retryIfDenied(() => removeFile(join(path, name)));
   if (readdirSync(path).length > 0) return path;
-  insist(() => rmdirSync(path));
+  retryIfDenied(() => rmdirSync(path));
   return null;
 }

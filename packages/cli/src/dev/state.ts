@@ -8,7 +8,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { insist, removeFile, removeTree } from '@jackdaw/log/system-files';
+import { retryIfDenied, removeFile, removeTree } from '@jackdaw/log/system-files';
 import { CommandError } from '../failure.ts';
 import { dropCopiedLocks, homeOf, isHome, thisHome, type Home } from './home.ts';
 import { isWindows, type ProcessIdentity } from './process-identity.ts';
@@ -63,7 +63,7 @@ export function readState(directory: string): DevState | undefined {
   const isOurs = isHome(directory, home);
   const brokers = state.brokers.map((broker) => ({
     ...broker,
-    ...placesOf(directory, broker.id),
+    ...brokerPaths(directory, broker.id),
     process: isOurs ? broker.process : null,
   }));
   return { ...state, home, brokers };
@@ -76,7 +76,7 @@ export function originalOf(directory: string, state: DevState): string | undefin
 }
 
 /** Returns the paths of a broker's data directory and log file. */
-export function placesOf(directory: string, id: number): Pick<DevBroker, 'dataDir' | 'logFile'> {
+export function brokerPaths(directory: string, id: number): Pick<DevBroker, 'dataDir' | 'logFile'> {
   return { dataDir: join(directory, `broker-${id}`), logFile: join(directory, `broker-${id}.log`) };
 }
 
@@ -84,7 +84,7 @@ function readStateFile(directory: string): DevState | undefined {
   const file = stateFile(directory);
   if (!existsSync(file)) return undefined;
   return parseState(
-    insist(() => readFileSync(file, 'utf8')),
+    retryIfDenied(() => readFileSync(file, 'utf8')),
     file,
   );
 }
@@ -116,13 +116,13 @@ export function writeState(directory: string, state: DevState): void {
   mkdirSync(directory, { recursive: true });
   const replaced = readStateFile(directory);
   if (replaced !== undefined && !isHome(directory, homeOf(replaced))) {
-    dropCopiedLocks(replaced.brokers.map((broker) => ({ ...broker, ...placesOf(directory, broker.id) })));
+    dropCopiedLocks(replaced.brokers.map((broker) => ({ ...broker, ...brokerPaths(directory, broker.id) })));
   }
   const file = stateFile(directory);
   const aside = `${file}.${process.pid}`;
   // Restrict access, because --set values may contain passwords.
   writeFileSync(aside, `${JSON.stringify({ ...state, home: thisHome(directory) }, null, 2)}\n`, { mode: 0o600 });
-  insist(() => renameSync(aside, file));
+  retryIfDenied(() => renameSync(aside, file));
 }
 
 /** Updates one broker in the state file and returns the new state. */
@@ -139,8 +139,8 @@ export function forgetBroker(directory: string, id: number): void {
   const state = expectState(directory);
   const { dataDir, logFile } = expectBroker(state, id);
   writeState(directory, { ...state, hasChanged: true, brokers: state.brokers.filter((broker) => broker.id !== id) });
-  insist(() => removeTree(dataDir));
-  insist(() => removeFile(logFile));
+  retryIfDenied(() => removeTree(dataDir));
+  retryIfDenied(() => removeFile(logFile));
 }
 
 export function expectBroker(state: DevState, id: number): DevBroker {

@@ -23,7 +23,7 @@ export class BufferCollector {
   #usedBytes = Infinity;
 
   /** Runs a minor collection if enough garbage has accumulated. */
-  look(): void {
+  maybeCollect(): void {
     const { external_memory: bytes } = getHeapStatistics();
     this.#usedBytes = Math.min(this.#usedBytes, bytes);
     if (bytes - this.#usedBytes < maxGarbageBytes) return;

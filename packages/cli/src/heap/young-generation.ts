@@ -18,7 +18,7 @@ export class YoungGeneration {
   #mayGrow = true;
 
   /** Allows growth only while the young generation is below the target. V8 shrinks it again when the process is idle. */
-  look(): void {
+  adjustGrowth(): void {
     const { total_heap_size: heapBytes } = getHeapStatistics();
     if (heapBytes === this.#heapBytes) return;
     this.#heapBytes = heapBytes;

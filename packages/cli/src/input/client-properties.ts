@@ -7,7 +7,7 @@
  */
 import { ConfigProviders, type ProviderSources } from '@jackdaw/client/security';
 import { UsageError } from '../failure.ts';
-import { slipOf } from './suggest.ts';
+import { findTypoTarget } from './suggest.ts';
 
 /** The properties that the CLI reads. */
 const read = `
@@ -31,7 +31,7 @@ const aliases: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The properties of Kafka's consumer, producer and admin clients, in all versions since 2.0. */
-const kafkas = `
+const kafkaClientNames = `
 acks allow.auto.create.topics auto.commit.interval.ms auto.include.jmx.reporter auto.offset.reset batch.size
 bootstrap.servers buffer.memory check.crcs client.dns.lookup client.id client.rack compression.gzip.level
 compression.type compression.zstd.level config.providers connections.max.idle.ms default.api.timeout.ms
@@ -74,7 +74,7 @@ const openPrefixes =
   /^(metrics\.context|schema\.registry|(key|value)\.(de)?serializer|(basic|bearer)\.auth|confluent|config\.providers)\./;
 
 const readNames = wordsOf(read);
-const knownNames = new Set([...readNames, ...aliases.keys(), ...wordsOf(kafkas)]);
+const knownNames = new Set([...readNames, ...aliases.keys(), ...wordsOf(kafkaClientNames)]);
 
 export interface KnownProperties {
   /** The command-line option that supplied the properties. */
@@ -93,9 +93,9 @@ export function knownProperties(given: ReadonlyMap<string, string>, origin: stri
     if (own !== undefined && given.has(own)) continue;
     properties.set(own ?? name, value);
     if (knownNames.has(name) || openPrefixes.test(name)) continue;
-    const meant = slipOf(name, readNames);
+    const meant = findTypoTarget(name, readNames);
     if (meant !== undefined) throw new UsageError(`${origin}: unknown property "${name}"`, `did you mean ${meant}?`);
-    const near = slipOf(name, knownNames);
+    const near = findTypoTarget(name, knownNames);
     unknown.push(near === undefined ? name : `${name} (${near}?)`);
   }
   return {

@@ -10,7 +10,7 @@ import type { Context } from '../command.ts';
 import { CommandError, exitCodes, UsageError } from '../failure.ts';
 
 /** Describes the target cluster for a confirmation prompt: its bootstrap address and cluster id. */
-export function placeOf(context: Context, cluster: Cluster): string {
+export function describeTarget(context: Context, cluster: Cluster): string {
   return `${context.bootstrap} (cluster ${cluster.clusterId ?? 'without an id'})`;
 }
 

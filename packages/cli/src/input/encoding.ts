@@ -14,7 +14,7 @@ interface Encoding {
 }
 
 /** Strips the byte-order mark from a chunked stream and converts UTF-16 to UTF-8. Other bytes pass through unchanged. */
-export async function* withoutMark(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
+export async function* stripBom(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void> {
   let start = Buffer.alloc(0);
   let decoder: TextDecoder | undefined;
   let isStarted = false;

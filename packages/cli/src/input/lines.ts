@@ -5,7 +5,7 @@
  */
 import type { Readable } from 'node:stream';
 import { UsageError } from '../failure.ts';
-import { withoutMark } from './encoding.ts';
+import { stripBom } from './encoding.ts';
 
 /**
  * The maximum line length. It exceeds any broker's record size limit, and keeps a file without newlines from exhausting memory.
@@ -20,7 +20,7 @@ export async function* eachLine(input: Readable, signal: AbortSignal): AsyncGene
   /** The chunks of the current, unfinished line. */
   let open: Buffer[] = [];
   let openBytes = 0;
-  for await (const chunk of withoutMark(chunksOf(input, signal))) {
+  for await (const chunk of stripBom(chunksOf(input, signal))) {
     let start = 0;
     for (let end = chunk.indexOf(lineFeed); end >= 0; end = chunk.indexOf(lineFeed, start)) {
       const last = chunk.subarray(start, end);

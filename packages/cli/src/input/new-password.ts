@@ -46,13 +46,13 @@ async function ask(context: Context, user: string): Promise<string> {
       'cannot prompt for the password without a terminal',
       'use --password-file FILE, or --password-file - for standard input',
     );
-  const first = await askUnseen(context, `Password for ${user}: `);
-  const second = await askUnseen(context, 'Confirm password: ');
+  const first = await askWithoutEcho(context, `Password for ${user}: `);
+  const second = await askWithoutEcho(context, 'Confirm password: ');
   if (first !== second) throw new CommandError('DIFFERENT_PASSWORDS', 'the passwords do not match; nothing was changed');
   return first;
 }
 
-async function askUnseen(context: Context, question: string): Promise<string> {
+async function askWithoutEcho(context: Context, question: string): Promise<string> {
   context.out.stderr.write(question);
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const prompt = createInterface({ input: context.stdin, output: nowhere, terminal: true });

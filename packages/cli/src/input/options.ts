@@ -65,14 +65,18 @@ function single(value: unknown, name: string): string | undefined {
 }
 
 /** Collects unique names from positional arguments and from a Kafka-style option. Each value may be a comma-separated list. */
-export function namesFrom(words: readonly string[] | undefined, option: readonly string[] | undefined): string[] {
-  const all = [...(words ?? []), ...(option ?? [])].flatMap((name) => name.split(','));
+export function namesFrom(positionals: readonly string[] | undefined, option: readonly string[] | undefined): string[] {
+  const all = [...(positionals ?? []), ...(option ?? [])].flatMap((name) => name.split(','));
   return [...new Set(all.map((name) => name.trim()).filter((name) => name !== ''))];
 }
 
 /** Like {@link namesFrom}, but throws if there are no names. */
-export function expectNames(kind: string, words: readonly string[] | undefined, option: readonly string[] | undefined): string[] {
-  const names = namesFrom(words, option);
+export function expectNames(
+  kind: string,
+  positionals: readonly string[] | undefined,
+  option: readonly string[] | undefined,
+): string[] {
+  const names = namesFrom(positionals, option);
   if (names.length === 0) throw new MissingName(kind);
   return names;
 }

@@ -13,7 +13,7 @@ import { UsageError } from '../failure.ts';
 /** The maximum evaluation time for one record. */
 const timeLimitMs = 1_000;
 /** The length of one time slice, during which Ctrl-C is not handled. */
-const goMs = 20;
+const timeSliceMs = 20;
 
 /**
  * Returns whether each record matches. The result covers as many leading records as fit into one time slice, and at least one.
@@ -34,7 +34,7 @@ export function recordFilter(expression: string): RecordFilter {
     await nextTurn();
     if (failure !== undefined && failure.record === records[0]) throw failure.error;
     const verdicts: boolean[] = [];
-    const endMs = performance.now() + goMs;
+    const endMs = performance.now() + timeSliceMs;
     const next = (last: unknown): boolean => {
       if (last !== step) verdicts.push(Boolean(last));
       const record = records[verdicts.length];
@@ -68,18 +68,18 @@ function evaluatorOf(expression: string, variables: Context): (next: Next) => vo
   const script = new Script(program);
   return (next) => {
     Object.defineProperty(variables, step, { value: next, configurable: true, enumerable: false });
-    script.runInContext(variables, { timeout: timeLimitMs + goMs });
+    script.runInContext(variables, { timeout: timeLimitMs + timeSliceMs });
   };
 }
 
 function explain(error: unknown, record: ConsumedRecord | undefined): Error {
-  const place = record === undefined ? '' : ` at ${record.topic}-${record.partition} offset ${record.offset}`;
+  const location = record === undefined ? '' : ` at ${record.topic}-${record.partition} offset ${record.offset}`;
   // Errors from the other VM context are not instances of this context's Error class.
   const isError = typeof error === 'object' && error !== null && 'message' in error;
   if (isError && 'code' in error && error.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') {
-    return new UsageError(`--filter failed${place}: it took longer than ${timeLimitMs} ms`, 'check it for an infinite loop');
+    return new UsageError(`--filter failed${location}: it took longer than ${timeLimitMs} ms`, 'check it for an infinite loop');
   }
-  return new UsageError(`--filter failed${place}: ${isError ? String(error.message) : String(error)}`);
+  return new UsageError(`--filter failed${location}: ${isError ? String(error.message) : String(error)}`);
 }
 
 /** Holds the expression's global variables and resets them for each record, so that no state leaks between evaluations. */

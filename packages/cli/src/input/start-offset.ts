@@ -43,13 +43,14 @@ export async function startsOf(cluster: Cluster, partitions: readonly TopicParti
   const warnings: string[] = [];
   const assignments = partitions.map((one, i) => {
     const [first, end] = [firsts[i] as number, ends[i] as number];
-    const wanted = typeof start === 'number' ? start : 'afterStart' in start ? first + start.afterStart : end - start.beforeEnd;
+    const requested =
+      typeof start === 'number' ? start : 'afterStart' in start ? first + start.afterStart : end - start.beforeEnd;
     const name = `${one.topic}-${one.partition}`;
-    if (wanted > end) warnings.push(`${name} ends at offset ${end}, before ${wanted}; waiting for new records`);
+    if (requested > end) warnings.push(`${name} ends at offset ${end}, before ${requested}; waiting for new records`);
     // Asking for the last N records of a shorter log needs no warning.
-    if (wanted < first && typeof start === 'number')
-      warnings.push(`${name} starts at offset ${first}; offset ${wanted} has been deleted`);
-    return { ...one, start: Math.min(Math.max(wanted, first), end) };
+    if (requested < first && typeof start === 'number')
+      warnings.push(`${name} starts at offset ${first}; offset ${requested} has been deleted`);
+    return { ...one, start: Math.min(Math.max(requested, first), end) };
   });
   return { assignments, warnings };
 }

@@ -23,7 +23,7 @@ export function nearestName(typed: string, names: Iterable<string>): string | un
  * Returns the name that the input is almost certainly a typo of: it differs by one or two letters, or only in separators and
  * case. Such a match is reliable enough to reject the input.
  */
-export function slipOf(typed: string, names: Iterable<string>): string | undefined {
+export function findTypoTarget(typed: string, names: Iterable<string>): string | undefined {
   const lettersOf = (name: string): string => name.toLowerCase().replaceAll(/[._-]/g, '');
   const letters = lettersOf(typed);
   const maxDistance = letters.length >= 7 ? 2 : letters.length >= 5 ? 1 : 0;
@@ -46,7 +46,7 @@ export function slipOf(typed: string, names: Iterable<string>): string | undefin
 export function unknownNames(given: Iterable<string>, known: readonly string[], origin: string): string[] {
   const unknown = [...given].filter((name) => !known.includes(name));
   for (const name of unknown) {
-    const meant = slipOf(name, known);
+    const meant = findTypoTarget(name, known);
     if (meant !== undefined) throw new UsageError(`${origin}: unknown property "${name}"`, `did you mean ${meant}?`);
   }
   return unknown.length === 0 ? [] : [`${origin}: ignoring unknown properties: ${unknown.join(', ')}`];

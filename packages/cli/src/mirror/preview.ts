@@ -23,9 +23,9 @@ const magicPosition = 16;
 
 export async function preview(source: Cluster, target: Cluster, { topics, prefix }: PreviewOptions): Promise<PreviewedTopic[]> {
   const here = new Set((await listTopics(target)).map(({ name }) => name));
-  const wanted = (await listTopics(source)).filter(({ name, isInternal }) => !isInternal && isSelected(name, topics));
+  const selected = (await listTopics(source)).filter(({ name, isInternal }) => !isInternal && isSelected(name, topics));
   const previews: PreviewedTopic[] = [];
-  for (const topic of wanted) {
+  for (const topic of selected) {
     const nameHere = prefix + topic.name;
     const obstacle = here.has(nameHere) ? 'this cluster already has a topic with this name' : await oldFormat(source, topic);
     previews.push({ name: topic.name, nameHere, partitions: topic.partitions.length, obstacle });
@@ -38,12 +38,12 @@ export async function preview(source: Cluster, target: Cluster, { topics, prefix
  * fetched.
  */
 async function oldFormat(source: Cluster, { name: topic, partitions }: TopicMetadata): Promise<string | null> {
-  const led = partitions.filter(({ leaderId }) => leaderId >= 0);
-  if (led.length === 0) return null;
+  const withLeader = partitions.filter(({ leaderId }) => leaderId >= 0);
+  if (withLeader.length === 0) return null;
   // Look up the log start offsets, because retention may have deleted the first records.
   const from = await listOffsets(
     source,
-    led.map(({ partition }) => ({ topic, partition, at: 'earliest' })),
+    withLeader.map(({ partition }) => ({ topic, partition, at: 'earliest' })),
   );
   const stretches = await fetchBatches(source, { topic, from, isolationLevel: 'read_uncommitted', maxBytes: 1024 * from.length });
   const isOld = stretches.some(({ bytes }) => bytes.length > magicPosition && batchMagic(bytes, 0) < currentMagic);

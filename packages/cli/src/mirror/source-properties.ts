@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { readKeyStore, type KeyStore } from '@jackdaw/client/security';
 import { UsageError } from '../failure.ts';
-import { mirrorSettings } from './words.ts';
+import { mirrorSettings } from './connection-keys.ts';
 
 /** Pairs each of librdkafka's PEM file properties with the property that holds the same content inline. */
 const pemFiles = [

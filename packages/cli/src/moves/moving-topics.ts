@@ -22,15 +22,15 @@ export async function readMovingTopics(cluster: Cluster): Promise<MovingTopics> 
  */
 export async function whileMoving(cluster: Cluster, read: () => Promise<readonly TopicMetadata[]>): Promise<MovingTopics> {
   const list = async (): Promise<OngoingReassignment[]> =>
-    cluster.controllerId < 0 ? [] : listReassignments(cluster).catch(unlessRefused);
+    cluster.controllerId < 0 ? [] : listReassignments(cluster).catch(emptyIfUnavailable);
   const before = await list();
   const topics = await read();
   return { topics, ongoing: movesAsOf(topics, [...(await list()), ...before]) };
 }
 
-function unlessRefused(error: unknown): [] {
-  const isRefused = error instanceof Error && 'codeName' in error && error.codeName === 'CLUSTER_AUTHORIZATION_FAILED';
-  if (isRefused || (error instanceof Error && error.name === 'UnsupportedError')) return [];
+function emptyIfUnavailable(error: unknown): [] {
+  const isUnauthorized = error instanceof Error && 'codeName' in error && error.codeName === 'CLUSTER_AUTHORIZATION_FAILED';
+  if (isUnauthorized || (error instanceof Error && error.name === 'UnsupportedError')) return [];
   throw error;
 }
 

@@ -5,7 +5,7 @@
  * leave the partition unwritable, with an error that gives the value, the limit and a remedy.
  */
 import type { DescribedBroker, OngoingReassignment, TopicMetadata, TopicPartition } from '@jackdaw/client';
-import { shellWord } from '../call.ts';
+import { shellQuote } from '../invocation.ts';
 import { CommandError, UsageError } from '../failure.ts';
 
 export interface Move extends TopicPartition {
@@ -15,7 +15,7 @@ export interface Move extends TopicPartition {
   readonly to: readonly number[];
 }
 
-export interface Situation {
+export interface ClusterState {
   readonly topics: ReadonlyMap<string, TopicMetadata>;
   readonly brokers: readonly DescribedBroker[];
   readonly ongoing: readonly OngoingReassignment[];
@@ -49,7 +49,7 @@ export function parseBrokers(text: string, option: string): number[] {
 }
 
 /** Resolves the selections to partitions and their current replicas. */
-export function select(selections: readonly Selection[], situation: Situation): Omit<Move, 'to'>[] {
+export function select(selections: readonly Selection[], situation: ClusterState): Omit<Move, 'to'>[] {
   return selections.flatMap(({ topic: name, partitions: numbers }) => {
     const topic = situation.topics.get(name);
     if (topic === undefined || topic.errorCode !== 0) {
@@ -96,7 +96,7 @@ export function replaceBrokers(
         if (!from.includes(id)) continue;
         // Pick the eligible broker that has received the fewest replicas so far.
         const free = [...given].filter(([candidate]) => !replicas.includes(candidate)).sort((a, b) => a[1] - b[1])[0];
-        if (free === undefined) throw everywhereAlready(partition, to);
+        if (free === undefined) throw noEligibleTargetError(partition, to);
         given.set(free[0], free[1] + 1);
         replicas[at] = free[0];
       }
@@ -104,7 +104,7 @@ export function replaceBrokers(
     });
 }
 
-function everywhereAlready({ topic, partition, from }: Omit<Move, 'to'>, to: readonly number[]): CommandError {
+function noEligibleTargetError({ topic, partition, from }: Omit<Move, 'to'>, to: readonly number[]): CommandError {
   const message = `${topic}-${partition} is on ${from.join(', ')}, so broker ${to.join(' or ')} already has a replica`;
   return new CommandError('INVALID_REPLICA_ASSIGNMENT', message, { hint: 'choose another broker with --to' });
 }
@@ -115,15 +115,15 @@ export interface CheckOptions {
 }
 
 /** Validates the moves and returns those that change something. Throws for a move that could not complete safely. */
-export function checkMoves(moves: readonly Move[], situation: Situation, { mayReplace }: CheckOptions): Move[] {
+export function checkMoves(moves: readonly Move[], situation: ClusterState, { mayReplace }: CheckOptions): Move[] {
   const { ongoing } = situation;
   const isOngoing = ({ topic, partition }: Move): boolean =>
     ongoing.some((one) => one.topic === topic && one.partition === partition);
-  const wanted = moves.filter((move) => isOngoing(move) || move.from.join() !== move.to.join());
-  expectLiveBrokers(wanted, situation);
-  for (const move of wanted) expectEnoughReplicas(move, situation.minIsr.get(move.topic) ?? 1);
-  const moving = wanted.find(isOngoing);
-  if (moving === undefined || mayReplace) return wanted;
+  const effective = moves.filter((move) => isOngoing(move) || move.from.join() !== move.to.join());
+  expectLiveBrokers(effective, situation);
+  for (const move of effective) expectEnoughReplicas(move, situation.minIsr.get(move.topic) ?? 1);
+  const moving = effective.find(isOngoing);
+  if (moving === undefined || mayReplace) return effective;
   const { replicas = [], removing = [] } =
     ongoing.find(({ topic, partition }) => topic === moving.topic && partition === moving.partition) ?? {};
   const target = replicas.filter((id) => !removing.includes(id)).join(',');
@@ -136,7 +136,7 @@ export function checkMoves(moves: readonly Move[], situation: Situation, { mayRe
   );
 }
 
-function expectLiveBrokers(moves: readonly Move[], { brokers }: Situation): void {
+function expectLiveBrokers(moves: readonly Move[], { brokers }: ClusterState): void {
   const newcomers = new Set(moves.flatMap(({ from, to }) => to.filter((id) => !from.includes(id))));
   const known = new Map(brokers.map((broker) => [broker.nodeId, broker]));
   const live = brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
@@ -156,7 +156,7 @@ function expectEnoughReplicas({ topic, partition, from, to }: Move, minIsr: numb
   // A partition that is already below min.insync.replicas may move as long as it loses no replicas.
   if (to.length >= Math.min(minIsr, from.length)) return;
   const message = `${topic}-${partition} would have ${to.length} replica(s), but min.insync.replicas is ${minIsr}`;
-  const lower = `\`jackdaw topic config set ${shellWord(topic)} min.insync.replicas=${to.length}\``;
+  const lower = `\`jackdaw topic config set ${shellQuote(topic)} min.insync.replicas=${to.length}\``;
   throw new CommandError('NOT_ENOUGH_REPLICAS', message, {
     hint: `specify at least ${minIsr} brokers, or lower it with ${lower}`,
   });

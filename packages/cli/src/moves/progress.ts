@@ -23,44 +23,44 @@ export interface MoveProgress extends OngoingReassignment {
 }
 
 /** The number of samples over which the rate is computed. */
-const maxLooks = 10;
+const maxSamples = 10;
 
-interface Look {
+interface Sample {
   readonly atMs: number;
   readonly moved: ReadonlyMap<string, number>;
 }
 
 /** The brokers' reports about their log directories. */
-export interface Told {
+export interface StorageReports {
   readonly storage: ReadonlyMap<number, BrokerStorage>;
   /** The brokers that are down or unresponsive. */
   readonly silent: ReadonlySet<number>;
 }
 
 export class ProgressMeter {
-  readonly #questions: BrokerFanOut<BrokerStorage>;
-  #looks: Look[] = [];
-  #told: Told = { storage: new Map(), silent: new Set() };
+  readonly #fanOut: BrokerFanOut<BrokerStorage>;
+  #samples: Sample[] = [];
+  #reports: StorageReports = { storage: new Map(), silent: new Set() };
 
   constructor(cluster: Cluster) {
-    this.#questions = storageFanOut(cluster);
+    this.#fanOut = storageFanOut(cluster);
   }
 
   /** The reports from the latest sample. */
-  get told(): Told {
-    return this.#told;
+  get reports(): StorageReports {
+    return this.#reports;
   }
 
-  async look(ongoing: readonly OngoingReassignment[]): Promise<MoveProgress[]> {
+  async sample(ongoing: readonly OngoingReassignment[]): Promise<MoveProgress[]> {
     const silent = new Set<number>();
-    const storage = await this.#questions.ask(new Set(ongoing.flatMap(({ replicas }) => replicas)), (id) => silent.add(id));
+    const storage = await this.#fanOut.ask(new Set(ongoing.flatMap(({ replicas }) => replicas)), (id) => silent.add(id));
     return this.measure(ongoing, { storage, silent });
   }
 
   /** Takes a sample from reports that the caller has already fetched. */
-  measure(ongoing: readonly OngoingReassignment[], told: Told): MoveProgress[] {
-    this.#told = told;
-    const sizes = new Map([...told.storage].map(([id, storage]) => [id, sizesIn(storage)]));
+  measure(ongoing: readonly OngoingReassignment[], reports: StorageReports): MoveProgress[] {
+    this.#reports = reports;
+    const sizes = new Map([...reports.storage].map(([id, storage]) => [id, sizesIn(storage)]));
     const moved = new Map<string, number>();
     const measured = ongoing.map((move) => {
       const size = (id: number): number | undefined => sizes.get(id)?.get(partitionKey(move.topic, move.partition));
@@ -68,16 +68,16 @@ export class ProgressMeter {
       const whole = old.length === 0 ? null : Math.max(...old);
       const movedBytes = move.adding.reduce((sum, id) => sum + Math.min(size(id) ?? 0, whole ?? Number.POSITIVE_INFINITY), 0);
       moved.set(partitionKey(move.topic, move.partition), movedBytes);
-      const waitsFor = move.adding.filter((id) => told.silent.has(id));
+      const waitsFor = move.adding.filter((id) => reports.silent.has(id));
       return { ...move, waitsFor, movedBytes, totalBytes: whole === null ? null : whole * move.adding.length };
     });
-    this.#looks = [...this.#looks, { atMs: performance.now(), moved }].slice(-maxLooks);
+    this.#samples = [...this.#samples, { atMs: performance.now(), moved }].slice(-maxSamples);
     return measured.map((move) => ({ ...move, bytesPerSecond: this.#rateOf(partitionKey(move.topic, move.partition)) }));
   }
 
   #rateOf(key: string): number | null {
-    const looks = this.#looks.filter(({ moved }) => moved.has(key));
-    const [first, last] = [looks[0], looks.at(-1)];
+    const samples = this.#samples.filter(({ moved }) => moved.has(key));
+    const [first, last] = [samples[0], samples.at(-1)];
     if (first === undefined || last === undefined || last.atMs <= first.atMs) return null;
     const bytes = (last.moved.get(key) ?? 0) - (first.moved.get(key) ?? 0);
     return Math.max(0, (bytes * 1_000) / (last.atMs - first.atMs));

@@ -6,7 +6,7 @@ import { readMovingTopics } from './moving-topics.ts';
 import { obstacleOfProducers, obstaclesToMoves, type Obstacle } from './obstacles.ts';
 import { heldRates, ProgressMeter, type MoveProgress } from './progress.ts';
 
-export interface MovesLook {
+export interface MovesSnapshot {
   readonly moves: readonly MoveProgress[];
   readonly obstacles: readonly Obstacle[];
 }
@@ -14,25 +14,25 @@ export interface MovesLook {
 export class MovesWatch {
   readonly #cluster: Cluster;
   readonly #meter: ProgressMeter;
-  readonly #isMeant: (move: OngoingReassignment) => boolean;
+  readonly #isSelected: (move: OngoingReassignment) => boolean;
 
-  constructor(cluster: Cluster, isMeant: (move: OngoingReassignment) => boolean) {
+  constructor(cluster: Cluster, isSelected: (move: OngoingReassignment) => boolean) {
     this.#cluster = cluster;
     this.#meter = new ProgressMeter(cluster);
-    this.#isMeant = isMeant;
+    this.#isSelected = isSelected;
   }
 
-  async look(): Promise<MovesLook> {
+  async poll(): Promise<MovesSnapshot> {
     const { topics, ongoing: all } = await readMovingTopics(this.#cluster);
-    const ongoing = all.filter(this.#isMeant);
+    const ongoing = all.filter(this.#isSelected);
     if (ongoing.length === 0) {
       // An empty result ends the watch, so check again first: a reassignment whose target just changed is missing from this
       // sample.
-      const isOver = !(await listReassignments(this.#cluster)).some(this.#isMeant);
-      return isOver ? { moves: [], obstacles: [] } : this.look();
+      const isOver = !(await listReassignments(this.#cluster)).some(this.#isSelected);
+      return isOver ? { moves: [], obstacles: [] } : this.poll();
     }
-    const moves = await this.#meter.look(ongoing);
-    const { silent, storage } = this.#meter.told;
+    const moves = await this.#meter.sample(ongoing);
+    const { silent, storage } = this.#meter.reports;
     const waiting = obstaclesToMoves({ ongoing, topics, isDown: (id) => silent.has(id) });
     return { moves, obstacles: [...waiting, ...obstacleOfProducers(heldRates(storage))] };
   }

@@ -4,7 +4,7 @@
  * A command describes its result once, as a Listing (rows, columns and plain data), and the format determines the text. The
  * `kafka` format matches Kafka's own tools, and falls back to the table where they have no equivalent.
  */
-import { aboutCluster, completeCommand, typeable, type Call } from '../call.ts';
+import { withDataDir, completeCommand, expandCommands, type Invocation } from '../invocation.ts';
 import { renderTable, type Column } from './table.ts';
 import { paintAnsi, paintNothing, type Paint } from './style.ts';
 
@@ -31,7 +31,7 @@ export interface OutputOptions {
   readonly colorStdout: boolean;
   readonly colorStderr: boolean;
   /** Used to expand the commands quoted in messages and hints. */
-  readonly call: Call;
+  readonly call: Invocation;
 }
 
 /** A tabular command result. */
@@ -63,7 +63,7 @@ export class Output {
   readonly isVerbose: boolean;
   readonly stderr: TextSink;
   readonly #options: OutputOptions;
-  #call: Call;
+  #call: Invocation;
   #failure: Error | undefined;
 
   constructor(options: OutputOptions) {
@@ -83,7 +83,7 @@ export class Output {
   }
 
   /** True for the human-readable formats. */
-  get isForPeople(): boolean {
+  get isHumanReadable(): boolean {
     return this.format === 'table' || this.format === 'wide';
   }
 
@@ -114,12 +114,12 @@ export class Output {
     return (this.#failure ??= this.#options.stdout.errored ?? undefined);
   }
 
-  noteFailure(error: Error): void {
+  recordFailure(error: Error): void {
     this.#failure ??= error;
   }
 
   /** Resolves when all printed output has been flushed, the write has failed, or `signal` is aborted. */
-  async taken(signal?: AbortSignal): Promise<void> {
+  async flush(signal?: AbortSignal): Promise<void> {
     if (!this.isPending || signal?.aborted === true) return;
     await new Promise<void>((resolve) => {
       this.#options.stdout.write('', resolve);
@@ -128,38 +128,38 @@ export class Output {
   }
 
   /** Expands the `jackdaw` commands quoted in the text so that they can be run as printed. */
-  typeable(text: string): string {
-    return typeable(text, this.#call);
+  expandCommands(text: string): string {
+    return expandCommands(text, this.#call);
   }
 
   /** Builds a runnable command line from the arguments that follow the program name. */
-  command(words: string): string {
-    return completeCommand(words, this.#call);
+  command(commandArgs: string): string {
+    return completeCommand(commandArgs, this.#call);
   }
 
   /** How this program was invoked. */
-  get call(): Call {
+  get call(): Invocation {
     return this.#call;
   }
 
   /** Makes `dev` commands in later messages and hints include this data directory. */
   nameCluster(dataDir: string): void {
-    this.#call = aboutCluster(this.#call, dataDir);
+    this.#call = withDataDir(this.#call, dataDir);
   }
 
   /** Prints an informational message to stderr, unless `-q` is set. */
   note(text: string): void {
-    if (!this.#options.isQuiet) this.#options.stderr.write(`${this.typeable(text)}\n`);
+    if (!this.#options.isQuiet) this.#options.stderr.write(`${this.expandCommands(text)}\n`);
   }
 
   warn(text: string): void {
-    this.#options.stderr.write(`${this.paintErr('warn', 'warning:')} ${this.typeable(text)}\n`);
+    this.#options.stderr.write(`${this.paintErr('warn', 'warning:')} ${this.expandCommands(text)}\n`);
   }
 
   /** Prints `error:` and `hint:` lines to stderr, even with `-q`. */
   errorLines(lines: readonly string[]): void {
     for (const line of lines) {
-      const text = line.startsWith('hint:') ? this.typeable(line) : line;
+      const text = line.startsWith('hint:') ? this.expandCommands(line) : line;
       const painted = text.replace(/^(error|hint):/, (label) => this.paintErr(label === 'error:' ? 'bad' : 'accent', label));
       this.#options.stderr.write(`${painted}\n`);
     }
@@ -167,7 +167,7 @@ export class Output {
 
   async listing<Row>(listing: Listing<Row>): Promise<void> {
     for (const line of await listingLines(listing, this.format, this.paint)) this.line(line);
-    if (listing.rows.length === 0 && this.isForPeople && listing.whenEmpty !== undefined) this.note(listing.whenEmpty);
+    if (listing.rows.length === 0 && this.isHumanReadable && listing.whenEmpty !== undefined) this.note(listing.whenEmpty);
   }
 
   async sheet(sheet: Sheet): Promise<void> {

@@ -27,12 +27,12 @@ export function withRecords(yargs: Argv<GlobalArgs>): Argv<RecordArgs> {
 }
 
 /** Parses PARTITION:OFFSET arguments, dropping duplicates. */
-export function waitingRecords(words: readonly string[]): NamedRecord[] {
-  return [...new Set(words.flatMap((word) => word.split(',')))].map((word) => {
-    const [, partition, offset] = /^(\d{1,9}):(\d{1,15})$/.exec(word) ?? [];
+export function parseRecordArgs(args: readonly string[]): NamedRecord[] {
+  return [...new Set(args.flatMap((arg) => arg.split(',')))].map((arg) => {
+    const [, partition, offset] = /^(\d{1,9}):(\d{1,15})$/.exec(arg) ?? [];
     if (partition === undefined || offset === undefined) {
       throw new UsageError(
-        `"${word}" is not a valid record position`,
+        `"${arg}" is not a valid record position`,
         'use PARTITION:OFFSET, such as 0:15; see `jackdaw schedule list`',
       );
     }

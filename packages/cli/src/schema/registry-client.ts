@@ -20,15 +20,15 @@ export interface RegistryClient {
   /** The registry's URL, without credentials. */
   readonly url: string;
   /** Sends a request and returns the parsed JSON response. Throws a CommandError with the registry's message on failure. */
-  ask<Answer>(path: string, request?: RegistryRequest): Promise<Answer>;
+  request<Result>(path: string, request?: RegistryRequest): Promise<Result>;
 }
 
 /** An error response from the registry. `registryCode` is the registry's error code, such as 40401. */
-export class RegistryRefusal extends CommandError {
+export class RegistryError extends CommandError {
   readonly registryCode: number;
 
   constructor(registryCode: number, message: string) {
-    super(wordOf(registryCode), message, { ...hintOf(registryCode) });
+    super(errorNameOf(registryCode), message, { ...hintOf(registryCode) });
     this.registryCode = registryCode;
   }
 }
@@ -50,14 +50,14 @@ export async function registryOf(context: Context, given: string | undefined): P
     userInfo: registryLogin.userInfo,
     sasl: isOwn && isSafe ? client.sasl : undefined,
   });
-  const place = `${url.protocol}//${url.host}${url.pathname.replace(/\/$/, '')}`;
+  const baseUrl = `${url.protocol}//${url.host}${url.pathname.replace(/\/$/, '')}`;
   return {
-    url: place,
-    ask: (path, request = {}) => ask(`${place}${path}`, request, { login, tls: client.tls, timeoutMs: context.timeoutMs }),
+    url: baseUrl,
+    request: (path, request = {}) => ask(`${baseUrl}${path}`, request, { login, tls: client.tls, timeoutMs: context.timeoutMs }),
   };
 }
 
-interface Surroundings {
+interface RequestSettings {
   readonly login: string | null;
   readonly tls: ClientOptions['tls'];
   readonly timeoutMs: number;
@@ -113,17 +113,17 @@ function basic(user: string, password: string): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }
 
-async function ask<Answer>(url: string, { method = 'GET', body }: RegistryRequest, around: Surroundings): Promise<Answer> {
+async function ask<Result>(url: string, { method = 'GET', body }: RegistryRequest, around: RequestSettings): Promise<Result> {
   const { status, answer } = await exchange(url, { method, body }, around);
-  if (status === 200) return answer as Answer;
+  if (status === 200) return answer as Result;
   const { error_code: code = status, message = `status ${status}` } = (answer ?? {}) as { error_code?: number; message?: string };
-  throw new RegistryRefusal(code, message);
+  throw new RegistryError(code, message);
 }
 
 function exchange(
   url: string,
   { method, body }: RegistryRequest,
-  { login, tls, timeoutMs }: Surroundings,
+  { login, tls, timeoutMs }: RequestSettings,
 ): Promise<{ readonly status: number; readonly answer: unknown }> {
   const headers = {
     accept: 'application/vnd.schemaregistry.v1+json',
@@ -162,7 +162,7 @@ function parsed(text: string): unknown {
   }
 }
 
-const words: ReadonlyMap<number, string> = new Map([
+const errorNames: ReadonlyMap<number, string> = new Map([
   [401, 'NOT_LOGGED_IN'],
   [403, 'NOT_ALLOWED'],
   [409, 'INCOMPATIBLE_SCHEMA'],
@@ -190,8 +190,8 @@ const hints: ReadonlyMap<number, string> = new Map([
   [42206, 'first delete the schemas that reference it'],
 ]);
 
-function wordOf(code: number): string {
-  return words.get(code) ?? `REGISTRY_${code}`;
+function errorNameOf(code: number): string {
+  return errorNames.get(code) ?? `REGISTRY_${code}`;
 }
 
 function hintOf(code: number): { readonly hint?: string } {

@@ -37,8 +37,8 @@ export class SchemaDecoder {
     const poll = async (timeoutMs: number): Promise<ConsumedRecord[]> => {
       const records = await source.poll(timeoutMs);
       for (const { key, value } of records) {
-        await this.#look(key);
-        await this.#look(value);
+        await this.#decode(key);
+        await this.#decode(value);
       }
       return records;
     };
@@ -54,7 +54,7 @@ export class SchemaDecoder {
   /** Whether these bytes are decoded JSON produced by `shown`. */
   isJson = (data: Uint8Array | null): boolean => data !== null && this.#texts.has(data);
 
-  async #look(data: Uint8Array | null): Promise<void> {
+  async #decode(data: Uint8Array | null): Promise<void> {
     if (data === null || data.length < headerBytes || data[0] !== 0) return;
     const id = new DataView(data.buffer, data.byteOffset).getInt32(1);
     let codec = this.#codecs.get(id);

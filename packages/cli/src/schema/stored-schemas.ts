@@ -3,7 +3,7 @@
  */
 import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
 import { CommandError } from '../failure.ts';
-import { RegistryRefusal, type RegistryClient } from './registry-client.ts';
+import { RegistryError, type RegistryClient } from './registry-client.ts';
 
 export interface NewSchema {
   readonly type: SchemaType;
@@ -41,15 +41,15 @@ export class StoredSchemas {
   async register(subject: string, { type, text }: NewSchema): Promise<number> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`;
     const request = { method: 'POST', body: { schema: text, schemaType: type } } as const;
-    return (await this.#registry.ask<{ readonly id: number }>(path, request)).id;
+    return (await this.#registry.request<{ readonly id: number }>(path, request)).id;
   }
 
   async #schemaAt(path: string, knownId = 0): Promise<StoredSchema | null> {
     let found: Described;
     try {
-      found = await this.#registry.ask<Described>(path);
+      found = await this.#registry.request<Described>(path);
     } catch (error) {
-      if (error instanceof RegistryRefusal && notFound.has(error.registryCode)) return null;
+      if (error instanceof RegistryError && notFound.has(error.registryCode)) return null;
       throw error;
     }
     const texts = new Map<string, string>();
@@ -64,7 +64,7 @@ export class StoredSchemas {
       if (texts.has(name)) continue;
       // Include soft-deleted versions, which other schemas may still reference.
       const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`;
-      const found = await this.#registry.ask<Described>(path);
+      const found = await this.#registry.request<Described>(path);
       await this.#addReferences(found, texts);
       texts.set(name, found.schema);
     }

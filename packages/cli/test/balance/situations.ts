@@ -1,6 +1,6 @@
 /** Builders for the cluster states used in the balancer command tests. */
 import type { TopicMetadata } from '@jackdaw/client';
-import type { BalanceBroker, BalanceSituation } from '../../src/balance/situation.ts';
+import type { BalanceBroker, BalanceState } from '../../src/balance/balance-state.ts';
 
 export function topicWith(name: string, replicas: readonly (readonly number[])[]): TopicMetadata {
   const rest = { leaderEpoch: 0, offlineReplicas: [], elr: null, lastKnownElr: null };
@@ -12,7 +12,7 @@ export function brokerWith(nodeId: number, changes: Partial<BalanceBroker> = {})
   return { nodeId, host: 'h', port: 9092, rack: null, isFenced: false, isCordoned: false, disk: null, ...changes };
 }
 
-export function situationWith(changes: Partial<BalanceSituation>): BalanceSituation {
+export function balanceStateWith(changes: Partial<BalanceState>): BalanceState {
   return {
     mode: 'brokers',
     isPaused: false,
@@ -22,7 +22,7 @@ export function situationWith(changes: Partial<BalanceSituation>): BalanceSituat
     topics: [],
     ongoing: [],
     sizes: new Map(),
-    told: { storage: new Map(), silent: new Set() },
+    storageReports: { storage: new Map(), silent: new Set() },
     pace: null,
     replicaFactors: new Map(),
     ...changes,

@@ -6,9 +6,9 @@ import { test } from 'node:test';
 import { loadConfig } from '@jackdaw/broker';
 import { brokerEnvironment } from '../../src/dev/broker-environment.ts';
 import { brokerSettings } from '../../src/dev/broker-process.ts';
-import { placesOf, type DevState } from '../../src/dev/state.ts';
+import { brokerPaths, type DevState } from '../../src/dev/state.ts';
 
-const broker = { id: 2, port: 9093, grpcPort: 9193, adminPort: 9645, ...placesOf('/data', 2), process: null };
+const broker = { id: 2, port: 9093, grpcPort: 9193, adminPort: 9645, ...brokerPaths('/data', 2), process: null };
 const state: DevState = { version: 1, clusterId: 'c', sets: [], brokers: [{ ...broker, id: 1 }, broker] };
 
 test('environment variables configure dev brokers, except those for identity, addresses and directories', async () => {
@@ -29,7 +29,7 @@ test('environment variables configure dev brokers, except those for identity, ad
     JACKDAW_DURABILITY: 'page-cache',
     JACKDAW_LOG_RETENTION_MS: '777000',
   };
-  const { env, ofKafka } = await brokerEnvironment({ PATH: '/bin', ...compose, ...ours });
+  const { env, kafkaVariables: ofKafka } = await brokerEnvironment({ PATH: '/bin', ...compose, ...ours });
   assert.equal(env['PATH'], '/bin');
   assert.deepEqual(ofKafka, ['KAFKA_MIN_INSYNC_REPLICAS']);
   const surroundings = { host: 'localhost', call: { program: 'jackdaw', place: '' } };

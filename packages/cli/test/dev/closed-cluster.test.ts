@@ -67,8 +67,8 @@ test('after the admin password changes, dev up, add and remove work and the stal
   assert.match(await run('user list'), /^1 error: SASL_AUTHENTICATION_FAILED/);
   writeFileSync(clients, readFileSync(clients, 'utf8').replace(/password=".*";/, 'password="another";'));
   assert.match(await run('user list'), /^0 .*admin/s);
-  const refusals = readFileSync(join(directory, 'broker-1.log'), 'utf8').match(/authentication failed for/g) ?? [];
-  assert.ok(refusals.length <= 2, 'those of `dev up` and `user list`, and none of brokers');
+  const failedLogins = readFileSync(join(directory, 'broker-1.log'), 'utf8').match(/authentication failed for/g) ?? [];
+  assert.ok(failedLogins.length <= 2, 'those of `dev up` and `user list`, and none of brokers');
 });
 
 test('dev down --clean removes keys and passwords, and reports files that it did not create', async (context) => {

@@ -48,10 +48,10 @@ async function securedCluster(context: TestContext, more: string[]): Promise<{ a
     await ended;
     rmSync(directory, { recursive: true, force: true });
   });
-  let said = '';
-  while (!said.includes('Ctrl-C stops the cluster')) said += String((await once(child.stdout, 'data')) as [Buffer]);
+  let output = '';
+  while (!output.includes('Ctrl-C stops the cluster')) output += String((await once(child.stdout, 'data')) as [Buffer]);
   const client = parseProperties(readFileSync(join(directory, 'security/client.properties'), 'utf8'));
-  return { address: /^console: (\S+)$/m.exec(said)?.[1] ?? '', ca: client.get('ssl.truststore.certificates') ?? '' };
+  return { address: /^console: (\S+)$/m.exec(output)?.[1] ?? '', ca: client.get('ssl.truststore.certificates') ?? '' };
 }
 
 function pageOver(address: string, ca: string): Promise<string> {

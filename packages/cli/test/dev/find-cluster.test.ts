@@ -6,16 +6,16 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { placesOf, writeState } from '../../src/dev/state.ts';
+import { brokerPaths, writeState } from '../../src/dev/state.ts';
 import { jackdaw, type Finished } from '../jackdaw-process.ts';
 
-interface Places {
+interface Directories {
   readonly usual: string;
   readonly ofStart: string;
   readonly dev: (...words: string[]) => Promise<Finished>;
 }
 
-function placesIn(context: TestContext): Places {
+function createDirectories(context: TestContext): Directories {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-find-'));
   context.after(() => rmSync(directory, { recursive: true, force: true }));
   const usual = join(directory, 'usual');
@@ -27,13 +27,13 @@ function placesIn(context: TestContext): Places {
 
 /** Creates the state of a stopped single-broker cluster. */
 function makeCluster(directory: string, clusterId: string): void {
-  const broker = { id: 1, port: 1, grpcPort: 2, adminPort: 3, ...placesOf(directory, 1), process: null };
+  const broker = { id: 1, port: 1, grpcPort: 2, adminPort: 3, ...brokerPaths(directory, 1), process: null };
   mkdirSync(broker.dataDir, { recursive: true });
   writeState(directory, { version: 1, clusterId, sets: [], brokers: [broker] });
 }
 
 test('without a default cluster, commands use ./data and include it in their hints', async (context) => {
-  const { ofStart, dev } = placesIn(context);
+  const { ofStart, dev } = createDirectories(context);
   assert.match((await dev('status')).stderr, /NO_CLUSTER/);
   makeCluster(ofStart, 'of-start');
   assert.match((await dev('status', '-o', 'json')).stdout, /"clusterId": "of-start"/);
@@ -41,7 +41,7 @@ test('without a default cluster, commands use ./data and include it in their hin
 });
 
 test('the default cluster takes precedence, and --clean requires --data-dir for any other', async (context) => {
-  const { usual, ofStart, dev } = placesIn(context);
+  const { usual, ofStart, dev } = createDirectories(context);
   makeCluster(ofStart, 'of-start');
   const refused = await dev('down', '--clean');
   assert.match(refused.stderr, /NO_CLUSTER: .* but there is one in .*data\nhint: .*dev down --clean --data-dir data`/);

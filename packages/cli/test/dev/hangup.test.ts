@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '@jackdaw/testing';
-import { Patience } from '../../src/dev/readiness.ts';
+import { ProgressTimeout } from '../../src/dev/readiness.ts';
 import { readState } from '../../src/dev/state.ts';
 
 test('closing the terminal shuts the brokers down gracefully', async (context) => {
@@ -25,8 +25,8 @@ test('closing the terminal shuts the brokers down gracefully', async (context) =
     if (pid !== undefined) process.kill(pid, 'SIGKILL');
     rmSync(directory, { recursive: true, force: true });
   });
-  let said = '';
-  while (!said.includes('Ctrl-C stops the cluster')) said += String((await once(child.stdout, 'data')) as [Buffer]);
+  let output = '';
+  while (!output.includes('Ctrl-C stops the cluster')) output += String((await once(child.stdout, 'data')) as [Buffer]);
   // A closing terminal causes two SIGHUPs, from the kernel and from the shell.
   child.kill('SIGHUP');
   child.kill('SIGHUP');
@@ -36,10 +36,10 @@ test('closing the terminal shuts the brokers down gracefully', async (context) =
 });
 
 test('the startup timeout is extended while there is progress, up to a fixed limit', () => {
-  const patience = new Patience(60, 0);
+  const timeout = new ProgressTimeout(60, 0);
   const ends = (until: number, signsAt: (nowMs: number) => string): number => {
     let nowMs = 0;
-    while (nowMs < until && !patience.isOver(nowMs, signsAt(nowMs))) nowMs++;
+    while (nowMs < until && !timeout.isOver(nowMs, signsAt(nowMs))) nowMs++;
     return nowMs;
   };
   assert.equal(
@@ -47,5 +47,5 @@ test('the startup timeout is extended while there is progress, up to a fixed lim
     361,
     'no change since 300',
   );
-  assert.ok(new Patience(60, 0).isOver(601, 'only complaints'));
+  assert.ok(new ProgressTimeout(60, 0).isOver(601, 'only complaints'));
 });

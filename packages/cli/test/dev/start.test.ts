@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePorts } from '@jackdaw/testing';
-import { placesOf, type DevBroker } from '../../src/dev/state.ts';
+import { brokerPaths, type DevBroker } from '../../src/dev/state.ts';
 import { missingVoters } from '../../src/dev/voters.ts';
 import { jackdaw, type Finished } from '../jackdaw-process.ts';
 
@@ -39,7 +39,7 @@ test(
 test('missing voters are counted among the first brokers, unless brokers were added or removed', () => {
   const stopped = (count: number): DevBroker[] =>
     Array.from({ length: count }, (_, i) => {
-      return { id: i + 1, port: 1, grpcPort: 1, adminPort: 1, ...placesOf('/data', i + 1), process: null };
+      return { id: i + 1, port: 1, grpcPort: 1, adminPort: 1, ...brokerPaths('/data', i + 1), process: null };
     });
   assert.deepEqual(missingVoters({ brokers: stopped(1) }), { count: 1, command: '`jackdaw dev start 1`' });
   assert.deepEqual(missingVoters({ brokers: stopped(7) }), { count: 3, command: '`jackdaw dev start`' });

@@ -10,12 +10,12 @@ import { BufferCollector } from '../../src/heap/buffer-collector.ts';
 const mebibyte = 1 << 20;
 
 /** Allocates 64 KiB buffers and keeps the last 4 MiB alive, like a broker under load. */
-async function pass(totalBytes: number, look: () => void): Promise<void> {
+async function pass(totalBytes: number, check: () => void): Promise<void> {
   const inUse: Buffer[] = [];
   for (let passed = 0; passed < totalBytes; passed += mebibyte) {
     for (let i = 0; i < 16; i++) inUse.push(Buffer.alloc(mebibyte / 16));
     if (inUse.length > 64) inUse.splice(0, inUse.length - 64);
-    look();
+    check();
     await nextTurn();
   }
 }
@@ -38,7 +38,7 @@ async function collectionsDuring(work: () => Promise<void>): Promise<Map<number,
 
 test('dead buffers are freed by minor collections instead of full ones', async () => {
   const collector = new BufferCollector();
-  const counts = await collectionsDuring(() => pass(800 * mebibyte, () => collector.look()));
+  const counts = await collectionsDuring(() => pass(800 * mebibyte, () => collector.maybeCollect()));
   const young = counts.get(constants.NODE_PERFORMANCE_GC_MINOR) ?? 0;
   // Expect roughly one per 16 MiB. V8 alone ran 28 on Node 20, 1 on Node 24 and 11 on Node 26.
   assert.ok(young >= 36, `${young} collections of the young generation`);

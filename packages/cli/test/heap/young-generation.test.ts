@@ -12,11 +12,11 @@ function spaceForNewObjects(): number {
 }
 
 /** Allocates and retains about as many objects as a few thousand partitions need. */
-async function makeObjects(look: () => void): Promise<unknown[]> {
+async function makeObjects(check: () => void): Promise<unknown[]> {
   const objects: unknown[] = [];
   for (let turn = 0; turn < 400; turn++) {
     for (let i = 0; i < 5_000; i++) objects.push({ turn, i, name: `${turn}-${i}` });
-    look();
+    check();
     await nextTurn();
   }
   return objects;
@@ -24,7 +24,7 @@ async function makeObjects(look: () => void): Promise<unknown[]> {
 
 test('the young generation grows to its target size and no further', async () => {
   const young = new YoungGeneration();
-  const objects = await makeObjects(() => young.look());
+  const objects = await makeObjects(() => young.adjustGrowth());
   const sizeMb = spaceForNewObjects() / (1 << 20);
   assert.ok(sizeMb >= 8 && sizeMb <= 17, `${sizeMb} MB; without the limit it is 32 (Node 20) to 128 (24)`);
   assert.equal(objects.length, 2_000_000);

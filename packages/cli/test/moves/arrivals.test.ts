@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partitionKey } from '@jackdaw/client';
-import { missingReplicas, replicationFactor } from '../../src/moves/arrivals.ts';
+import { missingReplicas, replicationFactor } from '../../src/moves/adding-replicas.ts';
 import { topicWith } from '../balance/situations.ts';
 
 test('an adding replica counts neither as missing nor toward the replication factor', () => {

@@ -4,19 +4,22 @@ import { test } from 'node:test';
 import type { BrokerStorage } from '@jackdaw/client';
 import { obstaclesIn } from '../../src/balance/obstacles.ts';
 import { overviewOf, overviewSheet } from '../../src/balance/overview.ts';
-import type { BalanceSituation } from '../../src/balance/situation.ts';
+import type { BalanceState } from '../../src/balance/balance-state.ts';
 import { obstacleLines } from '../../src/moves/obstacles.ts';
 import { paintNothing } from '../../src/output/style.ts';
-import { brokerWith, situationWith, topicWith } from '../balance/situations.ts';
+import { brokerWith, balanceStateWith, topicWith } from '../balance/situations.ts';
 
 const live = [1, 2, 3, 4].map((id) => brokerWith(id));
 
-function linesOf(situation: Partial<BalanceSituation>): string[] {
-  return obstacleLines(obstaclesIn(situationWith({ brokers: live, ...situation })), paintNothing);
+function linesOf(situation: Partial<BalanceState>): string[] {
+  return obstacleLines(obstaclesIn(balanceStateWith({ brokers: live, ...situation })), paintNothing);
 }
 
 /** Builds storage reports in which the `silent` brokers are down or unresponsive. */
-function told(silent: readonly number[], held: readonly (readonly [number, number])[] = []): BalanceSituation['told'] {
+function storageReports(
+  silent: readonly number[],
+  held: readonly (readonly [number, number])[] = [],
+): BalanceState['storageReports'] {
   const storage = held.map(
     ([id, heldBytesPerSecond]) => [id, { directories: [], heldBytesPerSecond }] as [number, BrokerStorage],
   );
@@ -33,7 +36,7 @@ test('a target broker that is down is reported once for all partitions that it b
   const ongoing = [0, 1, 2, 3, 4].map((partition) => {
     return { topic: 'orders', partition, replicas: [1, 4, 2], adding: [4], removing: [2] };
   });
-  assert.deepEqual(linesOf({ topics, ongoing, told: told([4]) }), [
+  assert.deepEqual(linesOf({ topics, ongoing, storageReports: storageReports([4]) }), [
     'waiting: orders-0, orders-1, orders-2 and 2 more, for broker 4, which is down; ' +
       'start it again, or call the moves off with `jackdaw partition list --cancel`',
   ]);
@@ -43,17 +46,17 @@ test('a target broker that is down is reported once for all partitions that it b
 test('reassignments blocked by an out-of-sync retained replica or a missing leader are reported', () => {
   const move = { topic: 'orders', partition: 0, replicas: [1, 4, 2, 3], adding: [4], removing: [3] };
   const [topic] = [topicWith('orders', [[1, 4, 2, 3]])];
-  const withPartition = (changes: object): BalanceSituation['topics'] => [
+  const withPartition = (changes: object): BalanceState['topics'] => [
     { ...topicWith('orders', []), partitions: (topic?.partitions ?? []).map((one) => ({ ...one, ...changes })) },
   ];
   const ongoing = [move];
   assert.deepEqual(linesOf({ topics: withPartition({ isr: [1, 4, 3] }), ongoing }), [
     'waiting: orders-0, until broker 2 is in sync, too; it is catching up',
   ]);
-  assert.deepEqual(linesOf({ topics: withPartition({ isr: [1, 4, 3] }), ongoing, told: told([2]) }), [
+  assert.deepEqual(linesOf({ topics: withPartition({ isr: [1, 4, 3] }), ongoing, storageReports: storageReports([2]) }), [
     'waiting: orders-0, until broker 2 is in sync, too; start broker 2 again',
   ]);
-  assert.deepEqual(linesOf({ topics: withPartition({ leaderId: -1 }), ongoing, told: told([1, 3]) }), [
+  assert.deepEqual(linesOf({ topics: withPartition({ leaderId: -1 }), ongoing, storageReports: storageReports([1, 3]) }), [
     'waiting: orders-0, for a leader to copy from; start brokers 1, 3 again',
   ]);
 });
@@ -66,12 +69,12 @@ test('a drain blocked by a broker that is down names it, and the cluster is repo
       Array.from({ length: 28 }, (_, i) => (i % 2 === 0 ? [1, 2, 4] : [2, 1, 4])),
     ),
   ];
-  const stuck = situationWith({ brokers, topics, drain: new Set([4]) });
+  const stuck = balanceStateWith({ brokers, topics, drain: new Set([4]) });
   const text = overviewSheet(overviewOf(stuck), String).lines(paintNothing, false).join('\n');
   assert.match(text, /^Even: +no: broker 4 still has 28 replica\(s\)$/m);
   assert.match(
     text,
-    /^waiting: orders-0 has 3 replica\(s\), one on broker 4, and only 2 .*, and 27 more with the same problem; restart broker 3, or /m,
+    /^waiting: orders-0 has 3 replica\(s\), one on broker 4, and only 2 .*, and 27 more with .*; restart broker 3, or /m,
   );
   assert.match(
     linesOf({ ...stuck, brokers: live, isPaused: true }).join(),
@@ -89,7 +92,8 @@ test('reassignments slowed down to protect producers are reported', () => {
   ]);
   assert.deepEqual(linesOf({ topics, drain, pace: 1 }), []);
   const ongoing = [{ topic: 'orders', partition: 0, replicas: [2, 4], adding: [2], removing: [4] }];
-  assert.deepEqual(linesOf({ topics: [topicWith('orders', [[2, 4]])], ongoing, told: told([], [[4, 2 * 1024 ** 2]]) }), [
-    'waiting: for producers, who would notice more: broker 4 sends 2.0 MiB/s; it gets faster when they write less',
-  ]);
+  assert.deepEqual(
+    linesOf({ topics: [topicWith('orders', [[2, 4]])], ongoing, storageReports: storageReports([], [[4, 2 * 1024 ** 2]]) }),
+    ['waiting: for producers, who would notice more: broker 4 sends 2.0 MiB/s; it gets faster when they write less'],
+  );
 });

@@ -11,7 +11,7 @@ import {
   parseSelection,
   replaceBrokers,
   select,
-  type Situation,
+  type ClusterState,
 } from '../../src/moves/plan.ts';
 
 function topic(name: string, replicas: readonly (readonly number[])[]): TopicMetadata {
@@ -21,7 +21,7 @@ function topic(name: string, replicas: readonly (readonly number[])[]): TopicMet
 }
 
 /** Six brokers, of which the last is down. payments-0 is being moved from broker 1 to broker 4. */
-const situation: Situation = {
+const situation: ClusterState = {
   topics: new Map([
     [
       'orders',
@@ -43,7 +43,7 @@ function planned(words: readonly string[], to: readonly number[]): string[] {
   return moveTo(chosen, to).map((move) => `${move.topic}-${move.partition}: ${move.from.join()} → ${move.to.join()}`);
 }
 
-function refusal(work: () => unknown): string {
+function errorOf(work: () => unknown): string {
   try {
     work();
   } catch (error) {
@@ -72,14 +72,14 @@ test('--from replaces replicas in place, alternating between targets, and keeps 
   );
   assert.deepEqual(replaceBrokers(chosen, { from: [5], to: [4] }), []);
   assert.match(
-    refusal(() => replaceBrokers(chosen, { from: [1], to: [3] })),
+    errorOf(() => replaceBrokers(chosen, { from: [1], to: [3] })),
     /^INVALID_REPLICA_ASSIGNMENT: orders-0 is on 1, 2, 3, so broker 3 already has a replica; choose another broker/,
   );
 });
 
 test('invalid reassignments are rejected with the value, the limit and a remedy', () => {
   const check = (word: string, to: readonly number[]): string =>
-    refusal(() => checkMoves(moveTo(select([parseSelection(word)], situation), to), situation, { mayReplace: false }));
+    errorOf(() => checkMoves(moveTo(select([parseSelection(word)], situation), to), situation, { mayReplace: false }));
   assert.equal(check('orders', [4, 5]), 'nothing is refused');
   assert.equal(
     check('orders:0', [9]),
@@ -103,11 +103,11 @@ test('invalid reassignments are rejected with the value, the limit and a remedy'
     /^UNKNOWN_TOPIC_OR_PARTITION: orders has no partition 7: it has 3 partition\(s\), numbered from 0/,
   );
   assert.match(
-    refusal(() => parseSelection('orders:one')),
+    errorOf(() => parseSelection('orders:one')),
     /^USAGE: "orders:one" is not a valid topic or partition/,
   );
   assert.match(
-    refusal(() => parseBrokers('1,1', '--to')),
+    errorOf(() => parseBrokers('1,1', '--to')),
     /^USAGE: --to: broker 1 is listed twice/,
   );
 });
@@ -135,7 +135,7 @@ test('kafka-reassign-partitions plans are parsed, and errors identify the invali
     ['{"partitions":[{"topic":"a","partition":0,"replicas":[1]},{"topic":"a","partition":0,"replicas":[2]}]}', /a-0 twice/],
   ] as const) {
     assert.match(
-      refusal(() => parsePlan(text)),
+      errorOf(() => parsePlan(text)),
       expected,
     );
   }

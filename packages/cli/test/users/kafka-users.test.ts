@@ -26,7 +26,7 @@ function passwordsIn(...paths: string[]): string[] {
   );
 }
 
-function refusalOf(...paths: string[]): string {
+function errorOf(...paths: string[]): string {
   try {
     return `read: ${passwordsIn(...paths).join()}`;
   } catch (error) {
@@ -42,7 +42,7 @@ test('users are read from a snapshot with any file name, and other record types 
   writeFileSync(file, Buffer.concat(snapshotBatches(values)));
   assert.deepEqual(passwordsIn(file), ['alice short', 'alice first', 'bob second']);
   assert.equal(readKafkaUsers([file]).writtenMs, Date.UTC(2026, 0, 2));
-  assert.match(refusalOf(file, writeSegment(directory, 0, [])), /copy: the snapshot's file name does not include its end offset/);
+  assert.match(errorOf(file, writeSegment(directory, 0, [])), /copy: the snapshot's file name does not include its end offset/);
 });
 
 test('a directory yields the users of its latest snapshot plus later changes in the log', (context) => {
@@ -61,8 +61,8 @@ test('a directory yields the users of its latest snapshot plus later changes in 
   for (const paths of [[directory], [logDirectory], [newer, snapshot, older]]) {
     assert.deepEqual(passwordsIn(...paths), ['alice second', 'carol first']);
   }
-  assert.match(refusalOf(snapshot, newer), /13\.log: offsets 12 to 12 are missing from the files; specify/);
-  assert.match(refusalOf(older, newer), /10\.log: offsets 0 to 9 are missing from the files/);
+  assert.match(errorOf(snapshot, newer), /13\.log: offsets 12 to 12 are missing from the files; specify/);
+  assert.match(errorOf(older, newer), /10\.log: offsets 0 to 9 are missing from the files/);
 });
 
 test('records in a metadata transaction apply only if it is committed', (context) => {
@@ -74,17 +74,17 @@ test('records in a metadata transaction apply only if it is committed', (context
 
 test('a file that is not Kafka metadata is rejected with a hint', (context) => {
   const directory = directoryFor(context);
-  const refusalOfBytes = (bytes: Uint8Array | string): string => {
+  const errorOfBytes = (bytes: Uint8Array | string): string => {
     writeFileSync(join(directory, 'file'), bytes);
-    return refusalOf(join(directory, 'file'));
+    return errorOf(join(directory, 'file'));
   };
-  assert.match(refusalOf(directory), /contains no snapshot .* specify .* __cluster_metadata-0/);
-  assert.match(refusalOf(join(directory, 'none')), /none: no such file or directory; specify/);
-  assert.match(refusalOfBytes(''), /its 0 bytes do not start with a Kafka record batch/);
-  assert.match(refusalOfBytes('0\n1\norders 0 1234567\n'), /its 21 bytes do not start with a Kafka record batch/);
-  for (const offset of [0, 500]) assert.match(refusalOfBytes(batch(offset, [Buffer.from('order')])), /a topic's records/);
-  assert.match(refusalOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(9))])), /the batch at byte \d+ cannot be read/);
-  assert.match(refusalOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(0), 1)])), /has version 1, .* versions up to 0/);
+  assert.match(errorOf(directory), /contains no snapshot .* specify .* __cluster_metadata-0/);
+  assert.match(errorOf(join(directory, 'none')), /none: no such file or directory; specify/);
+  assert.match(errorOfBytes(''), /its 0 bytes do not start with a Kafka record batch/);
+  assert.match(errorOfBytes('0\n1\norders 0 1234567\n'), /its 21 bytes do not start with a Kafka record batch/);
+  for (const offset of [0, 500]) assert.match(errorOfBytes(batch(offset, [Buffer.from('order')])), /a topic's records/);
+  assert.match(errorOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(9))])), /the batch at byte \d+ cannot be read/);
+  assert.match(errorOf(writeSnapshot(directory, 1, [record(11, Uint8Array.of(0), 1)])), /has version 1, .* versions up to 0/);
 });
 
 test('a snapshot truncated at any position is rejected, and a corrupt byte never changes the users', (context) => {
@@ -93,12 +93,12 @@ test('a snapshot truncated at any position is rejected, and a corrupt byte never
   const { users } = readKafkaUsers([file]);
   for (let position = 0; position < whole.length; position++) {
     writeFileSync(file, whole.subarray(0, position));
-    assert.match(refusalOf(file), /truncated|do not start with a Kafka record batch/, `cut at ${position}`);
+    assert.match(errorOf(file), /truncated|do not start with a Kafka record batch/, `cut at ${position}`);
     const damaged = Buffer.from(whole);
     damaged.writeUInt8(whole.readUInt8(position) ^ 0x41, position);
     writeFileSync(file, damaged);
     // A batch's checksum does not cover its base offset or leader epoch, so some corruption is harmless.
-    if (refusalOf(file).startsWith('read:')) assert.deepEqual(readKafkaUsers([file]).users, users, `damage at ${position}`);
+    if (errorOf(file).startsWith('read:')) assert.deepEqual(readKafkaUsers([file]).users, users, `damage at ${position}`);
   }
 });
 
@@ -106,7 +106,7 @@ test('a segment that ends mid-batch is rejected, because that batch might delete
   const file = writeSegment(directoryFor(context), 0, [user('alice', first), removal('alice')]);
   writeFileSync(file, readFileSync(file).subarray(0, -1));
   assert.match(
-    refusalOf(file),
+    errorOf(file),
     /it is truncated: the last \d+ bytes, from byte \d+, are not a complete batch; copy the files again/,
   );
 });

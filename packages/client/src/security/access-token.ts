@@ -15,9 +15,9 @@ export interface TokenSource {
   readonly ca?: readonly string[] | undefined;
 }
 
-const answerTimeoutMs = 10_000;
+const responseTimeoutMs = 10_000;
 /** The fraction of its lifetime after which a token is refreshed, like Kafka's `sasl.login.refresh.window.factor`. */
-const usedShare = 0.8;
+const refreshFactor = 0.8;
 
 /** Returns a function that resolves to a valid token, refreshing it when necessary. */
 export function accessTokens(source: TokenSource): () => Promise<string> {
@@ -25,9 +25,9 @@ export function accessTokens(source: TokenSource): () => Promise<string> {
   let freshUntilMs = 0;
   return async () => {
     if (performance.now() < freshUntilMs) return token;
-    const answer = source.url.startsWith('file:') ? await tokenInFile(source.url) : await askForToken(source);
-    token = answer.token;
-    freshUntilMs = performance.now() + answer.lifetimeMs * usedShare;
+    const response = source.url.startsWith('file:') ? await readTokenFile(source.url) : await requestToken(source);
+    token = response.token;
+    freshUntilMs = performance.now() + response.lifetimeMs * refreshFactor;
     return token;
   };
 }
@@ -37,23 +37,23 @@ interface FreshToken {
   readonly lifetimeMs: number;
 }
 
-async function askForToken({ url, clientId, clientSecret, scope, ca }: TokenSource): Promise<FreshToken> {
+async function requestToken({ url, clientId, clientSecret, scope, ca }: TokenSource): Promise<FreshToken> {
   const credentials = Buffer.from(`${clientId}:${clientSecret}`).toString('base64');
-  const answer = await requestJson({
+  const response = await requestJson({
     url,
     method: 'POST',
     headers: { authorization: `Basic ${credentials}`, 'content-type': 'application/x-www-form-urlencoded' },
     body: new URLSearchParams({ grant_type: 'client_credentials', ...(scope === undefined ? {} : { scope }) }).toString(),
-    timeoutMs: answerTimeoutMs,
+    timeoutMs: responseTimeoutMs,
     ca,
   });
-  const token: unknown = typeof answer === 'object' && answer !== null ? Reflect.get(answer, 'access_token') : undefined;
+  const token: unknown = typeof response === 'object' && response !== null ? Reflect.get(response, 'access_token') : undefined;
   if (typeof token !== 'string' || token === '') throw new Error(`${new URL(url).origin} returned no access token`);
-  const seconds: unknown = Reflect.get(answer as object, 'expires_in');
+  const seconds: unknown = Reflect.get(response as object, 'expires_in');
   return { token, lifetimeMs: typeof seconds === 'number' ? seconds * 1_000 : 0 };
 }
 
 /** Reads the token from a file. It is never cached, because the file can be replaced at any time. */
-async function tokenInFile(url: string): Promise<FreshToken> {
+async function readTokenFile(url: string): Promise<FreshToken> {
   return { token: (await readFile(new URL(url), 'utf8')).trim(), lifetimeMs: 0 };
 }

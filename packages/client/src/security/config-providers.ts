@@ -73,8 +73,8 @@ export class ConfigProviders {
   }
 
   /** Redacts a message by replacing resolved values, including truncated ones, with their references. */
-  hide(sentence: string): string {
-    let shown = sentence;
+  hide(message: string): string {
+    let shown = message;
     for (const [value, written] of this.#revealed) {
       const start = value.slice(0, maxComparedLength);
       for (let at = shown.indexOf(start); at >= 0; at = shown.indexOf(start, at + written.length)) {
@@ -172,10 +172,10 @@ function wholePattern(text: string): RegExp | null {
 /** Resolves `/path:key` to an entry of a properties file. Unlike in Kafka, `/path` alone resolves to the whole file. */
 function fromFile(argument: string, sources: ProviderSources, allowed: Param): Found {
   const what = `\${file:${argument}}`;
-  const places = placesIn(argument);
-  if (places.length === 0) return secretIn({ what, path: argument }, sources, allowed);
-  const entries = places.map(({ path, key }): Found => {
-    const text = secretIn({ what, path }, sources, allowed);
+  const splits = splitsOf(argument);
+  if (splits.length === 0) return readSecret({ what, path: argument }, sources, allowed);
+  const entries = splits.map(({ path, key }): Found => {
+    const text = readSecret({ what, path }, sources, allowed);
     if (!text.ok) return text;
     const parsed = parsePropertiesFile(text.value);
     if (!parsed.ok) return failure(`${what}: ${path} is not a valid properties file: ${parsed.error}`);
@@ -188,17 +188,17 @@ function fromFile(argument: string, sources: ProviderSources, allowed: Param): F
 /** Resolves `/path:name` to the contents of a file in a directory, which is how secrets are mounted into containers. */
 function fromDirectory(argument: string, sources: ProviderSources, allowed: Param): Found {
   const what = `\${directory:${argument}}`;
-  const places = placesIn(argument);
-  if (places.length === 0) return failure(`${what}: expected a directory and a file name, as in \${directory:/path:file}`);
-  const files = places.map(({ path, key }): Found => {
+  const splits = splitsOf(argument);
+  if (splits.length === 0) return failure(`${what}: expected a directory and a file name, as in \${directory:/path:file}`);
+  const files = splits.map(({ path, key }): Found => {
     if (key === '' || /[/\\]/.test(key) || key === '..')
       return failure(`${what}: ${key || 'an empty string'} is not a valid file name`);
-    return secretIn({ what, path: `${path}/${key}` }, sources, allowed);
+    return readSecret({ what, path: `${path}/${key}` }, sources, allowed);
   });
   return firstGood(files);
 }
 
-interface Place {
+interface PathAndKey {
   readonly path: string;
   readonly key: string;
 }
@@ -207,7 +207,7 @@ interface Place {
  * Returns the possible splits into path and key. Kafka splits at the first colon, but a path (`C:/secrets`) or a key may
  * contain one.
  */
-function placesIn(argument: string): Place[] {
+function splitsOf(argument: string): PathAndKey[] {
   const colons = [...argument.matchAll(/:/g)].flatMap(({ index }) => (index > 1 ? [index] : []));
   const ends = new Set([colons[0], colons.at(-1)].filter((at) => at !== undefined));
   return [...ends].map((at) => ({ path: argument.slice(0, at), key: argument.slice(at + 1) }));
@@ -218,7 +218,7 @@ function firstGood(found: readonly Found[]): Found {
 }
 
 /** Reads a secret from a file, dropping the trailing newline. */
-function secretIn({ what, path }: { what: string; path: string }, { readFile }: ProviderSources, allowed: Param): Found {
+function readSecret({ what, path }: { what: string; path: string }, { readFile }: ProviderSources, allowed: Param): Found {
   if (!isWithin(path, allowed.value)) return failure(`${what}: ${allowed.name}=${allowed.value} does not allow ${path}`);
   try {
     return { ok: true, value: readFile(path).replace(/\r?\n$/, '') };
@@ -229,10 +229,10 @@ function secretIn({ what, path }: { what: string; path: string }, { readFile }: 
 
 function isWithin(path: string, allowed: string | undefined): boolean {
   if (allowed === undefined || allowed === '') return true;
-  const wanted = normalize(path);
+  const normalized = normalize(path);
   return listOf(allowed).some((one) => {
     const directory = normalize(one).replace(/[/\\]$/, '');
-    return isAbsolute(one) && (wanted === directory || wanted.startsWith(directory + sep));
+    return isAbsolute(one) && (normalized === directory || normalized.startsWith(directory + sep));
   });
 }
 

@@ -47,7 +47,7 @@ export {
   certificateEntries,
   clientLogin,
   clientProperties,
-  closedTo,
+  authorizerEntries,
   firstMechanism,
   newAuthority,
   newCertificate,

@@ -30,12 +30,12 @@ export class HttpError extends Error {
   }
 }
 
-const maxAnswerBytes = 1024 * 1024;
+const maxResponseBytes = 1024 * 1024;
 
 /** Returns the parsed JSON response, or the file's contents for a `file:` URL. Rejects with {@link HttpError}. */
 export async function requestJson(request: JsonRequest): Promise<unknown> {
   const url = new URL(request.url);
-  const text = url.protocol === 'file:' ? await readFile(fileURLToPath(url), 'utf8') : await answerTo(url, request);
+  const text = url.protocol === 'file:' ? await readFile(fileURLToPath(url), 'utf8') : await fetchText(url, request);
   try {
     return JSON.parse(text);
   } catch {
@@ -43,11 +43,11 @@ export async function requestJson(request: JsonRequest): Promise<unknown> {
   }
 }
 
-function answerTo(url: URL, { method = 'GET', headers = {}, body, timeoutMs, ca }: JsonRequest): Promise<string> {
-  const place = `${url.origin}${url.pathname}`;
+function fetchText(url: URL, { method = 'GET', headers = {}, body, timeoutMs, ca }: JsonRequest): Promise<string> {
+  const endpoint = `${url.origin}${url.pathname}`;
   const send = url.protocol === 'https:' ? requestTls : requestPlain;
   return new Promise((resolve, reject) => {
-    const fail = (error: Error): void => reject(new HttpError(`${place}: ${error.message}`, 0, { cause: error }));
+    const fail = (error: Error): void => reject(new HttpError(`${endpoint}: ${error.message}`, 0, { cause: error }));
     const options = {
       method,
       headers: { accept: 'application/json', ...headers },
@@ -58,7 +58,7 @@ function answerTo(url: URL, { method = 'GET', headers = {}, body, timeoutMs, ca 
       textOf(response).then((text) => {
         const status = response.statusCode ?? 0;
         if (status >= 200 && status < 300) resolve(text);
-        else reject(new HttpError(`${place} answered ${status}${errorIn(text)}`, status));
+        else reject(new HttpError(`${endpoint} answered ${status}${errorIn(text)}`, status));
       }, fail);
     });
     sent.on('error', fail);
@@ -71,9 +71,9 @@ async function textOf(response: IncomingMessage): Promise<string> {
   let length = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > maxAnswerBytes) {
+    if (length > maxResponseBytes) {
       response.destroy();
-      throw new Error(`the response has more than ${maxAnswerBytes} bytes`);
+      throw new Error(`the response has more than ${maxResponseBytes} bytes`);
     }
     chunks.push(chunk);
   }

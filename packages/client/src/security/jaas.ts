@@ -45,7 +45,7 @@ export function parseJaasFile(text: string): Map<string, readonly LoginModule[]>
 function moduleOf(tokens: Tokens): LoginModule {
   const name = tokens.word('a login module');
   if (!flags.has(tokens.word('required, requisite, sufficient or optional').toLowerCase())) {
-    throw new JaasError(`${tokens.place}: required, requisite, sufficient or optional must follow the login module`);
+    throw new JaasError(`${tokens.position}: required, requisite, sufficient or optional must follow the login module`);
   }
   const options = new Map<string, string>();
   while (!tokens.skip(';')) {
@@ -68,7 +68,7 @@ const escapes: ReadonlyMap<string, string> = new Map([
 
 interface Token {
   readonly text: string;
-  readonly isSign: boolean;
+  readonly isPunctuation: boolean;
   readonly line: number;
 }
 
@@ -84,26 +84,26 @@ class Tokens {
     return this.#next >= this.#tokens.length;
   }
 
-  get place(): string {
+  get position(): string {
     return `line ${this.#tokens[Math.min(this.#next, this.#tokens.length - 1)]?.line ?? 1}`;
   }
 
   word(what: string): string {
     const token = this.#tokens[this.#next];
-    if (token === undefined || token.isSign) throw new JaasError(`${this.place}: ${what} is missing`);
+    if (token === undefined || token.isPunctuation) throw new JaasError(`${this.position}: ${what} is missing`);
     this.#next++;
     return token.text;
   }
 
   skip(sign: string): boolean {
     const token = this.#tokens[this.#next];
-    if (token?.isSign !== true || token.text !== sign) return false;
+    if (token?.isPunctuation !== true || token.text !== sign) return false;
     this.#next++;
     return true;
   }
 
   expect(sign: string): void {
-    if (!this.skip(sign)) throw new JaasError(`${this.place}: ${sign} is missing`);
+    if (!this.skip(sign)) throw new JaasError(`${this.position}: ${sign} is missing`);
   }
 }
 
@@ -116,9 +116,9 @@ function tokensOf(text: string): Token[] {
     if (match === null) throw new JaasError(`line ${line}: unterminated string or comment`);
     const [whole, double, single, word, sign] = match;
     const quoted = double ?? single;
-    if (quoted !== undefined) tokens.push({ text: unescaped(quoted), isSign: false, line });
-    else if (word !== undefined) tokens.push({ text: word, isSign: false, line });
-    else if (sign !== undefined) tokens.push({ text: sign, isSign: true, line });
+    if (quoted !== undefined) tokens.push({ text: unescaped(quoted), isPunctuation: false, line });
+    else if (word !== undefined) tokens.push({ text: word, isPunctuation: false, line });
+    else if (sign !== undefined) tokens.push({ text: sign, isPunctuation: true, line });
     line += whole.split('\n').length - 1;
   }
   return tokens;

@@ -15,7 +15,7 @@ const whitener = 'Mighty Aphrodite';
 
 /** Throws if a password is wrong. As in Java, a truststore can be read without a password, which skips the integrity check. */
 export function readJks(bytes: Buffer, password: string | null, keyPassword = password): StoredKeys {
-  if (password !== null) checkWhole(bytes, password);
+  if (password !== null) checkIntegrity(bytes, password);
   const input = new Input(bytes.subarray(0, bytes.length - digestBytes));
   input.number();
   const version = input.number();
@@ -42,7 +42,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword = pa
   return { keys, trusted, others };
 }
 
-function checkWhole(bytes: Buffer, password: string): void {
+function checkIntegrity(bytes: Buffer, password: string): void {
   const end = bytes.length - digestBytes;
   if (end < 0) throw new DerError('the keystore is truncated');
   const digest = createHash('sha1').update(utf16(password)).update(whitener).update(bytes.subarray(0, end)).digest();

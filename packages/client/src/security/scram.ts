@@ -48,23 +48,23 @@ export function scramKeys(mechanism: ScramMechanism, salted: Uint8Array): ScramK
 }
 
 /** Computes the ClientProof: the client key XORed with the client's signature of the exchange. */
-export function clientProof(mechanism: ScramMechanism, salted: Uint8Array, conversation: string): Buffer {
+export function clientProof(mechanism: ScramMechanism, salted: Uint8Array, authMessage: string): Buffer {
   const key = clientKey(mechanism, salted);
-  return xor(key, hmacOf(mechanism, hashOf(mechanism, key), conversation));
+  return xor(key, hmacOf(mechanism, hashOf(mechanism, key), authMessage));
 }
 
 /** Recovers the StoredKey from a client's proof. The client is authenticated if it equals the key that the server has stored. */
 export function storedKeyOfProof(
   mechanism: ScramMechanism,
   proof: Uint8Array,
-  { storedKey, conversation }: { readonly storedKey: Uint8Array; readonly conversation: string },
+  { storedKey, conversation: authMessage }: { readonly storedKey: Uint8Array; readonly conversation: string },
 ): Buffer {
-  return hashOf(mechanism, xor(proof, hmacOf(mechanism, storedKey, conversation)));
+  return hashOf(mechanism, xor(proof, hmacOf(mechanism, storedKey, authMessage)));
 }
 
 /** Computes the ServerSignature, which proves to the client that the server has its credential. */
-export function serverSignature(mechanism: ScramMechanism, serverKey: Uint8Array, conversation: string): Buffer {
-  return hmacOf(mechanism, serverKey, conversation);
+export function serverSignature(mechanism: ScramMechanism, serverKey: Uint8Array, authMessage: string): Buffer {
+  return hmacOf(mechanism, serverKey, authMessage);
 }
 
 /** Escapes a user name for a SCRAM message, in which `,` and `=` are delimiters. */

@@ -13,7 +13,7 @@ const authorityDays = 3_650;
 /** The longest validity that Apple's TLS clients accept. */
 const certificateDays = 825;
 /** Certificates are backdated by this much to allow for clock skew. */
-const earlierMs = 3_600_000;
+const backdateMs = 3_600_000;
 
 export interface FirstLogin {
   readonly username: string;
@@ -23,7 +23,7 @@ export interface FirstLogin {
 export type SecurityEntries = readonly (readonly [string, string])[];
 
 export function newAuthority(nowMs: number): IssuedCertificate {
-  const dates = { notBefore: new Date(nowMs - earlierMs), notAfter: new Date(nowMs + authorityDays * dayMs) };
+  const dates = { notBefore: new Date(nowMs - backdateMs), notAfter: new Date(nowMs + authorityDays * dayMs) };
   return issueCertificate({ commonName: 'Jackdaw cluster authority', usage: 'authority', ...dates });
 }
 
@@ -32,7 +32,7 @@ export function newCertificate(
   authority: IssuedCertificate,
   { name, hosts, nowMs }: { readonly name: string; readonly hosts: readonly string[]; readonly nowMs: number },
 ): IssuedCertificate {
-  const dates = { notBefore: new Date(nowMs - earlierMs), notAfter: new Date(nowMs + certificateDays * dayMs) };
+  const dates = { notBefore: new Date(nowMs - backdateMs), notAfter: new Date(nowMs + certificateDays * dayMs) };
   return issueCertificate({ commonName: name, hosts, usage: hosts.length === 0 ? 'client' : 'both', ...dates }, authority);
 }
 
@@ -68,7 +68,7 @@ export function certificateEntries(own: IssuedCertificate, authority: string | n
 }
 
 /** Returns configs that enable the authorizer and make the given users super users. */
-export function closedTo(administrators: readonly string[]): SecurityEntries {
+export function authorizerEntries(administrators: readonly string[]): SecurityEntries {
   return [
     ['authorizer.class.name', 'StandardAuthorizer'],
     ['super.users', administrators.map((name) => `User:${name}`).join(';')],

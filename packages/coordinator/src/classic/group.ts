@@ -57,7 +57,7 @@ export class ClassicGroup implements Group {
   isNewMemberAdded = false;
   isCommitted = false;
   /** Set if the group was loaded without a leader, meaning that its rebalance never finished (see migration/downgrade.ts). */
-  owesRebalance = false;
+  needsRebalance = false;
   /** The last committed metadata record, if any. `latestRecord` is the last submitted one, which snapshots use. */
   committedRecord: CoordinatorRecord | null = null;
   latestRecord: CoordinatorRecord | null = null;
@@ -204,8 +204,8 @@ export class ClassicGroup implements Group {
     this.pendingSync.delete(memberId);
     const member = this.#members.get(memberId);
     if (member === undefined) return;
-    this.answerJoin(member, joinGroupError(ErrorCode.UNKNOWN_MEMBER_ID));
-    this.answerSync(member, syncGroupError(ErrorCode.UNKNOWN_MEMBER_ID));
+    this.respondToJoin(member, joinGroupError(ErrorCode.UNKNOWN_MEMBER_ID));
+    this.respondToSync(member, syncGroupError(ErrorCode.UNKNOWN_MEMBER_ID));
     member.session.cancel();
     this.#take(member);
     if (member.groupInstanceId !== null) this.#staticMembers.delete(member.groupInstanceId);
@@ -218,8 +218,8 @@ export class ClassicGroup implements Group {
   replaceStaticMember(oldMember: ClassicMember, newMember: ClassicMember): void {
     const groupInstanceId = expectDefined(newMember.groupInstanceId, 'a static member has an instance id');
     assert(this.#members.get(oldMember.memberId) === oldMember, `no member ${oldMember.memberId} to replace`);
-    this.answerJoin(oldMember, joinGroupError(ErrorCode.FENCED_INSTANCE_ID, oldMember.memberId));
-    this.answerSync(oldMember, syncGroupError(ErrorCode.FENCED_INSTANCE_ID));
+    this.respondToJoin(oldMember, joinGroupError(ErrorCode.FENCED_INSTANCE_ID, oldMember.memberId));
+    this.respondToSync(oldMember, syncGroupError(ErrorCode.FENCED_INSTANCE_ID));
     oldMember.session.cancel();
     this.#take(oldMember);
     this.#put(newMember);
@@ -248,13 +248,13 @@ export class ClassicGroup implements Group {
   /** Parks a JoinGroup. Any earlier one is failed, because the client has abandoned its connection. */
   parkJoin(member: ClassicMember, reply: Reply<JoinGroupResponse>): void {
     if (member.awaitingJoin !== null) sometimes('groups: parked join replaced by its repetition');
-    this.answerJoin(member, joinGroupError(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId));
+    this.respondToJoin(member, joinGroupError(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId));
     member.awaitingJoin = reply;
     this.#awaitingJoin++;
   }
 
   /** Responds to the member's parked JoinGroup. Returns whether there was one. */
-  answerJoin(member: ClassicMember, response: JoinGroupResponse): boolean {
+  respondToJoin(member: ClassicMember, response: JoinGroupResponse): boolean {
     const reply = member.awaitingJoin;
     if (reply === null) return false;
     member.awaitingJoin = null;
@@ -264,11 +264,11 @@ export class ClassicGroup implements Group {
   }
 
   parkSync(member: ClassicMember, reply: Reply<SyncGroupResponse>): void {
-    this.answerSync(member, syncGroupError(ErrorCode.REBALANCE_IN_PROGRESS));
+    this.respondToSync(member, syncGroupError(ErrorCode.REBALANCE_IN_PROGRESS));
     member.awaitingSync = reply;
   }
 
-  answerSync(member: ClassicMember, response: SyncGroupResponse): boolean {
+  respondToSync(member: ClassicMember, response: SyncGroupResponse): boolean {
     const reply = member.awaitingSync;
     if (reply === null) return false;
     member.awaitingSync = null;
@@ -348,7 +348,7 @@ export class ClassicGroup implements Group {
     this.generationId = loaded.generationId;
     this.protocolType = loaded.protocolType;
     this.protocolName = loaded.protocolName;
-    this.owesRebalance = loaded.leaderId === null && this.#members.size > 0;
+    this.needsRebalance = loaded.leaderId === null && this.#members.size > 0;
     const isMember = loaded.leaderId !== null && this.#members.has(loaded.leaderId);
     this.leaderId = isMember ? loaded.leaderId : (this.#members.keys().next().value ?? null);
     this.state = this.#members.size === 0 ? 'Empty' : 'Stable';
@@ -370,8 +370,8 @@ export class ClassicGroup implements Group {
     this.pendingMembers.clear();
     for (const member of this.#members.values()) {
       member.session.cancel();
-      this.answerJoin(member, joinGroupError(errorCode, member.memberId));
-      this.answerSync(member, syncGroupError(errorCode));
+      this.respondToJoin(member, joinGroupError(errorCode, member.memberId));
+      this.respondToSync(member, syncGroupError(errorCode));
     }
   }
 

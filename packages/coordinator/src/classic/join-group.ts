@@ -36,7 +36,7 @@ const nullableProtocolVersion = 7;
 export function joinGroup(state: ShardState, call: JoinCall): void {
   const { request, context } = call;
   const reply = (response: JoinGroupResponse): void => call.reply(forVersion(response, context.apiVersion));
-  const error = refusalOf(state, request);
+  const error = validateJoin(state, request);
   if (error !== ErrorCode.NONE) {
     reply(joinGroupError(error, request.memberId));
     return;
@@ -46,7 +46,7 @@ export function joinGroup(state: ShardState, call: JoinCall): void {
   joinExistingOrNewGroup(state, { request: { ...request, rebalanceTimeoutMs }, context, reply });
 }
 
-function refusalOf(state: ShardState, request: JoinGroupRequest): number {
+function validateJoin(state: ShardState, request: JoinGroupRequest): number {
   if (request.groupId === '') return ErrorCode.INVALID_GROUP_ID;
   const { minSessionTimeoutMs, maxSessionTimeoutMs } = state.config;
   if (request.sessionTimeoutMs < minSessionTimeoutMs || request.sessionTimeoutMs > maxSessionTimeoutMs) {

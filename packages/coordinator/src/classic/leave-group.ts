@@ -48,12 +48,12 @@ export function leaveGroup(state: ShardState, call: LeaveCall): void {
   const responses = members.map((member) => leaveGroupMember(member, removeMember(state, group, member)));
   const appendsBefore = state.appends.size;
   if (responses.some(({ errorCode }) => errorCode === ErrorCode.NONE)) afterLeaving(state, group);
-  const answer = (error: number): void => {
+  const respond = (error: number): void => {
     reply(error === ErrorCode.NONE ? { ...leaveGroupError(error), members: responses } : leaveGroupError(error));
   };
   // If the last member left, the response must wait until the empty generation is committed.
-  if (state.appends.size === appendsBefore) answer(ErrorCode.NONE);
-  else state.appends.afterPending((error) => answer(coordinatorErrorOf(error)));
+  if (state.appends.size === appendsBefore) respond(ErrorCode.NONE);
+  else state.appends.afterPending((error) => respond(coordinatorErrorOf(error)));
 }
 
 /** Removes one member. Returns 0 or that member's error. */

@@ -87,7 +87,7 @@ export function completeJoin(state: ShardState, group: ClassicGroup): void {
   group.initNextGeneration(state.wallMs);
   group.isNewMemberAdded = false;
   if (group.state === 'Empty') writeEmptyGeneration(state, group);
-  else answerJoins(state, group);
+  else respondToJoins(state, group);
 }
 
 /** A failed write needs no rollback: the next coordinator loads the previous generation, whose members then time out. */
@@ -97,12 +97,12 @@ function writeEmptyGeneration(state: ShardState, group: ClassicGroup): void {
   writeGroup(state, { group, record: groupMetadataRecord(group, new Map()), onDone: () => {} });
 }
 
-function answerJoins(state: ShardState, group: ClassicGroup): void {
+function respondToJoins(state: ShardState, group: ClassicGroup): void {
   const { groupId, generationId, members } = group;
   state.onEvent({ kind: 'generation-formed', groupId, generationId, members: members.size });
   const forLeader = group.generationMembers();
   for (const member of members.values()) {
-    group.answerJoin(member, {
+    group.respondToJoin(member, {
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
       generationId,
@@ -143,7 +143,7 @@ export function onSynced(group: ClassicGroup, memberId: string): void {
 export function propagateError(group: ClassicGroup, errorCode: number): void {
   for (const member of group.members.values()) {
     member.assignment = emptyBytes;
-    if (group.answerSync(member, syncGroupError(errorCode))) restartSession(member);
+    if (group.respondToSync(member, syncGroupError(errorCode))) restartSession(member);
   }
 }
 

@@ -86,10 +86,10 @@ function writeReplacement(state: ShardState, group: ClassicGroup, replacement: W
       }
       const isLeader = group.isLeader(member.memberId);
       const canSkip = call.context.apiVersion >= skipAssignmentVersion;
-      const answer = currentGeneration(group, member.memberId, { withMembers: canSkip });
+      const response = currentGeneration(group, member.memberId, { withMembers: canSkip });
       // Before version 9, return the old leader's id so that this member does not compute an assignment.
-      const leader = canSkip ? answer.leader : (oldLeader ?? '');
-      group.answerJoin(member, { ...answer, leader, skipAssignment: canSkip && isLeader });
+      const leader = canSkip ? response.leader : (oldLeader ?? '');
+      group.respondToJoin(member, { ...response, leader, skipAssignment: canSkip && isLeader });
       restartSession(member);
     },
   });
@@ -98,8 +98,8 @@ function writeReplacement(state: ShardState, group: ClassicGroup, replacement: W
 /** Restores the old member after the new id could not be written. The client must retry. */
 function revert(state: ShardState, group: ClassicGroup, replacement: WrittenReplacement & { readonly error: number }): void {
   const { member, oldMember, oldLeader, error } = replacement;
-  const answer = currentGeneration(group, '', { withMembers: false });
-  group.answerJoin(member, { ...answer, leader: oldLeader ?? '', errorCode: error });
+  const response = currentGeneration(group, '', { withMembers: false });
+  group.respondToJoin(member, { ...response, leader: oldLeader ?? '', errorCode: error });
   const restored = successorOf(state, group, { member: oldMember, memberId: oldMember.memberId });
   group.replaceStaticMember(member, restored);
   restartSession(restored);

@@ -102,7 +102,7 @@ function writeAssignments(state: ShardState, group: ClassicGroup, request: SyncG
       }
       for (const member of group.members.values()) {
         member.assignment = assignments.get(member.memberId) ?? emptyBytes;
-        if (group.answerSync(member, assignmentOf(group, member))) restartSession(member);
+        if (group.respondToSync(member, assignmentOf(group, member))) restartSession(member);
       }
       group.transitionTo('Stable', state.wallMs);
       const { groupId, generationId } = group;

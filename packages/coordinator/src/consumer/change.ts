@@ -12,11 +12,11 @@ import { Gate } from '../gate.ts';
 import type { Group } from '../group.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { CoordinatorRecord } from '../types.ts';
-import type { Fact } from './fact.ts';
+import type { GroupRecord } from './group-record.ts';
 import type { ConsumerGroup } from './group.ts';
 
 /** A group whose state changes only by applying records: a consumer group or a share group. */
-export interface FactualGroup<F> extends Group {
+export interface RecordBasedGroup<F> extends Group {
   readonly epoch: number;
   /** The epoch of the target assignment. It is below the group epoch while the assignment is out of date. */
   readonly targetEpoch: number;
@@ -25,46 +25,46 @@ export interface FactualGroup<F> extends Group {
   seenTopicsVersion: number;
   assignedAtMs: number | null;
   /** Applies a record, and returns the record that undoes it. */
-  set(fact: F): F;
-  recordOf(fact: F): CoordinatorRecord;
+  set(record: F): F;
+  recordOf(record: F): CoordinatorRecord;
   /** Called after a rollback, to invalidate derived state. */
-  onTakenBack(): void;
+  onRolledBack(): void;
   /** Called once the log has accepted the last change, so that removed members need not be kept for a rollback. */
   forgetRemoved(): void;
 }
 
 /** The field common to all group records. */
-interface Stated {
+interface GroupRecordBase {
   readonly kind: string;
 }
 
-export class GroupChange<F extends Stated = Fact, G = ConsumerGroup> {
-  readonly group: G & FactualGroup<F>;
+export class GroupChange<F extends GroupRecordBase = GroupRecord, G = ConsumerGroup> {
+  readonly group: G & RecordBasedGroup<F>;
   readonly replaced: Group | null;
   readonly records: CoordinatorRecord[];
   /** The record that undoes each applied record. */
   readonly undo: F[] = [];
 
   /** `replaced` is an existing group with the same id, which this change deletes. */
-  constructor(group: G & FactualGroup<F>, replaced: Group | null = null) {
+  constructor(group: G & RecordBasedGroup<F>, replaced: Group | null = null) {
     this.group = group;
     this.replaced = replaced;
     this.records = replaced === null ? [] : [...replaced.tombstones()];
   }
 
-  state(fact: F): void {
+  apply(record: F): void {
     // Encode first, so that an encoding error leaves the group unchanged.
-    this.records.push(this.group.recordOf(fact));
-    this.undo.push(this.group.set(fact));
+    this.records.push(this.group.recordOf(record));
+    this.undo.push(this.group.set(record));
   }
 
-  takeBack(): void {
+  rollBack(): void {
     sometimes('groups: change of a consumer group taken back');
-    for (const fact of this.undo.toReversed()) this.group.set(fact);
+    for (const record of this.undo.toReversed()) this.group.set(record);
     // The rolled-back change may have included a topic check or an assignment, so redo them.
     this.group.seenTopicsVersion = -1;
     this.group.assignedAtMs = null;
-    this.group.onTakenBack();
+    this.group.onRolledBack();
   }
 }
 
@@ -76,7 +76,7 @@ export interface ChangeOutcome {
 }
 
 /** Writes the change. If it is empty, the response still waits for the group's pending changes to commit. */
-export function submitChange<F extends Stated>(
+export function submitChange<F extends GroupRecordBase>(
   state: ShardState,
   change: GroupChange<F, unknown>,
   { onAccepted, onDone }: ChangeOutcome,
@@ -89,18 +89,18 @@ export function submitChange<F extends Stated>(
     return;
   }
   const before = state.groups.get(group.groupId);
-  let isRefused = false;
+  let isRejected = false;
   const gate = new Gate();
   group.pendingChanges.push(undo);
   state.groups.set(group.groupId, group);
   state.appends.submit({
     records,
     onRejected: () => {
-      isRefused = true;
+      isRejected = true;
       // A late rejection means that leadership was lost. Later changes depend on this one, so close the group.
       if (group.pendingChanges.at(-1) !== undo) return group.close(ErrorCode.NOT_COORDINATOR, state.wallMs);
       group.pendingChanges.pop();
-      change.takeBack();
+      change.rollBack();
       if (before === undefined) state.groups.delete(group.groupId);
       else state.groups.set(group.groupId, before);
     },
@@ -108,7 +108,7 @@ export function submitChange<F extends Stated>(
       group.isCommitted = true;
       group.pendingChanges.shift();
     },
-    onRefused: () => {},
+    onFailed: () => {},
     onDone: (appendError) => {
       if (appendError !== ErrorCode.NONE) {
         state.onEvent({ kind: 'append-failed', groupId: group.groupId, errorCode: appendError });
@@ -116,16 +116,16 @@ export function submitChange<F extends Stated>(
       gate.pass(() => onDone(coordinatorErrorOf(appendError)));
     },
   });
-  if (!isRefused) {
+  if (!isRejected) {
     group.forgetRemoved();
     change.replaced?.close(ErrorCode.REBALANCE_IN_PROGRESS, state.wallMs);
-    tell(state, change);
+    emitEvents(state, change);
     onAccepted?.();
   }
   gate.open();
 }
 
-function tell<F extends Stated>(state: ShardState, { group, undo }: GroupChange<F, unknown>): void {
+function emitEvents<F extends GroupRecordBase>(state: ShardState, { group, undo }: GroupChange<F, unknown>): void {
   const { groupId, members } = group;
   if (undo.some(({ kind }) => kind === 'group')) {
     const reason = "the group's members, subscriptions or topics changed";

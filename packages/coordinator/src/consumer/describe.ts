@@ -7,7 +7,7 @@ import { namedPartitions } from '../partition-lists.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { TopicResolver } from '../types.ts';
 import { ConsumerGroup } from './group.ts';
-import { type Refusal, refusal } from './heartbeat-request.ts';
+import { type GroupError, groupError } from './heartbeat-request.ts';
 import type { ConsumerMember } from './member.ts';
 
 /** Kafka's sentinel for authorized operations that were not requested. */
@@ -18,13 +18,13 @@ const consumerMember = 1;
 export function describeConsumerGroup(state: ShardState, groupId: string): DescribedConsumerGroup {
   const group = state.groups.get(groupId);
   if (group === undefined || !group.isCommitted) {
-    return consumerGroupError(groupId, refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
+    return consumerGroupError(groupId, groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
   }
   if (group instanceof ConsumerGroup) return describe(state, group.committed());
-  return consumerGroupError(groupId, refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`));
+  return consumerGroupError(groupId, groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`));
 }
 
-export function consumerGroupError(groupId: string, { errorCode, errorMessage }: Refusal): DescribedConsumerGroup {
+export function consumerGroupError(groupId: string, { errorCode, errorMessage }: GroupError): DescribedConsumerGroup {
   return {
     errorCode,
     errorMessage: errorMessage === '' ? null : errorMessage,
@@ -40,7 +40,7 @@ export function consumerGroupError(groupId: string, { errorCode, errorMessage }:
 
 function describe(state: ShardState, group: ConsumerGroup): DescribedConsumerGroup {
   return {
-    ...consumerGroupError(group.groupId, refusal(ErrorCode.NONE, '')),
+    ...consumerGroupError(group.groupId, groupError(ErrorCode.NONE, '')),
     groupState: group.state,
     groupEpoch: group.epoch,
     assignmentEpoch: group.targetEpoch,

@@ -21,32 +21,32 @@ export function removeMembers(state: ShardState, group: ConsumerGroup, { members
     return;
   }
   const change = new GroupChange(group);
-  for (const { memberId } of members) stateRemoval(change, memberId);
+  for (const { memberId } of members) applyRemoval(change, memberId);
   for (const pattern of group.patterns.keys()) {
-    if (group.patternCount(pattern) === 0) change.state({ kind: 'pattern', pattern, value: null });
+    if (group.patternCount(pattern) === 0) change.apply({ kind: 'pattern', pattern, value: null });
   }
   const metadataHash = metadataHashOf(group, state);
-  change.state({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash } });
+  change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash } });
   if (group.members.size === 0) {
     // An empty group has nothing to assign, and its next member need not wait for the assignment interval.
-    change.state({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: 0 } });
+    change.apply({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: 0 } });
     group.assignedAtMs = null;
   }
   submitChange(state, change, {
     onAccepted: () => {
-      for (const member of members) stopWatching(member);
+      for (const member of members) cancelTimers(member);
     },
     onDone,
   });
 }
 
-export function stateRemoval(change: GroupChange, memberId: string): void {
-  change.state({ kind: 'progress', memberId, value: null });
-  change.state({ kind: 'target', memberId, value: null });
-  change.state({ kind: 'member', memberId, value: null });
+export function applyRemoval(change: GroupChange, memberId: string): void {
+  change.apply({ kind: 'progress', memberId, value: null });
+  change.apply({ kind: 'target', memberId, value: null });
+  change.apply({ kind: 'member', memberId, value: null });
 }
 
-export function stopWatching({ sessionDeadline, rebalanceDeadline }: ConsumerMember): void {
+export function cancelTimers({ sessionDeadline, rebalanceDeadline }: ConsumerMember): void {
   sessionDeadline?.cancel();
   rebalanceDeadline?.cancel();
 }

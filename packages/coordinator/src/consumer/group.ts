@@ -10,15 +10,15 @@ import { consumerProtocolType } from '../consumer-protocol.ts';
 import type { Committer, ExpiryBase } from '../group.ts';
 import type { CoordinatorRecord } from '../types.ts';
 import type { Partitions } from './assignor.ts';
-import type { FactualGroup } from './change.ts';
+import type { RecordBasedGroup } from './change.ts';
 import { acceptCommit, fetchError } from './commit.ts';
-import { recordOf } from './fact-records.ts';
-import { type Fact, firstEpoch, firstTarget, type MatchedTopics } from './fact.ts';
+import { recordOf } from './group-record-codec.ts';
+import { type GroupRecord, firstEpoch, firstTarget, type MatchedTopics } from './group-record.ts';
 import { blankProfile, ConsumerMember, type MemberProfile, type MemberProgress, newProgress, noPartitions } from './member.ts';
 import { Ownership } from './ownership.ts';
 import type { PatternMatcher } from './pattern-matcher.ts';
 
-export class ConsumerGroup implements FactualGroup<Fact> {
+export class ConsumerGroup implements RecordBasedGroup<GroupRecord> {
   readonly type = 'consumer';
   readonly protocolType = consumerProtocolType;
   readonly groupId: string;
@@ -26,7 +26,7 @@ export class ConsumerGroup implements FactualGroup<Fact> {
   /** Whether the group is being deleted or its coordinator has resigned. */
   isDead = false;
   /** The undo records of each uncommitted change, oldest first. */
-  readonly pendingChanges: (readonly Fact[])[] = [];
+  readonly pendingChanges: (readonly GroupRecord[])[] = [];
   /** The topic metadata version that the group last checked, or −1 to force a check. */
   seenTopicsVersion = -1;
   /** The time of the last target assignment on the shard's clock, or null if unknown. */
@@ -150,8 +150,8 @@ export class ConsumerGroup implements FactualGroup<Fact> {
   committed(): ConsumerGroup {
     if (this.pendingChanges.length === 0 && !this.isDead) return this;
     const copy = new ConsumerGroup(this.groupId);
-    for (const fact of this.facts()) copy.set(fact);
-    for (const fact of this.pendingChanges.flat().toReversed()) copy.set(fact);
+    for (const record of this.groupRecords()) copy.set(record);
+    for (const record of this.pendingChanges.flat().toReversed()) copy.set(record);
     return copy;
   }
 
@@ -184,41 +184,41 @@ export class ConsumerGroup implements FactualGroup<Fact> {
   }
 
   /** Applies a record, and returns the record that undoes it. */
-  set(fact: Fact): Fact {
-    switch (fact.kind) {
+  set(record: GroupRecord): GroupRecord {
+    switch (record.kind) {
       case 'group': {
         const before = this.#group;
-        this.#group = fact.value ?? firstEpoch;
+        this.#group = record.value ?? firstEpoch;
         return { kind: 'group', value: before };
       }
       case 'target-epoch': {
         const before = this.#target;
-        this.#target = fact.value ?? firstTarget;
+        this.#target = record.value ?? firstTarget;
         return { kind: 'target-epoch', value: before };
       }
       case 'old-topics': {
         const before = this.#hasOldTopics ? true : null;
-        this.#hasOldTopics = fact.value !== null;
+        this.#hasOldTopics = record.value !== null;
         return { kind: 'old-topics', value: before };
       }
       case 'pattern': {
-        const before = this.#patterns.get(fact.pattern) ?? null;
-        if (fact.value === null) this.#patterns.delete(fact.pattern);
-        else this.#patterns.set(fact.pattern, fact.value);
+        const before = this.#patterns.get(record.pattern) ?? null;
+        if (record.value === null) this.#patterns.delete(record.pattern);
+        else this.#patterns.set(record.pattern, record.value);
         this.#subscribedTopics = null;
-        return { ...fact, value: before };
+        return { ...record, value: before };
       }
       case 'member':
-        return { ...fact, value: this.#setProfile(fact.memberId, fact.value) };
+        return { ...record, value: this.#setProfile(record.memberId, record.value) };
       case 'target':
-        return { ...fact, value: this.#setTarget(fact.memberId, fact.value) };
+        return { ...record, value: this.#setTarget(record.memberId, record.value) };
       case 'progress':
-        return { ...fact, value: this.#setProgress(fact.memberId, fact.value) };
+        return { ...record, value: this.#setProgress(record.memberId, record.value) };
     }
   }
 
   /** Yields records for the group's full state, in the order that Kafka writes them. */
-  *facts(): Generator<Fact> {
+  *groupRecords(): Generator<GroupRecord> {
     const members = [...this.#members.values()];
     for (const { memberId, profile } of members) yield { kind: 'member', memberId, value: profile };
     yield { kind: 'group', value: this.#group };
@@ -229,25 +229,25 @@ export class ConsumerGroup implements FactualGroup<Fact> {
     for (const { memberId, progress } of members) yield { kind: 'progress', memberId, value: progress };
   }
 
-  recordOf(fact: Fact): CoordinatorRecord {
-    return recordOf(this.groupId, fact);
+  recordOf(record: GroupRecord): CoordinatorRecord {
+    return recordOf(this.groupId, record);
   }
 
-  onTakenBack(): void {
+  onRolledBack(): void {
     this.patternsSeen = null;
   }
 
   snapshotRecords(): readonly CoordinatorRecord[] {
     if (this.isDead) return [];
-    return Array.from(this.facts(), (fact) => recordOf(this.groupId, fact));
+    return Array.from(this.groupRecords(), (record) => recordOf(this.groupId, record));
   }
 
   tombstones(): readonly CoordinatorRecord[] {
-    return Array.from(this.#removals(), (fact) => recordOf(this.groupId, fact));
+    return Array.from(this.#removals(), (record) => recordOf(this.groupId, record));
   }
 
   /** Yields tombstones in Kafka's order, with the group's own record last. */
-  *#removals(): Generator<Fact> {
+  *#removals(): Generator<GroupRecord> {
     const memberIds = [...this.#members.keys()];
     for (const memberId of memberIds) yield { kind: 'progress', memberId, value: null };
     for (const memberId of memberIds) yield { kind: 'target', memberId, value: null };

@@ -4,7 +4,7 @@
 import { ErrorCode } from '@jackdaw/protocol';
 import { maxMemberIdLength } from '../limits.ts';
 import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse } from '../messages.ts';
-import { awayEpoch } from './member.ts';
+import { staticLeaveEpoch } from './member.ts';
 
 export const joinEpoch = 0;
 export const leaveEpoch = -1;
@@ -13,16 +13,16 @@ export const leaveEpoch = -1;
 const ownMemberIdVersion = 1;
 
 /** The error code and message for a rejected request. */
-export interface Refusal {
+export interface GroupError {
   readonly errorCode: number;
   readonly errorMessage: string;
 }
 
-export function refusal(errorCode: number, errorMessage: string): Refusal {
+export function groupError(errorCode: number, errorMessage: string): GroupError {
   return { errorCode, errorMessage };
 }
 
-export function heartbeatError({ errorCode, errorMessage }: Refusal): ConsumerGroupHeartbeatResponse {
+export function heartbeatError({ errorCode, errorMessage }: GroupError): ConsumerGroupHeartbeatResponse {
   return {
     throttleTimeMs: 0,
     errorCode,
@@ -35,19 +35,22 @@ export function heartbeatError({ errorCode, errorMessage }: Refusal): ConsumerGr
 }
 
 /** Returns the request's validation error, or null if it is valid. */
-export function refusalOfRequest(
+export function validateHeartbeatRequest(
   request: ConsumerGroupHeartbeatRequest,
   options: { readonly apiVersion: number; readonly assignors: readonly string[] },
-): Refusal | null {
-  const wrong = whatIsWrong(request, options.apiVersion);
-  if (wrong !== null) return refusal(ErrorCode.INVALID_REQUEST, wrong);
+): GroupError | null {
+  const message = validateFields(request, options.apiVersion);
+  if (message !== null) return groupError(ErrorCode.INVALID_REQUEST, message);
   const { serverAssignor } = request;
   if (serverAssignor === null || options.assignors.includes(serverAssignor)) return null;
   const known = options.assignors.join(', ');
-  return refusal(ErrorCode.UNSUPPORTED_ASSIGNOR, `Assignor ${serverAssignor} is not supported. Supported assignors: ${known}.`);
+  return groupError(
+    ErrorCode.UNSUPPORTED_ASSIGNOR,
+    `Assignor ${serverAssignor} is not supported. Supported assignors: ${known}.`,
+  );
 }
 
-function whatIsWrong(request: ConsumerGroupHeartbeatRequest, apiVersion: number): string | null {
+function validateFields(request: ConsumerGroupHeartbeatRequest, apiVersion: number): string | null {
   const { groupId, memberId, memberEpoch, instanceId, rackId } = request;
   const needsMemberId = apiVersion >= ownMemberIdVersion || memberEpoch > 0 || memberEpoch === leaveEpoch;
   if (needsMemberId && memberId === '') return 'The member id is empty.';
@@ -60,14 +63,14 @@ function whatIsWrong(request: ConsumerGroupHeartbeatRequest, apiVersion: number)
   ] as const) {
     if (id.length > maxMemberIdLength) return `The ${name} id has ${id.length} characters; the limit is ${maxMemberIdLength}.`;
   }
-  if (memberEpoch === joinEpoch) return whatIsMissing(request);
-  if (memberEpoch === awayEpoch && instanceId === null) return 'A temporary leave requires an instance id.';
-  if (memberEpoch < awayEpoch) return `Invalid member epoch ${memberEpoch}; the minimum is ${awayEpoch}.`;
+  if (memberEpoch === joinEpoch) return validateJoinFields(request);
+  if (memberEpoch === staticLeaveEpoch && instanceId === null) return 'A temporary leave requires an instance id.';
+  if (memberEpoch < staticLeaveEpoch) return `Invalid member epoch ${memberEpoch}; the minimum is ${staticLeaveEpoch}.`;
   return null;
 }
 
 /** Checks that a joining member has set all required fields. */
-function whatIsMissing(request: ConsumerGroupHeartbeatRequest): string | null {
+function validateJoinFields(request: ConsumerGroupHeartbeatRequest): string | null {
   const { rebalanceTimeoutMs, topicPartitions, subscribedTopicNames, subscribedTopicRegex } = request;
   if (rebalanceTimeoutMs === -1) return 'A joining member must provide a rebalance timeout.';
   if (topicPartitions === null || topicPartitions.length > 0)

@@ -8,53 +8,54 @@ import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { ConsumerGroupHeartbeatRequest } from '../messages.ts';
 import type { GroupChange } from './change.ts';
-import { stateRemoval } from './fence.ts';
+import { applyRemoval } from './fence.ts';
 import type { ConsumerGroup } from './group.ts';
-import { joinEpoch, type Refusal, refusal } from './heartbeat-request.ts';
-import { awayEpoch, type ConsumerMember, type OwnedPartitions } from './member.ts';
+import { joinEpoch, type GroupError, groupError } from './heartbeat-request.ts';
+import { staticLeaveEpoch, type ConsumerMember, type OwnedPartitions } from './member.ts';
 
 /** Returns the error for an unknown or fenced member, or null. The request's `memberId` must already be assigned. */
-export function refusalOfMember(group: ConsumerGroup, request: ConsumerGroupHeartbeatRequest): Refusal | null {
+export function validateMember(group: ConsumerGroup, request: ConsumerGroupHeartbeatRequest): GroupError | null {
   const { memberId, memberEpoch, instanceId } = request;
   const member = group.members.get(memberId);
-  if (memberEpoch === joinEpoch) return refusalToJoin(group, request);
+  if (memberEpoch === joinEpoch) return validateJoin(group, request);
   if (instanceId !== null) {
     const holder = group.staticMember(instanceId);
-    const error = refusalOfHolder(holder, request);
+    const error = validateInstanceId(holder, request);
     if (error !== null) return error;
   }
   if (member === undefined)
-    return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
-  return memberEpoch < joinEpoch ? null : refusalOfEpoch(member, request);
+    return groupError(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
+  return memberEpoch < joinEpoch ? null : validateEpoch(member, request);
 }
 
-function refusalToJoin(group: ConsumerGroup, { memberId, instanceId }: ConsumerGroupHeartbeatRequest): Refusal | null {
+function validateJoin(group: ConsumerGroup, { memberId, instanceId }: ConsumerGroupHeartbeatRequest): GroupError | null {
   const member = group.members.get(memberId);
   if (member !== undefined && member.profile.instanceId !== instanceId) {
     const had = member.profile.instanceId ?? 'none';
-    return refusal(ErrorCode.INVALID_REQUEST, `Member ${memberId} cannot change its instance id, which is ${had}.`);
+    return groupError(ErrorCode.INVALID_REQUEST, `Member ${memberId} cannot change its instance id, which is ${had}.`);
   }
   const holder = instanceId === null ? undefined : group.staticMember(instanceId);
   // A member that rejoins with its own id lost its join response or was fenced, so it is readmitted.
-  if (holder === undefined || holder === member || holder.isClassic || holder.progress.memberEpoch === awayEpoch) return null;
+  if (holder === undefined || holder === member || holder.isClassic || holder.progress.memberEpoch === staticLeaveEpoch)
+    return null;
   const message = `Instance id ${instanceId} belongs to member ${holder.memberId}, which has not left.`;
-  return refusal(ErrorCode.UNRELEASED_INSTANCE_ID, message);
+  return groupError(ErrorCode.UNRELEASED_INSTANCE_ID, message);
 }
 
-function refusalOfHolder(
+function validateInstanceId(
   holder: ConsumerMember | undefined,
   { memberId, instanceId }: ConsumerGroupHeartbeatRequest,
-): Refusal | null {
-  if (holder === undefined) return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `No member has the instance id ${instanceId}.`);
+): GroupError | null {
+  if (holder === undefined) return groupError(ErrorCode.UNKNOWN_MEMBER_ID, `No member has the instance id ${instanceId}.`);
   if (holder.memberId === memberId) return null;
-  return refusal(ErrorCode.FENCED_INSTANCE_ID, `Instance id ${instanceId} belongs to member ${holder.memberId} now.`);
+  return groupError(ErrorCode.FENCED_INSTANCE_ID, `Instance id ${instanceId} belongs to member ${holder.memberId} now.`);
 }
 
 /**
  * Validates the member epoch. The previous epoch is accepted too, in case a response was lost, provided that the member owns
  * only partitions assigned to it.
  */
-function refusalOfEpoch({ progress }: ConsumerMember, request: ConsumerGroupHeartbeatRequest): Refusal | null {
+function validateEpoch({ progress }: ConsumerMember, request: ConsumerGroupHeartbeatRequest): GroupError | null {
   const { memberEpoch, topicPartitions } = request;
   // A newer release wrote a state that we do not understand, so the member must give up its partitions and rejoin.
   const isUnclear = progress.state === 'unknown' && (topicPartitions === null || topicPartitions.length > 0);
@@ -64,7 +65,7 @@ function refusalOfEpoch({ progress }: ConsumerMember, request: ConsumerGroupHear
   const message =
     `Expected member epoch ${progress.memberEpoch}, but got ${memberEpoch}. The member must abandon its partitions and ` +
     'rejoin.';
-  return refusal(ErrorCode.FENCED_MEMBER_EPOCH, message);
+  return groupError(ErrorCode.FENCED_MEMBER_EPOCH, message);
 }
 
 function isPartOf(owned: ConsumerGroupHeartbeatRequest['topicPartitions'], assigned: OwnedPartitions): boolean {
@@ -81,8 +82,8 @@ export function maybeReplace(change: GroupChange, memberId: string, instanceId: 
   if (holder === undefined || holder.memberId === memberId) return;
   sometimes('groups: consumer takes the place of its former process');
   const { profile, target, progress } = holder;
-  stateRemoval(change, holder.memberId);
-  change.state({ kind: 'member', memberId, value: profile });
-  change.state({ kind: 'target', memberId, value: target });
-  change.state({ kind: 'progress', memberId, value: { ...progress, memberEpoch: 0, previousMemberEpoch: 0 } });
+  applyRemoval(change, holder.memberId);
+  change.apply({ kind: 'member', memberId, value: profile });
+  change.apply({ kind: 'target', memberId, value: target });
+  change.apply({ kind: 'progress', memberId, value: { ...progress, memberEpoch: 0, previousMemberEpoch: 0 } });
 }

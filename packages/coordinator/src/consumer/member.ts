@@ -65,7 +65,7 @@ export const blankProfile: MemberProfile = {
 };
 
 /** The epoch of a static member that has left temporarily. */
-export const awayEpoch = -2;
+export const staticLeaveEpoch = -2;
 export const noPartitions: Partitions = new Map();
 const nothingOwned: OwnedPartitions = new Map();
 

@@ -12,30 +12,30 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { ShardState } from '../shard-state.ts';
 import type { GroupChange } from './change.ts';
 import { ConsumerGroup } from './group.ts';
-import { type Refusal, refusal } from './heartbeat-request.ts';
+import { type GroupError, groupError } from './heartbeat-request.ts';
 import { PatternMatcher, type MayRead } from './pattern-matcher.ts';
 import { compilePattern } from './subscription-pattern.ts';
 
 /** The matching budget per call, a few milliseconds for typical patterns. A single topic name may exceed it. */
 const maxStepsPerCall = 200_000;
 
-export function refusalOfPattern(group: ConsumerGroup, pattern: string | null): Refusal | null {
+export function validatePattern(group: ConsumerGroup, pattern: string | null): GroupError | null {
   if (pattern === null || pattern === '' || group.patternCount(pattern) > 0) return null;
   const compiled = compilePattern(pattern);
   if (!('error' in compiled)) return null;
-  return refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, `${pattern} is not a valid RE2 regular expression: ${compiled.error}`);
+  return groupError(ErrorCode.INVALID_REGULAR_EXPRESSION, `${pattern} is not a valid RE2 regular expression: ${compiled.error}`);
 }
 
 /** Updates the topics matched by the group's patterns. Returns whether they changed. */
-export function statePatterns(state: ShardState, change: GroupChange, mayRead: MayRead): boolean {
+export function updatePatternMatches(state: ShardState, change: GroupChange, mayRead: MayRead): boolean {
   const { group } = change;
   let isChanged = false;
   for (const pattern of [...group.patterns.keys()]) {
     if (group.patternCount(pattern) > 0) continue;
-    change.state({ kind: 'pattern', pattern, value: null });
+    change.apply({ kind: 'pattern', pattern, value: null });
     isChanged = true;
   }
-  const isOutdated = isLookDue(state, group);
+  const isOutdated = isScanDue(state, group);
   for (const pattern of group.matchers.keys()) if (group.patternCount(pattern) === 0) group.matchers.delete(pattern);
   const budget = { steps: maxStepsPerCall };
   for (const pattern of group.subscribedPatterns()) {
@@ -48,14 +48,14 @@ export function statePatterns(state: ShardState, change: GroupChange, mayRead: M
     if (topics === null) continue;
     if (before !== undefined && isSameList([...before.topics], topics)) continue;
     const value = { topics: new Set(topics), version: state.topics.version, timestampMs: state.wallMs };
-    change.state({ kind: 'pattern', pattern, value });
+    change.apply({ kind: 'pattern', pattern, value });
     isChanged = true;
   }
   if (isOutdated) group.patternsSeen = { version: state.topics.version, atMs: state.deadlines.nowMs };
   return isChanged;
 }
 
-function isLookDue({ topics, deadlines, consumerConfigOf }: ShardState, { groupId, patternsSeen }: ConsumerGroup): boolean {
+function isScanDue({ topics, deadlines, consumerConfigOf }: ShardState, { groupId, patternsSeen }: ConsumerGroup): boolean {
   if (patternsSeen === null || patternsSeen.version !== topics.version) return true;
   return deadlines.nowMs >= patternsSeen.atMs + consumerConfigOf(groupId).regexRefreshIntervalMs;
 }

@@ -5,12 +5,12 @@ import type { ConsumerGroupHeartbeatRequest } from '../messages.ts';
 import type { RequestContext } from '../types.ts';
 import type { MemberProfile } from './member.ts';
 
-interface Said {
+interface HeartbeatInput {
   readonly request: ConsumerGroupHeartbeatRequest;
   readonly context: RequestContext;
 }
 
-export function profileAfter(before: MemberProfile, { request, context }: Said): MemberProfile {
+export function profileAfter(before: MemberProfile, { request, context }: HeartbeatInput): MemberProfile {
   const { rebalanceTimeoutMs, subscribedTopicNames } = request;
   return {
     instanceId: request.instanceId ?? before.instanceId,

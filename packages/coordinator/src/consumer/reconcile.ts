@@ -45,7 +45,7 @@ function step(progress: MemberProgress, goal: Goal): MemberProgress {
 }
 
 function advance(progress: MemberProgress, goal: Goal): MemberProgress {
-  const { kept, lost } = split(progress.assigned, (topicId, partition) => isWanted(goal, topicId, partition));
+  const { kept, lost } = split(progress.assigned, (topicId, partition) => isInTarget(goal, topicId, partition));
   if (ownsAnyOf(goal.owned, lost)) return moveTo(progress, { state: 'unrevoked', assigned: kept, revoking: lost });
   let isWaiting = false;
   const assigned = new Map(kept);
@@ -78,7 +78,7 @@ function moveTo(progress: MemberProgress, change: Partial<MemberProgress>): Memb
   return { ...progress, ...change, previousMemberEpoch: isNewEpoch ? progress.memberEpoch : progress.previousMemberEpoch };
 }
 
-function isWanted(goal: Goal, topicId: string, partition: number): boolean {
+function isInTarget(goal: Goal, topicId: string, partition: number): boolean {
   return goal.target.get(topicId)?.has(partition) === true && goal.isSubscribed(topicId);
 }
 

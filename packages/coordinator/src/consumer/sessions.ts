@@ -27,11 +27,11 @@ export function startRebalanceTimeout(state: ShardState, group: ConsumerGroup, m
 }
 
 /** Starts every member's timers with their full timeouts, for example after loading. */
-export function watchMembers(state: ShardState, group: ConsumerGroup): void {
-  for (const member of group.members.values()) watchMember(state, group, member);
+export function startMemberTimers(state: ShardState, group: ConsumerGroup): void {
+  for (const member of group.members.values()) startTimers(state, group, member);
 }
 
-function watchMember(state: ShardState, group: ConsumerGroup, member: ConsumerMember): void {
+function startTimers(state: ShardState, group: ConsumerGroup, member: ConsumerMember): void {
   restartSession(state, group, member);
   if (member.progress.state === 'unrevoked' && !member.isClassic) startRebalanceTimeout(state, group, member);
 }
@@ -48,7 +48,7 @@ function expel(state: ShardState, group: ConsumerGroup, { member, reason }: Expu
     members: [member],
     onDone: () => {
       // If the append failed, the member is still in the group, so restart its timers.
-      if (!group.isDead && group.members.get(member.memberId) === member) watchMember(state, group, member);
+      if (!group.isDead && group.members.get(member.memberId) === member) startTimers(state, group, member);
       else state.onEvent({ kind: 'member-expired', groupId, memberId: member.memberId, reason });
     },
   });

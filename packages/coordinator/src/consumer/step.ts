@@ -5,10 +5,10 @@
 import type { ShardState } from '../shard-state.ts';
 import type { Partitions } from './assignor.ts';
 import type { GroupChange } from './change.ts';
-import type { GroupEpoch } from './fact.ts';
+import type { GroupEpoch } from './group-record.ts';
 import type { ConsumerGroup } from './group.ts';
 import { blankProfile, type ConsumerMember, type MemberProfile, type MemberProgress } from './member.ts';
-import { statePatterns } from './patterns.ts';
+import { updatePatternMatches } from './patterns.ts';
 import { isSameProfile, isSameSubscription } from './profile.ts';
 import { nextProgress } from './reconcile.ts';
 import { isSubscribedTo, metadataHashOf } from './subscriptions.ts';
@@ -25,31 +25,31 @@ export interface Step {
 }
 
 /** Advances the group by one step. Returns the member's previous assignment state. */
-export function stateStep(state: ShardState, change: GroupChange, step: Step): MemberProgress {
+export function applyStep(state: ShardState, change: GroupChange, step: Step): MemberProgress {
   const { group } = change;
   const { assignors } = state.consumerConfigOf(group.groupId);
   const assignor = group.preferredAssignor(assignors);
-  const hasNewSubscription = stateProfile(change, step);
-  const hasNewMatches = statePatterns(state, change, step.mayRead);
+  const hasNewSubscription = applyProfile(change, step);
+  const hasNewMatches = updatePatternMatches(state, change, step.mayRead);
   const hasNewAssignor = group.preferredAssignor(assignors) !== assignor;
   maybeRaiseEpoch(state, change, { isForced: hasNewSubscription || hasNewMatches || hasNewAssignor });
-  if (group.hasOldTopics && group.seenTopicsVersion === state.topics.version) change.state({ kind: 'old-topics', value: null });
+  if (group.hasOldTopics && group.seenTopicsVersion === state.topics.version) change.apply({ kind: 'old-topics', value: null });
   maybeAssign(state, change);
   return reconcile(state, change, { ...step, hasNewSubscription });
 }
 
 /** Updates the member's metadata. Returns whether its subscription changed. */
-function stateProfile(change: GroupChange, { memberId, profile }: Step): boolean {
+function applyProfile(change: GroupChange, { memberId, profile }: Step): boolean {
   const before = change.group.members.get(memberId)?.profile ?? blankProfile;
   const hasNewSubscription = !isSameSubscription(before, profile);
   if (before === blankProfile || hasNewSubscription || !isSameProfile(before, profile)) {
-    change.state({ kind: 'member', memberId, value: profile });
+    change.apply({ kind: 'member', memberId, value: profile });
   }
   return hasNewSubscription;
 }
 
 /** Whether the subscribed topics have changed since the last epoch bump. */
-export function hasOtherTopics(state: ShardState, group: ConsumerGroup): boolean {
+export function haveTopicsChanged(state: ShardState, group: ConsumerGroup): boolean {
   const { version } = state.topics;
   if (group.seenTopicsVersion === version) return false;
   if (metadataHashOf(group, state) !== group.metadataHash) return true;
@@ -65,7 +65,7 @@ interface EpochChange {
     readonly subscribedTopics: ReadonlySet<string>;
     seenTopicsVersion: number;
   };
-  state(fact: { readonly kind: 'group'; readonly value: GroupEpoch }): void;
+  apply(record: { readonly kind: 'group'; readonly value: GroupEpoch }): void;
 }
 
 /** Bumps the group epoch if forced to, or if the metadata of the subscribed topics has changed. */
@@ -76,7 +76,7 @@ export function maybeRaiseEpoch(state: ShardState, change: EpochChange, { isForc
   const metadataHash = metadataHashOf(group, state);
   group.seenTopicsVersion = version;
   if (isForced || metadataHash !== group.metadataHash) {
-    change.state({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash } });
+    change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash } });
   }
 }
 
@@ -101,6 +101,6 @@ function reconcile(
     },
     owned,
   });
-  if (next !== progress) change.state({ kind: 'progress', memberId, value: next });
+  if (next !== progress) change.apply({ kind: 'progress', memberId, value: next });
   return progress;
 }

@@ -27,8 +27,8 @@ export function compilePattern(text: string): SubscriptionPattern | { readonly e
     return { size, matches: (topic) => pattern.matches(topic) };
   } catch (error) {
     if (!(error instanceof RE2JSSyntaxException)) throw error;
-    const place = error.getPattern();
-    return { error: place === null || place === '' ? error.getDescription() : `${error.getDescription()}: ${place}` };
+    const fragment = error.getPattern();
+    return { error: fragment === null || fragment === '' ? error.getDescription() : `${error.getDescription()}: ${fragment}` };
   }
 }
 

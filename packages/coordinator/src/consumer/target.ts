@@ -4,7 +4,7 @@
 import type { ShardState } from '../shard-state.ts';
 import { type AssignorMember, type AssignorTopic, assignors, type Partitions } from './assignor.ts';
 import type { GroupChange } from './change.ts';
-import type { TargetEpoch } from './fact.ts';
+import type { TargetEpoch } from './group-record.ts';
 import type { ConsumerGroup } from './group.ts';
 import { isSamePartitions, noPartitions } from './member.ts';
 import { SubscribedIds } from './subscriptions.ts';
@@ -18,7 +18,7 @@ export function maybeAssign(state: ShardState, change: GroupChange): void {
   if (!isAssignmentDue(state, group)) return;
   const assignor = assignors.get(group.preferredAssignor(state.consumerConfigOf(group.groupId).assignors));
   if (assignor === undefined) return;
-  stateTargets(state, change, assignor.assign({ members: membersOf(state, group), topics: topicsOf(state, group) }));
+  applyTargets(state, change, assignor.assign({ members: membersOf(state, group), topics: topicsOf(state, group) }));
   group.assignedAtMs = state.deadlines.nowMs;
 }
 
@@ -41,20 +41,20 @@ interface TargetChange {
     readonly epoch: number;
     readonly members: ReadonlyMap<string, { readonly memberId: string; readonly target: Partitions }>;
   };
-  state(
-    fact:
+  apply(
+    record:
       | { readonly kind: 'target'; readonly memberId: string; readonly value: Partitions }
       | { readonly kind: 'target-epoch'; readonly value: TargetEpoch },
   ): void;
 }
 
-export function stateTargets(state: ShardState, change: TargetChange, targets: ReadonlyMap<string, Partitions>): void {
+export function applyTargets(state: ShardState, change: TargetChange, targets: ReadonlyMap<string, Partitions>): void {
   const { group } = change;
   for (const { memberId, target } of [...group.members.values()]) {
     const next = targets.get(memberId) ?? noPartitions;
-    if (!isSamePartitions(target, next)) change.state({ kind: 'target', memberId, value: next });
+    if (!isSamePartitions(target, next)) change.apply({ kind: 'target', memberId, value: next });
   }
-  change.state({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: state.wallMs } });
+  change.apply({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: state.wallMs } });
 }
 
 function membersOf({ topics }: ShardState, group: ConsumerGroup): Map<string, AssignorMember> {

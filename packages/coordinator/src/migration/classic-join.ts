@@ -7,12 +7,12 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { JoinCall } from '../classic/joining.ts';
 import { consumerProtocolType, type VersionedSubscription, subscriptionOf } from '../consumer-protocol.ts';
 import { GroupChange, submitChange } from '../consumer/change.ts';
-import { removeMembers, stopWatching } from '../consumer/fence.ts';
+import { removeMembers, cancelTimers } from '../consumer/fence.ts';
 import type { ConsumerGroup } from '../consumer/group.ts';
 import { maybeReplace } from '../consumer/joining.ts';
 import type { ConsumerMember, MemberProfile } from '../consumer/member.ts';
 import { restartSession, startRebalanceTimeout } from '../consumer/sessions.ts';
-import { stateStep } from '../consumer/step.ts';
+import { applyStep } from '../consumer/step.ts';
 import { maxMembersPerGroup } from '../limits.ts';
 import type { JoinGroupRequest } from '../messages.ts';
 import { joinGroupError } from '../responses.ts';
@@ -33,7 +33,7 @@ export function joinConsumerGroup(state: ShardState, group: ConsumerGroup, { cal
   const { request, context, reply } = call;
   const memberId = request.memberId === '' ? state.newUuid() : request.memberId;
   const subscription = subscriptionOf(request.protocols[0]?.metadata ?? new Uint8Array(0));
-  const error = refusalOf(state, group, { request, subscription });
+  const error = validateJoin(state, group, { request, subscription });
   if (error !== ErrorCode.NONE || subscription === null) {
     reply(joinGroupError(error));
     return;
@@ -65,18 +65,18 @@ function isLastOfItsKind(state: ShardState, group: ConsumerGroup, member: Consum
   return group.members.size === 1 ? mayDowngrade(state, group.groupId) : isDowngrade(state, group, [member]);
 }
 
-interface Asking {
+interface JoinParams {
   readonly request: JoinGroupRequest;
   readonly subscription: VersionedSubscription | null;
 }
 
-function refusalOf(state: ShardState, group: ConsumerGroup, { request, subscription }: Asking): number {
+function validateJoin(state: ShardState, group: ConsumerGroup, { request, subscription }: JoinParams): number {
   const { memberId, groupInstanceId, protocolType, protocols } = request;
   const { migrationPolicy, maxSize } = state.consumerConfigOf(group.groupId);
   if (migrationPolicy === 'disabled') return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   const holder = groupInstanceId === null ? undefined : group.staticMember(groupInstanceId);
-  const hasPlace = group.members.has(memberId) || holder !== undefined;
-  if (!hasPlace && group.members.size >= Math.min(maxSize, maxMembersPerGroup)) return ErrorCode.GROUP_MAX_SIZE_REACHED;
+  const isKnownMember = group.members.has(memberId) || holder !== undefined;
+  if (!isKnownMember && group.members.size >= Math.min(maxSize, maxMembersPerGroup)) return ErrorCode.GROUP_MAX_SIZE_REACHED;
   const isCommon = protocols.some(({ name }) => group.classicProtocolCount(name) === group.classicMemberCount);
   if (protocolType !== consumerProtocolType || subscription === null || !isCommon) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   // The member was removed without knowing it. This error makes it drop its partitions, which others may now own.
@@ -100,7 +100,7 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
   const change = new GroupChange(group);
   try {
     maybeReplace(change, memberId, groupInstanceId);
-    stateStep(state, change, {
+    applyStep(state, change, {
       memberId,
       profile: profileOf(call, subscription),
       // A member that uses eager rebalancing reports no owned partitions.
@@ -108,14 +108,14 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
       mayRead: context.mayRead,
     });
   } catch (error) {
-    change.takeBack();
+    change.rollBack();
     throw error;
   }
   const member = group.members.get(memberId) as ConsumerMember;
   const { memberEpoch: generationId } = member.progress;
   submitChange(state, change, {
     onAccepted: () => {
-      if (replaced !== undefined && replaced !== member) stopWatching(replaced);
+      if (replaced !== undefined && replaced !== member) cancelTimers(replaced);
       restartSession(state, group, member);
       // The member must send SyncGroup within its rebalance timeout.
       startRebalanceTimeout(state, group, member);

@@ -8,7 +8,7 @@ import { removeMembers } from '../consumer/fence.ts';
 import type { ConsumerGroup } from '../consumer/group.ts';
 import type { ConsumerMember } from '../consumer/member.ts';
 import { restartSession, startRebalanceTimeout } from '../consumer/sessions.ts';
-import { hasOtherTopics } from '../consumer/step.ts';
+import { haveTopicsChanged } from '../consumer/step.ts';
 import { isAssignmentDue } from '../consumer/target.ts';
 import type { HeartbeatRequest, LeaveGroupMember, LeaveGroupResponse, SyncGroupRequest, SyncGroupResponse } from '../messages.ts';
 import { leaveGroupError, leaveGroupMember, syncGroupError } from '../responses.ts';
@@ -49,12 +49,12 @@ export function syncConsumerGroup(
   const version = versionOf(member.profile.classic?.protocols[0]?.metadata);
   const assignment = assignmentBytes(version, byTopicName(state.topics, partitions));
   const { protocolType, protocolName } = request;
-  const answer = { ...syncGroupError(ErrorCode.NONE), protocolType, protocolName, assignment };
+  const response = { ...syncGroupError(ErrorCode.NONE), protocolType, protocolName, assignment };
   // Never return an assignment before it is committed.
-  if (group.pendingChanges.length === 0) reply(answer);
+  if (group.pendingChanges.length === 0) reply(response);
   else {
     state.appends.afterPending((appendError) => {
-      reply(appendError === ErrorCode.NONE ? answer : syncGroupError(coordinatorErrorOf(appendError)));
+      reply(appendError === ErrorCode.NONE ? response : syncGroupError(coordinatorErrorOf(appendError)));
     });
   }
 }
@@ -81,7 +81,7 @@ export function heartbeatToConsumerGroup(state: ShardState, group: ConsumerGroup
 function hasReasonToJoin(state: ShardState, group: ConsumerGroup, { memberId, progress, target }: ConsumerMember): boolean {
   if (progress.memberEpoch < group.targetEpoch || progress.state === 'unrevoked') return true;
   // There may be no member of the new protocol left whose heartbeat would trigger the assignment.
-  if (isAssignmentDue(state, group) || hasOtherTopics(state, group)) return true;
+  if (isAssignmentDue(state, group) || haveTopicsChanged(state, group)) return true;
   if (progress.state !== 'unreleased') return false;
   for (const [topicId, partitions] of target) {
     for (const partition of partitions) {
@@ -105,19 +105,20 @@ interface Leaving {
 /** Handles LeaveGroup, which may name members of either protocol. */
 export function leaveConsumerGroup(state: ShardState, group: ConsumerGroup, { members, reply }: Leaving): void {
   const leaving = new Set<ConsumerMember>();
-  const answers = members.map((each) => {
+  const responses = members.map((each) => {
     const member = leavingMember(group, each);
     if (typeof member === 'number') return leaveGroupMember(each, member);
     leaving.add(member);
     return leaveGroupMember(each, ErrorCode.NONE);
   });
   if (leaving.size === 0) {
-    reply({ ...leaveGroupError(ErrorCode.NONE), members: answers });
+    reply({ ...leaveGroupError(ErrorCode.NONE), members: responses });
     return;
   }
   removeMembers(state, group, {
     members: [...leaving],
-    onDone: (error) => reply(error === ErrorCode.NONE ? { ...leaveGroupError(error), members: answers } : leaveGroupError(error)),
+    onDone: (error) =>
+      reply(error === ErrorCode.NONE ? { ...leaveGroupError(error), members: responses } : leaveGroupError(error)),
   });
 }
 

@@ -47,23 +47,23 @@ export function downgrade(state: ShardState, group: ConsumerGroup, { members: le
   const classic = classicGroupOf(state, group, leaving);
   const { groupId } = group;
   state.groups.set(groupId, classic);
-  let isRefused = false;
-  let isTaken = false;
+  let isRejected = false;
+  let isAccepted = false;
   const gate = new Gate();
   state.appends.submit({
     records: [...group.tombstones(), ...classic.snapshotRecords()],
     onRejected: () => {
-      isRefused = true;
+      isRejected = true;
       // A late rejection means that leadership was lost, so fail the requests of members that have joined since.
-      if (isTaken) classic.close(ErrorCode.NOT_COORDINATOR, state.wallMs);
+      if (isAccepted) classic.close(ErrorCode.NOT_COORDINATOR, state.wallMs);
       else if (state.groups.get(groupId) === classic) state.groups.set(groupId, group);
     },
     onCommitted: () => {},
-    onRefused: () => {},
+    onFailed: () => {},
     onDone: (appendError) => gate.pass(() => onDone(coordinatorErrorOf(appendError))),
   });
-  if (!isRefused) {
-    isTaken = true;
+  if (!isRejected) {
+    isAccepted = true;
     group.close();
     for (const member of classic.members.values()) restartSession(member);
     prepareRebalance(state, classic, 'the last member using the consumer protocol left');

@@ -11,7 +11,7 @@ import { assignmentOf, type VersionedSubscription, subscriptionOf } from '../con
 import type { Partitions } from '../consumer/assignor.ts';
 import { GroupChange } from '../consumer/change.ts';
 import { ConsumerGroup } from '../consumer/group.ts';
-import { type Refusal, refusal } from '../consumer/heartbeat-request.ts';
+import { type GroupError, groupError } from '../consumer/heartbeat-request.ts';
 import type { MemberProfile, OwnedPartitions } from '../consumer/member.ts';
 import { metadataHashOf } from '../consumer/subscriptions.ts';
 import type { ShardState } from '../shard-state.ts';
@@ -26,37 +26,37 @@ interface Upgraded {
   readonly claims: Partitions;
 }
 
-export function upgrade(state: ShardState, classic: ClassicGroup): GroupChange | Refusal {
+export function upgrade(state: ShardState, classic: ClassicGroup): GroupChange | GroupError {
   const { groupId, members } = classic;
   const { migrationPolicy, maxSize } = state.consumerConfigOf(groupId);
-  const refuse = (why: string): Refusal =>
-    refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is a classic group, and ${why}.`);
-  if (migrationPolicy !== 'upgrade' && migrationPolicy !== 'bidirectional') return refuse('its migration is disabled');
-  if (!classic.usesConsumerProtocol()) return refuse(`its protocol type is ${classic.protocolType ?? 'none'}, not consumer`);
-  if (members.size > maxSize) return refuse(`has ${members.size} members; the limit of consumer groups is ${maxSize}`);
+  const reject = (why: string): GroupError =>
+    groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is a classic group, and ${why}.`);
+  if (migrationPolicy !== 'upgrade' && migrationPolicy !== 'bidirectional') return reject('its migration is disabled');
+  if (!classic.usesConsumerProtocol()) return reject(`its protocol type is ${classic.protocolType ?? 'none'}, not consumer`);
+  if (members.size > maxSize) return reject(`has ${members.size} members; the limit of consumer groups is ${maxSize}`);
   const upgraded: Upgraded[] = [];
   for (const member of members.values()) {
     const one = upgradeMember(state.topics, classic, member);
-    if (typeof one === 'string') return refuse(`member ${member.memberId} ${one}`);
+    if (typeof one === 'string') return reject(`member ${member.memberId} ${one}`);
     upgraded.push(one);
   }
-  return stateUpgrade(state, classic, upgraded);
+  return applyUpgrade(state, classic, upgraded);
 }
 
-function stateUpgrade(state: ShardState, classic: ClassicGroup, members: readonly Upgraded[]): GroupChange {
+function applyUpgrade(state: ShardState, classic: ClassicGroup, members: readonly Upgraded[]): GroupChange {
   const group = new ConsumerGroup(classic.groupId);
   const change = new GroupChange(group, classic);
   // The epoch must be at least 1, because 0 means a request to join.
   const epoch = Math.max(1, classic.generationId);
-  for (const { memberId, profile } of members) change.state({ kind: 'member', memberId, value: profile });
+  for (const { memberId, profile } of members) change.apply({ kind: 'member', memberId, value: profile });
   // Some partitions may be unassigned, during a rebalance or after a topic grew. Bump the epoch to get them assigned.
   const groupEpoch = isAssigned(state.topics, group, members) ? epoch : epoch + 1;
-  change.state({ kind: 'group', value: { epoch: groupEpoch, metadataHash: metadataHashOf(group, state) } });
-  for (const { memberId, partitions } of members) change.state({ kind: 'target', memberId, value: partitions });
-  change.state({ kind: 'target-epoch', value: { epoch, timestampMs: 0 } });
+  change.apply({ kind: 'group', value: { epoch: groupEpoch, metadataHash: metadataHashOf(group, state) } });
+  for (const { memberId, partitions } of members) change.apply({ kind: 'target', memberId, value: partitions });
+  change.apply({ kind: 'target-epoch', value: { epoch, timestampMs: 0 } });
   for (const [memberId, assigned] of ownedAfterUpgrade(members, epoch)) {
     const value = { memberEpoch: epoch, previousMemberEpoch: epoch, state: 'stable', assigned, revoking: new Map() } as const;
-    change.state({ kind: 'progress', memberId, value });
+    change.apply({ kind: 'progress', memberId, value });
   }
   return change;
 }

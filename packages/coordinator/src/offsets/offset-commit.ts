@@ -27,7 +27,7 @@ interface Accepted {
   readonly topic: string;
   readonly topicId: string;
   readonly partition: RequestPartition;
-  readonly answer: ResponsePartition;
+  readonly result: ResponsePartition;
 }
 
 export function offsetCommit(state: ShardState, call: CommitCall, shardError: number): void {
@@ -40,7 +40,7 @@ export function offsetCommit(state: ShardState, call: CommitCall, shardError: nu
   }
   const error = shardError === ErrorCode.NONE ? validateCommit(state, call, accepted) : shardError;
   if (error !== ErrorCode.NONE) {
-    for (const { answer } of accepted) answer.errorCode = error;
+    for (const { result } of accepted) result.errorCode = error;
     reply(response);
     return;
   }
@@ -52,7 +52,7 @@ export function offsetCommit(state: ShardState, call: CommitCall, shardError: nu
   submit(state, request.groupId, {
     writes,
     onDone: (appendError) => {
-      for (const { answer } of writes) answer.errorCode = appendError;
+      for (const { result } of writes) result.errorCode = appendError;
       reply(response);
     },
   });
@@ -67,17 +67,17 @@ function acceptTopic(
   const byId = call.context.apiVersion >= topicIdVersion;
   const name = byId ? state.topics.topicNameOf(topic.topicId) : topic.name;
   const topicId = byId ? topic.topicId : state.topics.topicIdOf(topic.name);
-  const answers: ResponsePartition[] = [];
-  response.topics.push({ name: name ?? '', topicId: topicId ?? zeroUuid, partitions: answers });
+  const results: ResponsePartition[] = [];
+  response.topics.push({ name: name ?? '', topicId: topicId ?? zeroUuid, partitions: results });
   const topicError =
     name === null ? ErrorCode.UNKNOWN_TOPIC_ID : topicId === null ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.NONE;
   const accepted: Accepted[] = [];
   for (const partition of topic.partitions) {
-    const answer: ResponsePartition = { partitionIndex: partition.partitionIndex, errorCode: topicError };
-    answers.push(answer);
+    const result: ResponsePartition = { partitionIndex: partition.partitionIndex, errorCode: topicError };
+    results.push(result);
     if (name === null || topicId === null) continue;
-    if (state.topics.hasPartition(name, partition.partitionIndex)) accepted.push({ topic: name, topicId, partition, answer });
-    else answer.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    if (state.topics.hasPartition(name, partition.partitionIndex)) accepted.push({ topic: name, topicId, partition, result });
+    else result.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   }
   return accepted;
 }
@@ -108,7 +108,7 @@ function partitionsOf(accepted: readonly Accepted[]): { readonly topicId: string
 interface OffsetWrite {
   readonly key: OffsetKey;
   readonly value: CommittedOffset;
-  readonly answer: ResponsePartition;
+  readonly result: ResponsePartition;
 }
 
 function writesOf(state: ShardState, accepted: readonly Accepted[], request: OffsetCommitRequest): OffsetWrite[] {
@@ -116,20 +116,20 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
   const writes: OffsetWrite[] = [];
   const expireTimestampMs = request.retentionTimeMs === -1 ? -1 : state.wallMs + request.retentionTimeMs;
   let room = maxOffsetsPerGroup - state.offsets.entryCount(groupId);
-  for (const { topic, topicId, partition, answer } of accepted) {
+  for (const { topic, topicId, partition, result } of accepted) {
     const metadata = partition.committedMetadata ?? '';
     const key: OffsetKey = { groupId, topic, partition: partition.partitionIndex };
     if (metadata.length > state.config.offsetMetadataMaxBytes) {
-      answer.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
+      result.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
     } else if (state.offsets.entry(key) === null && room-- <= 0) {
       state.onEvent({ kind: 'limit-reached', limit: 'maxOffsetsPerGroup', groupId });
-      answer.errorCode = ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
+      result.errorCode = ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
     } else {
       const { committedOffset: offset, committedLeaderEpoch: leaderEpoch, commitTimestamp } = partition;
       // Only version 1 can carry a commit timestamp.
       const commitTimestampMs = commitTimestamp === -1 ? state.wallMs : commitTimestamp;
       const value = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
-      writes.push({ key, value, answer });
+      writes.push({ key, value, result });
     }
   }
   return writes;
@@ -153,7 +153,7 @@ function submit(state: ShardState, groupId: string, { writes, onDone }: Submissi
       for (const write of pending) state.offsets.endWrite(write, { isCommitted: true });
       state.onEvent({ kind: 'offsets-committed', groupId, count: writes.length });
     },
-    onRefused: () => {
+    onFailed: () => {
       sometimes('groups: commit forgotten because its records were refused');
       for (const write of pending) state.offsets.endWrite(write, { isCommitted: false });
     },

@@ -60,10 +60,10 @@ function withoutUnstable(state: ShardState, response: OffsetFetchResponseGroup):
   const { groupId } = response;
   const topics = response.topics.map((topic) => ({
     ...topic,
-    partitions: topic.partitions.map((answer) => {
-      const { partitionIndex: partition } = answer;
+    partitions: topic.partitions.map((result) => {
+      const { partitionIndex: partition } = result;
       const isUnstable = transactions.isOpen({ groupId, topic: topic.name, partition });
-      return isUnstable ? noOffset(partition, ErrorCode.UNSTABLE_OFFSET_COMMIT) : answer;
+      return isUnstable ? noOffset(partition, ErrorCode.UNSTABLE_OFFSET_COMMIT) : result;
     }),
   }));
   return { ...response, topics };
@@ -82,7 +82,8 @@ function allTopics(state: ShardState, groupId: string, apiVersion: number): Offs
 
 function committedPartitions(offsets: PartitionOffsets): OffsetFetchResponsePartition[] {
   const partitions: OffsetFetchResponsePartition[] = [];
-  for (const [partition, { committed }] of offsets) if (committed !== null) partitions.push(answerOf(partition, committed));
+  for (const [partition, { committed }] of offsets)
+    if (committed !== null) partitions.push(partitionResult(partition, committed));
   return partitions;
 }
 
@@ -105,8 +106,8 @@ function someTopics(state: ShardState, group: OffsetFetchRequestGroup, apiVersio
     const offsets = stored?.get(name);
     const partitions = partitionIndexes.map((index) => {
       const committed = offsets?.get(index)?.committed ?? null;
-      const isThere = committed !== null && !isOfAnotherTopic(committed, topicId);
-      return isThere ? answerOf(index, committed) : noOffset(index, missing);
+      const isPresent = committed !== null && !isOfAnotherTopic(committed, topicId);
+      return isPresent ? partitionResult(index, committed) : noOffset(index, missing);
     });
     known.push({ name, topicId, partitions });
   }
@@ -118,7 +119,7 @@ function isOfAnotherTopic(committed: CommittedOffset, topicId: string): boolean 
   return committed.topicId !== zeroUuid && topicId !== zeroUuid && committed.topicId !== topicId;
 }
 
-function answerOf(partitionIndex: number, committed: CommittedOffset): OffsetFetchResponsePartition {
+function partitionResult(partitionIndex: number, committed: CommittedOffset): OffsetFetchResponsePartition {
   const { offset, leaderEpoch, metadata } = committed;
   return { partitionIndex, committedOffset: offset, committedLeaderEpoch: leaderEpoch, metadata, errorCode: ErrorCode.NONE };
 }
@@ -133,11 +134,11 @@ export function offsetFetchGroupsOf(request: OffsetFetchRequest, apiVersion: num
   return distinctGroups([{ groupId: request.groupId, memberId: null, memberEpoch: -1, topics }]);
 }
 
-type WantedTopic = NonNullable<OffsetFetchRequestGroup['topics']>[number];
+type RequestedTopic = NonNullable<OffsetFetchRequestGroup['topics']>[number];
 
 /** Merges duplicate groups. A null topic list, which means all topics, takes precedence. */
 function distinctGroups(groups: readonly OffsetFetchRequestGroup[]): OffsetFetchRequestGroup[] {
-  const byId = new Map<string, { first: OffsetFetchRequestGroup; topics: WantedTopic[] | null }>();
+  const byId = new Map<string, { first: OffsetFetchRequestGroup; topics: RequestedTopic[] | null }>();
   for (const group of groups) {
     const known = byId.get(group.groupId);
     if (known === undefined) byId.set(group.groupId, { first: group, topics: group.topics === null ? null : [...group.topics] });
@@ -150,8 +151,8 @@ function distinctGroups(groups: readonly OffsetFetchRequestGroup[]): OffsetFetch
   }));
 }
 
-function distinctTopics(topics: readonly WantedTopic[]): WantedTopic[] {
-  const byKey = new Map<string, { first: WantedTopic; partitions: Set<number> }>();
+function distinctTopics(topics: readonly RequestedTopic[]): RequestedTopic[] {
+  const byKey = new Map<string, { first: RequestedTopic; partitions: Set<number> }>();
   for (const topic of topics) {
     const key = `${topic.topicId} ${topic.name}`;
     const known = byKey.get(key);

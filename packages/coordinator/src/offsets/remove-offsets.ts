@@ -25,16 +25,16 @@ function submitRemoval(state: ShardState, { offsets, groups }: Removal, onDone: 
   let error: number = ErrorCode.NONE;
   let from = 0;
   for (; offsets.length - from > maxRecordsPerAppend; from += maxRecordsPerAppend) {
-    submitPiece(state, { offsets: offsets.slice(from, from + maxRecordsPerAppend), groups: [] }, (appendError) => {
+    submitBatch(state, { offsets: offsets.slice(from, from + maxRecordsPerAppend), groups: [] }, (appendError) => {
       if (error === ErrorCode.NONE) error = appendError;
     });
   }
-  submitPiece(state, { offsets: offsets.slice(from), groups }, (appendError) => {
+  submitBatch(state, { offsets: offsets.slice(from), groups }, (appendError) => {
     onDone(coordinatorErrorOf(error === ErrorCode.NONE ? appendError : error));
   });
 }
 
-function submitPiece(state: ShardState, { offsets, groups }: Removal, onDone: (appendError: number) => void): void {
+function submitBatch(state: ShardState, { offsets, groups }: Removal, onDone: (appendError: number) => void): void {
   const tombstones = offsets.map((key) => offsetCommitRecord(key, null));
   // Encode first, so that an encoding error leaves no write pending.
   const records = [...tombstones, ...groups.flatMap((group) => group.tombstones())];
@@ -48,7 +48,7 @@ function submitPiece(state: ShardState, { offsets, groups }: Removal, onDone: (a
       }
       for (const group of groups) onGroupRemoved(state, group);
     },
-    onRefused: () => {
+    onFailed: () => {
       for (const write of writes) state.offsets.endWrite(write, { isCommitted: false });
       for (const group of groups) group.reopen(state.wallMs);
     },
@@ -75,13 +75,13 @@ export function offsetDelete(state: ShardState, { request, reply }: DeleteOffset
   const response: OffsetDeleteResponse = { errorCode: ErrorCode.NONE, throttleTimeMs: 0, topics: [] };
   const offsets: OffsetKey[] = [];
   for (const { name, partitions } of request.topics) {
-    const answers = partitions.map(({ partitionIndex }) => {
+    const results = partitions.map(({ partitionIndex }) => {
       const key = { groupId: request.groupId, topic: name, partition: partitionIndex };
       const errorCode = offsetDeleteError(state, group, key);
       if (errorCode === ErrorCode.NONE && hasOffset(state, key)) offsets.push(key);
       return { partitionIndex, errorCode };
     });
-    response.topics.push({ name, partitions: answers });
+    response.topics.push({ name, partitions: results });
   }
   if (offsets.length === 0) {
     reply(response);

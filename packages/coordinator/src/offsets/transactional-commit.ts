@@ -25,7 +25,7 @@ type ResponsePartition = TxnOffsetCommitResponse['topics'][number]['partitions']
 interface Accepted {
   readonly key: OffsetKey;
   readonly value: CommittedOffset;
-  readonly answer: ResponsePartition;
+  readonly result: ResponsePartition;
 }
 
 export function transactionalCommit(state: ShardState, call: TransactionalCommitCall, shardError: number): void {
@@ -35,14 +35,14 @@ export function transactionalCommit(state: ShardState, call: TransactionalCommit
   const error = shardError === ErrorCode.NONE ? validate(state, call, accepted) : shardError;
   const writes = error === ErrorCode.NONE ? accepted : [];
   if (writes.length === 0) {
-    for (const { answer } of accepted) answer.errorCode = error;
+    for (const { result } of accepted) result.errorCode = error;
     reply(response);
     return;
   }
   submit(state, request, {
     writes,
     onDone: (errorCode) => {
-      for (const { answer } of writes) answer.errorCode = errorCode;
+      for (const { result } of writes) result.errorCode = errorCode;
       reply(response);
     },
   });
@@ -56,21 +56,21 @@ function acceptTopic(
   const byId = call.context.apiVersion >= topicIdVersion;
   const name = byId ? state.topics.topicNameOf(topic.topicId) : topic.name;
   const topicId = byId ? topic.topicId : state.topics.topicIdOf(topic.name);
-  const answers: ResponsePartition[] = [];
-  response.topics.push({ name: name ?? '', topicId: topicId ?? zeroUuid, partitions: answers });
+  const results: ResponsePartition[] = [];
+  response.topics.push({ name: name ?? '', topicId: topicId ?? zeroUuid, partitions: results });
   const { groupId } = call.request;
   const accepted: Accepted[] = [];
   for (const partition of topic.partitions) {
-    const answer: ResponsePartition = { partitionIndex: partition.partitionIndex, errorCode: ErrorCode.NONE };
-    answers.push(answer);
-    if (name === null) answer.errorCode = ErrorCode.UNKNOWN_TOPIC_ID;
+    const result: ResponsePartition = { partitionIndex: partition.partitionIndex, errorCode: ErrorCode.NONE };
+    results.push(result);
+    if (name === null) result.errorCode = ErrorCode.UNKNOWN_TOPIC_ID;
     else if (topicId === null || !state.topics.hasPartition(name, partition.partitionIndex)) {
-      answer.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+      result.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     } else if ((partition.committedMetadata ?? '').length > state.config.offsetMetadataMaxBytes) {
-      answer.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
+      result.errorCode = ErrorCode.OFFSET_METADATA_TOO_LARGE;
     } else {
       const key = { groupId, topic: name, partition: partition.partitionIndex };
-      accepted.push({ key, value: valueOf(state, partition, topicId), answer });
+      accepted.push({ key, value: valueOf(state, partition, topicId), result });
     }
   }
   return accepted;
@@ -125,7 +125,7 @@ function submit(state: ShardState, request: TxnOffsetCommitRequest, { writes, on
       group.isCommitted = true;
       for (const offset of offsets) offset.isInLog = true;
     },
-    onRefused: () => {
+    onFailed: () => {
       for (const offset of offsets) state.transactions.remove(producerId, offset);
     },
     onDone: (appendError) => {
@@ -151,9 +151,9 @@ export function endOffsetsOfTransaction(state: ShardState, end: EndOfTransaction
     onCommitted: () => {
       for (const offset of pending) offsets.endWrite(offset, { isCommitted: offset.isInLog });
       if (transaction !== null) state.transactions.finishEnd(transaction, { isInLog: true });
-      if (end.isCommit) tellCommitted(state, transaction);
+      if (end.isCommit) emitCommitEvents(state, transaction);
     },
-    onRefused: () => {
+    onFailed: () => {
       for (const offset of pending) offsets.endWrite(offset, { isCommitted: false });
       if (transaction !== null) state.transactions.finishEnd(transaction, { isInLog: false });
     },
@@ -161,7 +161,7 @@ export function endOffsetsOfTransaction(state: ShardState, end: EndOfTransaction
   });
 }
 
-function tellCommitted(state: ShardState, transaction: OpenTransaction | null): void {
+function emitCommitEvents(state: ShardState, transaction: OpenTransaction | null): void {
   const counts = new Map<string, number>();
   for (const { key } of transaction?.offsets.values() ?? []) counts.set(key.groupId, (counts.get(key.groupId) ?? 0) + 1);
   for (const [groupId, count] of counts) state.onEvent({ kind: 'offsets-committed', groupId, count });

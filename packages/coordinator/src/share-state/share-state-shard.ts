@@ -48,7 +48,7 @@ const archiving = 3;
 const maxBatchesAddedByOneRange = 2;
 const ok: ShareStateResult = { errorCode: ErrorCode.NONE, errorMessage: null };
 /** The summary of a share partition that has no state. */
-const notBegun = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1, deliveryCompleteCount: -1 };
+const emptySummary = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1, deliveryCompleteCount: -1 };
 const notInitialized = shareStateFailure(ErrorCode.INVALID_REQUEST, 'The state of this group and partition was not initialized.');
 
 export class ShareStateShard {
@@ -57,7 +57,7 @@ export class ShareStateShard {
   readonly #appends: AppendQueue;
   readonly #entries = new Map<string, StateEntry>();
   /** The keys of share partitions with records waiting to be dead-lettered. */
-  readonly #owing = new Set<string>();
+  readonly #withPendingDeadLetters = new Set<string>();
   #phase: Phase = 'loading';
   #wallMs = 0;
   #batchCount = 0;
@@ -76,12 +76,12 @@ export class ShareStateShard {
   /** Initializes a share partition's state, or resets it if the state epoch is not older than the stored one. */
   initialize({ key, asked, now, reply }: ShareStateCall<InitializeShareState, ShareStateResult>): void {
     const entry = this.#entries.get(shareStateKeyText(key));
-    const refused =
-      this.#refusal(now, key, { stateEpoch: asked.stateEpoch }) ??
-      refusalOfState(entry, asked.stateEpoch) ??
-      this.#refusalOfTopic(key) ??
-      (entry === undefined ? this.#refusalOfSize(key) : null);
-    if (refused !== null) return reply(refused);
+    const error =
+      this.#validate(now, key, { stateEpoch: asked.stateEpoch }) ??
+      checkStateEpoch(entry, asked.stateEpoch) ??
+      this.#checkTopic(key) ??
+      (entry === undefined ? this.#checkCapacity(key) : null);
+    if (error !== null) return reply(error);
     const value = newState(asked, entry === undefined ? 0 : entry.value.snapshotEpoch + 1, this.#wallMs);
     this.#commit([{ key, next: withSnapshot(key, value, entry), record: snapshotRecord(key, value) }], reply);
   }
@@ -90,8 +90,8 @@ export class ShareStateShard {
   read({ key, asked, now, reply }: ShareStateCall<ReadShareState, ShareStateRead>): void {
     const { leaderEpoch } = asked;
     const entry = this.#entries.get(shareStateKeyText(key));
-    const refused = this.#refusal(now, key, { leaderEpoch }) ?? refusalOfLeader(entry, leaderEpoch) ?? this.#refusalOfTopic(key);
-    if (refused !== null || entry === undefined) return reply(refused ?? notInitialized);
+    const error = this.#validate(now, key, { leaderEpoch }) ?? checkLeaderEpoch(entry, leaderEpoch) ?? this.#checkTopic(key);
+    if (error !== null || entry === undefined) return reply(error ?? notInitialized);
     const { stateEpoch, startOffset, stateBatches } = entry.value;
     const onDone = (result: ShareStateResult): void => {
       reply(isFailed(result) ? result : { ...result, stateEpoch, startOffset, stateBatches });
@@ -103,12 +103,12 @@ export class ShareStateShard {
   /** Stores changes to record delivery states and the start offset. */
   write({ key, asked, now, reply }: ShareStateCall<WriteShareState, ShareStateResult>): void {
     const entry = this.#entries.get(shareStateKeyText(key));
-    const refused =
-      this.#refusal(now, key, asked) ??
-      refusalOfLeader(entry, asked.leaderEpoch) ??
-      refusalOfState(entry, asked.stateEpoch) ??
-      this.#refusalOfTopic(key);
-    if (refused !== null || entry === undefined) return reply(refused ?? notInitialized);
+    const error =
+      this.#validate(now, key, asked) ??
+      checkLeaderEpoch(entry, asked.leaderEpoch) ??
+      checkStateEpoch(entry, asked.stateEpoch) ??
+      this.#checkTopic(key);
+    if (error !== null || entry === undefined) return reply(error ?? notInitialized);
     const change = this.#changeOf(entry, updateOf(entry.value, asked));
     const tooLarge = this.#checkGrowth(entry, change.next);
     if (tooLarge !== null) reply(tooLarge);
@@ -117,18 +117,18 @@ export class ShareStateShard {
 
   /** Deletes a share partition's state. Succeeds if there is none, so that retries are safe. */
   delete({ key, now, reply }: ShareStateCall<unknown, ShareStateResult>): void {
-    const refused = this.#refusal(now, key) ?? this.#refusalOfTopic(key);
-    if (refused !== null) reply(refused);
+    const error = this.#validate(now, key) ?? this.#checkTopic(key);
+    if (error !== null) reply(error);
     else if (this.#entries.has(shareStateKeyText(key))) this.#commit([removalOf(key)], reply);
     else this.#afterPending(reply);
   }
 
   /** Returns a share partition's start offset and epochs, without the state batches. */
   summarize({ key, now, reply }: ShareStateCall<unknown, ShareStateSummary>): void {
-    const refused = this.#refusal(now, key) ?? this.#refusalOfTopic(key);
-    if (refused !== null) return reply(refused);
+    const error = this.#validate(now, key) ?? this.#checkTopic(key);
+    if (error !== null) return reply(error);
     const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } =
-      this.#entries.get(shareStateKeyText(key))?.value ?? notBegun;
+      this.#entries.get(shareStateKeyText(key))?.value ?? emptySummary;
     this.#afterPending((result) => {
       reply(isFailed(result) ? result : { ...result, stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount });
     });
@@ -169,7 +169,7 @@ export class ShareStateShard {
     this.#phase = 'resigned';
     this.#appends.close(ErrorCode.NOT_COORDINATOR);
     this.#entries.clear();
-    this.#owing.clear();
+    this.#withPendingDeadLetters.clear();
     this.#batchCount = 0;
   }
 
@@ -194,14 +194,14 @@ export class ShareStateShard {
   /** Yields the share partitions with records that their leader has yet to write to the dead-letter topic. */
   *owingLetters(): Generator<ShareStateKey, void> {
     if (this.#phase !== 'active') return;
-    for (const text of this.#owing) {
+    for (const text of this.#withPendingDeadLetters) {
       const entry = this.#entries.get(text);
       if (entry !== undefined) yield entry.key;
     }
   }
 
   get mayBeWrittenAnew(): boolean {
-    return !this.#appends.hasRefusals;
+    return !this.#appends.hasFailedAppends;
   }
 
   /** Yields each share partition's position, for metrics. It may include uncommitted changes. */
@@ -220,7 +220,7 @@ export class ShareStateShard {
     return ErrorCode.NONE;
   }
 
-  #refusal(
+  #validate(
     now: Now,
     { partition }: ShareStateKey,
     { leaderEpoch = 0, stateEpoch = 0 }: { readonly leaderEpoch?: number; readonly stateEpoch?: number } = {},
@@ -233,11 +233,11 @@ export class ShareStateShard {
     return this.#appends.size < maxPendingAppends ? null : shareStateFailure(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
   }
 
-  #refusalOfTopic({ topicId, partition }: ShareStateKey): ShareStateFailure | null {
+  #checkTopic({ topicId, partition }: ShareStateKey): ShareStateFailure | null {
     return partition < this.#options.partitionCountOf(topicId) ? null : shareStateFailure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   }
 
-  #refusalOfSize({ groupId }: ShareStateKey): ShareStateFailure | null {
+  #checkCapacity({ groupId }: ShareStateKey): ShareStateFailure | null {
     const { config, onEvent } = this.#options;
     if (this.#entries.size < (config.maxStates ?? maxShareStates)) return null;
     onEvent({ kind: 'share-limit-reached', limit: 'maxShareStates', groupId });
@@ -268,8 +268,8 @@ export class ShareStateShard {
     const next = withUpdate(entry, update);
     if (entry.updates < this.#options.config.updatesPerSnapshot) return { key, next, record: updateRecord(key, update) };
     const timestamps = { createTimestamp: this.#wallMs, writeTimestamp: this.#wallMs };
-    const whole = { ...next.value, ...timestamps, snapshotEpoch: value.snapshotEpoch + 1 };
-    return { key, next: withSnapshot(key, whole, entry), record: snapshotRecord(key, whole) };
+    const snapshot = { ...next.value, ...timestamps, snapshotEpoch: value.snapshotEpoch + 1 };
+    return { key, next: withSnapshot(key, snapshot, entry), record: snapshotRecord(key, snapshot) };
   }
 
   #commit(changes: readonly Change[], reply: Reply<ShareStateResult>): void {
@@ -286,7 +286,7 @@ export class ShareStateShard {
         for (const { text, before, next } of undo) if ((this.#entries.get(text) ?? null) === next) this.#put(text, before);
       },
       onCommitted: () => {},
-      onRefused: () => {},
+      onFailed: () => {},
       onDone: (appendError) => reply(resultOf(appendError)),
     });
   }
@@ -295,8 +295,9 @@ export class ShareStateShard {
     this.#batchCount += batchCountOf(entry) - batchCountOf(this.#entries.get(text) ?? null);
     if (entry === null) this.#entries.delete(text);
     else this.#entries.set(text, entry);
-    if (entry?.value.stateBatches.some(({ deliveryState }) => deliveryState === archiving) === true) this.#owing.add(text);
-    else this.#owing.delete(text);
+    if (entry?.value.stateBatches.some(({ deliveryState }) => deliveryState === archiving) === true)
+      this.#withPendingDeadLetters.add(text);
+    else this.#withPendingDeadLetters.delete(text);
   }
 
   #afterPending(reply: Reply<ShareStateResult>): void {
@@ -325,11 +326,11 @@ function isFailed(result: ShareStateResult): result is ShareStateFailure {
   return result.errorCode !== ErrorCode.NONE;
 }
 
-function refusalOfLeader(entry: StateEntry | undefined, leaderEpoch: number): ShareStateFailure | null {
+function checkLeaderEpoch(entry: StateEntry | undefined, leaderEpoch: number): ShareStateFailure | null {
   if (entry === undefined) return notInitialized;
   return entry.leaderFence > leaderEpoch ? shareStateFailure(ErrorCode.FENCED_LEADER_EPOCH) : null;
 }
 
-function refusalOfState(entry: StateEntry | undefined, stateEpoch: number): ShareStateFailure | null {
+function checkStateEpoch(entry: StateEntry | undefined, stateEpoch: number): ShareStateFailure | null {
   return entry !== undefined && entry.value.stateEpoch > stateEpoch ? shareStateFailure(ErrorCode.FENCED_STATE_EPOCH) : null;
 }

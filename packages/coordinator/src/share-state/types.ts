@@ -52,9 +52,9 @@ export type ReadShareState = Readonly<ReadShareGroupStateRequest['topics'][numbe
 export type WriteShareState = Readonly<WriteShareGroupStateRequest['topics'][number]['partitions'][number]>;
 
 /** A request for one share partition, with its reply callback. */
-export interface ShareStateCall<Asked, Result> {
+export interface ShareStateCall<Request, Result> {
   readonly key: ShareStateKey;
-  readonly asked: Asked;
+  readonly asked: Request;
   readonly now: Now;
   readonly reply: Reply<Result>;
 }

@@ -2,7 +2,7 @@
  * ShareGroupDescribe: returns the committed state of share groups.
  */
 import { ErrorCode } from '@jackdaw/protocol';
-import { type Refusal, refusal } from '../consumer/heartbeat-request.ts';
+import { type GroupError, groupError } from '../consumer/heartbeat-request.ts';
 import type { DescribedShareGroup } from '../messages.ts';
 import { namedPartitions } from '../partition-lists.ts';
 import type { ShardState } from '../shard-state.ts';
@@ -15,14 +15,14 @@ const assignorName = 'simple';
 export function describeShareGroup({ groups, topics }: ShardState, groupId: string): DescribedShareGroup {
   const known = groups.get(groupId);
   if (known === undefined || !known.isCommitted) {
-    return shareGroupError(groupId, refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
+    return shareGroupError(groupId, groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`));
   }
   if (!(known instanceof ShareGroup)) {
-    return shareGroupError(groupId, refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`));
+    return shareGroupError(groupId, groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`));
   }
   const group = known.committed();
   return {
-    ...shareGroupError(groupId, refusal(ErrorCode.NONE, '')),
+    ...shareGroupError(groupId, groupError(ErrorCode.NONE, '')),
     groupState: group.state,
     groupEpoch: group.epoch,
     assignmentEpoch: group.targetEpoch,
@@ -39,7 +39,7 @@ export function describeShareGroup({ groups, topics }: ShardState, groupId: stri
   };
 }
 
-export function shareGroupError(groupId: string, { errorCode, errorMessage }: Refusal): DescribedShareGroup {
+export function shareGroupError(groupId: string, { errorCode, errorMessage }: GroupError): DescribedShareGroup {
   return {
     errorCode,
     errorMessage: errorMessage === '' ? null : errorMessage,

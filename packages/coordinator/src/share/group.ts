@@ -6,17 +6,17 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Partitions } from '../consumer/assignor.ts';
-import { type GroupEpoch, firstEpoch, firstTarget, type TargetEpoch } from '../consumer/fact.ts';
-import type { FactualGroup } from '../consumer/change.ts';
+import { type GroupEpoch, firstEpoch, firstTarget, type TargetEpoch } from '../consumer/group-record.ts';
+import type { RecordBasedGroup } from '../consumer/change.ts';
 import { noPartitions } from '../consumer/member.ts';
 import type { CoordinatorRecord } from '../types.ts';
-import { recordOfShareFact } from './fact-records.ts';
-import type { KeptPartitions, KnownTopics, ShareFact } from './fact.ts';
+import { encodeShareGroupRecord } from './group-record-codec.ts';
+import type { StatePartitionMetadata, KnownTopics, ShareGroupRecord } from './group-record.ts';
 import { blankShareProfile, newShareProgress, ShareMember, type ShareSession } from './member.ts';
 
-const nothingKept: KeptPartitions = { initializing: new Map(), initialized: new Map(), deleting: new Map() };
+const noStatePartitions: StatePartitionMetadata = { initializing: new Map(), initialized: new Map(), deleting: new Map() };
 
-export class ShareGroup implements FactualGroup<ShareFact> {
+export class ShareGroup implements RecordBasedGroup<ShareGroupRecord> {
   readonly type = 'share';
   readonly protocolType = 'share';
   readonly groupId: string;
@@ -24,7 +24,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
   /** Whether the group is being deleted or its coordinator has resigned. */
   isDead = false;
   /** The undo records of each uncommitted change, oldest first. */
-  readonly pendingChanges: (readonly ShareFact[])[] = [];
+  readonly pendingChanges: (readonly ShareGroupRecord[])[] = [];
   /** The topic metadata version that the group last checked, or −1 to force a check. */
   seenTopicsVersion = -1;
   /** The time of the last target assignment on the shard's clock, or null if unknown. */
@@ -32,12 +32,12 @@ export class ShareGroup implements FactualGroup<ShareFact> {
   /** The initialized partitions that the target assignment is known to cover, or null to force a check. */
   covered: KnownTopics | null = null;
   /** Topics whose partitions are being initialized by this coordinator. */
-  readonly underWay = new Set<string>();
+  readonly initializingTopicIds = new Set<string>();
   /** Sessions by member id. They are stored apart from the members, so that they survive a rolled-back removal. */
   readonly sessions = new Map<string, ShareSession>();
   #group: GroupEpoch = firstEpoch;
   #target: TargetEpoch = firstTarget;
-  #kept = nothingKept;
+  #kept = noStatePartitions;
   readonly #members = new Map<string, ShareMember>();
   #subscribedTopics: ReadonlySet<string> | null = null;
 
@@ -66,7 +66,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return this.#members;
   }
 
-  get kept(): KeptPartitions {
+  get kept(): StatePartitionMetadata {
     return this.#kept;
   }
 
@@ -92,8 +92,8 @@ export class ShareGroup implements FactualGroup<ShareFact> {
   committed(): ShareGroup {
     if (this.pendingChanges.length === 0 && !this.isDead) return this;
     const copy = new ShareGroup(this.groupId);
-    for (const fact of this.facts()) copy.set(fact);
-    for (const fact of this.pendingChanges.flat().toReversed()) copy.set(fact);
+    for (const record of this.groupRecords()) copy.set(record);
+    for (const record of this.pendingChanges.flat().toReversed()) copy.set(record);
     return copy;
   }
 
@@ -127,49 +127,49 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return null;
   }
 
-  set(fact: ShareFact): ShareFact {
-    switch (fact.kind) {
+  set(record: ShareGroupRecord): ShareGroupRecord {
+    switch (record.kind) {
       case 'group': {
         const before = this.#group;
-        this.#group = fact.value ?? firstEpoch;
+        this.#group = record.value ?? firstEpoch;
         return { kind: 'group', value: before };
       }
       case 'target-epoch': {
         const before = this.#target;
-        this.#target = fact.value ?? firstTarget;
+        this.#target = record.value ?? firstTarget;
         return { kind: 'target-epoch', value: before };
       }
       case 'kept': {
         const before = this.#kept;
-        this.#kept = fact.value ?? nothingKept;
+        this.#kept = record.value ?? noStatePartitions;
         return { kind: 'kept', value: before };
       }
       case 'member':
-        return { ...fact, value: this.#setProfile(fact) };
+        return { ...record, value: this.#setProfile(record) };
       case 'target':
-        return { ...fact, value: this.#setTarget(fact.memberId, fact.value) };
+        return { ...record, value: this.#setTarget(record.memberId, record.value) };
       case 'progress':
-        return { ...fact, value: this.#setProgress(fact) };
+        return { ...record, value: this.#setProgress(record) };
     }
   }
 
   /** Yields records for the group's full state, in the order that Kafka writes them. */
-  *facts(): Generator<ShareFact> {
+  *groupRecords(): Generator<ShareGroupRecord> {
     const members = [...this.#members.values()];
     for (const { memberId, profile } of members) yield { kind: 'member', memberId, value: profile };
     yield { kind: 'group', value: this.#group };
     for (const { memberId, target } of members) yield { kind: 'target', memberId, value: target };
     yield { kind: 'target-epoch', value: this.#target };
     for (const { memberId, progress } of members) yield { kind: 'progress', memberId, value: progress };
-    if (this.#kept !== nothingKept) yield { kind: 'kept', value: this.#kept };
+    if (this.#kept !== noStatePartitions) yield { kind: 'kept', value: this.#kept };
   }
 
-  recordOf(fact: ShareFact): CoordinatorRecord {
-    return recordOfShareFact(this.groupId, fact);
+  recordOf(record: ShareGroupRecord): CoordinatorRecord {
+    return encodeShareGroupRecord(this.groupId, record);
   }
 
   snapshotRecords(): readonly CoordinatorRecord[] {
-    return this.isDead ? [] : Array.from(this.facts(), (fact) => this.recordOf(fact));
+    return this.isDead ? [] : Array.from(this.groupRecords(), (record) => this.recordOf(record));
   }
 
   /** Returns the tombstones that delete the group, which must have no members. */
@@ -192,7 +192,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     for (const { deadline } of this.sessions.values()) deadline.cancel();
   }
 
-  onTakenBack(): void {
+  onRolledBack(): void {
     this.covered = null;
   }
 
@@ -210,7 +210,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return member;
   }
 
-  #setProfile({ memberId, value }: Extract<ShareFact, { readonly kind: 'member' }>): typeof value {
+  #setProfile({ memberId, value }: Extract<ShareGroupRecord, { readonly kind: 'member' }>): typeof value {
     const before = this.#members.get(memberId)?.profile ?? blankShareProfile;
     if (value === null) this.#members.delete(memberId);
     else this.#slot(memberId).profile = value;
@@ -226,7 +226,7 @@ export class ShareGroup implements FactualGroup<ShareFact> {
     return before;
   }
 
-  #setProgress({ memberId, value }: Extract<ShareFact, { readonly kind: 'progress' }>): typeof value {
+  #setProgress({ memberId, value }: Extract<ShareGroupRecord, { readonly kind: 'progress' }>): typeof value {
     if (value === null && !this.#members.has(memberId)) return null;
     const member = this.#slot(memberId);
     const before = member.progress;

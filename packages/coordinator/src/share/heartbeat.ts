@@ -6,8 +6,8 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { GroupChange, submitChange } from '../consumer/change.ts';
-import { joinEpoch, leaveEpoch, type Refusal, refusal } from '../consumer/heartbeat-request.ts';
-import { refusalOfLoad } from '../consumer/heartbeat.ts';
+import { joinEpoch, leaveEpoch, type GroupError, groupError } from '../consumer/heartbeat-request.ts';
+import { checkPendingAppends } from '../consumer/heartbeat.ts';
 import { isSamePartitions } from '../consumer/member.ts';
 import { maxMembersPerGroup } from '../limits.ts';
 import type { ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse } from '../messages.ts';
@@ -15,10 +15,10 @@ import { listOfPartitions } from '../partition-lists.ts';
 import { type Call, hasRoomForGroup, type ShardState } from '../shard-state.ts';
 import type { NewSharePartition } from '../types.ts';
 import { ShareGroup } from './group.ts';
-import { initializePartitions, stateNewPartitions } from './kept-partitions.ts';
+import { initializePartitions, applyNewPartitions } from './state-partitions.ts';
 import { newShareProgress } from './member.ts';
 import { removeShareMember, restartShareSession } from './sessions.ts';
-import { type ShareChange, stateShareStep } from './step.ts';
+import { type ShareChange, applyShareStep } from './step.ts';
 
 export type ShareHeartbeatCall = Call<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>;
 
@@ -29,16 +29,16 @@ const waitingHeartbeatMs = 1_000;
 
 export function shareGroupHeartbeat(state: ShardState, call: ShareHeartbeatCall): void {
   const { request, reply } = call;
-  const refused = refusalOfRequest(request) ?? refusalOfLoad(state, request);
-  const group = refused ?? openGroup(state, request);
-  const error = group instanceof ShareGroup ? refusalOfMember(state, group, request) : group;
+  const requestError = validateRequest(request) ?? checkPendingAppends(state, request);
+  const group = requestError ?? openGroup(state, request);
+  const error = group instanceof ShareGroup ? validateMember(state, group, request) : group;
   if (error !== null || !(group instanceof ShareGroup))
-    reply(shareHeartbeatError(error ?? refusal(ErrorCode.INVALID_REQUEST, '')));
+    reply(shareHeartbeatError(error ?? groupError(ErrorCode.INVALID_REQUEST, '')));
   else if (request.memberEpoch === leaveEpoch) leave(state, group, call);
-  else stay(state, group, call);
+  else handleActiveMember(state, group, call);
 }
 
-export function shareHeartbeatError({ errorCode, errorMessage }: Refusal): ShareGroupHeartbeatResponse {
+export function shareHeartbeatError({ errorCode, errorMessage }: GroupError): ShareGroupHeartbeatResponse {
   return {
     throttleTimeMs: 0,
     errorCode,
@@ -51,12 +51,12 @@ export function shareHeartbeatError({ errorCode, errorMessage }: Refusal): Share
 }
 
 /** Returns the request's validation error, or null. Does not check any group state. */
-function refusalOfRequest(request: ShareGroupHeartbeatRequest): Refusal | null {
-  const wrong = whatIsWrong(request);
-  return wrong === null ? null : refusal(ErrorCode.INVALID_REQUEST, wrong);
+function validateRequest(request: ShareGroupHeartbeatRequest): GroupError | null {
+  const message = validateFields(request);
+  return message === null ? null : groupError(ErrorCode.INVALID_REQUEST, message);
 }
 
-function whatIsWrong({ groupId, memberId, memberEpoch, rackId, ...rest }: ShareGroupHeartbeatRequest): string | null {
+function validateFields({ groupId, memberId, memberEpoch, rackId, ...rest }: ShareGroupHeartbeatRequest): string | null {
   if (memberId === '') return 'The member id is empty.';
   if (memberId.length > maxShareMemberIdLength) return `The member id has more than ${maxShareMemberIdLength} characters.`;
   if (groupId === '') return 'The group id is empty.';
@@ -67,70 +67,70 @@ function whatIsWrong({ groupId, memberId, memberEpoch, rackId, ...rest }: ShareG
 }
 
 /** Returns the share group, creating it for a joining member. A group of another type is never replaced. */
-function openGroup(state: ShardState, { groupId, memberEpoch }: ShareGroupHeartbeatRequest): ShareGroup | Refusal {
+function openGroup(state: ShardState, { groupId, memberEpoch }: ShareGroupHeartbeatRequest): ShareGroup | GroupError {
   const group = state.groups.get(groupId);
   if (group === undefined) {
-    if (memberEpoch !== joinEpoch) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
+    if (memberEpoch !== joinEpoch) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
     if (hasRoomForGroup(state, groupId)) return new ShareGroup(groupId);
-    return refusal(ErrorCode.POLICY_VIOLATION, 'This coordinator has reached its limit on the number of groups.');
+    return groupError(ErrorCode.POLICY_VIOLATION, 'This coordinator has reached its limit on the number of groups.');
   }
-  if (!(group instanceof ShareGroup)) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
-  return group.isDead ? refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE, '') : group;
+  if (!(group instanceof ShareGroup)) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
+  return group.isDead ? groupError(ErrorCode.COORDINATOR_NOT_AVAILABLE, '') : group;
 }
 
-function refusalOfMember(
+function validateMember(
   state: ShardState,
   group: ShareGroup,
   { memberId, memberEpoch }: ShareGroupHeartbeatRequest,
-): Refusal | null {
+): GroupError | null {
   const member = group.members.get(memberId);
   const limit = Math.min(state.shareConfigOf(group.groupId).maxSize, maxMembersPerGroup);
   if (memberEpoch !== leaveEpoch && member === undefined && group.members.size >= limit) {
-    return refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, `The group has ${group.members.size} members; the limit is ${limit}.`);
+    return groupError(ErrorCode.GROUP_MAX_SIZE_REACHED, `The group has ${group.members.size} members; the limit is ${limit}.`);
   }
   if (memberEpoch === joinEpoch) return null;
   if (member === undefined)
-    return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
+    return groupError(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
   const { memberEpoch: known, previousMemberEpoch } = member.progress;
   const isBehind = memberEpoch < known && memberEpoch === previousMemberEpoch;
   if (memberEpoch === leaveEpoch || memberEpoch === known || isBehind) return null;
-  return refusal(
+  return groupError(
     ErrorCode.FENCED_MEMBER_EPOCH,
     `Expected member epoch ${known}, but got ${memberEpoch}. The member must rejoin.`,
   );
 }
 
-function stay(state: ShardState, group: ShareGroup, { request, context, reply }: ShareHeartbeatCall): void {
+function handleActiveMember(state: ShardState, group: ShareGroup, { request, context, reply }: ShareHeartbeatCall): void {
   const { memberId } = request;
   const { assigned: before } = group.members.get(memberId)?.progress ?? newShareProgress;
   const change: ShareChange = new GroupChange(group);
   let created: readonly NewSharePartition[];
   try {
-    stateShareStep(state, change, { request, context });
-    created = stateNewPartitions(state, change);
+    applyShareStep(state, change, { request, context });
+    created = applyNewPartitions(state, change);
   } catch (error) {
-    change.takeBack();
+    change.rollBack();
     throw error;
   }
   const { memberEpoch, assigned } = group.members.get(memberId)?.progress ?? newShareProgress;
   const { heartbeatIntervalMs } = state.shareConfigOf(group.groupId);
-  const isWaiting = group.epoch > group.targetEpoch || created.length > 0 || group.underWay.size > 0;
-  const isWhole = request.memberEpoch === joinEpoch || request.subscribedTopicNames !== null;
-  const answer: ShareGroupHeartbeatResponse = {
-    ...shareHeartbeatError(refusal(ErrorCode.NONE, '')),
+  const isWaiting = group.epoch > group.targetEpoch || created.length > 0 || group.initializingTopicIds.size > 0;
+  const isFullRequest = request.memberEpoch === joinEpoch || request.subscribedTopicNames !== null;
+  const response: ShareGroupHeartbeatResponse = {
+    ...shareHeartbeatError(groupError(ErrorCode.NONE, '')),
     memberId,
     memberEpoch,
     heartbeatIntervalMs: isWaiting ? Math.min(heartbeatIntervalMs, waitingHeartbeatMs) : heartbeatIntervalMs,
-    assignment: isWhole || !isSamePartitions(before, assigned) ? { topicPartitions: listOfPartitions(assigned) } : null,
+    assignment: isFullRequest || !isSamePartitions(before, assigned) ? { topicPartitions: listOfPartitions(assigned) } : null,
   };
   submitChange(state, change, {
     onAccepted: () => {
       restartShareSession(state, group, memberId);
-      for (const { topicId } of created) group.underWay.add(topicId);
+      for (const { topicId } of created) group.initializingTopicIds.add(topicId);
     },
     onDone: (errorCode) => {
       initializePartitions(state, group, { partitions: errorCode === ErrorCode.NONE ? created : [] });
-      reply(errorCode === ErrorCode.NONE ? answer : shareHeartbeatError(refusal(errorCode, '')));
+      reply(errorCode === ErrorCode.NONE ? response : shareHeartbeatError(groupError(errorCode, '')));
     },
   });
 }
@@ -141,8 +141,8 @@ function leave(state: ShardState, group: ShareGroup, { request, reply }: ShareHe
     memberId,
     onDone: (errorCode) => {
       if (errorCode === ErrorCode.NONE) state.onEvent({ kind: 'member-left', groupId: group.groupId, memberId, reason: 'left' });
-      const answer = shareHeartbeatError(refusal(errorCode, ''));
-      reply(errorCode === ErrorCode.NONE ? { ...answer, memberId, memberEpoch } : answer);
+      const response = shareHeartbeatError(groupError(errorCode, ''));
+      reply(errorCode === ErrorCode.NONE ? { ...response, memberId, memberEpoch } : response);
     },
   });
 }

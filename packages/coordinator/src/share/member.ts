@@ -6,7 +6,7 @@ import type { Partitions } from '../consumer/assignor.ts';
 import { noPartitions } from '../consumer/member.ts';
 import type { Deadline } from '../deadlines.ts';
 import type { GroupMemberView } from '../types.ts';
-import type { ShareProfile, ShareProgress } from './fact.ts';
+import type { ShareProfile, ShareProgress } from './group-record.ts';
 
 /** A placeholder for a member whose metadata record has not been loaded yet. */
 export const blankShareProfile: ShareProfile = { rackId: null, clientId: '', clientHost: '', topicNames: new Set() };

@@ -5,7 +5,7 @@
 import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { Partitions } from '../consumer/assignor.ts';
 import { GroupChange, submitChange } from '../consumer/change.ts';
-import { type Refusal, refusal } from '../consumer/heartbeat-request.ts';
+import { type GroupError, groupError } from '../consumer/heartbeat-request.ts';
 import type {
   AlterShareGroupOffsetsRequest,
   AlterShareGroupOffsetsResponse,
@@ -14,16 +14,16 @@ import type {
 } from '../messages.ts';
 import { type Call, hasRoomForGroup, type ShardState } from '../shard-state.ts';
 import type { NewSharePartition } from '../types.ts';
-import type { KnownTopic } from './fact.ts';
+import type { KnownTopic } from './group-record.ts';
 import { ShareGroup } from './group.ts';
-import { endPartitions, initializePartitions, stateBeginning, topicsOf, union } from './kept-partitions.ts';
+import { deletePartitionState, initializePartitions, markInitializing, topicsOf, union } from './state-partitions.ts';
 import type { ShareChange } from './step.ts';
 
 export type AlterShareOffsetsCall = Call<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>;
 export type DeleteShareOffsetsCall = Call<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>;
 
 /** Builds an error response that is valid for both APIs. */
-export function shareOffsetsError({ errorCode, errorMessage }: Refusal): {
+export function shareOffsetsError({ errorCode, errorMessage }: GroupError): {
   throttleTimeMs: number;
   errorCode: number;
   errorMessage: string | null;
@@ -41,27 +41,27 @@ export function alterShareGroupOffsets(state: ShardState, { request, reply }: Al
   if (!(group instanceof ShareGroup)) return reply(shareOffsetsError(group));
   const { topics } = state;
   const partitions: NewSharePartition[] = [];
-  const responses = request.topics.map(({ topicName, partitions: asked }) => {
+  const responses = request.topics.map(({ topicName, partitions: requested }) => {
     const topicId = topics.topicIdOf(topicName);
-    const answers = asked.map(({ partitionIndex, startOffset }) => {
+    const results = requested.map(({ partitionIndex, startOffset }) => {
       if (topicId === null || !topics.hasPartition(topicName, partitionIndex)) {
-        return partitionAnswer(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+        return partitionResult(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
       }
       partitions.push({ topicId, partition: partitionIndex, stateEpoch: group.epoch, startOffset });
-      return partitionAnswer(partitionIndex, ErrorCode.NONE);
+      return partitionResult(partitionIndex, ErrorCode.NONE);
     });
-    return { topicName, topicId: topicId ?? zeroUuid, partitions: answers };
+    return { topicName, topicId: topicId ?? zeroUuid, partitions: results };
   });
-  const answer = { ...shareOffsetsError(refusal(ErrorCode.NONE, '')), responses };
-  if (partitions.length === 0) return reply(answer);
+  const response = { ...shareOffsetsError(groupError(ErrorCode.NONE, '')), responses };
+  if (partitions.length === 0) return reply(response);
   const change: ShareChange = new GroupChange(group);
-  stateBeginning(change, topicsOf(state, partitions));
+  markInitializing(change, topicsOf(state, partitions));
   submitChange(state, change, {
     onAccepted: () => {
-      for (const { topicId } of partitions) group.underWay.add(topicId);
+      for (const { topicId } of partitions) group.initializingTopicIds.add(topicId);
     },
     onDone: (errorCode) => {
-      if (errorCode !== ErrorCode.NONE) return reply(shareOffsetsError(refusal(errorCode, '')));
+      if (errorCode !== ErrorCode.NONE) return reply(shareOffsetsError(groupError(errorCode, '')));
       initializePartitions(state, group, {
         partitions,
         onDone: (errorCodes) => {
@@ -70,29 +70,29 @@ export function alterShareGroupOffsets(state: ShardState, { request, reply }: Al
             ...topic,
             partitions: topic.partitions.map((one) => {
               const error = errors.get(`${one.partitionIndex}:${topic.topicId}`) ?? ErrorCode.NONE;
-              return error === ErrorCode.NONE ? one : partitionAnswer(one.partitionIndex, error);
+              return error === ErrorCode.NONE ? one : partitionResult(one.partitionIndex, error);
             }),
           }));
-          reply({ ...answer, responses: merged });
+          reply({ ...response, responses: merged });
         },
       });
     },
   });
 }
 
-function partitionAnswer(
+function partitionResult(
   partitionIndex: number,
   errorCode: number,
 ): { partitionIndex: number; errorCode: number; errorMessage: string | null } {
   return { partitionIndex, errorCode, errorMessage: errorCode === ErrorCode.NONE ? null : errorName(errorCode) };
 }
 
-function emptyGroup(state: ShardState, groupId: string): ShareGroup | Refusal {
+function emptyGroup(state: ShardState, groupId: string): ShareGroup | GroupError {
   const group = state.groups.get(groupId);
-  if (group === undefined) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
-  if (!(group instanceof ShareGroup)) return refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
-  if (group.isDead) return refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE, '');
-  return group.isEmpty() ? group : refusal(ErrorCode.NON_EMPTY_GROUP, 'The group is not empty.');
+  if (group === undefined) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
+  if (!(group instanceof ShareGroup)) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
+  if (group.isDead) return groupError(ErrorCode.COORDINATOR_NOT_AVAILABLE, '');
+  return group.isEmpty() ? group : groupError(ErrorCode.NON_EMPTY_GROUP, 'The group is not empty.');
 }
 
 export function deleteShareGroupOffsets(state: ShardState, { request, reply }: DeleteShareOffsetsCall): void {
@@ -100,28 +100,28 @@ export function deleteShareGroupOffsets(state: ShardState, { request, reply }: D
   if (!(group instanceof ShareGroup)) return reply(shareOffsetsError(group));
   const { initialized, deleting } = group.kept;
   const topics = new Map<string, KnownTopic>();
-  const answers = request.topics.map(({ topicName }) => {
+  const results = request.topics.map(({ topicName }) => {
     const topicId = state.topics.topicIdOf(topicName);
     const known = topicId === null ? undefined : initialized.get(topicId);
     if (topicId !== null && known !== undefined) topics.set(topicId, known);
     else if (topicId !== null && deleting.has(topicId)) topics.set(topicId, wholeTopic(state, topicId, topicName));
-    else return topicAnswer({ topicName, topicId: zeroUuid, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION });
-    return topicAnswer({ topicName, topicId, errorCode: ErrorCode.NONE });
+    else return topicResult({ topicName, topicId: zeroUuid, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION });
+    return topicResult({ topicName, topicId, errorCode: ErrorCode.NONE });
   });
-  endPartitions(state, group, {
+  deletePartitionState(state, group, {
     topics,
     onDone: (errors) => {
-      const responses = answers.map((one) => ({
-        ...topicAnswer({ ...one, errorCode: errors.get(one.topicId) ?? one.errorCode }),
+      const responses = results.map((one) => ({
+        ...topicResult({ ...one, errorCode: errors.get(one.topicId) ?? one.errorCode }),
       }));
-      reply({ ...shareOffsetsError(refusal(ErrorCode.NONE, '')), responses });
+      reply({ ...shareOffsetsError(groupError(ErrorCode.NONE, '')), responses });
     },
   });
 }
 
-type TopicAnswer = DeleteShareGroupOffsetsResponse['responses'][number];
+type TopicResult = DeleteShareGroupOffsetsResponse['responses'][number];
 
-function topicAnswer({ topicName, topicId, errorCode }: Omit<TopicAnswer, 'errorMessage'>): TopicAnswer {
+function topicResult({ topicName, topicId, errorCode }: Omit<TopicResult, 'errorMessage'>): TopicResult {
   return { topicName, topicId, errorCode, errorMessage: errorCode === ErrorCode.NONE ? null : errorName(errorCode) };
 }
 
@@ -136,7 +136,7 @@ function wholeTopic({ topics }: ShardState, topicId: string, topicName: string):
  * Deletes the share state of groups that are about to be deleted. `onDone` receives the groups for which this failed, with
  * their error codes.
  */
-export function endShareGroups(
+export function deleteShareGroupState(
   state: ShardState,
   groupIds: readonly string[],
   onDone: (failed: ReadonlyMap<string, number>) => void,
@@ -153,9 +153,12 @@ export function endShareGroups(
   if (open === 0) return onDone(failed);
   for (const group of groups) {
     const { initializing, initialized, deleting } = group.kept;
-    const half = Array.from(deleting, ([topicId, name]): [string, KnownTopic] => [topicId, wholeTopic(state, topicId, name)]);
-    endPartitions(state, group, {
-      topics: new Map([...half, ...union(initializing, initialized)]),
+    const partlyDeleted = Array.from(deleting, ([topicId, name]): [string, KnownTopic] => [
+      topicId,
+      wholeTopic(state, topicId, name),
+    ]);
+    deletePartitionState(state, group, {
+      topics: new Map([...partlyDeleted, ...union(initializing, initialized)]),
       onDone: (errors) => {
         const error = [...errors.values()].find((code) => code !== ErrorCode.NONE);
         if (error !== undefined) failed.set(group.groupId, error);

@@ -17,7 +17,7 @@ export function restartShareSession(state: ShardState, group: ShareGroup, member
 }
 
 /** Gives every member a full session timeout after loading. */
-export function watchShareMembers(state: ShardState, group: ShareGroup): void {
+export function startShareSessions(state: ShardState, group: ShareGroup): void {
   for (const memberId of group.members.keys()) restartShareSession(state, group, memberId);
 }
 
@@ -44,13 +44,13 @@ interface ShareDeparture {
 /** Removes a member and bumps the group epoch. */
 export function removeShareMember(state: ShardState, group: ShareGroup, { memberId, onDone }: ShareDeparture): void {
   const change: ShareChange = new GroupChange(group);
-  change.state({ kind: 'progress', memberId, value: null });
-  change.state({ kind: 'target', memberId, value: null });
-  change.state({ kind: 'member', memberId, value: null });
-  change.state({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash: metadataHashOf(group, state) } });
+  change.apply({ kind: 'progress', memberId, value: null });
+  change.apply({ kind: 'target', memberId, value: null });
+  change.apply({ kind: 'member', memberId, value: null });
+  change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash: metadataHashOf(group, state) } });
   if (group.members.size === 0) {
     // An empty group has nothing to assign, and its next member need not wait for the assignment interval.
-    change.state({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: 0 } });
+    change.apply({ kind: 'target-epoch', value: { epoch: group.epoch, timestampMs: 0 } });
     group.assignedAtMs = null;
   }
   submitChange(state, change, { onDone });

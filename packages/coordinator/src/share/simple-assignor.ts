@@ -16,7 +16,7 @@ export interface SimpleAssignorInput {
   readonly partitions: Partitions;
 }
 
-interface Place {
+interface TopicPartition {
   readonly topicId: string;
   readonly partition: number;
 }
@@ -24,21 +24,22 @@ interface Place {
 /** Computes the assignment, by member id. */
 export function assignSimply({ members, partitions }: SimpleAssignorInput): ReadonlyMap<string, Partitions> {
   const assigned = new Map(Array.from(members.keys(), (memberId) => [memberId, new Map<string, Set<number>>()]));
-  const give = (memberId: string, { topicId, partition }: Place): void => {
+  const give = (memberId: string, { topicId, partition }: TopicPartition): void => {
     const ofMember = assigned.get(memberId);
     const ofTopic = ofMember?.get(topicId);
     if (ofTopic === undefined) ofMember?.set(topicId, new Set([partition]));
     else ofTopic.add(partition);
   };
   for (const { topicIds, subscribers } of parts(members)) {
-    const places = Array.from(topicIds).flatMap((topicId) =>
+    const topicPartitions = Array.from(topicIds).flatMap((topicId) =>
       Array.from(partitions.get(topicId) ?? [], (partition) => ({ topicId, partition })),
     );
     const owned = subscribers.map((memberId) => {
       const before = members.get(memberId)?.assignment;
-      return new Set(places.filter(({ topicId, partition }) => before?.get(topicId)?.has(partition)));
+      return new Set(topicPartitions.filter(({ topicId, partition }) => before?.get(topicId)?.has(partition)));
     });
-    for (const [i, share] of spread(places, owned).entries()) for (const place of share) give(subscribers[i] ?? '', place);
+    for (const [i, share] of spread(topicPartitions, owned).entries())
+      for (const topicPartition of share) give(subscribers[i] ?? '', topicPartition);
   }
   return assigned;
 }
@@ -62,19 +63,22 @@ function parts(members: SimpleAssignorInput['members']): Part[] {
 }
 
 /** Distributes partitions among members. `owned` has each member's current partitions, and the result is in the same order. */
-function spread(places: readonly Place[], owned: readonly ReadonlySet<Place>[]): ReadonlySet<Place>[] {
-  if (places.length === 0) return owned.map(() => new Set());
-  const sharing = Math.ceil(owned.length / places.length);
-  const precise = (sharing * places.length) / owned.length;
+function spread(
+  topicPartitions: readonly TopicPartition[],
+  owned: readonly ReadonlySet<TopicPartition>[],
+): ReadonlySet<TopicPartition>[] {
+  if (topicPartitions.length === 0) return owned.map(() => new Set());
+  const sharing = Math.ceil(owned.length / topicPartitions.length);
+  const precise = (sharing * topicPartitions.length) / owned.length;
   const sizes = owned.map((_, i) => Math.ceil(precise * (i + 1)) - Math.ceil(precise * i));
-  const readers = new Map(places.map((place) => [place, new Set<number>()]));
+  const readers = new Map(topicPartitions.map((topicPartition) => [topicPartition, new Set<number>()]));
   const shares = owned.map((before, i) => {
-    const kept = new Set<Place>();
-    for (const place of before) {
-      const ofPlace = readers.get(place);
-      if (ofPlace === undefined || kept.size >= (sizes[i] ?? 0) || ofPlace.size >= sharing) continue;
-      ofPlace.add(i);
-      kept.add(place);
+    const kept = new Set<TopicPartition>();
+    for (const topicPartition of before) {
+      const partitionReaders = readers.get(topicPartition);
+      if (partitionReaders === undefined || kept.size >= (sizes[i] ?? 0) || partitionReaders.size >= sharing) continue;
+      partitionReaders.add(i);
+      kept.add(topicPartition);
     }
     return kept;
   });
@@ -84,28 +88,28 @@ function spread(places: readonly Place[], owned: readonly ReadonlySet<Place>[]):
 
 interface Room {
   readonly sizes: readonly number[];
-  readonly readers: ReadonlyMap<Place, Set<number>>;
+  readonly readers: ReadonlyMap<TopicPartition, Set<number>>;
   /** The number of members per partition. */
   readonly sharing: number;
 }
 
 /** Assigns partitions that have too few members round-robin to members with spare capacity. */
-function fill(shares: readonly Set<Place>[], { sizes, readers, sharing }: Room): void {
+function fill(shares: readonly Set<TopicPartition>[], { sizes, readers, sharing }: Room): void {
   const hasRoom = (i: number): boolean => (shares[i]?.size ?? 0) < (sizes[i] ?? 0);
   const waiting = [...shares.keys()].filter(hasRoom);
   let next = 0;
-  for (const [place, ofPlace] of readers) {
+  for (const [topicPartition, partitionReaders] of readers) {
     // Skip members that already have this partition, and give up after a full round.
-    for (let passed = 0; ofPlace.size < sharing && passed < waiting.length;) {
+    for (let passed = 0; partitionReaders.size < sharing && passed < waiting.length;) {
       if (next >= waiting.length) next = 0;
       const i = waiting[next] ?? 0;
-      if (ofPlace.has(i)) {
+      if (partitionReaders.has(i)) {
         passed++;
         next++;
         continue;
       }
-      ofPlace.add(i);
-      shares[i]?.add(place);
+      partitionReaders.add(i);
+      shares[i]?.add(topicPartition);
       passed = 0;
       if (hasRoom(i)) next++;
       else waiting.splice(next, 1);

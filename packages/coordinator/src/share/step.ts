@@ -8,34 +8,34 @@ import { isSamePartitions } from '../consumer/member.ts';
 import { isSameSet } from '../consumer/profile.ts';
 import { maybeRaiseEpoch } from '../consumer/step.ts';
 import { SubscribedIds } from '../consumer/subscriptions.ts';
-import { isDue, stateTargets } from '../consumer/target.ts';
+import { isDue, applyTargets } from '../consumer/target.ts';
 import type { ShareGroupHeartbeatRequest } from '../messages.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { RequestContext } from '../types.ts';
-import type { KnownTopics, ShareFact, ShareProfile } from './fact.ts';
+import type { KnownTopics, ShareGroupRecord, ShareProfile } from './group-record.ts';
 import type { ShareGroup } from './group.ts';
 import { blankShareProfile } from './member.ts';
 import { assignSimply } from './simple-assignor.ts';
 
-export type ShareChange = GroupChange<ShareFact, ShareGroup>;
+export type ShareChange = GroupChange<ShareGroupRecord, ShareGroup>;
 
 interface Heartbeat {
   readonly request: ShareGroupHeartbeatRequest;
   readonly context: RequestContext;
 }
 
-export function stateShareStep(state: ShardState, change: ShareChange, heartbeat: Heartbeat): void {
+export function applyShareStep(state: ShardState, change: ShareChange, heartbeat: Heartbeat): void {
   const { group } = change;
   const { epoch } = group;
-  const hasNewSubscription = stateProfile(change, heartbeat);
+  const hasNewSubscription = applyProfile(change, heartbeat);
   const isUncovered = group.targetEpoch >= epoch && !isCovered(group);
   maybeRaiseEpoch(state, change, { isForced: hasNewSubscription || isUncovered });
   maybeAssign(state, change);
-  stateProgress(state, change, { memberId: heartbeat.request.memberId, hasNewEpoch: group.epoch > epoch });
+  applyAssignment(state, change, { memberId: heartbeat.request.memberId, hasNewEpoch: group.epoch > epoch });
 }
 
 /** Updates the member's metadata. Returns whether its subscription changed. */
-function stateProfile(change: ShareChange, { request, context }: Heartbeat): boolean {
+function applyProfile(change: ShareChange, { request, context }: Heartbeat): boolean {
   const { memberId, rackId, subscribedTopicNames: names } = request;
   const before = change.group.members.get(memberId)?.profile ?? blankShareProfile;
   const profile: ShareProfile = {
@@ -50,7 +50,7 @@ function stateProfile(change: ShareChange, { request, context }: Heartbeat): boo
     before.rackId === profile.rackId &&
     before.clientId === profile.clientId &&
     before.clientHost === profile.clientHost;
-  if (before === blankShareProfile || !isSame) change.state({ kind: 'member', memberId, value: profile });
+  if (before === blankShareProfile || !isSame) change.apply({ kind: 'member', memberId, value: profile });
   return hasNewSubscription;
 }
 
@@ -72,7 +72,7 @@ function maybeAssign(state: ShardState, change: ShareChange): void {
   const { group } = change;
   if (!isDue(state, group, state.shareConfigOf(group.groupId).assignmentIntervalMs)) return;
   const targets = assignSimply({ members: membersOf(state, group), partitions: readableOf(state, group.kept.initialized) });
-  stateTargets(state, change, targets);
+  applyTargets(state, change, targets);
   group.assignedAtMs = state.deadlines.nowMs;
 }
 
@@ -101,7 +101,7 @@ interface Reconciling {
 }
 
 /** Moves the member directly to its target assignment, because share groups need no revocation step. */
-function stateProgress({ topics }: ShardState, change: ShareChange, { memberId, hasNewEpoch }: Reconciling): void {
+function applyAssignment({ topics }: ShardState, change: ShareChange, { memberId, hasNewEpoch }: Reconciling): void {
   const { group } = change;
   const member = group.members.get(memberId);
   if (member === undefined) return;
@@ -111,5 +111,5 @@ function stateProgress({ topics }: ShardState, change: ShareChange, { memberId, 
   const assigned = new Map([...target].filter(([topicId]) => profile.topicNames.has(topics.topicNameOf(topicId) ?? '')));
   if (!hasNewTarget && isSamePartitions(progress.assigned, assigned)) return;
   const epochs = hasNewTarget ? { memberEpoch: group.targetEpoch, previousMemberEpoch: progress.memberEpoch } : {};
-  change.state({ kind: 'progress', memberId, value: { ...progress, ...epochs, assigned } });
+  change.apply({ kind: 'progress', memberId, value: { ...progress, ...epochs, assigned } });
 }

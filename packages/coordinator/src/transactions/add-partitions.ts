@@ -22,7 +22,7 @@ type Call = TransactionCall<AddPartitions, readonly number[]>;
 export function addPartitions(state: TransactionsState, call: Call): void {
   const { request, reply, untilMs } = call;
   const { partitions, transactionalId } = request;
-  const answer = (errorCode: number): void => reply(partitions.map(() => errorCode));
+  const respond = (errorCode: number): void => reply(partitions.map(() => errorCode));
   const missing = partitions.map(({ topic, partition }) => !state.hasPartition(topic, partition));
   if (missing.includes(true)) {
     // Partitions are added atomically, so fail them all.
@@ -31,18 +31,18 @@ export function addPartitions(state: TransactionsState, call: Call): void {
   }
   const entry = state.entries.get(transactionalId);
   const value = entry?.value ?? null;
-  if (entry === undefined || value === null) return answer(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  if (entry === undefined || value === null) return respond(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   // The producer switches to its next id and epoch once the outcome is decided, before the markers are written.
   const owner = identityAfter(value);
-  if (owner.producerId !== request.producerId) return answer(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  if (owner.producerEpoch !== request.producerEpoch) return answer(ErrorCode.PRODUCER_FENCED);
+  if (owner.producerId !== request.producerId) return respond(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  if (owner.producerEpoch !== request.producerEpoch) return respond(ErrorCode.PRODUCER_FENCED);
   if (request.isVerifyOnly) return reply(verify(value, partitions));
   if (!isFree(entry) || isEnding(value)) {
     const retry = (): void => addPartitions(state, call);
-    return whenSettled(state, entry, { untilMs, retry, giveUp: answer });
+    return whenSettled(state, entry, { untilMs, retry, giveUp: respond });
   }
-  if (value.status === 'Ongoing' && partitions.every((one) => hasPartition(value, one))) return answer(ErrorCode.NONE);
-  change(state, entry, { value: withPartitions(value, partitions, state.wallMs), onDone: answer });
+  if (value.status === 'Ongoing' && partitions.every((one) => hasPartition(value, one))) return respond(ErrorCode.NONE);
+  change(state, entry, { value: withPartitions(value, partitions, state.wallMs), onDone: respond });
 }
 
 function verify(value: TransactionValue, partitions: readonly TopicPartition[]): number[] {

@@ -39,22 +39,22 @@ export function endTransaction(state: TransactionsState, call: Call): void {
   const { request, untilMs } = call;
   const entry = state.entries.get(request.transactionalId);
   const value = entry?.value ?? null;
-  if (entry === undefined || value === null) return answer(call, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  const verdict = hasOwnEpochs(request.version) ? judgeByEpoch(value, request) : judge(value, request);
-  if (verdict === ErrorCode.NONE) return answer(call, verdict, identityAfter(value));
-  if (verdict !== 'decide') return answer(call, verdict);
+  if (entry === undefined || value === null) return respond(call, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+  const verdict = hasOwnEpochs(request.version) ? validateEndWithEpochBump(value, request) : validateEnd(value, request);
+  if (verdict === ErrorCode.NONE) return respond(call, verdict, identityAfter(value));
+  if (verdict !== 'decide') return respond(call, verdict);
   if (!isFree(entry) || isEnding(value)) {
     const retry = (): void => endTransaction(state, call);
-    return whenSettled(state, entry, { untilMs, retry, giveUp: (errorCode) => answer(call, errorCode) });
+    return whenSettled(state, entry, { untilMs, retry, giveUp: (errorCode) => respond(call, errorCode) });
   }
   const { isCommit, version } = request;
   decide(state, entry, {
     ...{ version, next: (end) => ending(value, { ...end, isCommit }) },
-    onDone: (errorCode, decided) => answer(call, errorCode, decided === null ? undefined : identityAfter(decided)),
+    onDone: (errorCode, decided) => respond(call, errorCode, decided === null ? undefined : identityAfter(decided)),
   });
 }
 
-function answer({ reply }: Call, errorCode: number, identity: ProducerIdentity = { producerId: -1, producerEpoch: -1 }): void {
+function respond({ reply }: Call, errorCode: number, identity: ProducerIdentity = { producerId: -1, producerEpoch: -1 }): void {
   reply({ errorCode, ...identity });
 }
 
@@ -64,14 +64,14 @@ function outcomeOf({ status }: TransactionValue): 'commit' | 'abort' | null {
   return status === 'PrepareAbort' || status === 'CompleteAbort' ? 'abort' : null;
 }
 
-function judge(value: TransactionValue, { producerId, producerEpoch, isCommit }: EndTransaction): Verdict {
+function validateEnd(value: TransactionValue, { producerId, producerEpoch, isCommit }: EndTransaction): Verdict {
   if (value.producerId !== producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
   if (value.producerEpoch !== producerEpoch) return ErrorCode.PRODUCER_FENCED;
   if (value.status === 'Ongoing') return 'decide';
   return outcomeOf(value) === (isCommit ? 'commit' : 'abort') ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
 }
 
-function judgeByEpoch(value: TransactionValue, { producerId, producerEpoch, isCommit }: EndTransaction): Verdict {
+function validateEndWithEpochBump(value: TransactionValue, { producerId, producerEpoch, isCommit }: EndTransaction): Verdict {
   const isRetryAfterReplacement =
     value.previousProducerId === producerId && isExhausted(producerEpoch) && value.producerEpoch === 0 && !isEnding(value);
   const next = identityAfter(value);

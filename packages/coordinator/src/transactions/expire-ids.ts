@@ -10,7 +10,7 @@ import { isEnding } from './transitions.ts';
 export function expireIds(state: TransactionsState): void {
   const expired = [...state.entries.values()].filter((entry) => isExpired(state, entry));
   for (let from = 0; from < expired.length; from += maxRecordsPerAppend) {
-    forget(state, expired.slice(from, from + maxRecordsPerAppend));
+    writeTombstones(state, expired.slice(from, from + maxRecordsPerAppend));
   }
 }
 
@@ -20,7 +20,7 @@ function isExpired({ trustedWallMs, config }: TransactionsState, entry: Transact
   return trustedWallMs - value.lastUpdateMs >= config.idExpirationMs;
 }
 
-function forget(state: TransactionsState, entries: readonly TransactionEntry[]): void {
+function writeTombstones(state: TransactionsState, entries: readonly TransactionEntry[]): void {
   // Block new transactions for these ids while their tombstones are in flight.
   for (const entry of entries) entry.isForgotten = true;
   state.appends.submit({
@@ -31,7 +31,7 @@ function forget(state: TransactionsState, entries: readonly TransactionEntry[]):
         wake(entry);
       }
     },
-    onRefused: () => {
+    onFailed: () => {
       for (const entry of entries) {
         entry.isForgotten = false;
         wake(entry);

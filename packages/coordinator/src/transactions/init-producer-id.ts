@@ -34,7 +34,7 @@ export interface InitializedProducer extends ProducerIdentity {
 
 type Call = TransactionCall<InitProducerIdOfTransaction, InitializedProducer>;
 
-interface Visit {
+interface InitContext {
   readonly state: TransactionsState;
   readonly entry: TransactionEntry;
   readonly call: Call;
@@ -49,41 +49,41 @@ export function initProducerId(state: TransactionsState, call: Call): void {
     return fail(call, ErrorCode.POLICY_VIOLATION);
   }
   const entry = known ?? createEntry(state, transactionalId);
-  const visit = { state, entry, call };
-  if (!isFree(entry)) return waitFor(visit);
-  if (entry.value === null) return begin(visit);
+  const context = { state, entry, call };
+  if (!isFree(entry)) return waitFor(context);
+  if (entry.value === null) return begin(context);
   const { value } = entry;
-  if (!isOfThisId(value, call.request.expected)) return fail(call, ErrorCode.PRODUCER_FENCED);
-  if (isEnding(value)) return waitFor(visit);
-  if (value.status === 'Ongoing') return abortFirst(visit);
-  goOn(visit);
+  if (!matchesProducerId(value, call.request.expected)) return fail(call, ErrorCode.PRODUCER_FENCED);
+  if (isEnding(value)) return waitFor(context);
+  if (value.status === 'Ongoing') return abortFirst(context);
+  reinitialize(context);
 }
 
 function fail({ reply }: Call, errorCode: number): void {
   reply({ errorCode, producerId: -1, producerEpoch: -1 });
 }
 
-function waitFor({ state, entry, call }: Visit): void {
+function waitFor({ state, entry, call }: InitContext): void {
   const retry = (): void => initProducerId(state, call);
   whenSettled(state, entry, { untilMs: call.untilMs, retry, giveUp: (errorCode) => fail(call, errorCode) });
 }
 
 /** Whether the requester's producer id belongs to this transactional id. Its epoch is checked later. */
-function isOfThisId(value: TransactionValue, expected: ProducerIdentity | null): boolean {
+function matchesProducerId(value: TransactionValue, expected: ProducerIdentity | null): boolean {
   if (expected === null || expected.producerId === value.producerId) return true;
   if (expected.producerId === identityAfter(value).producerId) return true;
   // The response with the new producer id was lost.
   return expected.producerId === value.previousProducerId && isExhausted(expected.producerEpoch);
 }
 
-function begin(visit: Visit): void {
-  const { state, call } = visit;
-  allocate(visit, (producerId) => {
-    write(visit, firstValue(producerId, { timeoutMs: call.request.timeoutMs, nowMs: state.wallMs }));
+function begin(context: InitContext): void {
+  const { state, call } = context;
+  allocate(context, (producerId) => {
+    write(context, firstValue(producerId, { timeoutMs: call.request.timeoutMs, nowMs: state.wallMs }));
   });
 }
 
-function allocate({ state, entry, call }: Visit, use: (producerId: number) => void): void {
+function allocate({ state, entry, call }: InitContext, use: (producerId: number) => void): void {
   entry.isAllocating = true;
   state.newProducerId((result) => {
     entry.isAllocating = false;
@@ -94,7 +94,7 @@ function allocate({ state, entry, call }: Visit, use: (producerId: number) => vo
   });
 }
 
-function write({ state, entry, call }: Visit, value: TransactionValue): void {
+function write({ state, entry, call }: InitContext, value: TransactionValue): void {
   const { producerId, producerEpoch } = value;
   change(state, entry, {
     value,
@@ -108,8 +108,8 @@ function write({ state, entry, call }: Visit, value: TransactionValue): void {
 }
 
 /** Aborts the open transaction before initializing. A fenced producer is not allowed to trigger this (C6). */
-function abortFirst(visit: Visit): void {
-  const { state, entry, call } = visit;
+function abortFirst(context: InitContext): void {
+  const { state, entry, call } = context;
   const { value } = entry;
   const { expected } = call.request;
   if (value === null || (expected !== null && expected.producerEpoch !== value.producerEpoch)) {
@@ -117,30 +117,30 @@ function abortFirst(visit: Visit): void {
   }
   abortAndFence(state, entry, {
     mayRecover: expected !== null,
-    onDone: (errorCode) => (errorCode === ErrorCode.NONE ? waitFor(visit) : fail(call, errorCode)),
+    onDone: (errorCode) => (errorCode === ErrorCode.NONE ? waitFor(context) : fail(call, errorCode)),
   });
 }
 
-function goOn(visit: Visit): void {
-  const { state, entry, call } = visit;
+function reinitialize(context: InitContext): void {
+  const { state, entry, call } = context;
   const { value } = entry;
   const { expected, timeoutMs } = call.request;
-  if (value === null) return begin(visit);
+  if (value === null) return begin(context);
   const moment = { timeoutMs, nowMs: state.wallMs };
   const { producerId, producerEpoch, lastProducerEpoch } = value;
   const isCurrent = expected === null || expected.producerEpoch === producerEpoch;
   // A retry carries the previous epoch. A newer producer would have reset `lastProducerEpoch` to −1.
   if (!isCurrent && expected.producerEpoch !== lastProducerEpoch) return fail(call, ErrorCode.PRODUCER_FENCED);
   if (!isCurrent && producerEpoch < maxProducerEpoch) {
-    return write(visit, initialized(value, { producerId, producerEpoch, lastProducerEpoch }, moment));
+    return write(context, initialized(value, { producerId, producerEpoch, lastProducerEpoch }, moment));
   }
   const last = expected === null ? -1 : expected.producerEpoch;
   if (!isExhausted(producerEpoch)) {
     const next = { producerId, producerEpoch: producerEpoch + 1, lastProducerEpoch: last };
-    return write(visit, initialized(value, next, moment));
+    return write(context, initialized(value, next, moment));
   }
-  allocate(visit, (newId) => {
+  allocate(context, (newId) => {
     const next = { producerId: newId, producerEpoch: 0, lastProducerEpoch: last };
-    write(visit, initialized(value, next, { timeoutMs, nowMs: state.wallMs }));
+    write(context, initialized(value, next, { timeoutMs, nowMs: state.wallMs }));
   });
 }

@@ -170,7 +170,7 @@ export class TransactionShard {
   }
 
   get mayBeWrittenAnew(): boolean {
-    return !this.#state.appends.hasRefusals;
+    return !this.#state.appends.hasFailedAppends;
   }
 
   /** False while the shard is loading and after it has resigned. */

@@ -83,7 +83,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
       enter(state, entry, before);
       wake(entry);
     },
-    onRefused: () => {
+    onFailed: () => {
       sometimes('transactions: state refused by the log');
       entry.pending = null;
       if (entry.value === null) state.entries.delete(transactionalId);

@@ -63,7 +63,7 @@ export interface TransactionValue extends ProducerIdentity {
 }
 
 /** A request to write transaction markers, retried until every partition has one. */
-export interface MarkerOrder extends ProducerIdentity {
+export interface MarkerRequest extends ProducerIdentity {
   readonly transactionalId: string;
   readonly coordinatorEpoch: number;
   readonly isCommit: boolean;
@@ -117,7 +117,7 @@ export interface TransactionShardOptions {
   readonly transactionVersion: () => number;
   readonly append: Append;
   readonly newProducerId: NewProducerId;
-  readonly sendMarkers: (order: MarkerOrder) => void;
+  readonly sendMarkers: (order: MarkerRequest) => void;
   readonly hasPartition: (topic: string, partition: number) => boolean;
   readonly onEvent: (event: TransactionEvent) => void;
 }

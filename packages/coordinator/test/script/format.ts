@@ -6,7 +6,7 @@ import { errorName } from '@jackdaw/protocol';
 import { assignmentOf, subscribedTopicsOf } from '../../src/consumer-protocol.ts';
 import type { CoordinatorRecord, GroupEvent } from '../../src/index.ts';
 import { decodeRecord } from '../../src/records.ts';
-import { formatFact } from './format-fact.ts';
+import { formatGroupRecord } from './format-group-record.ts';
 
 export function formatRecord({ key, value }: CoordinatorRecord): string {
   const record = decodeRecord(key, value);
@@ -14,7 +14,7 @@ export function formatRecord({ key, value }: CoordinatorRecord): string {
     case 'unknown':
       return `type ${record.recordType}`;
     case 'consumer':
-      return formatFact(record.groupId, record.fact);
+      return formatGroupRecord(record.groupId, record.fact);
     case 'share':
       return `share ${record.fact.kind} ${record.groupId}${record.fact.value === null ? ' tombstone' : ''}`;
     case 'offset': {

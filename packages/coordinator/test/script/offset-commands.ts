@@ -70,15 +70,15 @@ function fetch(world: World, { words, options }: Command): void {
     topicId: version >= 10 ? idOf(world, name) : zeroUuid,
     partitionIndexes,
   }));
-  const asked = words.length === 0 ? null : topics;
+  const requested = words.length === 0 ? null : topics;
   const memberEpoch = Number(options.get('epoch') ?? -1);
-  const groups = [{ groupId, memberId: options.get('member') ?? null, memberEpoch, topics: asked }];
-  const request = { groupId, topics: asked, groups, requireStable: options.has('stable') };
+  const groups = [{ groupId, memberId: options.get('member') ?? null, memberEpoch, topics: requested }];
+  const request = { groupId, topics: requested, groups, requireStable: options.has('stable') };
   for (const group of offsetFetchGroupsOf(request, version)) {
-    world.shard.offsetFetch({ group, requireStable: request.requireStable }, world.context('admin', version), (answer) => {
-      const response = offsetFetchResponseOf([answer], version);
-      const answers = version >= 8 ? (response.groups[0]?.topics ?? []) : response.topics;
-      const results = answers.flatMap((topic) =>
+    world.shard.offsetFetch({ group, requireStable: request.requireStable }, world.context('admin', version), (groupResult) => {
+      const response = offsetFetchResponseOf([groupResult], version);
+      const topicResults = version >= 8 ? (response.groups[0]?.topics ?? []) : response.topics;
+      const results = topicResults.flatMap((topic) =>
         topic.partitions.map(({ partitionIndex, committedOffset, committedLeaderEpoch, metadata, errorCode }) => {
           const details = committedOffset < 0 ? '' : ` epoch=${committedLeaderEpoch} '${metadata}'`;
           return ` ${topic.name}-${partitionIndex}=${committedOffset}${details}${formatError(errorCode)}`;

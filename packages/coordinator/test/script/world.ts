@@ -55,7 +55,7 @@ export class World {
   readonly held: HeldAppend[] = [];
   isHolding = false;
   /** If set, every append is rejected immediately with this error. */
-  refusesWith: number | null = null;
+  rejectsWith: number | null = null;
   showsEvents = false;
   nowMs = 0;
   output: string[] = [];
@@ -136,8 +136,8 @@ export class World {
 
   /** Queues an append behind the held ones, because a log commits in order. */
   #append(append: HeldAppend): void {
-    if (this.refusesWith !== null) {
-      this.#settle(append, this.refusesWith);
+    if (this.rejectsWith !== null) {
+      this.#settle(append, this.rejectsWith);
       return;
     }
     this.held.push(append);

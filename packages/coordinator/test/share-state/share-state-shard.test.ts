@@ -25,7 +25,7 @@ class World {
   readonly log: CoordinatorRecord[] = [];
   readonly held: Held[] = [];
   isHolding = false;
-  refusesWith: number = ErrorCode.NONE;
+  rejectsWith: number = ErrorCode.NONE;
   partitions = 3;
   maxBatches = Infinity;
   nowMs = 0;
@@ -60,11 +60,11 @@ class World {
 
   initialize(stateEpoch: number, startOffset = -1): string {
     const asked = { partition: 0, stateEpoch, startOffset };
-    return said((reply) => this.shard.initialize({ key, asked, now: this.now, reply }));
+    return resultOf((reply) => this.shard.initialize({ key, asked, now: this.now, reply }));
   }
 
   read(leaderEpoch: number): string {
-    return said((reply) => this.shard.read({ key, asked: { partition: 0, leaderEpoch }, now: this.now, reply }));
+    return resultOf((reply) => this.shard.read({ key, asked: { partition: 0, leaderEpoch }, now: this.now, reply }));
   }
 
   /** Writes state. Each batch is `[firstOffset, lastOffset, deliveryState, deliveryCount]`. */
@@ -78,15 +78,15 @@ class World {
     });
     const [leaderEpoch, stateEpoch] = epochs;
     const asked = { partition: 0, leaderEpoch, stateEpoch, startOffset, deliveryCompleteCount: 0, stateBatches };
-    return said((reply) => this.shard.write({ key, asked, now: this.now, reply }));
+    return resultOf((reply) => this.shard.write({ key, asked, now: this.now, reply }));
   }
 
   delete(): string {
-    return said((reply) => this.shard.delete({ key, asked: null, now: this.now, reply }));
+    return resultOf((reply) => this.shard.delete({ key, asked: null, now: this.now, reply }));
   }
 
   summarize(): string {
-    return said((reply) => this.shard.summarize({ key, asked: null, now: this.now, reply }));
+    return resultOf((reply) => this.shard.summarize({ key, asked: null, now: this.now, reply }));
   }
 
   /** Returns the kind of each record in the log. */
@@ -101,7 +101,7 @@ class World {
       config: this.config,
       append: (records, onResult) => {
         const append = { records, onResult };
-        if (this.refusesWith !== ErrorCode.NONE) this.#settle(append, this.refusesWith);
+        if (this.rejectsWith !== ErrorCode.NONE) this.#settle(append, this.rejectsWith);
         else if (this.isHolding) this.held.push(append);
         else this.#settle(append, ErrorCode.NONE);
       },
@@ -121,13 +121,13 @@ class World {
 }
 
 /** Runs a request and summarizes its result: the error name, or the result's other fields. */
-function said(ask: (reply: (result: ShareStateResult) => void) => void): string {
-  let answer = 'nothing yet';
-  ask((result) => {
+function resultOf(send: (reply: (result: ShareStateResult) => void) => void): string {
+  let summary = 'nothing yet';
+  send((result) => {
     const { errorCode, errorMessage: _, ...rest } = result;
-    answer = errorCode === ErrorCode.NONE ? JSON.stringify(rest).replaceAll('"', '') : errorName(errorCode);
+    summary = errorCode === ErrorCode.NONE ? JSON.stringify(rest).replaceAll('"', '') : errorName(errorCode);
   });
-  return answer;
+  return summary;
 }
 
 test('state can be read and written only after initialization', () => {
@@ -213,10 +213,10 @@ test('deleting a topic deletes its share state', () => {
 test('a rejected append leaves the state unchanged', () => {
   const world = new World();
   world.initialize(1, 0);
-  world.refusesWith = ErrorCode.NOT_ENOUGH_REPLICAS;
+  world.rejectsWith = ErrorCode.NOT_ENOUGH_REPLICAS;
   assert.equal(world.write([0, 1], 9), 'COORDINATOR_NOT_AVAILABLE');
   assert.equal(world.initialize(5, 9), 'COORDINATOR_NOT_AVAILABLE');
-  world.refusesWith = ErrorCode.NONE;
+  world.rejectsWith = ErrorCode.NONE;
   assert.equal(world.summarize(), '{stateEpoch:1,leaderEpoch:0,startOffset:0,deliveryCompleteCount:0}');
 });
 
@@ -225,16 +225,16 @@ test('responses wait until the state is committed', () => {
   world.initialize(1, 0);
   world.isHolding = true;
   assert.equal(world.write([0, 1], 9), 'nothing yet');
-  let answer = '';
-  const reply = ({ errorCode }: ShareStateResult): void => void (answer = errorName(errorCode));
+  let summary = '';
+  const reply = ({ errorCode }: ShareStateResult): void => void (summary = errorName(errorCode));
   world.shard.summarize({ key, asked: null, now: world.now, reply });
-  assert.equal(answer, '');
+  assert.equal(summary, '');
   world.settle(ErrorCode.NONE);
-  assert.equal(answer, 'NONE');
+  assert.equal(summary, 'NONE');
   assert.equal(world.write([0, 1], 10), 'nothing yet');
   world.shard.read({ key, asked: { partition: 0, leaderEpoch: 0 }, now: world.now, reply });
   world.shard.onResigned();
-  assert.equal(answer, 'NOT_COORDINATOR');
+  assert.equal(summary, 'NOT_COORDINATOR');
 });
 
 test('the number of share partitions is limited', () => {

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
-import { defaultShareGroupConfig, type NewSharePartition, type SharePartition, type ShareStateOrder } from '../../src/index.ts';
+import { defaultShareGroupConfig, type NewSharePartition, type SharePartition, type ShareStateRequest } from '../../src/index.ts';
 import type { ShareGroupHeartbeatResponse } from '../../src/messages.ts';
 import { World } from '../script/world.ts';
 
@@ -13,7 +13,7 @@ class ShareWorld {
   readonly world = new World();
   readonly epochs = new Map<string, number>();
   /** The requests to the share coordinators: `+0@2` initializes partition 0 in epoch 2, and `-0` deletes it. */
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
   readonly waiting: (() => void)[] = [];
   isHolding = false;
   failsWith: number = ErrorCode.NONE;
@@ -40,17 +40,17 @@ class ShareWorld {
     const subscribedTopicNames = options.topics === undefined && memberEpoch === 0 ? ['orders'] : [...(options.topics ?? [])];
     const names = options.topics === undefined && memberEpoch !== 0 ? null : subscribedTopicNames;
     const request = { groupId: 'g', memberId, memberEpoch, rackId: null, subscribedTopicNames: names };
-    let answer: ShareGroupHeartbeatResponse | null = null;
-    this.world.shard.shareGroupHeartbeat(request, this.world.context(memberId, 1), (response) => (answer = response));
-    return this.#told(memberId, answer);
+    let outcome: ShareGroupHeartbeatResponse | null = null;
+    this.world.shard.shareGroupHeartbeat(request, this.world.context(memberId, 1), (response) => (outcome = response));
+    return this.#summarize(memberId, outcome);
   }
 
-  #told(memberId: string, answer: ShareGroupHeartbeatResponse | null): string {
-    if (answer === null) return 'nothing yet';
-    if (answer.errorCode !== ErrorCode.NONE) return errorName(answer.errorCode);
-    this.epochs.set(memberId, Math.max(0, answer.memberEpoch));
-    const partitions = answer.assignment?.topicPartitions.flatMap((topic) => topic.partitions).toSorted((a, b) => a - b);
-    return partitions === undefined ? `${answer.memberEpoch}` : `${answer.memberEpoch} [${partitions.join(',')}]`;
+  #summarize(memberId: string, outcome: ShareGroupHeartbeatResponse | null): string {
+    if (outcome === null) return 'nothing yet';
+    if (outcome.errorCode !== ErrorCode.NONE) return errorName(outcome.errorCode);
+    this.epochs.set(memberId, Math.max(0, outcome.memberEpoch));
+    const partitions = outcome.assignment?.topicPartitions.flatMap((topic) => topic.partitions).toSorted((a, b) => a - b);
+    return partitions === undefined ? `${outcome.memberEpoch}` : `${outcome.memberEpoch} [${partitions.join(',')}]`;
   }
 
   describe(): string {
@@ -61,40 +61,40 @@ class ShareWorld {
   }
 
   delete(): string {
-    let answer = 'nothing yet';
+    let outcome = 'nothing yet';
     this.world.shard.deleteGroups(['g'], this.world.context('admin', 1), ([result]) => {
-      answer = errorName(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+      outcome = errorName(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
     });
-    return answer;
+    return outcome;
   }
 
   alter(startOffset: number): string {
-    let answer = 'nothing yet';
+    let outcome = 'nothing yet';
     const topics = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, startOffset }] }];
     this.world.shard.alterShareGroupOffsets({ groupId: 'g', topics }, this.world.context('admin', 0), (response) => {
       const errorCode = response.errorCode || response.responses[0]?.partitions[0]?.errorCode;
-      answer = errorName(errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+      outcome = errorName(errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
     });
-    return answer;
+    return outcome;
   }
 
   forget(topicName: string): string {
-    let answer = 'nothing yet';
+    let outcome = 'nothing yet';
     this.world.shard.deleteShareGroupOffsets(
       { groupId: 'g', topics: [{ topicName }] },
       this.world.context('admin', 0),
       (response) => {
-        answer = errorName(response.errorCode || (response.responses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR));
+        outcome = errorName(response.errorCode || (response.responses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR));
       },
     );
-    return answer;
+    return outcome;
   }
 
-  #take<Partition extends SharePartition>(order: ShareStateOrder<Partition>, name: (partition: Partition) => string): void {
-    this.asked.push(order.partitions.map(name).join(' '));
-    const answer = (): void => order.onDone(order.partitions.map(() => this.failsWith));
-    if (this.isHolding) this.waiting.push(answer);
-    else answer();
+  #take<Partition extends SharePartition>(order: ShareStateRequest<Partition>, name: (partition: Partition) => string): void {
+    this.requests.push(order.partitions.map(name).join(' '));
+    const outcome = (): void => order.onDone(order.partitions.map(() => this.failsWith));
+    if (this.isHolding) this.waiting.push(outcome);
+    else outcome();
   }
 }
 
@@ -102,10 +102,10 @@ test('a member is assigned partitions once their share state is initialized', ()
   const group = new ShareWorld();
   group.isHolding = true;
   assert.equal(group.beat('a'), '2 []');
-  assert.deepEqual(group.asked, ['+0@2from-1 +1@2from-1']);
+  assert.deepEqual(group.requests, ['+0@2from-1 +1@2from-1']);
   assert.equal(group.beat('a'), '2');
-  assert.equal(group.asked.length, 1, 'asked once');
-  for (const answer of group.waiting) answer();
+  assert.equal(group.requests.length, 1, 'asked once');
+  for (const outcome of group.waiting) outcome();
   assert.equal(group.beat('a'), '3 [0,1]');
   assert.equal(group.beat('a'), '3');
   assert.equal(group.describe(), 'Stable 3/3 a');
@@ -140,7 +140,7 @@ test('new partitions of a topic are read from offset 0', () => {
   group.beat('a');
   group.topic('orders', 3);
   group.beat('a');
-  assert.equal(group.asked.at(-1), '+2@4from0');
+  assert.equal(group.requests.at(-1), '+2@4from0');
   assert.equal(group.beat('a'), '5 [0,1,2]');
 });
 
@@ -150,7 +150,7 @@ test('a failed initialization is retried by the next heartbeat', () => {
   group.beat('a');
   group.failsWith = ErrorCode.NONE;
   group.beat('a');
-  assert.deepEqual(group.asked, ['+0@2from-1 +1@2from-1', '+0@2from-1 +1@2from-1']);
+  assert.deepEqual(group.requests, ['+0@2from-1 +1@2from-1', '+0@2from-1 +1@2from-1']);
   assert.equal(group.beat('a'), '3 [0,1]');
 });
 
@@ -161,7 +161,7 @@ test('a new coordinator restores the group and retries unfinished initialization
   group.world.start();
   group.isHolding = false;
   assert.equal(group.beat('a'), '2');
-  assert.equal(group.asked.length, 2);
+  assert.equal(group.requests.length, 2);
   assert.equal(group.beat('a'), '3 [0,1]');
   const before = group.describe();
   group.world.log.splice(0, group.world.log.length, ...group.world.shard.snapshotRecords());
@@ -210,7 +210,7 @@ test('an empty group can be deleted, after its share state has been deleted', ()
   assert.equal(group.describe(), 'Empty 3/3');
   group.failsWith = ErrorCode.NONE;
   assert.equal(group.delete(), 'NONE');
-  assert.deepEqual(group.asked.slice(1), ['-0 -1', '-0 -1']);
+  assert.deepEqual(group.requests.slice(1), ['-0 -1', '-0 -1']);
   assert.equal(group.describe(), 'GROUP_ID_NOT_FOUND');
   group.world.start();
   assert.equal(group.describe(), 'GROUP_ID_NOT_FOUND');
@@ -220,7 +220,7 @@ test('offsets can be altered and deleted only while the group is empty', () => {
   const group = new ShareWorld();
   assert.equal(group.forget('orders'), 'GROUP_ID_NOT_FOUND');
   assert.equal(group.alter(7), 'NONE');
-  assert.deepEqual(group.asked, ['+0@1from7']);
+  assert.deepEqual(group.requests, ['+0@1from7']);
   group.beat('a');
   assert.equal(group.alter(7), 'NON_EMPTY_GROUP');
   group.beat('a', { epoch: -1 });
@@ -231,9 +231,9 @@ test('offsets can be altered and deleted only while the group is empty', () => {
 
 test('a rejected append leaves the group unchanged', () => {
   const group = new ShareWorld();
-  group.world.refusesWith = ErrorCode.NOT_ENOUGH_REPLICAS;
+  group.world.rejectsWith = ErrorCode.NOT_ENOUGH_REPLICAS;
   assert.equal(group.beat('a'), 'COORDINATOR_NOT_AVAILABLE');
-  group.world.refusesWith = null;
+  group.world.rejectsWith = null;
   assert.equal(group.describe(), 'GROUP_ID_NOT_FOUND');
-  assert.deepEqual(group.asked, []);
+  assert.deepEqual(group.requests, []);
 });

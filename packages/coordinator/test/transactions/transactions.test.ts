@@ -109,7 +109,7 @@ test('C10: the Complete record is retried until it is written', () => {
   world.isCommitting = false;
   world.writeMarkers();
   for (let i = 0; i < 3; i++) {
-    world.refuse();
+    world.reject();
     assert.equal(world.stateOf('id'), 'PrepareCommit');
     world.pass(200);
   }
@@ -170,9 +170,9 @@ test('C14: the old epoch stays valid if the new one cannot be written', () => {
   world.add('id', identity);
   world.isCommitting = false;
   for (const attempt of [() => world.init('id'), () => world.end('id', identity, { isCommit: true })]) {
-    const asked = attempt();
-    world.refuse();
-    assert.equal(asked.answer?.error, 'COORDINATOR_NOT_AVAILABLE');
+    const call = attempt();
+    world.reject();
+    assert.equal(call.answer?.error, 'COORDINATOR_NOT_AVAILABLE');
     assert.equal(world.stateOf('id'), 'Ongoing');
   }
   world.isCommitting = true;
@@ -183,14 +183,14 @@ test('C14: the old epoch stays valid if the new one cannot be written', () => {
 test('C15: of several producers that initialize one id at once, exactly one survives', () => {
   const world = new TransactionWorld();
   world.isCommitting = false;
-  const asked = [1, 2, 3, 4].map(() => world.init('id'));
+  const call = [1, 2, 3, 4].map(() => world.init('id'));
   assert.ok(
-    asked.every(({ answer }) => answer === null),
+    call.every(({ answer }) => answer === null),
     'nobody is told before it is committed',
   );
-  for (let i = 0; i < asked.length; i++) world.commit();
+  for (let i = 0; i < call.length; i++) world.commit();
   world.isCommitting = true;
-  const results = asked.map((one) => world.add('id', identityOf(one)));
+  const results = call.map((one) => world.add('id', identityOf(one)));
   assert.deepEqual(results, ['PRODUCER_FENCED', 'PRODUCER_FENCED', 'PRODUCER_FENCED', 'NONE']);
 });
 

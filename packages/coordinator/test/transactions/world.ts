@@ -6,7 +6,7 @@ import {
   defaultTransactionConfig,
   TransactionShard,
   type CoordinatorRecord,
-  type MarkerOrder,
+  type MarkerRequest,
   type Now,
   type ProducerIdentity,
   type TransactionConfig,
@@ -21,7 +21,7 @@ interface OpenAppend {
   readonly onResult: (errorCode: number) => void;
 }
 
-export interface Answer extends Partial<ProducerIdentity> {
+export interface TestResponse extends Partial<ProducerIdentity> {
   readonly error: string;
 }
 
@@ -29,7 +29,7 @@ export class TransactionWorld {
   readonly log: CoordinatorRecord[] = [];
   readonly events: TransactionEvent[] = [];
   /** The marker requests that have not been written yet. */
-  markers: MarkerOrder[] = [];
+  markers: MarkerRequest[] = [];
   /** If false, appends are held until `commit` or `reject` is called. */
   isCommitting = true;
   transactionVersion = 2;
@@ -100,7 +100,7 @@ export class TransactionWorld {
     }
   }
 
-  refuse(errorCode: number = ErrorCode.NOT_ENOUGH_REPLICAS): void {
+  reject(errorCode: number = ErrorCode.NOT_ENOUGH_REPLICAS): void {
     const open = this.#open;
     this.#open = [];
     for (const { onResult } of open) onResult(errorCode);
@@ -115,13 +115,16 @@ export class TransactionWorld {
 
   // Client requests. The response is `null` until it arrives.
 
-  init(transactionalId: string, options: { timeoutMs?: number; expected?: ProducerIdentity } = {}): { answer: Answer | null } {
-    const asked: { answer: Answer | null } = { answer: null };
+  init(
+    transactionalId: string,
+    options: { timeoutMs?: number; expected?: ProducerIdentity } = {},
+  ): { answer: TestResponse | null } {
+    const call: { answer: TestResponse | null } = { answer: null };
     const { timeoutMs = 60_000, expected = null } = options;
     this.shard.initProducerId({ transactionalId, timeoutMs, expected }, this.now, ({ errorCode, producerId, producerEpoch }) => {
-      asked.answer = errorCode === 0 ? { error: 'NONE', producerId, producerEpoch } : { error: errorName(errorCode) };
+      call.answer = errorCode === 0 ? { error: 'NONE', producerId, producerEpoch } : { error: errorName(errorCode) };
     });
-    return asked;
+    return call;
   }
 
   add(
@@ -137,26 +140,26 @@ export class TransactionWorld {
     identity: ProducerIdentity,
     { topic = 't', isVerifyOnly = false }: { topic?: string; isVerifyOnly?: boolean } = {},
   ): { readonly answer: string | null } {
-    const asked: { answer: string | null } = { answer: null };
+    const call: { answer: string | null } = { answer: null };
     const partitions = [{ topic, partition: 0 }];
     this.shard.addPartitions({ transactionalId, ...identity, partitions, isVerifyOnly }, this.now, ([errorCode = -1]) => {
-      asked.answer = errorName(errorCode);
+      call.answer = errorName(errorCode);
     });
-    return asked;
+    return call;
   }
 
   end(
     transactionalId: string,
     identity: ProducerIdentity,
     how: { isCommit: boolean; version?: number },
-  ): { answer: Answer | null } {
-    const asked: { answer: Answer | null } = { answer: null };
+  ): { answer: TestResponse | null } {
+    const call: { answer: TestResponse | null } = { answer: null };
     const { isCommit, version = this.transactionVersion } = how;
     this.shard.endTransaction({ transactionalId, ...identity, isCommit, version }, this.now, (ended) => {
       const { errorCode, producerId, producerEpoch } = ended;
-      asked.answer = errorCode === 0 ? { error: 'NONE', producerId, producerEpoch } : { error: errorName(errorCode) };
+      call.answer = errorCode === 0 ? { error: 'NONE', producerId, producerEpoch } : { error: errorName(errorCode) };
     });
-    return asked;
+    return call;
   }
 
   stateOf(transactionalId: string): string {
@@ -165,7 +168,7 @@ export class TransactionWorld {
 }
 
 /** Returns the producer id and epoch from a response. Throws if it is an error. */
-export function identityOf({ answer }: { answer: Answer | null }): ProducerIdentity {
+export function identityOf({ answer }: { answer: TestResponse | null }): ProducerIdentity {
   if (answer?.producerId === undefined || answer.producerEpoch === undefined) throw new Error(`no identity: ${answer?.error}`);
   return { producerId: answer.producerId, producerEpoch: answer.producerEpoch };
 }

@@ -38,9 +38,9 @@ export class CompactedFile {
   #file: FileHandle | null;
   #nextOffset: Offset;
   /** The leader epoch of the batches dropped since the last written batch, or null if none were dropped. */
-  #epochLeftOut: LeaderEpoch | null = null;
-  #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
+  #droppedEpoch: LeaderEpoch | null = null;
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
 
   /** Throws StorageError. */
   constructor(log: RewrittenLog, baseOffset: Offset) {
@@ -65,10 +65,10 @@ export class CompactedFile {
     this.#append(batch);
   }
 
-  leaveOut(batch: Uint8Array): void {
+  drop(batch: Uint8Array): void {
     const leaderEpoch = batchLeaderEpoch(batch, 0);
-    if (this.#epochLeftOut !== leaderEpoch) this.#coverTo(batchBaseOffset(batch, 0));
-    this.#epochLeftOut = leaderEpoch;
+    if (this.#droppedEpoch !== leaderEpoch) this.#coverTo(batchBaseOffset(batch, 0));
+    this.#droppedEpoch = leaderEpoch;
   }
 
   /** Covers all remaining offsets below `endOffset` and fsyncs the file. Does not sync the directory entry. */
@@ -93,8 +93,8 @@ export class CompactedFile {
 
   /** Fills the offset gap before `endOffset` with an empty batch that has the leader epoch of the removed records. */
   #coverTo(endOffset: Offset): void {
-    const leaderEpoch = this.#epochLeftOut ?? this.#log.epochs.epochForOffset(endOffset - 1) ?? noLeaderEpoch;
-    this.#epochLeftOut = null;
+    const leaderEpoch = this.#droppedEpoch ?? this.#log.epochs.epochForOffset(endOffset - 1) ?? noLeaderEpoch;
+    this.#droppedEpoch = null;
     if (endOffset <= this.#nextOffset) return;
     this.#append(encodeBatch({ records: [], baseOffset: this.#nextOffset, lastOffset: endOffset - 1, leaderEpoch }));
   }
@@ -104,17 +104,17 @@ export class CompactedFile {
     this.indexes.add(batch, 0, { filePosition: this.sizeBytes, interval });
     this.sizeBytes += batch.length;
     this.#nextOffset = batchLastOffset(batch, 0) + 1;
-    this.#waiting.push(batch);
-    this.#waitingBytes += batch.length;
-    if (this.#waitingBytes >= writeBytes) this.#flush();
+    this.#buffered.push(batch);
+    this.#bufferedBytes += batch.length;
+    if (this.#bufferedBytes >= writeBytes) this.#flush();
   }
 
   #flush(): void {
-    if (this.#file === null || this.#waitingBytes === 0) return;
-    this.#log.expectRoom(this.#waitingBytes, true);
-    writeFully(this.#fs, this.#file, this.#waiting, this.sizeBytes - this.#waitingBytes);
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    if (this.#file === null || this.#bufferedBytes === 0) return;
+    this.#log.expectRoom(this.#bufferedBytes, true);
+    writeFully(this.#fs, this.#file, this.#buffered, this.sizeBytes - this.#bufferedBytes);
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
   }
 
   #close(): void {

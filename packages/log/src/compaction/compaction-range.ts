@@ -22,7 +22,7 @@ export interface CompactionRange {
   /** The exclusive end of the range, which is always the base offset of a segment. */
   readonly end: Offset;
   /** The dirty ratio, from 0 to 1: the fraction of the bytes below `end` that have not been compacted. */
-  readonly dirtyShare: number;
+  readonly dirtyRatio: number;
   /** True if some records have been left uncompacted for longer than `max.compaction.lag.ms`. */
   readonly isOverdue: boolean;
 }
@@ -48,7 +48,7 @@ export function compactionRange({ segments, config }: SegmentedLog, nowMs: numbe
     else cleanBytes += segment.sizeBytes;
     isOverdue ||= isDirty && nowMs - segment.createdMs > config.maxCompactionLagMs;
   }
-  return dirtyBytes === 0 ? null : { firstDirty, end, dirtyShare: dirtyBytes / (cleanBytes + dirtyBytes), isOverdue };
+  return dirtyBytes === 0 ? null : { firstDirty, end, dirtyRatio: dirtyBytes / (cleanBytes + dirtyBytes), isOverdue };
 }
 
 function isTooNew(segment: Segment, { minCompactionLagMs }: LogConfig, nowMs: number): boolean {

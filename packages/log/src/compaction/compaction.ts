@@ -53,9 +53,9 @@ export interface CompactionOptions {
   /** The capacity of the offset map. If the log has more keys, the remainder is compacted in a later round. */
   readonly maxKeys: number;
   /** Throttles the compaction; awaited after each read. Must resolve promptly once the callback returns false. */
-  readonly pace: (bytes: number, isWanted: () => boolean) => Promise<void>;
+  readonly throttle: (bytes: number, isWanted: () => boolean) => Promise<void>;
   /** Polled during the compaction. Returning false cancels it. */
-  readonly isWanted: () => boolean;
+  readonly shouldContinue: () => boolean;
 }
 
 export type CompactionResult =
@@ -83,7 +83,7 @@ export async function compactLog(
   try {
     return await compaction.run();
   } catch (error) {
-    if (error instanceof Stop) return error.result;
+    if (error instanceof CompactionAborted) return error.result;
     // A concurrent truncation or deletion may have removed the file being read.
     if (compaction.isOver) return interrupted;
     throw error;
@@ -93,7 +93,7 @@ export async function compactLog(
 const interrupted: CompactionResult = { kind: 'interrupted' };
 
 /** Thrown to abort a compaction with the given result. */
-class Stop extends Error {
+class CompactionAborted extends Error {
   override readonly name = 'Stop';
   readonly result: CompactionResult;
 
@@ -134,7 +134,7 @@ class Compaction {
     this.#options = options;
     this.#newest = new OffsetMap(Math.min(options.maxKeys, range.end - range.firstDirty));
     this.#mappedEnd = range.firstDirty;
-    this.#remembered = log.producers.rememberedOffsets();
+    this.#remembered = log.producers.retainedBatchOffsets();
     const everything = { fetchOffset: segments.first.baseOffset, upperBoundOffset: range.end };
     this.#aborted = abortedTransactions(log, everything);
     this.#transactions = new CompactedTransactions(this.#aborted);
@@ -143,7 +143,7 @@ class Compaction {
 
   get isOver(): boolean {
     const { segments, config } = this.#log;
-    return segments.truncations !== this.#truncations || !config.isCompact || !this.#options.isWanted();
+    return segments.truncations !== this.#truncations || !config.isCompact || !this.#options.shouldContinue();
   }
 
   get #inflateLimits(): { maxDecompressedBytes: number } {
@@ -153,10 +153,10 @@ class Compaction {
   async run(): Promise<CompactionResult> {
     const { firstDirty, end } = this.#range;
     const transactions = new CompactedTransactions(this.#aborted);
-    const isWhole = await this.#read(firstDirty, end, (batch) => {
+    const isComplete = await this.#read(firstDirty, end, (batch) => {
       return isControlBatch(batch, 0) || transactions.isAborted(batch) || this.#collectKeys(batch);
     });
-    if (isWhole) this.#mappedEnd = end;
+    if (isComplete) this.#mappedEnd = end;
     else sometimes('log: more keys than a compaction can hold');
     if (this.#mappedEnd === firstDirty) return interrupted;
     let bytesBefore = 0;
@@ -173,11 +173,11 @@ class Compaction {
   /** Visits the batches in the range until `visit` returns false. Returns true if every batch was visited. */
   async #read(from: Offset, end: Offset, visit: (batch: Uint8Array) => boolean): Promise<boolean> {
     for (let offset = from; offset < end;) {
-      if (this.isOver) throw new Stop(interrupted);
+      if (this.isOver) throw new CompactionAborted(interrupted);
       const limits = { fetchOffset: offset, maxOffset: end, maxBytes: readBytes, minOneBatch: true };
       const result = await readSegments(this.#log, limits);
-      if (this.isOver) throw new Stop(interrupted);
-      if (result.kind === 'corrupt') throw new Stop(result);
+      if (this.isOver) throw new CompactionAborted(interrupted);
+      if (result.kind === 'corrupt') throw new CompactionAborted(result);
       if (result.kind !== 'data' || result.sizeBytes === 0) return true;
       offset = result.nextOffset;
       this.#decompressedBytes = 0;
@@ -188,10 +188,10 @@ class Compaction {
           offset = batchBaseOffset(batch, 0);
           break;
         }
-        if (!this.#opened(batch, () => visit(batch))) return false;
+        if (!this.#abortIfUnreadable(batch, () => visit(batch))) return false;
         visitedBytes += batch.length;
       }
-      await this.#options.pace(visitedBytes, () => !this.isOver);
+      await this.#options.throttle(visitedBytes, () => !this.isOver);
     }
     return true;
   }
@@ -200,13 +200,13 @@ class Compaction {
    * Runs `work` and aborts the compaction if the records cannot be decoded. The CRC is valid, so all replicas have the same
    * bytes and repairing from another replica would not help.
    */
-  #opened<T>(batch: Uint8Array, work: () => T): T {
+  #abortIfUnreadable<T>(batch: Uint8Array, work: () => T): T {
     try {
       return work();
     } catch (error) {
       const isUnreadable = error instanceof CorruptCompressedError || error instanceof CorruptRecordError;
       if (!isUnreadable && !(error instanceof DecompressedTooLargeError)) throw error;
-      throw new Stop({ kind: 'unreadable', baseOffset: batchBaseOffset(batch, 0) });
+      throw new CompactionAborted({ kind: 'unreadable', baseOffset: batchBaseOffset(batch, 0) });
     }
   }
 
@@ -236,12 +236,12 @@ class Compaction {
     try {
       await this.#read(first.baseOffset, end, (batch) => {
         const kept = this.#compacted(batch, file);
-        if (kept === null) file.leaveOut(batch);
+        if (kept === null) file.drop(batch);
         else file.add(kept);
         return true;
       });
       await file.finish(end);
-      if (this.isOver) throw new Stop(interrupted);
+      if (this.isOver) throw new CompactionAborted(interrupted);
       replaceSegments(this.#log, group, file);
     } catch (error) {
       file.discard();
@@ -259,7 +259,7 @@ class Compaction {
     if (isControlBatch(batch, 0)) return this.#compactedMarker(batch, file);
     const kept = isAborted ? null : filterRecords(batch, this.#filterFor(batch));
     const isRemembered = batchProducerId(batch, 0) >= 0 && this.#remembered.has(batchLastOffset(batch, 0));
-    const result = kept ?? (isRemembered ? emptied(batch) : null);
+    const result = kept ?? (isRemembered ? withoutRecords(batch) : null);
     if (result !== null) this.#transactions.onKept(result);
     return result;
   }
@@ -273,13 +273,13 @@ class Compaction {
     }
     if (this.#log.producers.isKnownByMarkerOnly(batchProducerId(batch, 0), batchProducerEpoch(batch, 0))) return batch;
     const isDue = hasDeleteHorizon(batch, 0) && this.#options.nowMs >= batchBaseTimestamp(batch, 0);
-    return isDue ? null : filterRecords(batch, { ...this.#filterFor(batch), retains: () => true, mayGo: true });
+    return isDue ? null : filterRecords(batch, { ...this.#filterFor(batch), retains: () => true, isExpirable: true });
   }
 
   #filterFor(batch: Uint8Array): RecordFilter {
     const { nowMs } = this.#options;
     const baseOffset = batchBaseOffset(batch, 0);
-    const mayTombstonesGo = hasDeleteHorizon(batch, 0) && nowMs >= batchBaseTimestamp(batch, 0);
+    const areTombstonesExpired = hasDeleteHorizon(batch, 0) && nowMs >= batchBaseTimestamp(batch, 0);
     return {
       codecs: this.#codecs,
       limits: this.#inflateLimits,
@@ -290,7 +290,7 @@ class Compaction {
         const key = record.key();
         // A record without a key predates the topic's compact policy. Drop it, because no later record can supersede it.
         if (key === null || this.#newest.get(key) > offset) return false;
-        return record.valueLength >= 0 || !mayTombstonesGo;
+        return record.valueLength >= 0 || !areTombstonesExpired;
       },
     };
   }
@@ -303,7 +303,7 @@ function* batchesOf(chunks: readonly Uint8Array[]): Generator<Uint8Array> {
 }
 
 /** Returns a copy of the batch with its offsets, sequence numbers and timestamp, but no records. */
-function emptied(batch: Uint8Array): Uint8Array {
+function withoutRecords(batch: Uint8Array): Uint8Array {
   return encodeBatch({
     records: [],
     baseOffset: batchBaseOffset(batch, 0),

@@ -84,8 +84,8 @@ function takeLockFile(
 }
 
 function inUse(directory: string, holder: ProcessIdentity | null): StorageError {
-  const who = holder === null ? 'another process' : `process ${holder.processId}`;
-  const message = `log directory ${directory} is in use by ${who}; stop it first or use another directory`;
+  const holderName = holder === null ? 'another process' : `process ${holder.processId}`;
+  const message = `log directory ${directory} is in use by ${holderName}; stop it first or use another directory`;
   return new StorageError('exists', join(directory, lockFile), message);
 }
 

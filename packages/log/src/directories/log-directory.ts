@@ -14,7 +14,7 @@ import { lockDirectory, type DirectoryLock, type Processes } from './directory-l
 import {
   compactedOffsetFile,
   dueOffsetFile,
-  failureNoteFile,
+  failureMarkerFile,
   highWatermarkFile,
   logStartOffsetFile,
   metaPropertiesFile,
@@ -22,7 +22,7 @@ import {
   parsePartitionDirectory,
   partitionDirectoryName,
 } from '../files/file-names.ts';
-import { canWait, StorageError, writeFully, type Fs } from '../disk/fs.ts';
+import { isTransientError, StorageError, writeFully, type Fs } from '../disk/fs.ts';
 import { noJournal, readJournal, type FoundJournal } from '../journal/found-journal.ts';
 import { LogFlusher } from '../flush/log-flusher.ts';
 import {
@@ -108,7 +108,7 @@ export class LogDirectory {
   /** The copies (Kafka's future logs) of logs that are moving here from other directories, keyed by log name. */
   readonly copies = new Map<string, PartitionLog>();
   /** The number of logs that are being created in this directory. */
-  upcoming = 0;
+  pendingCreations = 0;
   readonly #options: LogDirectoryOptions;
   readonly #lock: DirectoryLock;
   readonly #recoveryPointWriter: CheckpointWriter;
@@ -117,7 +117,7 @@ export class LogDirectory {
   readonly #compactedWriter: CheckpointWriter;
   readonly #dueWriter: CheckpointWriter;
   /** True if a log start offset checkpoint has been requested but not yet started. */
-  #isStartWanted = false;
+  #isStartCheckpointRequested = false;
   /** The number of recovery point checkpoint writes started so far. */
   #recoveryPointWrites = 0;
   #failure: StorageError | null = null;
@@ -141,7 +141,7 @@ export class LogDirectory {
       const marker = takeShutdownMarker(fs, path);
       this.wasCleanlyShutDown = marker.isClean;
       this.previousBrokerEpoch = marker.brokerEpoch;
-      this.hadFailed = fs.stat(join(path, failureNoteFile)) !== null;
+      this.hadFailed = fs.stat(join(path, failureMarkerFile)) !== null;
       this.recoveryPoints = this.#readCheckpoint(recoveryPointFile);
       this.logStartOffsets = this.#readCheckpoint(logStartOffsetFile);
       this.highWatermarks = this.#readCheckpoint(highWatermarkFile);
@@ -232,7 +232,7 @@ export class LogDirectory {
   /** Registers a log, or the copy of a log that is moving here. */
   add(log: PartitionLog, map: Map<string, PartitionLog> = this.logs): void {
     map.set(log.name, log);
-    if (this.#failure !== null) this.#letGo(log, this.#failure);
+    if (this.#failure !== null) this.#takeLogOffline(log, this.#failure);
   }
 
   remove(log: PartitionLog): void {
@@ -244,8 +244,8 @@ export class LogDirectory {
     if (this.#failure !== null) return;
     this.#failure = error;
     this.journal.close();
-    for (const log of this.#all()) this.#letGo(log, error);
-    this.#leaveNote(error);
+    for (const log of this.#all()) this.#takeLogOffline(log, error);
+    this.#writeFailureMarker(error);
     this.#options.onFailure(this, error);
   }
 
@@ -253,16 +253,16 @@ export class LogDirectory {
    * Takes a log offline and closes its files, so that the disk can be removed while the broker runs. Closing is deferred so
    * that operations in progress see the failure first.
    */
-  #letGo(log: PartitionLog, error: StorageError): void {
+  #takeLogOffline(log: PartitionLog, error: StorageError): void {
     log.goOffline(error);
     this.#options.defer(() => void log.abandon().catch(() => undefined));
   }
 
   /** Writes the failure marker. It needs no fsync, because it warns about page cache content and may be lost along with it. */
-  #leaveNote(error: StorageError): void {
+  #writeFailureMarker(error: StorageError): void {
     const { fs } = this.#options;
     try {
-      const file = fs.open(join(this.path, failureNoteFile), 'write');
+      const file = fs.open(join(this.path, failureMarkerFile), 'write');
       try {
         writeFully(fs, file, [utf8Encode(`${error.message}\n`)], 0);
       } finally {
@@ -274,9 +274,9 @@ export class LogDirectory {
   }
 
   /** Removes the failure marker. Call this after all logs have been rewritten and synced. */
-  async removeNote(): Promise<void> {
+  async removeFailureMarker(): Promise<void> {
     const { fs } = this.#options;
-    fs.unlink(join(this.path, failureNoteFile));
+    fs.unlink(join(this.path, failureMarkerFile));
     await fs.syncDirectory(this.path);
   }
 
@@ -347,7 +347,7 @@ export class LogDirectory {
       }
       let written: { readonly log: PartitionLog; readonly start: StartCheckpoint; readonly offset: Offset }[] = [];
       await this.#logStartWriter.write(() => {
-        this.#isStartWanted = false;
+        this.#isStartCheckpointRequested = false;
         written = [];
         return this.#offsetsOf(this.#all(), (log) => {
           if (log.logStartOffset === 0) return null;
@@ -364,8 +364,8 @@ export class LogDirectory {
 
   /** Schedules a log start offset checkpoint. Requests made before the write starts are coalesced. */
   requestStartCheckpoint(): void {
-    if (this.#isStartWanted) return;
-    this.#isStartWanted = true;
+    if (this.#isStartCheckpointRequested) return;
+    this.#isStartCheckpointRequested = true;
     this.#options.defer(() => void this.checkpointLogStartOffsets());
   }
 
@@ -397,7 +397,7 @@ export class LogDirectory {
       this.#highWatermarkWriter.lowerOneNow(name, limit);
     } catch (error) {
       // A full disk must not prevent the truncation.
-      if (!canWait(error)) throw error;
+      if (!isTransientError(error)) throw error;
     }
   }
 
@@ -450,7 +450,7 @@ export class LogDirectory {
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
       if (error.kind === 'noSpace') sometimes('log: checkpoint left for later on a full disk');
-      if (!canWait(error) && error.kind !== 'offline') this.goOffline(error);
+      if (!isTransientError(error) && error.kind !== 'offline') this.goOffline(error);
     }
   }
 

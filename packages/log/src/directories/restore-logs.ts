@@ -39,18 +39,18 @@ export async function restoreLogs({ path, logs, journaled }: LogDirectory, optio
     const directory = join(path, name);
     const isKnown = log !== undefined && log.topicId !== '';
     if (isKnown) restored.push(log);
-    const left = isKnown ? restore(log, entries) : entries.filter(({ topicId }) => topicId === entries.at(-1)?.topicId);
+    const unapplied = isKnown ? restore(log, entries) : entries.filter(({ topicId }) => topicId === entries.at(-1)?.topicId);
     // Without a directory, the partition was deleted or has moved.
-    if (left.length === 0 || fs.stat(directory) === null) continue;
+    if (unapplied.length === 0 || fs.stat(directory) === null) continue;
     sometimes('log: batches of the journal set aside');
     onDamage?.();
     if (log !== undefined) log.recovery.wasCutInTheMiddle = true;
-    const batches = left.map((entry) => entry.batches);
+    const batches = unapplied.map((entry) => entry.batches);
     await saveJournalBatches(fs, directory, batches);
     if (log !== undefined) log.current.hasSalvage = true;
     onDamagedFile?.({
       path: directory,
-      problem: `the journal's records from offset ${left[0]?.from} on cannot be appended to this log`,
+      problem: `the journal's records from offset ${unapplied[0]?.from} on cannot be appended to this log`,
       consequence: `they are kept in ${journalSalvageFile}, and appended if no other replica has them`,
     });
   }
@@ -59,16 +59,16 @@ export async function restoreLogs({ path, logs, journaled }: LogDirectory, optio
 
 /** Returns the entries that should continue the log but cannot. */
 function restore(log: PartitionLog, entries: readonly JournalEntry[]): JournalEntry[] {
-  let left: JournalEntry[] = [];
+  let unapplied: JournalEntry[] = [];
   for (const entry of entries) {
     if (entry.topicId !== log.topicId) continue;
-    const isWhole = entry.from <= log.logEndOffset && !followsDoubtfulEpoch(log, entry);
-    if (isWhole) appendMissing(log, entry.batches);
+    const isContiguous = entry.from <= log.logEndOffset && !followsDoubtfulEpoch(log, entry);
+    if (isContiguous) appendMissing(log, entry.batches);
     // If this entry continues the log, the earlier unapplied entries were truncated before the crash.
-    if (isWhole) left = [];
-    else left.push(entry);
+    if (isContiguous) unapplied = [];
+    else unapplied.push(entry);
   }
-  return left;
+  return unapplied;
 }
 
 /**
@@ -88,10 +88,10 @@ function followsDoubtfulEpoch(log: PartitionLog, { batches, to }: JournalEntry):
 function appendMissing(log: PartitionLog, batches: Uint8Array): void {
   for (let start = 0; start < batches.length; start = endOfBatch(batches, start)) {
     // After a truncation a log syncs its segments before it uses the journal again, so the segments are never the stale copy.
-    const isThere = batchBaseOffset(batches, start) < log.logEndOffset && log.logEndOffset > log.logStartOffset;
+    const isPresent = batchBaseOffset(batches, start) < log.logEndOffset && log.logEndOffset > log.logStartOffset;
     const isOutdated = batchLeaderEpoch(batches, start) < (log.latestEpoch() ?? -1);
     const isDeleted = batchLastOffset(batches, start) < log.logStartOffset;
-    if (isThere || isOutdated || isDeleted || !isValidCrc(batches, start)) continue;
+    if (isPresent || isOutdated || isDeleted || !isValidCrc(batches, start)) continue;
     sometimes('log: records restored from the journal');
     appendReplicated(log, batches.subarray(start, endOfBatch(batches, start)));
   }

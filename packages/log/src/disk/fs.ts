@@ -107,7 +107,7 @@ export class StorageError extends Error {
 }
 
 /** Whether the error is transient (disk full, or file in use), so that a write that only speeds up recovery can be postponed. */
-export function canWait(error: unknown): boolean {
+export function isTransientError(error: unknown): boolean {
   return error instanceof StorageError && (error.kind === 'noSpace' || error.kind === 'held');
 }
 

@@ -134,15 +134,15 @@ export class MemoryFs implements Fs {
     const after = this.failWriteAfter;
     this.failWriteAfter = countedDown(after);
     this.#maybeFail('write', after);
-    let askedBytes = 0;
-    for (const buffer of buffers) askedBytes += buffer.length;
-    const growth = Math.max(0, position + askedBytes - file.sizeBytes);
+    let requestedBytes = 0;
+    for (const buffer of buffers) requestedBytes += buffer.length;
+    const growth = Math.max(0, position + requestedBytes - file.sizeBytes);
     const freeBytes = Math.max(0, this.capacityBytes - this.#usedBytes);
     if (growth > 0 && freeBytes === 0) throw new StorageError('noSpace', '', 'ENOSPC: simulated full disk');
     // A nearly full disk accepts what fits and reports a short write. Only the next write fails.
-    const length = Math.min(askedBytes, this.maxWriteBytes, askedBytes - Math.max(0, growth - freeBytes));
+    const length = Math.min(requestedBytes, this.maxWriteBytes, requestedBytes - Math.max(0, growth - freeBytes));
     const sizeBefore = file.sizeBytes;
-    file.write(position, joinedStart(buffers, length));
+    file.write(position, concatPrefix(buffers, length));
     this.#onResized(file, sizeBefore);
     return length;
   }
@@ -518,7 +518,7 @@ function countedDown(after: number | null): number | null {
 }
 
 /** Copies the first `length` bytes of `buffers` into one array. */
-function joinedStart(buffers: readonly Uint8Array[], length: number): Uint8Array {
+function concatPrefix(buffers: readonly Uint8Array[], length: number): Uint8Array {
   const joined = new Uint8Array(length);
   let position = 0;
   for (const buffer of buffers) {

@@ -19,7 +19,7 @@ import {
   type OpenMode,
   type StorageErrorKind,
 } from './fs.ts';
-import { insist, insistForLong, isRefusal, removeFile } from '../system-files.ts';
+import { retryIfDenied, retryUntilAllowed, isAccessDenied, removeFile } from '../system-files.ts';
 
 const isWindows = process.platform === 'win32';
 
@@ -89,7 +89,7 @@ export class NodeFs implements Fs {
     try {
       await new Promise<void>((resolve, reject) => {
         nodeFs.fsync(directory, (error) => {
-          if (error === null || isRefusedSync(error)) resolve();
+          if (error === null || isSyncDenied(error)) resolve();
           else reject(toStorageError(path, error));
         });
       });
@@ -104,7 +104,7 @@ export class NodeFs implements Fs {
     try {
       nodeFs.fsyncSync(directory);
     } catch (error) {
-      if (!isRefusedSync(error)) throw toStorageError(path, error);
+      if (!isSyncDenied(error)) throw toStorageError(path, error);
     } finally {
       this.close(directory);
     }
@@ -133,7 +133,7 @@ export class NodeFs implements Fs {
 
   async moveDirectory(from: string, to: string, onHeld?: () => void): Promise<void> {
     if (!isWindows) return this.rename(from, to);
-    await insistForLong(() => nodeFs.renameSync(from, to), onHeld).catch((error: unknown) => {
+    await retryUntilAllowed(() => nodeFs.renameSync(from, to), onHeld).catch((error: unknown) => {
       throw toStorageError(from, error);
     });
   }
@@ -175,7 +175,7 @@ function attempt<T>(path: string, operation: () => T): T {
 function attemptOnName<T>(path: string, operation: () => T): T {
   if (!isWindows) return attempt(path, operation);
   try {
-    return insist(operation);
+    return retryIfDenied(operation);
   } catch (error) {
     throw heldOr(path, error);
   }
@@ -183,7 +183,7 @@ function attemptOnName<T>(path: string, operation: () => T): T {
 
 function heldOr(path: string, error: unknown): StorageError {
   // On Windows, a deleted file stays in its directory until it is closed.
-  const isHeld = isRefusal(error) || codeOf(error) === 'ENOTEMPTY';
+  const isHeld = isAccessDenied(error) || codeOf(error) === 'ENOTEMPTY';
   if (!isHeld) return toStorageError(path, error);
   return new StorageError('held', path, `${messageOf(error)}: the file is in use by another program or is not writable`, error);
 }
@@ -197,13 +197,13 @@ function openDirectory(path: string): FileHandle | null {
   try {
     return nodeFs.openSync(path, nodeFs.constants.O_RDWR);
   } catch (error) {
-    if (isRefusal(error) || codeOf(error) === 'EISDIR') return null;
+    if (isAccessDenied(error) || codeOf(error) === 'EISDIR') return null;
     throw toStorageError(path, error);
   }
 }
 
-function isRefusedSync(error: unknown): boolean {
-  return isWindows && isRefusal(error);
+function isSyncDenied(error: unknown): boolean {
+  return isWindows && isAccessDenied(error);
 }
 
 const kindOfCode = new Map<string, StorageErrorKind>([

@@ -46,7 +46,7 @@ export const journalFiles = ['.jackdaw-journal-0', '.jackdaw-journal-1'] as cons
 /** The file on which the lock holder takes an OS-level lock, on platforms that support one. */
 export const heldLockFile = '.lock-held';
 /** Marks a directory that failed while in use, so that data in the page cache may not be on disk. */
-export const failureNoteFile = '.jackdaw-failed';
+export const failureMarkerFile = '.jackdaw-failed';
 
 /** All suffixes of a segment's files. `.log` comes last, so that it is renamed or removed last. */
 export const segmentSuffixes = [

@@ -26,8 +26,8 @@ export function readMetaProperties(fs: Fs, directory: string): MetaProperties | 
   const clusterId = values.get('cluster.id');
   const nodeId = Number(values.get('node.id'));
   const directoryId = values.get('directory.id');
-  const isWhole = values.get('version') === '1' && Number.isInteger(nodeId);
-  if (!isWhole || clusterId === undefined || !isPlainText(clusterId) || directoryId === undefined || !isUuid(directoryId)) {
+  const isValid = values.get('version') === '1' && Number.isInteger(nodeId);
+  if (!isValid || clusterId === undefined || !isPlainText(clusterId) || directoryId === undefined || !isUuid(directoryId)) {
     const message = `${path} is invalid: expected version 1 with cluster.id, node.id and directory.id`;
     throw new StorageError('corrupt', path, message);
   }

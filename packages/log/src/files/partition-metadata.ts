@@ -10,7 +10,7 @@
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 import { join } from 'node:path';
-import { canWait, readSmallFile, StorageError, writeFully, type Fs } from '../disk/fs.ts';
+import { isTransientError, readSmallFile, StorageError, writeFully, type Fs } from '../disk/fs.ts';
 import { replaceFileNow } from './checkpoint-file.ts';
 import type { DamageListener } from './damaged-file.ts';
 import { partitionMetadataFile, topicIdCopyPrefix } from './file-names.ts';
@@ -54,7 +54,7 @@ export function loadTopicId(fs: Fs, directory: string, onDamagedFile?: DamageLis
     }
   } catch (error) {
     // The next startup retries the write.
-    if (!canWait(error)) throw error;
+    if (!isTransientError(error)) throw error;
   }
   return copy ?? stored;
 }

@@ -29,7 +29,7 @@ export class DurableEnd {
   /** Everything below this offset is durable, in either the segment files or the journal. */
   #safeOffset: Offset;
   /** The file position of the durable end, or null if it is unknown until the next sync. */
-  #place: { readonly segment: Segment; readonly position: BytePosition } | null = null;
+  #filePosition: { readonly segment: Segment; readonly position: BytePosition } | null = null;
   /** Counts truncations and in-place changes. Each one invalidates the `LogEnd` snapshots taken before it. */
   #changes = 0;
   readonly #recent = new RecentAppends(maxTailBytes);
@@ -69,7 +69,7 @@ export class DurableEnd {
     this.#changes++;
     this.#recent.clear();
     this.#safeOffset = Math.min(this.#safeOffset, offset);
-    this.#place = null;
+    this.#filePosition = null;
     this.#syncedOffset = Math.min(this.#syncedOffset, offset);
     this.#syncTarget = Math.min(this.#syncTarget, offset);
   }
@@ -78,7 +78,7 @@ export class DurableEnd {
   startAt(offset: Offset): void {
     this.#syncedOffset = offset;
     this.#safeOffset = offset;
-    this.#place = null;
+    this.#filePosition = null;
   }
 
   // Segment syncs -----------------------------------------------------------------------------------------------
@@ -104,7 +104,7 @@ export class DurableEnd {
     if (changes !== this.#changes) return false;
     if (offset < this.#safeOffset) return true;
     this.#safeOffset = offset;
-    this.#place = { segment, position };
+    this.#filePosition = { segment, position };
     if (segment === this.#segments.active) this.#recent.forgetBelow(position);
     return true;
   }
@@ -117,8 +117,8 @@ export class DurableEnd {
    */
   unsyncedTail(maxBytes: number): Omit<JournalTail, 'name' | 'topicId'> | null {
     const { active } = this.#segments;
-    if (this.#place?.segment !== active) return null;
-    const { position } = this.#place;
+    if (this.#filePosition?.segment !== active) return null;
+    const { position } = this.#filePosition;
     const sizeBytes = active.sizeBytes - position;
     if (sizeBytes === 0 || sizeBytes > maxBytes) return null;
     const end = this.#logEnd();

@@ -79,7 +79,7 @@ export class GroupCommit {
     await this.settled();
   }
 
-  goOn(): void {
+  resume(): void {
     const hold = this.#hold;
     this.#hold = null;
     hold?.end();

@@ -27,8 +27,8 @@ export interface FlusherJournal<Log> {
   begin(logs: Iterable<Log>): JournalRound<Log> | null;
   takeUnsettled(): readonly Log[];
   beginSettling(log: Log): () => void;
-  noteTruncation(name: string, offset: Offset): void;
-  writeNotes(): Promise<boolean> | null;
+  recordTruncation(name: string, offset: Offset): void;
+  writeControlEntries(): Promise<boolean> | null;
   forget(log: Log): void;
   replace(former: Log, log: Log): void;
 }
@@ -85,8 +85,8 @@ export class LogFlusher<Log extends Flushable> {
   /** Records a log's truncation in the journal. */
   onTruncated({ name, logEndOffset }: Log): void {
     const { journal, defer } = this.#options;
-    journal?.noteTruncation(name, logEndOffset);
-    defer(() => void (this.#isBusy || journal?.writeNotes()));
+    journal?.recordTruncation(name, logEndOffset);
+    defer(() => void (this.#isBusy || journal?.writeControlEntries()));
   }
 
   /** Forgets a log that was closed or deleted. */
@@ -128,8 +128,8 @@ export class LogFlusher<Log extends Flushable> {
   /** Journals the dirty logs if that is worthwhile, and queues the rest for individual syncs. */
   #startRound(): void {
     const { journal } = this.#options;
-    const isWorthIt = this.#dirty.size > this.#maxParallelSyncs || buggify('log: journal for a few logs');
-    const round = journal !== undefined && isWorthIt ? journal.begin(this.#dirty) : null;
+    const shouldUseJournal = this.#dirty.size > this.#maxParallelSyncs || buggify('log: journal for a few logs');
+    const round = journal !== undefined && shouldUseJournal ? journal.begin(this.#dirty) : null;
     for (const log of this.#dirty) if (round?.logs.has(log) !== true) this.#queue.add(log);
     this.#dirty.clear();
     for (const log of journal?.takeUnsettled() ?? []) this.#settling.add(log);
@@ -160,7 +160,7 @@ export class LogFlusher<Log extends Flushable> {
   #afterSync(): void {
     this.#startSyncs();
     if (this.#isBusy) return;
-    void this.#options.journal?.writeNotes();
+    void this.#options.journal?.writeControlEntries();
     const waiters = this.#idleWaiters;
     this.#idleWaiters = [];
     for (const wake of waiters) wake();

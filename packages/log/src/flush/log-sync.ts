@@ -6,7 +6,7 @@
  * first data that depends on them (B8).
  */
 
-import { canWait } from '../disk/fs.ts';
+import { isTransientError } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
@@ -41,7 +41,7 @@ async function writeEpochsIfRoom(epochs: LeaderEpochCache, { context }: SegmentL
   try {
     await writeLeaderEpochs(epochs, context.directory);
   } catch (error) {
-    if (!canWait(error)) throw error;
+    if (!isTransientError(error)) throw error;
   }
 }
 
@@ -62,7 +62,7 @@ async function saveIndexes(segment: Segment): Promise<void> {
   try {
     await segment.saveIndexes();
   } catch (error) {
-    if (!canWait(error)) throw error;
+    if (!isTransientError(error)) throw error;
   }
 }
 

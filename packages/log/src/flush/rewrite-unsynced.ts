@@ -37,8 +37,8 @@ async function rewriteFrom(segment: Segment, start: BytePosition): Promise<void>
   const { fs } = segment.context;
   const chunk = new Uint8Array(Math.min(chunkBytes, Math.max(0, segment.sizeBytes - start)));
   for (let position = start; position < segment.sizeBytes;) {
-    const wanted = Math.min(chunk.length, segment.sizeBytes - position);
-    const count = await readFully(fs, segment.file(), chunk.subarray(0, wanted), position);
+    const chunkLength = Math.min(chunk.length, segment.sizeBytes - position);
+    const count = await readFully(fs, segment.file(), chunk.subarray(0, chunkLength), position);
     if (count === 0) return;
     writeFully(fs, segment.file(), [chunk.subarray(0, count)], position);
     position += count;

@@ -8,7 +8,7 @@
 import type { BytePosition } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchSizeInBytes, crc32c, isValidCrc } from '@jackdaw/protocol';
 import { findFlippedBit, flipBit, singleBitVariants } from '../disk/bit-errors.ts';
-import { entryHeaderBytes, frameHeaderBytes, idBytes, mark, readEntry, type JournalEntry } from './journal-frames.ts';
+import { entryHeaderBytes, frameHeaderBytes, idBytes, frameMagic, readEntry, type JournalEntry } from './journal-frames.ts';
 
 const batchHeaderBytes = 61;
 
@@ -23,8 +23,8 @@ export function correctFrame(file: Buffer, start: BytePosition, secret: string):
   const trueSize = sizes.find((size) => fits(size) && crc32c(file, start + 12, start + size) === crc);
   if (trueSize !== undefined) {
     // A torn write can leave the magic number zero. Such a frame was never acknowledged.
-    if (trueSize === sizeBytes && !singleBitVariants(mark, 32).includes(file.readUInt32BE(start))) return false;
-    file.writeUInt32BE(mark, start);
+    if (trueSize === sizeBytes && !singleBitVariants(frameMagic, 32).includes(file.readUInt32BE(start))) return false;
+    file.writeUInt32BE(frameMagic, start);
     file.writeUInt32BE(trueSize, start + 4);
     return true;
   }

@@ -15,7 +15,7 @@ import { crc32c } from '@jackdaw/protocol';
 const signature = utf8Encode('jackdaw journal 1\n');
 /** The length of a UUID in Kafka's string format, as used for the secret and for topic ids. */
 export const idBytes = 22;
-export const mark = 0x4a4b_4452;
+export const frameMagic = 0x4a4b_4452;
 export const frameHeaderBytes = 12 + idBytes + 12;
 export const entryHeaderBytes = 2 + idBytes + 8 + 8 + 4;
 
@@ -85,7 +85,7 @@ export function encodeFrame(
   let sizeBytes = frameHeaderBytes;
   for (const entry of entries) sizeBytes += sizeOfEntry(entry);
   const bytes = Buffer.allocUnsafeSlow(sizeBytes);
-  bytes.writeUInt32BE(mark, 0);
+  bytes.writeUInt32BE(frameMagic, 0);
   bytes.writeUInt32BE(sizeBytes, 4);
   bytes.write(secret, 12, 'latin1');
   bytes.writeUInt32BE(generation, 12 + idBytes);
@@ -112,7 +112,7 @@ function writeEntry(bytes: Buffer, start: number, { name, topicId, from, to, siz
 export function readFrames(file: Buffer, secret: string): JournalFrame[] {
   const frames: JournalFrame[] = [];
   const search = Buffer.alloc(4);
-  search.writeUInt32BE(mark);
+  search.writeUInt32BE(frameMagic);
   for (let at = firstFramePosition; at >= 0 && at + frameHeaderBytes <= file.length;) {
     const frame = readFrame(file, at, secret);
     if (frame === null) at = file.indexOf(search, at + 1);
@@ -129,7 +129,7 @@ export function readFrameHeader(
   file: Buffer,
   start: BytePosition,
 ): (Pick<JournalFrame, 'generation' | 'number'> & { readonly secret: string; readonly end: BytePosition }) | null {
-  if (start + frameHeaderBytes > file.length || file.readUInt32BE(start) !== mark) return null;
+  if (start + frameHeaderBytes > file.length || file.readUInt32BE(start) !== frameMagic) return null;
   return {
     secret: file.toString('latin1', start + 12, start + 12 + idBytes),
     generation: file.readUInt32BE(start + 12 + idBytes),

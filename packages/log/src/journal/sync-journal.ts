@@ -64,7 +64,7 @@ interface JournalFile<Log> {
 }
 
 /** The default size limit per file. Crash recovery reads both files into memory. */
-const usualFileBytes = 32 << 20;
+const defaultMaxFileBytes = 32 << 20;
 /** Larger tails are synced directly, because writing them twice is not worth the saved fsync. */
 export const maxTailBytes = 64 << 10;
 const maxFrameBytes = 8 << 20;
@@ -87,14 +87,14 @@ export class SyncJournal<Log extends Journaled> {
   /** The number of the last frame with data for each log name. Removed once the log has settled past that frame. */
   readonly #lastNumbers = new Map<string, number>();
   /** The pending control entries (settled or truncated) for the next frame, keyed by log name. */
-  readonly #notes = new Map<string, Note>();
+  readonly #pendingUpdates = new Map<string, LogUpdate>();
   readonly #idleWaiters: (() => void)[] = [];
   /** The logs that must be synced before the full file can be reused. */
   #unsettled: Log[] = [];
 
   constructor(options: SyncJournalOptions) {
     this.#options = options;
-    this.#maxFileBytes = options.maxFileBytes ?? usualFileBytes;
+    this.#maxFileBytes = options.maxFileBytes ?? defaultMaxFileBytes;
     const [first, second] = journalFiles.map((name): JournalFile<Log> => {
       const path = join(options.directory, name);
       const state = { generation: 0, endPosition: firstFramePosition, sizeBytes: 0, firstNumber: 1 };
@@ -150,31 +150,31 @@ export class SyncJournal<Log extends Journaled> {
     return () => {
       // Only the full file is settled. The current file may have received more of this log's data during the sync.
       if (full.generation === generation) full.pending.delete(log);
-      this.#note(log.name, number);
+      this.#recordSettled(log.name, number);
     };
   }
 
   /** Queues a control entry stating that the log was truncated to `offset`. */
-  noteTruncation(name: string, offset: Offset): void {
+  recordTruncation(name: string, offset: Offset): void {
     if (!this.#lastNumbers.has(name)) return;
-    const { settled = null, truncatedTo = null } = this.#notes.get(name) ?? {};
-    this.#notes.set(name, { settled, truncatedTo: Math.min(truncatedTo ?? offset, offset) });
+    const { settled = null, truncatedTo = null } = this.#pendingUpdates.get(name) ?? {};
+    this.#pendingUpdates.set(name, { settled, truncatedTo: Math.min(truncatedTo ?? offset, offset) });
   }
 
   /**
    * Writes the pending control entries without waiting for the next round. Returns null if there are none or the write cannot
    * start.
    */
-  writeNotes(): Promise<boolean> | null {
-    if (this.#notes.size === 0 || this.#state !== 'ready' || this.#isBusy) return null;
+  writeControlEntries(): Promise<boolean> | null {
+    if (this.#pendingUpdates.size === 0 || this.#state !== 'ready' || this.#isBusy) return null;
     const file = this.#write([]);
     return file === null ? null : this.#sync(file);
   }
 
-  #note(name: string, number: number): void {
+  #recordSettled(name: string, number: number): void {
     const last = this.#lastNumbers.get(name);
     if (last === undefined) return;
-    this.#notes.set(name, { truncatedTo: this.#notes.get(name)?.truncatedTo ?? null, settled: number });
+    this.#pendingUpdates.set(name, { truncatedTo: this.#pendingUpdates.get(name)?.truncatedTo ?? null, settled: number });
     if (last < number) this.#lastNumbers.delete(name);
   }
 
@@ -190,9 +190,9 @@ export class SyncJournal<Log extends Journaled> {
 
   /** Durably invalidates the entries for `name` before a new log with that name is created. Rejects with StorageError. */
   async forgetName(name: string): Promise<void> {
-    this.#note(name, this.#nextNumber);
-    while (this.#notes.has(name) && this.#state === 'ready') {
-      const written = this.writeNotes();
+    this.#recordSettled(name, this.#nextNumber);
+    while (this.#pendingUpdates.has(name) && this.#state === 'ready') {
+      const written = this.writeControlEntries();
       if (written !== null) await written;
       else if (this.#isBusy) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
       else throw new StorageError('noSpace', this.#options.directory, 'the sync journal is out of space');
@@ -259,7 +259,7 @@ export class SyncJournal<Log extends Journaled> {
   #write(tails: readonly EntryToWrite[]): JournalFile<Log> | null {
     const { fs, secret, expectRoom } = this.#options;
     if (this.#pause > 0 && --this.#pause > 0) return null;
-    const entries = [...[...this.#notes].flatMap(entriesOf), ...tails];
+    const entries = [...[...this.#pendingUpdates].flatMap(entriesOf), ...tails];
     let sizeBytes = frameMarginBytes;
     for (const entry of entries) sizeBytes += sizeOfEntry(entry);
     // A frame with only control entries may exceed the size limit: it is small, and a caller may be waiting for it.
@@ -275,7 +275,7 @@ export class SyncJournal<Log extends Journaled> {
       file.endPosition += frame.length;
       file.sizeBytes = Math.max(file.sizeBytes, file.endPosition);
       for (const { name } of tails) this.#lastNumbers.set(name, this.#nextNumber);
-      this.#notes.clear();
+      this.#pendingUpdates.clear();
       this.#isOtherReleased ||= isReleasing;
       this.#nextNumber++;
       return file;
@@ -325,17 +325,17 @@ export class SyncJournal<Log extends Journaled> {
   }
 }
 
-interface Note {
+interface LogUpdate {
   /** The log no longer needs the frames numbered below this. */
   readonly settled: number | null;
   readonly truncatedTo: Offset | null;
 }
 
-function entriesOf([name, { settled, truncatedTo }]: readonly [string, Note]): EntryToWrite[] {
-  const note = { name, topicId: '', sizeBytes: 0, copyTo: () => undefined };
+function entriesOf([name, { settled, truncatedTo }]: readonly [string, LogUpdate]): EntryToWrite[] {
+  const controlEntry = { name, topicId: '', sizeBytes: 0, copyTo: () => undefined };
   const entries = [];
-  if (truncatedTo !== null) entries.push({ ...note, from: truncatedMark, to: truncatedTo });
-  if (settled !== null) entries.push({ ...note, from: settledMark, to: settled });
+  if (truncatedTo !== null) entries.push({ ...controlEntry, from: truncatedMark, to: truncatedTo });
+  if (settled !== null) entries.push({ ...controlEntry, from: settledMark, to: settled });
   return entries;
 }
 

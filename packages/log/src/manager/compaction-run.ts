@@ -26,13 +26,13 @@ export async function runCompactions(
   for (const log of logs) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const range = log.config.isCompact && run.mayCompact(log) ? rangeOf(log) : null;
-    if (range !== null && isDue(log, range)) due.push({ log, dirtyShare: range.dirtyShare });
+    if (range !== null && isDue(log, range)) due.push({ log, dirtyShare: range.dirtyRatio });
   }
   due.sort((a, b) => b.dirtyShare - a.dirtyShare);
   let hasCompacted = false;
   for (const { log } of due) {
     // Recompute the range, because the log may have changed while others were compacted.
-    const range = run.isWanted() ? rangeOf(log) : null;
+    const range = run.shouldContinue() ? rangeOf(log) : null;
     if (range === null) continue;
     try {
       const result = await log.upkeep.compact(range, run);
@@ -46,6 +46,6 @@ export async function runCompactions(
   return hasCompacted;
 }
 
-function isDue(log: PartitionLog, { dirtyShare, isOverdue }: CompactionRange): boolean {
+function isDue(log: PartitionLog, { dirtyRatio: dirtyShare, isOverdue }: CompactionRange): boolean {
   return isOverdue || dirtyShare > log.config.minCleanableDirtyRatio;
 }

@@ -12,29 +12,29 @@ import type { LogDirectory } from '../directories/log-directory.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import type { RemovedLogs } from '../directories/removed-logs.ts';
 
-interface Placed {
+interface LocatedLog {
   readonly directory: LogDirectory;
   readonly log: PartitionLog;
 }
 
 /** Keeps one log per partition. Rejects with StorageError if a disk fails. */
-export async function settleDuplicates(directories: readonly LogDirectory[], removed: RemovedLogs): Promise<void> {
-  const best = new Map<string, Placed>();
+export async function resolveDuplicates(directories: readonly LogDirectory[], removed: RemovedLogs): Promise<void> {
+  const best = new Map<string, LocatedLog>();
   for (const directory of directories) {
     for (const log of directory.isOffline ? [] : [...directory.logs.values()]) {
       const key = `${log.name} ${log.topicId}`;
       const found = { directory, log };
       const other = best.get(key);
-      best.set(key, other === undefined || isFurther(log, other.log) ? found : other);
+      best.set(key, other === undefined || isMoreUpToDate(log, other.log) ? found : other);
       if (other === undefined) continue;
       sometimes('log: two logs of one partition found at the start');
-      const [kept, left] = isFurther(log, other.log) ? [found, other] : [other, found];
+      const [kept, left] = isMoreUpToDate(log, other.log) ? [found, other] : [other, found];
       await removed.moveAway(left.directory, left.log, isWithin(left.log, kept.log) ? 'deleted' : 'stray');
     }
   }
 }
 
-function isFurther(a: PartitionLog, b: PartitionLog): boolean {
+function isMoreUpToDate(a: PartitionLog, b: PartitionLog): boolean {
   // The offset ranges do not overlap, so the log with the higher offsets is newer.
   if (a.logStartOffset >= b.logEndOffset || b.logStartOffset >= a.logEndOffset) return a.logEndOffset > b.logEndOffset;
   const [epochA, epochB] = [a, b].map((log) => log.epochForOffset(log.logEndOffset - 1) ?? -1) as [number, number];

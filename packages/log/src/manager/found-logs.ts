@@ -18,20 +18,20 @@ export class FoundLogs {
   readonly missing: string[] = [];
   readonly #options: LogManagerOptions;
   readonly #parts: ManagerParts;
-  readonly #atOnce: number;
+  readonly #maxConcurrency: number;
 
   constructor(options: LogManagerOptions, parts: ManagerParts) {
     this.#options = options;
     this.#parts = parts;
-    this.#atOnce = options.maxConcurrency ?? defaultConcurrency;
+    this.#maxConcurrency = options.maxConcurrency ?? defaultConcurrency;
   }
 
   /** Opens every log in a directory. An I/O error takes the directory offline. */
   async open(directory: LogDirectory): Promise<void> {
     try {
       const names = this.#options.fs.list(directory.path);
-      await visitAll(names, this.#atOnce, (name) => this.#openFound(directory, name));
-      this.#noteMissing(directory, names);
+      await visitAll(names, this.#maxConcurrency, (name) => this.#openFound(directory, name));
+      this.#findMissing(directory, names);
       if (!directory.wasCleanlyShutDown) await this.#makeNamesDurable(directory);
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind !== 'io') throw error;
@@ -80,7 +80,7 @@ export class FoundLogs {
   }
 
   /** Finds lost partitions. A deliberately deleted log is removed from the checkpoints first, so it is not reported. */
-  #noteMissing(directory: LogDirectory, names: readonly string[]): void {
+  #findMissing(directory: LogDirectory, names: readonly string[]): void {
     const found = new Set<string>();
     for (const name of names) {
       const parsed = parsePartitionDirectory(name);
@@ -129,8 +129,8 @@ export class FoundLogs {
   /** Rewrites unsynced data after a disk failure in the previous run, since it may exist only in the page cache (B9). */
   async rewrite(directory: LogDirectory): Promise<void> {
     try {
-      await visitAll(directory.logs.values(), this.#atOnce, (log) => log.upkeep.rewriteAndFlush());
-      if (!directory.isOffline) await directory.removeNote();
+      await visitAll(directory.logs.values(), this.#maxConcurrency, (log) => log.upkeep.rewriteAndFlush());
+      if (!directory.isOffline) await directory.removeFailureMarker();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
       directory.goOffline(error);

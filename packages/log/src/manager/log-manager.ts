@@ -17,7 +17,7 @@ import { LogMoves } from '../moves/log-moves.ts';
 import { visitAll } from '../parallel.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { runCompactions, type CompactionRun } from './compaction-run.ts';
-import { settleDuplicates } from './duplicate-logs.ts';
+import { resolveDuplicates } from './duplicate-logs.ts';
 import { FoundLogs } from './found-logs.ts';
 import type { FailedDirectory, LogManagerOptions, PartitionKey, UnreadablePartition } from './log-manager-options.ts';
 import { defaultConcurrency, LogOpener } from './log-opener.ts';
@@ -89,7 +89,7 @@ export class LogManager {
       for (const directory of directories) if (!directory.isOffline) await manager.#found.restore(directory);
       for (const directory of directories) if (directory.hadFailed) await manager.#found.rewrite(directory);
       manager.#expectUsable();
-      await settleDuplicates(directories, manager.#removed);
+      await resolveDuplicates(directories, manager.#removed);
       await manager.moves.openFound();
       return manager;
     } catch (error) {

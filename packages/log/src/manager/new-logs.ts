@@ -109,10 +109,10 @@ export class NewLogs {
   ): Promise<PartitionLog> {
     const { fs } = this.#options;
     const path = join(directory.path, name);
-    directory.upcoming++;
+    directory.pendingCreations++;
     try {
-      if (directory.ignoresCase) await this.#expectNoNamesake(directory, name);
-      if (fs.stat(path) !== null) await this.#putAside(path, key);
+      if (directory.ignoresCase) await this.#expectNoCaseCollision(directory, name);
+      if (fs.stat(path) !== null) await this.#renameAsStray(path, key);
       fs.makeDirectory(path);
       await directory.forget(name);
       await writeTopicId(fs, path, key.topicId);
@@ -125,12 +125,12 @@ export class NewLogs {
       else this.#discardNew(path);
       throw error;
     } finally {
-      directory.upcoming--;
+      directory.pendingCreations--;
     }
   }
 
   /** Renames an unreadable directory that occupies the path. It is kept for an operator and never reused (A25, B16). */
-  async #putAside(path: string, { topicName, partition }: PartitionKey): Promise<void> {
+  async #renameAsStray(path: string, { topicName, partition }: PartitionKey): Promise<void> {
     const { fs, newUuid, onDirectoryHeld } = this.#options;
     const aside = join(dirname(path), strayDirectoryName(topicName, partition, uniqueSuffix(newUuid)));
     await fs.moveDirectory(path, aside, () => onDirectoryHeld?.(path));
@@ -140,7 +140,7 @@ export class NewLogs {
    * Rejects a name that differs only in case from an existing log's, such as `Orders-0` and `orders-0`. The controller rejects
    * such topics when it can detect the conflict.
    */
-  async #expectNoNamesake(directory: LogDirectory, name: string): Promise<void> {
+  async #expectNoCaseCollision(directory: LogDirectory, name: string): Promise<void> {
     await this.#parts.removed.whenGone(name);
     const namesake = [...directory.logs.keys()].find((other) => other.toLowerCase() === name.toLowerCase());
     if (namesake === undefined) return;

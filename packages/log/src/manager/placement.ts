@@ -20,7 +20,7 @@ export function chooseDirectory(directories: readonly LogDirectory[], fs: Fs): L
   for (const [index, directory] of directories.entries()) {
     const size = sizes[index] ?? smallest;
     const disks = Number.isFinite(size) ? Math.max(1, Math.floor(size / smallest)) : 1;
-    const load = (directory.logs.size + directory.copies.size + directory.upcoming) / disks;
+    const load = (directory.logs.size + directory.copies.size + directory.pendingCreations) / disks;
     if (load >= lowestLoad) continue;
     chosen = directory;
     lowestLoad = load;

@@ -9,13 +9,13 @@
 /** The wall clock may gain this much on the monotonic clock without counting as a jump. */
 const toleranceMs = 60_000;
 /** A jump that persists this long is accepted, on the assumption that the clock was corrected or the machine was suspended. */
-export const maxDoubtMs = 6 * 3_600_000;
+export const jumpAcceptanceMs = 6 * 3_600_000;
 
 export class RetentionClock {
   #trustedMs: number;
   #monotonicMs: number;
   /** The monotonic time at which the wall clock jumped ahead, or null if there is no jump. */
-  #doubtSinceMs: number | null = null;
+  #jumpedAtMs: number | null = null;
 
   /** Trusts the initial `wallMs`. Construct this early at startup, because earlier jumps cannot be detected. */
   constructor(wallMs: number, monotonicMs: number) {
@@ -27,9 +27,9 @@ export class RetentionClock {
   trust(wallMs: number, monotonicMs: number): number {
     const expectedMs = this.#trustedMs + monotonicMs - this.#monotonicMs;
     this.#monotonicMs = monotonicMs;
-    this.#doubtSinceMs = wallMs > expectedMs + toleranceMs ? (this.#doubtSinceMs ?? monotonicMs) : null;
-    const isBelieved = this.#doubtSinceMs === null || monotonicMs - this.#doubtSinceMs >= maxDoubtMs;
-    this.#trustedMs = isBelieved ? wallMs : expectedMs;
+    this.#jumpedAtMs = wallMs > expectedMs + toleranceMs ? (this.#jumpedAtMs ?? monotonicMs) : null;
+    const isTrusted = this.#jumpedAtMs === null || monotonicMs - this.#jumpedAtMs >= jumpAcceptanceMs;
+    this.#trustedMs = isTrusted ? wallMs : expectedMs;
     return this.#trustedMs;
   }
 }

@@ -12,7 +12,7 @@ import type { OpenLog } from '../partition/open-log.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 
 /** The most data that may be buffered while the gap is being filled. */
-const maxWaitingBytes = 16 << 20;
+const maxBufferedBytes = 16 << 20;
 
 export class Lockstep implements LockstepCopy {
   /** The source log's end offset when the lockstep started. */
@@ -21,8 +21,8 @@ export class Lockstep implements LockstepCopy {
   readonly #copy: PartitionLog;
   readonly #onEnd: () => void;
   /** The appends buffered while the gap is filled, or null once the copy is in step. */
-  #waiting: Uint8Array[] | null = [];
-  #waitingBytes = 0;
+  #buffered: Uint8Array[] | null = [];
+  #bufferedBytes = 0;
   /** The source's durable offset when the copy caught up. The reported durable offset must not fall below it. */
   #floor: Offset = 0;
   #startFloor: Offset = 0;
@@ -38,7 +38,7 @@ export class Lockstep implements LockstepCopy {
   }
 
   /** True once the copy has been detached from the source log. */
-  get isLost(): boolean {
+  get isDetached(): boolean {
     return this.#source.copy !== this;
   }
 
@@ -49,11 +49,11 @@ export class Lockstep implements LockstepCopy {
 
   /** Applies the buffered appends once the gap is filled. Returns false if the copy has been detached. */
   getInStep(): boolean {
-    for (const batches of this.#waiting ?? []) this.#change(() => void this.#copy.appendAsFollower(batches));
-    if (this.isLost) return false;
+    for (const batches of this.#buffered ?? []) this.#change(() => void this.#copy.appendAsFollower(batches));
+    if (this.isDetached) return false;
     const { config, epochs, segments, durable, startCheckpoint } = this.#source;
     const { startOffset, endOffset } = segments;
-    this.#waiting = null;
+    this.#buffered = null;
     this.#floor = config.flushMode === 'pageCache' ? endOffset : durable.offset;
     this.#startFloor = startCheckpoint.offset;
     this.#change(() => {
@@ -61,63 +61,63 @@ export class Lockstep implements LockstepCopy {
       this.#copy.current.epochs.adopt(epochs.entries);
       this.#copy.advanceLogStartOffset(startOffset, endOffset);
     });
-    return !this.isLost;
+    return !this.isDetached;
   }
 
   /** Detaches the copy, so that the log continues alone. */
-  letGo(): void {
-    if (this.isLost) return;
+  detach(): void {
+    if (this.isDetached) return;
     this.#source.copy = null;
     this.#onEnd();
   }
 
   durableBelow(offset: Offset): Offset {
-    return this.#waiting === null ? Math.max(this.#floor, Math.min(offset, this.#copy.durableOffset)) : offset;
+    return this.#buffered === null ? Math.max(this.#floor, Math.min(offset, this.#copy.durableOffset)) : offset;
   }
 
   durableStart(offset: Offset): Offset {
-    return this.#waiting === null ? Math.max(this.#startFloor, Math.min(offset, this.#copy.durableStartOffset)) : offset;
+    return this.#buffered === null ? Math.max(this.#startFloor, Math.min(offset, this.#copy.durableStartOffset)) : offset;
   }
 
   onAppended(batches: Uint8Array): void {
-    if (this.#waiting === null) return this.#change(() => void this.#copy.appendAsFollower(batches));
-    this.#waiting.push(batches);
-    this.#waitingBytes += batches.length;
-    if (this.#waitingBytes > maxWaitingBytes) this.letGo();
+    if (this.#buffered === null) return this.#change(() => void this.#copy.appendAsFollower(batches));
+    this.#buffered.push(batches);
+    this.#bufferedBytes += batches.length;
+    if (this.#bufferedBytes > maxBufferedBytes) this.detach();
   }
 
   onTruncated(offset: Offset): void {
     this.#floor = Math.min(this.#floor, offset);
     this.#startFloor = Math.min(this.#startFloor, offset);
-    if (this.#waiting === null) this.#change(() => this.#copy.truncateTo(offset));
-    else this.letGo();
+    if (this.#buffered === null) this.#change(() => this.#copy.truncateTo(offset));
+    else this.detach();
   }
 
-  onStartedAnew(offset: Offset, producers: Uint8Array | null): void {
+  onFullyTruncated(offset: Offset, producers: Uint8Array | null): void {
     this.#floor = offset;
     this.#startFloor = Math.min(this.#startFloor, offset);
-    if (this.#waiting === null) this.#change(() => this.#copy.truncateFullyAndStartAt(offset, producers));
-    else this.letGo();
+    if (this.#buffered === null) this.#change(() => this.#copy.truncateFullyAndStartAt(offset, producers));
+    else this.detach();
   }
 
   onStartRaised(offset: Offset): void {
-    if (this.#waiting === null) this.#change(() => void this.#copy.advanceLogStartOffset(offset, this.#copy.logEndOffset));
+    if (this.#buffered === null) this.#change(() => void this.#copy.advanceLogStartOffset(offset, this.#copy.logEndOffset));
   }
 
   onEpoch(epoch: LeaderEpoch, startOffset: Offset): void {
-    if (this.#waiting === null) this.#change(() => this.#copy.assignEpochStartOffset(epoch, startOffset));
+    if (this.#buffered === null) this.#change(() => this.#copy.assignEpochStartOffset(epoch, startOffset));
   }
 
   onRewritten(): void {
-    this.letGo();
+    this.detach();
   }
 
   #change(change: () => void): void {
-    if (this.isLost) return;
+    if (this.isDetached) return;
     try {
       change();
       const { endOffset } = this.#source.segments;
-      if (this.#copy.logEndOffset === endOffset || this.#waiting !== null) return;
+      if (this.#copy.logEndOffset === endOffset || this.#buffered !== null) return;
       this.#failure = new Error(
         `the copy ends at offset ${this.#copy.logEndOffset}, but the source log ends at offset ${endOffset}`,
       );
@@ -125,6 +125,6 @@ export class Lockstep implements LockstepCopy {
       // Do not rethrow: the operation succeeded on the source log.
       this.#failure = error instanceof Error ? error : new Error(String(error));
     }
-    this.letGo();
+    this.detach();
   }
 }

@@ -26,13 +26,13 @@ export interface LogMoveOptions {
   readonly onDurable: () => void;
 }
 
-export interface MovePace {
+export interface MoveThrottle {
   /** Throttles the move. Awaited after each chunk is copied. */
-  readonly pace: (bytes: number) => Promise<void>;
+  readonly throttle: (bytes: number) => Promise<void>;
   /** Waits before retrying a rename that was blocked by an open file. */
-  readonly pause: () => Promise<void>;
+  readonly backOff: () => Promise<void>;
   /** Polled during the move. Returning false stops it and keeps the partial copy. */
-  readonly isWanted: () => boolean;
+  readonly shouldContinue: () => boolean;
 }
 
 export type MoveOutcome =
@@ -43,28 +43,28 @@ export type MoveOutcome =
   | { readonly kind: 'corrupt'; readonly baseOffset: Offset };
 
 /** The size of one copied chunk, small enough not to stall the event loop. */
-const pieceBytes = 1 << 20;
+const chunkBytes = 1 << 20;
 /** The copy is synced after this many bytes, which limits the rate if the destination disk is slower than the source. */
 const unsyncedBytes = 16 << 20;
 
 export class LogMove {
   readonly #options: LogMoveOptions;
-  readonly #pace: MovePace;
+  readonly #throttle: MoveThrottle;
   #unsyncedBytes = 0;
 
-  constructor(options: LogMoveOptions, pace: MovePace) {
+  constructor(options: LogMoveOptions, pace: MoveThrottle) {
     this.#options = options;
-    this.#pace = pace;
+    this.#throttle = pace;
   }
 
   /** Runs the move. Rejects with StorageError if either disk fails. */
   async run(): Promise<MoveOutcome> {
     const { log, copy } = this.#options;
     log.current.isMoving = true;
-    while (this.#isWanted()) {
+    while (this.#shouldContinue()) {
       const damage = await this.#catchUp();
       if (damage !== null) return { kind: 'corrupt', baseOffset: damage };
-      if (!this.#isWanted()) break;
+      if (!this.#shouldContinue()) break;
       // Flush now, so that the sync during lockstep, which delays acknowledgements, is short.
       await copy.flush();
       const lockstep = new Lockstep(log.current, copy, this.#options.onDurable);
@@ -78,25 +78,25 @@ export class LogMove {
         }
         if (lockstep.failure !== null) throw lockstep.failure;
       } finally {
-        lockstep.letGo();
+        lockstep.detach();
       }
       sometimes('log: copy fell out of step');
     }
     return { kind: 'interrupted' };
   }
 
-  #isWanted(): boolean {
+  #shouldContinue(): boolean {
     const { log, copy } = this.#options;
-    return !log.isOffline && !copy.isOffline && this.#pace.isWanted();
+    return !log.isOffline && !copy.isOffline && this.#throttle.shouldContinue();
   }
 
   /** Copies until the copy has nearly caught up. Returns the offset of a corrupt batch, or null. */
   async #catchUp(): Promise<Offset | null> {
     const { log, copy } = this.#options;
-    for (let isNear = false; !isNear && this.#isWanted();) {
+    for (let isNear = false; !isNear && this.#shouldContinue();) {
       await this.#align();
       const end = log.logEndOffset;
-      const copied = await this.#copyPiece(end);
+      const copied = await this.#copyChunk(end);
       if (typeof copied !== 'number') return copied.baseOffset;
       isNear = copy.logEndOffset >= end;
     }
@@ -104,21 +104,21 @@ export class LogMove {
   }
 
   /** Copies one chunk. Returns its size (0 at the end or after a concurrent truncation), or the offset of a corrupt batch. */
-  async #copyPiece(end: Offset, isPaced = true): Promise<number | { readonly baseOffset: Offset }> {
+  async #copyChunk(end: Offset, isPaced = true): Promise<number | { readonly baseOffset: Offset }> {
     const { log, copy } = this.#options;
     const fetchOffset = copy.logEndOffset;
     const { truncations } = log;
-    const read = await log.read({ fetchOffset, maxOffset: end, maxBytes: pieceBytes, minOneBatch: true });
+    const read = await log.read({ fetchOffset, maxOffset: end, maxBytes: chunkBytes, minOneBatch: true });
     if (read.kind === 'corrupt') return read;
     // After a truncation, the data just read may not continue the copy.
-    if (read.kind === 'outOfRange' || truncations !== log.truncations || !this.#isWanted()) return 0;
+    if (read.kind === 'outOfRange' || truncations !== log.truncations || !this.#shouldContinue()) return 0;
     for (const chunk of read.chunks) appendReplicated(copy, chunk);
     this.#unsyncedBytes += read.sizeBytes;
     if (this.#unsyncedBytes >= unsyncedBytes) {
       this.#unsyncedBytes = 0;
       await copy.flush();
     }
-    if (read.sizeBytes > 0 && isPaced) await this.#pace.pace(read.sizeBytes);
+    if (read.sizeBytes > 0 && isPaced) await this.#throttle.throttle(read.sizeBytes);
     return read.sizeBytes;
   }
 
@@ -159,14 +159,14 @@ export class LogMove {
   async #fillGap(lockstep: Lockstep): Promise<boolean> {
     const { copy, to } = this.#options;
     while (copy.logEndOffset < lockstep.gapEnd) {
-      if (lockstep.isLost || !this.#isWanted()) return false;
-      const copied = await this.#copyPiece(lockstep.gapEnd, false);
+      if (lockstep.isDetached || !this.#shouldContinue()) return false;
+      const copied = await this.#copyChunk(lockstep.gapEnd, false);
       if (copied === 0 || typeof copied !== 'number') return false;
     }
     if (!lockstep.getInStep()) return false;
     await copy.flush();
     await to.checkpointLogStartOffsets();
-    return !lockstep.isLost && this.#isWanted();
+    return !lockstep.isDetached && this.#shouldContinue();
   }
 
   /**
@@ -178,17 +178,17 @@ export class LogMove {
     const [formerPath, interimPath] = [log.directory, copy.directory];
     await this.#rename(copy, to, log.name);
     const { topicName = '', partition = 0 } = parsePartitionDirectory(log.name) ?? {};
-    if (!lockstep.isLost) await this.#rename(log, from, deletedDirectoryName(topicName, partition, uniqueId));
+    if (!lockstep.isDetached) await this.#rename(log, from, deletedDirectoryName(topicName, partition, uniqueId));
     const paused = [log.current.commits, copy.current.commits];
     for (const commits of paused) await commits.pause();
     try {
-      if (!lockstep.isLost) {
+      if (!lockstep.isDetached) {
         const path = log.directory;
-        this.#takePlace();
+        this.#switchToCopy();
         return path;
       }
     } finally {
-      for (const commits of paused) commits.goOn();
+      for (const commits of paused) commits.resume();
     }
     sometimes('log: copy lost while it was about to take the place of its log');
     if (log.directory !== formerPath) await this.#rename(log, from, basename(formerPath));
@@ -197,7 +197,7 @@ export class LogMove {
   }
 
   /** Switches the log to the copy's files within one event-loop turn, so that existing references to the log stay valid. */
-  #takePlace(): void {
+  #switchToCopy(): void {
     const { log, copy, from, to } = this.#options;
     log.moveTo(copy);
     from.logs.delete(log.name);
@@ -208,7 +208,7 @@ export class LogMove {
   /** Durably renames the directory of an open log. */
   async #rename(log: PartitionLog, directory: LogDirectory, name: string): Promise<void> {
     try {
-      while (!(await log.current.tryRename(join(directory.path, name)))) await this.#pace.pause();
+      while (!(await log.current.tryRename(join(directory.path, name)))) await this.#throttle.backOff();
       await this.#options.fs.syncDirectory(directory.path);
     } catch (error) {
       if (error instanceof StorageError && error.kind === 'io') directory.goOffline(error);

@@ -9,7 +9,7 @@ import { futureDirectoryName, parsePartitionDirectory } from '../files/file-name
 import { StorageError, type Fs } from '../disk/fs.ts';
 import type { LogConfig } from '../log-config.ts';
 import type { LogDirectory } from '../directories/log-directory.ts';
-import { LogMove, type MoveOutcome, type MovePace } from './log-move.ts';
+import { LogMove, type MoveOutcome, type MoveThrottle } from './log-move.ts';
 import { loadTopicId, writeTopicId } from '../files/partition-metadata.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 import { uniqueSuffix, type RemovedLogs } from '../directories/removed-logs.ts';
@@ -109,16 +109,16 @@ export class LogMoves {
   }
 
   /** Fills the log's copy and swaps it in. Only one move runs per log at a time. Rejects with StorageError. */
-  async run(log: PartitionLog, pace: MovePace): Promise<MoveOutcome> {
+  async run(log: PartitionLog, pace: MoveThrottle): Promise<MoveOutcome> {
     const move = this.of(log);
     const from = this.#options.directories.find(({ logs }) => logs.get(log.name) === log);
     if (move === undefined || from === undefined || this.#isClosed || this.#running.has(log.name)) return { kind: 'interrupted' };
     const { fs, newUuid, defer, removed } = this.#options;
     const state = { isWanted: true, end: Promise.resolve<unknown>(undefined) };
-    const isWanted = (): boolean => state.isWanted && !this.#isClosed && pace.isWanted();
+    const isWanted = (): boolean => state.isWanted && !this.#isClosed && pace.shouldContinue();
     const onDurable = (): void => defer(() => this.#options.onDurable(log));
     const uniqueId = uniqueSuffix(newUuid);
-    const running = new LogMove({ ...move, fs, from, uniqueId, onDurable }, { ...pace, isWanted }).run();
+    const running = new LogMove({ ...move, fs, from, uniqueId, onDurable }, { ...pace, shouldContinue: isWanted }).run();
     state.end = running.catch(() => undefined);
     this.#running.set(log.name, state);
     try {
@@ -173,7 +173,7 @@ export class LogMoves {
     const { fs } = this.#options;
     const path = join(directory.path, log.name);
     const { segments } = log.current;
-    for (const segment of segments.all) segment.rest();
+    for (const segment of segments.all) segment.closeIfUnpinned();
     segments.context.directory.rename(path);
     await fs.syncDirectory(directory.path);
     directory.add(log);

@@ -48,7 +48,7 @@ export interface FollowerAppendOptions {
  */
 export function appendFollower(log: GrowingLog, received: Uint8Array, options: FollowerAppendOptions): Offset {
   let expectedOffset = log.segments.endOffset;
-  const batches = batchBaseOffset(received, 0) < expectedOffset ? fromInsideHole(received, expectedOffset) : received;
+  const batches = batchBaseOffset(received, 0) < expectedOffset ? trimLeadingEmptyBatch(received, expectedOffset) : received;
   for (let position = 0; position < batches.length;) {
     const end = expectWholeBatch(batches, position);
     if (!isValidCrc(batches, position)) throw new CorruptRecordError('corrupt', 'a replicated batch fails its CRC check');
@@ -71,7 +71,7 @@ export function appendFollower(log: GrowingLog, received: Uint8Array, options: F
  * Handles a log that ends inside a range that the leader has compacted into one empty batch (`CompactedFile`), by trimming that
  * batch to start at `offset`. Any other input is returned unchanged.
  */
-function fromInsideHole(batches: Uint8Array, offset: Offset): Uint8Array {
+function trimLeadingEmptyBatch(batches: Uint8Array, offset: Offset): Uint8Array {
   const lastOffset = batchLastOffset(batches, 0);
   const isHole = batchRecordsCount(batches, 0) === 0 && batchProducerId(batches, 0) < 0;
   if (!isHole || lastOffset < offset || !isValidCrc(batches, 0)) return batches;
@@ -97,7 +97,7 @@ function appendNextGroup(
   // If this is not the first group, the previous one filled its segment, so force a roll.
   rollIfFull(log, group, { nowMs, isDue: start > 0 });
   const { active } = segments;
-  while (end < batches.length && !isOfEveryProducer(batches, start) && !isOfEveryProducer(batches, end)) {
+  while (end < batches.length && !resetsAllProducers(batches, start) && !resetsAllProducers(batches, end)) {
     const nextEnd = endOfBatch(batches, end);
     const fits = active.sizeBytes + nextEnd - start <= config.segmentBytes && active.canHold(batchLastOffset(batches, end));
     if (!fits || buggify('log: segment ends between replicated batches')) {
@@ -123,7 +123,7 @@ function appendNextGroup(
 }
 
 /** Whether this marker resets all producers. It must be appended alone, because an append's producer updates are unordered. */
-function isOfEveryProducer(batches: Uint8Array, position: number): boolean {
+function resetsAllProducers(batches: Uint8Array, position: number): boolean {
   return batchProducerId(batches, position) === everyProducerId;
 }
 

@@ -46,7 +46,7 @@ export type AppendResult =
 export function appendLeader(log: GrowingLog, batches: Uint8Array, options: LeaderAppendOptions): AppendResult {
   const { config, segments } = log;
   if (batches.length > config.segmentBytes) {
-    return refuse(
+    return reject(
       ErrorCode.RECORD_LIST_TOO_LARGE,
       `the batch size of ${batches.length} bytes exceeds the segment size of ${config.segmentBytes} bytes`,
     );
@@ -57,8 +57,8 @@ export function appendLeader(log: GrowingLog, batches: Uint8Array, options: Lead
   const group = assignOffsets(batches, segments.endOffset, options.leaderEpoch);
   const updates = beginUpdates();
   if (group.hasProducers) {
-    const refusal = checkProducers(log, batches, updates, options);
-    if (refusal !== null) return refusal;
+    const rejection = checkProducers(log, batches, updates, options);
+    if (rejection !== null) return rejection;
   }
   log.epochs.assign(options.leaderEpoch, group.baseOffset);
   rollIfFull(log, group, { nowMs: options.nowMs });
@@ -122,13 +122,13 @@ function checkProducers(
   };
   for (let position = 0; position < bytes.length; position = expectWholeBatch(bytes, position)) {
     if (batchProducerId(bytes, position) < 0) continue;
-    const refusal = producers.check(updates, { bytes, position }, context);
-    if (refusal !== null) return refuse(refusal.error, refusal.message);
+    const rejection = producers.check(updates, { bytes, position }, context);
+    if (rejection !== null) return reject(rejection.error, rejection.message);
   }
   return null;
 }
 
-function refuse(error: number, message: string): AppendResult {
+function reject(error: number, message: string): AppendResult {
   return { kind: 'error', error, message };
 }
 

@@ -13,7 +13,7 @@ export interface LockstepCopy {
   /** Called after the log has been truncated to `offset`. */
   onTruncated(offset: Offset): void;
   /** Called after the log has been emptied and restarted at `offset`. */
-  onStartedAnew(offset: Offset, producers: Uint8Array | null): void;
+  onFullyTruncated(offset: Offset, producers: Uint8Array | null): void;
   onStartRaised(offset: Offset): void;
   onEpoch(epoch: LeaderEpoch, startOffset: Offset): void;
   /** Called after batches have been modified in place. */

@@ -17,7 +17,7 @@ import type { LogConfig } from '../log-config.ts';
 import type { ProducerState } from '../producers/producer-state.ts';
 import { headerBytes } from '../reading/header-walk.ts';
 import type { TailCache } from '../reading/tail-cache.ts';
-import { isBelievable, isSoundNow, scanHeadersNow } from '../segment/batch-scanner.ts';
+import { hasTrustedFlags, hasValidCrcNow, scanHeadersNow } from '../segment/batch-scanner.ts';
 import { OffsetIndex } from '../segment/offset-index.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
@@ -84,7 +84,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   beginTruncation(log, recoveryPoint);
   deleteSegments(log, segments.removeFrom(0).toReversed());
   context.directory.syncNow();
-  log.producers.startAnewAt(offset, snapshot);
+  log.producers.resetAt(offset, snapshot);
   segments.add(Segment.create(context, offset, log.clock.wallMs()));
   // Only this file's name records the log end offset, which counts as durable from now on (B8).
   context.directory.syncNow();
@@ -93,7 +93,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   segments.endOffset = offset;
   segments.corruptOffset = null;
   durable.startAt(offset);
-  log.copy?.onStartedAnew(offset, snapshot);
+  log.copy?.onFullyTruncated(offset, snapshot);
 }
 
 function beginTruncation({ segments, durable, tail }: TruncatedLog, offset: Offset): void {
@@ -199,7 +199,7 @@ function findEnd(
 function unsoundOffset(segment: Segment, kept: { header: Uint8Array; filePosition: BytePosition } | null): Offset | null {
   if (kept === null) return null;
   const { header, filePosition } = kept;
-  const isSound = isSoundNow({ fs: segment.context.fs, file: segment.file() }, { bytes: header, position: 0 }, filePosition);
+  const isSound = hasValidCrcNow({ fs: segment.context.fs, file: segment.file() }, { bytes: header, position: 0 }, filePosition);
   return isSound ? null : batchBaseOffset(header, 0);
 }
 
@@ -255,7 +255,7 @@ function reloadProducers({ clock, producers, segments }: TruncatedLog): void {
     if (segment === undefined) break;
     const log = { fs: segment.context.fs, file: segment.file() };
     scanHeadersNow(log.fs, log.file, startOfReplay(segment, producers.endOffset), (bytes, position, at) => {
-      if (batchLastOffset(bytes, position) >= producers.endOffset && isBelievable(log, { bytes, position }, at)) {
+      if (batchLastOffset(bytes, position) >= producers.endOffset && hasTrustedFlags(log, { bytes, position }, at)) {
         for (const completed of producers.replayBatch(bytes, position)) producers.completeTransaction(completed);
       }
       return true;

@@ -60,8 +60,8 @@ export class LogUpkeep {
     if (this.#repairing !== null) return { kind: 'interrupted' };
     const { current } = this.#log;
     const { status } = current;
-    const isWanted = (): boolean => !status.isOver && !status.isClosing && !current.isMoving && options.isWanted();
-    const compaction = compactLog(current, range, { ...options, isWanted });
+    const shouldContinue = (): boolean => !status.isOver && !status.isClosing && !current.isMoving && options.shouldContinue();
+    const compaction = compactLog(current, range, { ...options, shouldContinue });
     this.#compacting = compaction.catch(() => undefined);
     try {
       return await compaction;

@@ -162,14 +162,14 @@ export class OpenLog {
     await commits.pause();
     try {
       if (epochs.writing !== null) return false;
-      for (const segment of segments.all) segment.rest();
+      for (const segment of segments.all) segment.closeIfUnpinned();
       segments.context.directory.rename(path);
       return true;
     } catch (error) {
       if (error instanceof StorageError && error.kind === 'held') return false;
       throw error;
     } finally {
-      commits.goOn();
+      commits.resume();
     }
   }
 

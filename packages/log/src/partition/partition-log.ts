@@ -198,7 +198,7 @@ export class PartitionLog implements Flushable {
   }
 
   async #readDisk(options: ReadOptions): Promise<ReadResult> {
-    const result = await this.#whereItIs((log) => readDisk(log, options)).catch((error: unknown) => {
+    const result = await this.#retryIfMoved((log) => readDisk(log, options)).catch((error: unknown) => {
       // A read error takes the directory offline just like a write error, so that leadership moves elsewhere (B9).
       if (error instanceof StorageError && error.kind === 'io') this.current.status.goOffline(error);
       throw error;
@@ -210,11 +210,11 @@ export class PartitionLog implements Flushable {
   }
 
   /** Runs a read, and retries it if the log moved to another directory meanwhile, since the old files may be gone. */
-  async #whereItIs<T>(look: (log: OpenLog) => Promise<T>): Promise<T> {
+  async #retryIfMoved<T>(read: (log: OpenLog) => Promise<T>): Promise<T> {
     for (;;) {
       const { current } = this;
       try {
-        const found = await look(current);
+        const found = await read(current);
         if (current === this.current) return found;
       } catch (error) {
         if (current === this.current) throw error;
@@ -229,12 +229,12 @@ export class PartitionLog implements Flushable {
 
   /** The first record with a timestamp ≥ `timestampMs`, if it lies below `maxOffsetExclusive`. */
   offsetForTimestamp(timestampMs: number, maxOffsetExclusive: Offset): Promise<TimestampOffset | null> {
-    return this.#whereItIs((log) => findByTimestamp(log, { timestampMs, maxOffsetExclusive }));
+    return this.#retryIfMoved((log) => findByTimestamp(log, { timestampMs, maxOffsetExclusive }));
   }
 
   /** The record with the largest timestamp. */
   maxTimestampOffset(): Promise<TimestampOffset | null> {
-    return this.#whereItIs(findMaxTimestamp);
+    return this.#retryIfMoved(findMaxTimestamp);
   }
 
   // Leader epochs -----------------------------------------------------------------------------------------------
@@ -274,8 +274,8 @@ export class PartitionLog implements Flushable {
   }
 
   /** Evicts the least recently active producers until `keep` remain. Producers with an open transaction are never evicted. */
-  evictSilentProducers(keep: number): void {
-    this.current.producers.evictSilent(keep);
+  evictIdleProducers(keep: number): void {
+    this.current.producers.evictIdle(keep);
   }
 
   activeProducers(): ActiveProducer[] {
@@ -294,7 +294,7 @@ export class PartitionLog implements Flushable {
   /** Returns the producer state as of the log start offset, for a replica that restarts there. Rejects with StorageError. */
   async producersAtStart(): Promise<ProducersAtStart> {
     try {
-      return await this.#whereItIs(producersAtStart);
+      return await this.#retryIfMoved(producersAtStart);
     } catch (error) {
       throw this.current.status.expectStorageError(error);
     }

@@ -23,10 +23,10 @@ export function appendReplicated(log: PartitionLog, batches: Uint8Array): void {
     log.truncateFullyAndStartAt(baseOffset, producers);
     try {
       log.appendAsFollower(batches);
-    } catch (refusal) {
+    } catch (appendError) {
       // The disk is full. Restore the old end offset, so that the log does not end below its high watermark (A5).
       if (!log.isOffline) log.truncateFullyAndStartAt(logEndOffset, producers);
-      throw refusal;
+      throw appendError;
     }
     log.advanceLogStartOffset(logStartOffset, log.logEndOffset);
   }

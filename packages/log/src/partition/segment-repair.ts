@@ -9,7 +9,7 @@ import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, leaderEpochPosition, noLeaderEpoch } from '@jackdaw/protocol';
 import { CompactedFile } from '../compaction/compacted-file.ts';
 import { replaceSegments } from '../compaction/segment-swap.ts';
-import { canWait, readSmallFile, StorageError, writeFully } from '../disk/fs.ts';
+import { isTransientError, readSmallFile, StorageError, writeFully } from '../disk/fs.ts';
 import { damagedSuffix } from '../files/file-names.ts';
 import { readIntactBatches } from '../segment/intact-batches.ts';
 import type { Segment } from '../segment/segment.ts';
@@ -107,6 +107,6 @@ export function keepDamagedBytes(segment: Segment, parts: readonly Uint8Array[])
       fs.close(file);
     }
   } catch (error) {
-    if (!canWait(error)) throw error;
+    if (!isTransientError(error)) throw error;
   }
 }

@@ -29,7 +29,7 @@ export function beginUpdates(): ProducerUpdates {
   return sharedUpdates;
 }
 
-export interface GroupNote {
+export interface GroupWrite {
   readonly group: BatchGroup;
   readonly updates: ProducerUpdates;
   readonly nowMs: number;
@@ -38,12 +38,12 @@ export interface GroupNote {
 }
 
 /** Writes batches that have passed all validation. If the write throws StorageError, the log is unchanged. */
-export function writeGroup(log: GrowingLog, bytes: Uint8Array, note: GroupNote): void {
-  const { lastOffset } = note.group;
+export function writeGroup(log: GrowingLog, bytes: Uint8Array, write: GroupWrite): void {
+  const { lastOffset } = write.group;
   const { segments, producers, config } = log;
   const { active } = segments;
   if (lastOffset >= maxSafeOffset) throw new RangeError(`offset ${lastOffset} exceeds the maximum supported offset`);
-  const filePosition = active.append(bytes, note.nowMs);
+  const filePosition = active.append(bytes, write.nowMs);
   if (config.flushMode === 'durable') log.durable.onAppended(bytes, filePosition);
   const { indexes } = active;
   const at = { filePosition, interval: config.indexIntervalBytes };
@@ -52,10 +52,10 @@ export function writeGroup(log: GrowingLog, bytes: Uint8Array, note: GroupNote):
     indexes.add(bytes, position, at);
   }
   // The cache entry also covers any compaction gap before the batch, so that a read inside the gap is served from memory.
-  if (note.isForReaders) log.tail.append({ baseOffset: segments.endOffset, nextOffset: lastOffset + 1, bytes });
+  if (write.isForReaders) log.tail.append({ baseOffset: segments.endOffset, nextOffset: lastOffset + 1, bytes });
   else if (log.tail.sizeBytes > 0) log.tail.clear();
   segments.endOffset = lastOffset + 1;
-  for (const completed of producers.commit(note.updates, segments.endOffset)) {
+  for (const completed of producers.commit(write.updates, segments.endOffset)) {
     const lastStableOffset = producers.completeTransaction(completed);
     if (completed.isAborted) active.aborted.push({ ...abortedOf(completed), lastStableOffset });
   }

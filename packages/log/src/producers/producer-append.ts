@@ -48,7 +48,7 @@ export interface ProducerCheckContext {
   verification: { lowestSequence: number; supportsEpochBump: boolean; isOver?: boolean } | undefined;
 }
 
-export interface Refusal {
+export interface Rejection {
   error: number;
   message: string;
 }
@@ -70,14 +70,14 @@ export interface ProducerUpdate {
   startedTransactions: Offset[];
   completedTransactions: CompletedTransaction[];
   /** True if the append has a marker that resets the state of all producers. */
-  endsAll: boolean;
+  resetsAllProducers: boolean;
   /** The next producer's update, in order of first appearance in this append. */
   next: ProducerUpdate | null;
 }
 
 export function beginProducerUpdate(before: ProducerEntry): ProducerUpdate {
   const after = { ...before, batches: [...before.batches] };
-  return { before, after, startedTransactions: [], completedTransactions: [], endsAll: false, next: null };
+  return { before, after, startedTransactions: [], completedTransactions: [], resetsAllProducers: false, next: null };
 }
 
 /** The per-producer updates of one append. Almost every append has a single producer, so the map is created lazily. */
@@ -114,7 +114,7 @@ export function checkBatch(
   update: ProducerUpdate,
   batch: { bytes: Uint8Array; position: number },
   context: ProducerCheckContext,
-): Refusal | null {
+): Rejection | null {
   if (isControlBatch(batch.bytes, batch.position)) return checkMarker(update, batch, context);
   return checkData(update, batch, context);
 }
@@ -123,24 +123,24 @@ function checkData(
   update: ProducerUpdate,
   { bytes, position }: { bytes: Uint8Array; position: number },
   context: ProducerCheckContext,
-): Refusal | null {
+): Rejection | null {
   const producerEpoch = batchProducerEpoch(bytes, position);
   const firstSequence = batchBaseSequence(bytes, position);
   const offsetDelta = batchLastOffsetDelta(bytes, position);
   const baseOffset = batchBaseOffset(bytes, position);
   const lastSequence = firstSequence < 0 ? -1 : incrementSequence(firstSequence, offsetDelta);
-  const refusal = checkEpoch(update, producerEpoch, { ...context, transactionVersion: 0 });
-  if (refusal !== null) return refusal;
+  const rejection = checkEpoch(update, producerEpoch, { ...context, transactionVersion: 0 });
+  if (rejection !== null) return rejection;
   if (context.origin === 'client') {
-    const sequenceRefusal = checkSequence(update, { producerEpoch, firstSequence, lastSequence }, context);
-    if (sequenceRefusal !== null) return sequenceRefusal;
+    const sequenceError = checkSequence(update, { producerEpoch, firstSequence, lastSequence }, context);
+    if (sequenceError !== null) return sequenceError;
   }
   const { after } = update;
   const timestamp = batchMaxTimestamp(bytes, position);
   addProducerBatch(after, producerEpoch, { lastSequence, lastOffset: baseOffset + offsetDelta, offsetDelta, timestamp });
   const isTransactional = isTransactionalBatch(bytes, position);
   if (after.currentTxnFirstOffset >= 0 && !isTransactional) {
-    return refuse(ErrorCode.INVALID_TXN_STATE, after, 'non-transactional write during an open transaction');
+    return reject(ErrorCode.INVALID_TXN_STATE, after, 'non-transactional write during an open transaction');
   }
   if (after.currentTxnFirstOffset < 0 && isTransactional) {
     after.currentTxnFirstOffset = baseOffset;
@@ -153,20 +153,20 @@ function checkMarker(
   update: ProducerUpdate,
   { bytes, position }: { bytes: Uint8Array; position: number },
   context: ProducerCheckContext,
-): Refusal | null {
+): Rejection | null {
   const marker = readEndTxnMarker(bytes, position);
   // Other control records do not belong to a producer.
   if (marker === null) return null;
   const { after } = update;
   // Only brokers can write markers, so a client cannot trigger this reset.
-  if (marker.producerId === everyProducerId) update.endsAll = true;
-  const refusal = checkEpoch(update, marker.producerEpoch, context);
-  if (refusal !== null) return refusal;
+  if (marker.producerId === everyProducerId) update.resetsAllProducers = true;
+  const rejection = checkEpoch(update, marker.producerEpoch, context);
+  if (rejection !== null) return rejection;
   if (after.coordinatorEpoch > marker.coordinatorEpoch && context.origin !== 'replication') {
     const detail =
       `the marker's coordinator epoch ${marker.coordinatorEpoch} is older than the current coordinator epoch ` +
       `${after.coordinatorEpoch}`;
-    return refuse(ErrorCode.TRANSACTION_COORDINATOR_FENCED, after, detail);
+    return reject(ErrorCode.TRANSACTION_COORDINATOR_FENCED, after, detail);
   }
   if (after.currentTxnFirstOffset >= 0) {
     update.completedTransactions.push({
@@ -187,14 +187,14 @@ function checkMarker(
  * Fences zombie producers by rejecting older epochs. A version 2 marker needs a higher epoch, unless it is a retry (KIP-1228,
  * C5).
  */
-function checkEpoch(update: ProducerUpdate, producerEpoch: number, context: ProducerCheckContext): Refusal | null {
+function checkEpoch(update: ProducerUpdate, producerEpoch: number, context: ProducerCheckContext): Rejection | null {
   const { after } = update;
   const isStrict = context.transactionVersion >= 2;
   const isValid = isStrict ? producerEpoch > after.producerEpoch : producerEpoch >= after.producerEpoch;
   if (isValid || context.origin === 'replication') return null;
   const isRepeat = after.currentTxnFirstOffset < 0 || producerEpoch === maxProducerEpoch;
   if (isStrict && producerEpoch === after.producerEpoch && isRepeat) return null;
-  return refuse(
+  return reject(
     ErrorCode.INVALID_PRODUCER_EPOCH,
     after,
     `epoch ${producerEpoch} is stale; the current epoch is ${after.producerEpoch}`,
@@ -207,15 +207,15 @@ interface SequenceRange {
   lastSequence: number;
 }
 
-function checkSequence(update: ProducerUpdate, range: SequenceRange, context: ProducerCheckContext): Refusal | null {
+function checkSequence(update: ProducerUpdate, range: SequenceRange, context: ProducerCheckContext): Rejection | null {
   const { before, after } = update;
   const { firstSequence } = range;
   const { verification } = context;
   if (verification?.isOver === true) {
-    return refuse(ErrorCode.INVALID_TXN_STATE, after, 'the transaction ended after this batch was verified');
+    return reject(ErrorCode.INVALID_TXN_STATE, after, 'the transaction ended after this batch was verified');
   }
   if (verification?.supportsEpochBump === true && firstSequence !== 0 && before.batches.length === 0) {
-    return refuse(
+    return reject(
       ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       after,
       `expected sequence 0 from an unknown producer, but got ${firstSequence}`,
@@ -223,32 +223,32 @@ function checkSequence(update: ProducerUpdate, range: SequenceRange, context: Pr
   }
   if (verification !== undefined && firstSequence > verification.lowestSequence) {
     const detail = `sequence ${firstSequence} is out of order; sequence ${verification.lowestSequence} is pending verification`;
-    return refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, after, detail);
+    return reject(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, after, detail);
   }
   if (range.producerEpoch !== after.producerEpoch) {
     if (firstSequence === 0 || after.producerEpoch < 0) return null;
     const detail = `expected sequence 0 for new epoch ${range.producerEpoch}, but got ${firstSequence}`;
-    return refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, after, detail);
+    return reject(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, after, detail);
   }
   const lastSequence = lastSequenceOf(after);
   // A producer whose state was removed by retention may continue with any sequence number.
   if (before.producerEpoch < 0 || isInSequence(lastSequence, firstSequence)) return null;
-  if (isOlderThanRemembered(after, range)) {
-    return refuse(
+  if (isOlderThanRetained(after, range)) {
+    return reject(
       ErrorCode.DUPLICATE_SEQUENCE_NUMBER,
       after,
       `sequences ${firstSequence} to ${range.lastSequence} have already been appended`,
     );
   }
   sometimes('log: sequence out of order refused');
-  return refuse(
+  return reject(
     ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
     after,
     `sequence ${firstSequence} is out of order; the last sequence was ${lastSequence}`,
   );
 }
 
-function isOlderThanRemembered(entry: ProducerEntry, range: SequenceRange): boolean {
+function isOlderThanRetained(entry: ProducerEntry, range: SequenceRange): boolean {
   const oldest = entry.batches[0];
   if (oldest === undefined || range.lastSequence < 0) return false;
   const distance = sequenceDistance(range.lastSequence, firstSequenceOf(oldest));
@@ -258,6 +258,6 @@ function isOlderThanRemembered(entry: ProducerEntry, range: SequenceRange): bool
   return sequenceDistance(entry.startSequence, range.firstSequence) < sequenceHorizon;
 }
 
-function refuse(error: number, entry: ProducerEntry, detail: string): Refusal {
+function reject(error: number, entry: ProducerEntry, detail: string): Rejection {
   return { error, message: `producer ${entry.producerId}: ${detail}` };
 }

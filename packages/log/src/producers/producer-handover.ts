@@ -7,7 +7,7 @@
 
 import type { Clock, Offset } from '@jackdaw/base';
 import { batchLastOffset } from '@jackdaw/protocol';
-import { isBelievable, scanBatches } from '../segment/batch-scanner.ts';
+import { hasTrustedFlags, scanBatches } from '../segment/batch-scanner.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { ProducerState } from './producer-state.ts';
 
@@ -42,7 +42,7 @@ async function findProducers({ segments, producers, clock }: KnownLog): Promise<
       await scanBatches(log.fs, log.file, { start: 0, end: segment.sizeBytes, verifyCrc: false }, (bytes, position, at) => {
         const lastOffset = batchLastOffset(bytes, position);
         if (lastOffset >= offset) return false;
-        if (lastOffset < state.endOffset || !isBelievable(log, { bytes, position }, at)) return true;
+        if (lastOffset < state.endOffset || !hasTrustedFlags(log, { bytes, position }, at)) return true;
         for (const completed of state.replayBatch(bytes, position)) state.completeTransaction(completed);
         return true;
       });

@@ -24,7 +24,7 @@ import {
   type CompletedTransaction,
   type ProducerCheckContext,
   ProducerUpdates,
-  type Refusal,
+  type Rejection,
 } from './producer-append.ts';
 import { emptyProducerEntry, findDuplicate, lastSequenceOf, type ProducerBatch, type ProducerEntry } from './producer-entry.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
@@ -34,7 +34,7 @@ import { Verifications } from './verification.ts';
 /** The maximum number of producers per partition. Beyond it, the least recently active ones are evicted. */
 export const maxProducersPerLog = 100_000;
 /** The fraction of producers evicted at once when the limit is reached, which amortizes the cost of sorting them. */
-const evictedShare = 0.05;
+const evictedFraction = 0.05;
 
 const replay: ProducerCheckContext = { origin: 'replication', transactionVersion: 0, verification: undefined };
 
@@ -104,7 +104,11 @@ export class ProducerState {
   }
 
   /** Validates a batch and adds it to `updates`, or returns the error. The state does not change until `commit`. */
-  check(updates: ProducerUpdates, batch: { bytes: Uint8Array; position: number }, context: ProducerCheckContext): Refusal | null {
+  check(
+    updates: ProducerUpdates,
+    batch: { bytes: Uint8Array; position: number },
+    context: ProducerCheckContext,
+  ): Rejection | null {
     const producerId = batchProducerId(batch.bytes, batch.position);
     let update = updates.get(producerId);
     if (update === undefined) {
@@ -123,7 +127,7 @@ export class ProducerState {
     let completed = noneCompleted;
     for (let update = updates.first; update !== null; update = update.next) {
       const { producerId } = update.after;
-      if (update.endsAll) this.#forgetAll();
+      if (update.resetsAllProducers) this.#forgetAll();
       else this.#producers.set(producerId, update.after);
       if (this.verifications.size > 0) this.verifications.end(producerId);
       const { startedTransactions, completedTransactions } = update;
@@ -137,7 +141,7 @@ export class ProducerState {
     if (completed.length > 1) completed = completed.toSorted((a, b) => a.lastOffset - b.lastOffset);
     for (const transaction of started) this.#openTransactions.set(transaction.firstOffset, transaction);
     this.endOffset = endOffset;
-    if (this.#producers.size > (this.#options.maxProducers ?? maxProducersPerLog)) this.evictSilent();
+    if (this.#producers.size > (this.#options.maxProducers ?? maxProducersPerLog)) this.evictIdle();
     return completed;
   }
 
@@ -204,7 +208,7 @@ export class ProducerState {
   }
 
   /** Returns the last offsets of all batches retained for duplicate detection. */
-  rememberedOffsets(): Set<Offset> {
+  retainedBatchOffsets(): Set<Offset> {
     const offsets = new Set<Offset>();
     for (const { batches } of this.#producers.values()) for (const { lastOffset } of batches) offsets.add(lastOffset);
     return offsets;
@@ -227,7 +231,7 @@ export class ProducerState {
    * Resets the state to `offset`, loading another replica's `snapshot` if given, and deletes the old snapshots. The new
    * snapshot is synced before returning, unless the disk is full, in which case a crash loses it. Throws StorageError.
    */
-  startAnewAt(offset: Offset, snapshot: Uint8Array | null): void {
+  resetAt(offset: Offset, snapshot: Uint8Array | null): void {
     this.#clear();
     this.snapshots.delete(() => true);
     this.endOffset = offset;
@@ -347,10 +351,10 @@ export class ProducerState {
    * Evicts the least recently active producers that have no open transaction, until `keep` remain or, by default, a fixed
    * fraction.
    */
-  evictSilent(keep?: number): void {
+  evictIdle(keep?: number): void {
     const idle = [...this.#producers.values()].filter((entry) => entry.currentTxnFirstOffset < 0);
     idle.sort((a, b) => a.lastTimestamp - b.lastTimestamp);
-    const count = keep === undefined ? Math.ceil(idle.length * evictedShare) : Math.max(0, this.#producers.size - keep);
+    const count = keep === undefined ? Math.ceil(idle.length * evictedFraction) : Math.max(0, this.#producers.size - keep);
     for (const entry of idle.slice(0, count)) this.#producers.delete(entry.producerId);
   }
 }

@@ -104,8 +104,8 @@ async function walk(
   let previous: FoundBatch | null = null;
   let position = start.position;
   while (position < endPosition) {
-    const wanted = Math.min(window.length, endPosition - position);
-    const filled = await readFully(segment.context.fs, segment.file(), window.subarray(0, wanted), position);
+    const readLength = Math.min(window.length, endPosition - position);
+    const filled = await readFully(segment.context.fs, segment.file(), window.subarray(0, readLength), position);
     let at = 0;
     do {
       const batch = batchAt(view, { bytes: window.subarray(0, filled), at, position: position + at });
@@ -115,7 +115,8 @@ async function walk(
       const follows = expectedOffset === null || batch.baseOffset >= expectedOffset;
       if (batch.isDamaged || !isExpected || !follows) {
         // The corruption may be in this batch, or in the previous batch's last offset or length.
-        if (previous !== null && !(await isSound(view, previous))) return damagedAt(view, previous.position, previous.baseOffset);
+        if (previous !== null && !(await isIntact(view, previous)))
+          return damagedAt(view, previous.position, previous.baseOffset);
         return damagedAt(view, position + at, expectedOffset ?? batch.baseOffset);
       }
       if (expectedOffset !== null && batch.baseOffset > expectedOffset && !(await isTrueGap(view, previous, batch)))
@@ -129,7 +130,7 @@ async function walk(
   }
   if (previous === null || previous.lastOffset + 1 === endOffset) return null;
   // The segment ends before its expected end offset, which is legitimate only after compaction.
-  const isGap = view.isCompact && (await isSound(view, previous));
+  const isGap = view.isCompact && (await isIntact(view, previous));
   if (!isGap) return damagedAt(view, previous.position, previous.baseOffset);
   return null;
 }
@@ -158,7 +159,7 @@ export function hasKnownEpoch(epochs: LeaderEpochCache, bytes: Uint8Array, posit
  * batch.
  */
 async function isTrueGap(view: SegmentView, previous: FoundBatch | null, batch: FoundBatch): Promise<boolean> {
-  if (previous !== null && !(await isSound(view, previous))) return false;
+  if (previous !== null && !(await isIntact(view, previous))) return false;
   const position = batch.position + batch.sizeBytes;
   if (position === view.endPosition) return true;
   const header = new Uint8Array(headerBytes);
@@ -169,7 +170,7 @@ async function isTrueGap(view: SegmentView, previous: FoundBatch | null, batch: 
 }
 
 /** Verifies the batch's CRC. Reads in chunks, so that a corrupt length cannot cause a large allocation. */
-export async function isSound(view: SegmentView, batch: FoundBatch): Promise<boolean> {
+export async function isIntact(view: SegmentView, batch: FoundBatch): Promise<boolean> {
   const range = { start: batch.position, end: batch.position + batch.sizeBytes, verifyCrc: true };
   const end = await scanBatches(view.segment.context.fs, view.segment.file(), range, () => true);
   return end === range.end;

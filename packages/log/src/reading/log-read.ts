@@ -10,7 +10,7 @@ import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchRecordsCount, endOfBatch, isValidCrc } from '@jackdaw/protocol';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readFully } from '../disk/fs.ts';
-import { findBatch, hasKnownEpoch, headerBytes, isSound, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
+import { findBatch, hasKnownEpoch, headerBytes, isIntact, viewOf, type SegmentView, type WalkedLog } from './header-walk.ts';
 import { type AbortedTransaction, collectAborted } from '../segment/transaction-index.ts';
 import type { ReadBuffers } from './read-buffers.ts';
 import type { ReadEnds } from './read-ends.ts';
@@ -210,7 +210,7 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
   const readAt = async (start: BatchStart, sizeBytes: number): Promise<ReadResult> => {
     const result = await readBatches(view, { ...start, sizeBytes }, options);
     if (result.kind === 'data' && result.sizeBytes > 0)
-      log.readEnds.note({ segment, offset: result.nextOffset, truncations }, start.position + result.sizeBytes);
+      log.readEnds.add({ segment, offset: result.nextOffset, truncations }, start.position + result.sizeBytes);
     return result;
   };
   const limitBytes = buggify('log: one batch in each read') ? 0 : Math.min(options.maxBytes, maxDiskReadBytes);
@@ -229,7 +229,7 @@ async function readSegment(log: ReadableLog, segment: Segment, options: ReadOpti
     if (start.sizeBytes > (options.maxFirstBatchBytes ?? Infinity) && start.position + start.sizeBytes <= view.endPosition)
       return { ...emptyAt(options.fetchOffset), unreadBatchBytes: start.sizeBytes };
     // A damaged length must not lead to a large allocation.
-    if (start.sizeBytes > maxDiskReadBytes && !(await isSound(view, start)))
+    if (start.sizeBytes > maxDiskReadBytes && !(await isIntact(view, start)))
       return { kind: 'corrupt', baseOffset: start.baseOffset };
     return await readAt(start, Math.max(start.sizeBytes, limitBytes));
   } finally {
@@ -244,14 +244,14 @@ interface BatchStart {
 
 async function readBatches(
   view: SegmentView,
-  wanted: BatchStart & { sizeBytes: number },
+  range: BatchStart & { sizeBytes: number },
   options: ReadOptions,
 ): Promise<ReadResult> {
   const { segment, endPosition } = view;
-  const sizeBytes = Math.min(wanted.sizeBytes, endPosition - wanted.position);
+  const sizeBytes = Math.min(range.sizeBytes, endPosition - range.position);
   const bytes = options.buffers?.take(sizeBytes) ?? Buffer.allocUnsafeSlow(sizeBytes);
-  const count = await readFully(segment.context.fs, segment.file(), bytes, wanted.position);
-  return checkedBatches(view, { bytes: bytes.subarray(0, count), baseOffset: wanted.baseOffset }, options);
+  const count = await readFully(segment.context.fs, segment.file(), bytes, range.position);
+  return checkedBatches(view, { bytes: bytes.subarray(0, count), baseOffset: range.baseOffset }, options);
 }
 
 /**

@@ -8,7 +8,7 @@ import type { Segment } from '../segment/segment.ts';
 /** The number of cached positions per log. Additional readers fall back to searching. */
 const maxEnds = 16;
 
-export interface ReadPlace {
+export interface ReadCursor {
   /** Compared by identity, because compaction replaces a segment with one that has the same base offset. */
   readonly segment: Segment;
   readonly offset: Offset;
@@ -18,15 +18,15 @@ export interface ReadPlace {
 
 export class ReadEnds {
   /** The cached positions, oldest first. */
-  readonly #ends: { readonly place: ReadPlace; readonly position: BytePosition }[] = [];
+  readonly #ends: { readonly place: ReadCursor; readonly position: BytePosition }[] = [];
 
-  note(place: ReadPlace, position: BytePosition): void {
+  add(place: ReadCursor, position: BytePosition): void {
     if (this.#ends.length === maxEnds) this.#ends.shift();
     this.#ends.push({ place, position });
   }
 
   /** Removes and returns the file position of `offset`, or null if no recent read ended there. */
-  take({ segment, offset, truncations }: ReadPlace): BytePosition | null {
+  take({ segment, offset, truncations }: ReadCursor): BytePosition | null {
     const at = this.#ends.findIndex(({ place }) => place.offset === offset);
     const [end] = at < 0 ? [] : this.#ends.splice(at, 1);
     return end?.place.segment === segment && end.place.truncations === truncations ? end.position : null;

@@ -11,7 +11,7 @@ import type { BytePosition, LeaderEpoch, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
 import type { Segment } from '../segment/segment.ts';
 
-export interface Place {
+export interface BatchLocation {
   segment: Segment;
   position: BytePosition;
 }
@@ -21,11 +21,11 @@ export class BatchChain {
   #nextOffset: Offset;
   #epoch: LeaderEpoch;
   /** If the last batch raised the epoch, its location and the previous epoch. */
-  #raise: { place: Place; from: LeaderEpoch } | null = null;
+  #raise: { location: BatchLocation; from: LeaderEpoch } | null = null;
   /** The location of the last batch, if it follows an offset gap and no later batch has confirmed it. */
-  gap: Place | null = null;
+  gap: BatchLocation | null = null;
   /** The location of an earlier accepted batch that the latest rejected batch shows to be invalid. */
-  doubt: Place | null = null;
+  doubt: BatchLocation | null = null;
 
   constructor(start: { nextOffset: Offset; epoch: LeaderEpoch; isCompact: boolean }) {
     this.#nextOffset = start.nextOffset;
@@ -39,8 +39,8 @@ export class BatchChain {
   }
 
   /** The location and epoch of the last batch, if it is the first batch with that epoch. */
-  get lastRaise(): { readonly place: Place; readonly epoch: LeaderEpoch } | null {
-    return this.#raise === null ? null : { place: this.#raise.place, epoch: this.#epoch };
+  get lastRaise(): { readonly location: BatchLocation; readonly epoch: LeaderEpoch } | null {
+    return this.#raise === null ? null : { location: this.#raise.location, epoch: this.#epoch };
   }
 
   /** Whether the segment's base offset continues the previous segment. Only a compacted log may have gaps between segments. */
@@ -54,7 +54,7 @@ export class BatchChain {
   }
 
   /** Adds the next batch. Returns false if the log must end before it, or before the batch in `doubt` if that is set. */
-  add(bytes: Uint8Array, position: number, place: Place): boolean {
+  add(bytes: Uint8Array, position: number, location: BatchLocation): boolean {
     const baseOffset = batchBaseOffset(bytes, position);
     const epoch = batchLeaderEpoch(bytes, position);
     const isGap = baseOffset > this.#nextOffset;
@@ -63,10 +63,10 @@ export class BatchChain {
     // The batch that raised the epoch is corrupt, or was written after a truncation that a crash undid. Either way it can be
     // dropped.
     const isLower = epoch < this.#epoch;
-    if (isLower && this.#raise !== null && epoch >= this.#raise.from) this.doubt = this.#raise.place;
+    if (isLower && this.#raise !== null && epoch >= this.#raise.from) this.doubt = this.#raise.location;
     if (isLower) return false;
-    this.gap = isGap ? place : null;
-    this.#raise = epoch > this.#epoch ? { place, from: this.#epoch } : null;
+    this.gap = isGap ? location : null;
+    this.#raise = epoch > this.#epoch ? { location, from: this.#epoch } : null;
     this.#epoch = Math.max(epoch, this.#epoch);
     this.#nextOffset = batchLastOffset(bytes, position) + 1;
     return true;

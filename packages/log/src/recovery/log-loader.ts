@@ -11,9 +11,9 @@ import { sometimes } from '@jackdaw/base';
 import type { BytePosition, Clock, LeaderEpoch, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/protocol';
 import { join } from 'node:path';
-import { BatchChain, type Place } from './batch-chain.ts';
+import { BatchChain, type BatchLocation } from './batch-chain.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
-import { examineDamage, findSoundBatch } from '../segment/damage-search.ts';
+import { examineDamage, findValidBatch } from '../segment/damage-search.ts';
 import { AbortedTransactionLoader } from './aborted-transactions.ts';
 import { findEmptiedSegments, finishDeletions, recreateMissingSegments } from './missing-segments.ts';
 import { saveTransactionIndex } from '../segment/saved-transactions.ts';
@@ -28,7 +28,7 @@ import {
   segmentSuffixes,
   timeIndexSuffix,
 } from '../files/file-names.ts';
-import { canWait } from '../disk/fs.ts';
+import { isTransientError } from '../disk/fs.ts';
 import type { JournaledRange } from '../journal/found-journal.ts';
 import { LeaderEpochCache, type EpochEntry } from '../epochs/leader-epoch-cache.ts';
 import type { LogConfig } from '../log-config.ts';
@@ -120,13 +120,13 @@ class Loader {
     for (const segment of this.#segments.all.slice(0, firstWalked))
       this.#aborted.load(segment, halfDeleted.has(segment.baseOffset));
     const epochsInFile = readLeaderEpochs(fs, directory.path);
-    const isEpochFileSound = this.#epochs.load(epochsInFile ?? []);
+    const isEpochFileValid = this.#epochs.load(epochsInFile ?? []);
     this.#epochsInFile = [...this.#epochs.entries];
-    const hasEpochs = isEpochFileSound && this.#epochs.entries.length > 0;
+    const hasEpochs = isEpochFileValid && this.#epochs.entries.length > 0;
     if (!hasEpochs || !(await epochsFit(this.#epochs, this.#segments, { segmentCount: firstWalked, logStartOffset }))) {
       const path = join(directory.path, leaderEpochFile);
       // After a crash the file may simply be older than a truncation.
-      const isDamaged = epochsInFile === null ? fs.stat(path) !== null : !isEpochFileSound || (hasEpochs && hadCleanShutdown);
+      const isDamaged = epochsInFile === null ? fs.stat(path) !== null : !isEpochFileValid || (hasEpochs && hadCleanShutdown);
       const consequence = 'the leader epochs are read from the batches';
       if (isDamaged) context.onDamagedFile?.({ path, problem: "it does not match the log's batches", consequence });
       await rebuildEpochs(this.#epochs, this.#segments.all.slice(0, firstWalked));
@@ -225,7 +225,7 @@ class Loader {
     if (!hasRightEpoch || end < active.sizeBytes || indexes.nextOffset !== recoveryPoint) return false;
     sometimes('log: opened after a clean stop');
     if (active.hasUnsavedIndexes) this.#report.rebuiltIndexes++;
-    for (const segment of this.#segments.all) if (segment !== active) await this.#noteTimestamp(segment);
+    for (const segment of this.#segments.all) if (segment !== active) await this.#loadMaxTimestamp(segment);
     active.becomeActive(indexes);
     this.#segments.endOffset = indexes.nextOffset;
     this.#forgetSnapshotsForReplay();
@@ -235,7 +235,7 @@ class Loader {
   }
 
   /** Loads a sealed segment's max timestamp from its last time index entry. Rebuilds the indexes if there is none (B4). */
-  async #noteTimestamp(segment: Segment): Promise<void> {
+  async #loadMaxTimestamp(segment: Segment): Promise<void> {
     const { fs } = segment.context;
     if (segment.sizeBytes === 0) return;
     const stat = fs.stat(segment.path(timeIndexSuffix));
@@ -258,7 +258,7 @@ class Loader {
   async #recover(): Promise<void> {
     this.#report.wasUnclean = true;
     const firstWalked = this.#firstToRecover();
-    for (const segment of this.#segments.all.slice(0, firstWalked)) await this.#noteTimestamp(segment);
+    for (const segment of this.#segments.all.slice(0, firstWalked)) await this.#loadMaxTimestamp(segment);
     this.#forgetSnapshotsForReplay();
     // If a later batch invalidates one that was already applied, repeat the scan and stop before that batch.
     for (let doubt = await this.#walkFrom(firstWalked); doubt !== null; doubt = await this.#walkFrom(firstWalked)) {
@@ -274,7 +274,7 @@ class Loader {
    * Scans the segments from index `firstWalked`. Returns null on success, or the location of an applied batch that proved
    * invalid.
    */
-  async #walkFrom(firstWalked: number): Promise<Place | null> {
+  async #walkFrom(firstWalked: number): Promise<BatchLocation | null> {
     const { clock, config } = this.#options;
     const start = this.#segments.at(firstWalked)?.baseOffset ?? 0;
     // Later epochs are rebuilt from the batches, so drop any stale checkpoint entries.
@@ -287,7 +287,7 @@ class Loader {
       if (segment === undefined) break;
       if (!chain.canContinueWith(segment)) {
         if (chain.doubt !== null) return chain.doubt;
-        this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasSoundBatch(segment, 0));
+        this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasValidBatch(segment, 0));
         if (this.#report.wasCutInTheMiddle) this.#options.onDamage?.();
         this.#dropFrom(index, this.#wasSynced(chain.nextOffset));
         break;
@@ -305,7 +305,7 @@ class Loader {
       const isCovered = this.#isCovered(segment.indexes.nextOffset);
       // Corruption counts even in the last batch or if the journal has a copy, since later records may have been acknowledged.
       const isTorn = (await examineDamage(segment.indexedLog(), end)).kind === 'torn';
-      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasSoundBatch(segment, end))));
+      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasValidBatch(segment, end))));
       if (this.#report.wasCutInTheMiddle) {
         sometimes('log: damage in the middle found by recovery');
         this.#options.onDamage?.();
@@ -329,12 +329,12 @@ class Loader {
   }
 
   /** Returns the last batch's location if its epoch is corrupt. Only the epoch checkpoint of a clean shutdown can prove that. */
-  #checkLastEpoch({ lastRaise, nextOffset }: BatchChain): Place | null {
+  #checkLastEpoch({ lastRaise, nextOffset }: BatchChain): BatchLocation | null {
     const { hadCleanShutdown, recoveryPoint } = this.#options;
     const inFile = this.#epochsInFile.findLast(({ startOffset }) => startOffset < nextOffset);
     this.#doubtfulEpoch = lastRaise === null || lastRaise.epoch === inFile?.epoch ? null : lastRaise.epoch;
     const isDamaged = this.#doubtfulEpoch !== null && inFile !== undefined && hadCleanShutdown && nextOffset === recoveryPoint;
-    return isDamaged ? (lastRaise?.place ?? null) : null;
+    return isDamaged ? (lastRaise?.location ?? null) : null;
   }
 
   /** Whether the record at `offset` is known to have been synced. */
@@ -418,7 +418,7 @@ class Loader {
       this.#producers.takeSnapshot();
     } catch (error) {
       // Without the snapshot, retention will not make this segment the first one.
-      if (!canWait(error)) throw error;
+      if (!isTransientError(error)) throw error;
     }
   }
 
@@ -486,7 +486,7 @@ class Loader {
   #dropAll(logStartOffset: Offset): void {
     this.#dropFrom(0);
     this.#epochs.clear();
-    this.#producers.startAnewAt(logStartOffset, null);
+    this.#producers.resetAt(logStartOffset, null);
   }
 
   #startEmpty(logStartOffset: Offset): void {
@@ -498,6 +498,6 @@ class Loader {
   }
 }
 
-async function hasSoundBatch(segment: Segment, from: BytePosition): Promise<boolean> {
-  return (await findSoundBatch(segment.indexedLog(), from)) !== null;
+async function hasValidBatch(segment: Segment, from: BytePosition): Promise<boolean> {
+  return (await findValidBatch(segment.indexedLog(), from)) !== null;
 }

@@ -121,8 +121,8 @@ class FileWindow {
     if (position >= this.start && position + count <= this.start + this.filled) return true;
     if (count > this.bytes.length || position + count > this.#end) return false;
     this.start = position;
-    const wanted = Math.min(this.bytes.length, this.#end - position);
-    this.filled = await readFully(this.#fs, this.#file, this.bytes.subarray(0, wanted), position);
+    const readLength = Math.min(this.bytes.length, this.#end - position);
+    this.filled = await readFully(this.#fs, this.#file, this.bytes.subarray(0, readLength), position);
     return this.filled >= count;
   }
 }
@@ -165,21 +165,21 @@ export function scanHeadersNow(
  * Whether a batch's transaction flags can be trusted. Verifies the CRC of transactional and control batches only. A flipped bit
  * could otherwise open a transaction that never ends, and block `read_committed` consumers (B3).
  */
-export function isBelievable(
+export function hasTrustedFlags(
   log: { fs: Fs; file: FileHandle },
   batch: { bytes: Uint8Array; position: number },
   at: BytePosition,
 ): boolean {
   const { bytes, position } = batch;
   if (!isTransactionalBatch(bytes, position) && !isControlBatch(bytes, position)) return true;
-  return isSoundNow(log, batch, at);
+  return hasValidCrcNow(log, batch, at);
 }
 
 /**
  * Synchronously verifies the CRC of the batch at file position `at`, given its header. Blocks the event loop, so use it
  * sparingly.
  */
-export function isSoundNow(
+export function hasValidCrcNow(
   log: { fs: Fs; file: FileHandle },
   { bytes, position }: { bytes: Uint8Array; position: number },
   at: BytePosition,

@@ -131,12 +131,12 @@ function rebuiltMarker(bytes: Uint8Array): Uint8Array | null {
 async function nextBatchAfter(source: BatchFile, position: BytePosition, claimedBytes: number): Promise<BytePosition> {
   const claimedEnd = position + claimedBytes;
   const isPossible = claimedBytes >= headerBytes && claimedEnd <= source.sizeBytes;
-  if (isPossible && (claimedEnd === source.sizeBytes || (await isSoundAt(source, claimedEnd)))) return claimedEnd;
-  return (await findSoundBatch(source, position + 1)) ?? source.sizeBytes;
+  if (isPossible && (claimedEnd === source.sizeBytes || (await isValidBatchAt(source, claimedEnd)))) return claimedEnd;
+  return (await findValidBatch(source, position + 1)) ?? source.sizeBytes;
 }
 
 /** The position of the first valid batch at or after `from`, or of the last candidate if the search gives up. */
-export async function findSoundBatch(source: BatchFile, from: BytePosition): Promise<BytePosition | null> {
+export async function findValidBatch(source: BatchFile, from: BytePosition): Promise<BytePosition | null> {
   const window = new Uint8Array(Math.min(windowBytes, Math.max(0, source.sizeBytes - from)));
   let candidates = 0;
   for (let start = from; source.sizeBytes - start >= headerBytes;) {
@@ -144,15 +144,15 @@ export async function findSoundBatch(source: BatchFile, from: BytePosition): Pro
     if (filled < headerBytes) return null;
     for (let at = 0; at + headerBytes <= filled; at++) {
       if (!isCandidate(source, window, { at, leftBytes: source.sizeBytes - start - at })) continue;
-      if ((await isSoundAt(source, start + at)) || ++candidates === maxCandidates) return start + at;
+      if ((await isValidBatchAt(source, start + at)) || ++candidates === maxCandidates) return start + at;
     }
     start += filled - headerBytes + 1;
   }
   return null;
 }
 
-function isCandidate({ baseOffset }: BatchFile, bytes: Uint8Array, place: { at: number; leftBytes: number }): boolean {
-  const { at, leftBytes } = place;
+function isCandidate({ baseOffset }: BatchFile, bytes: Uint8Array, location: { at: number; leftBytes: number }): boolean {
+  const { at, leftBytes } = location;
   if (batchMagic(bytes, at) !== 2) return false;
   const sizeBytes = batchSizeInBytes(bytes, at);
   const relativeOffset: Offset = batchBaseOffset(bytes, at) - baseOffset;
@@ -166,7 +166,7 @@ function isCandidate({ baseOffset }: BatchFile, bytes: Uint8Array, place: { at: 
 }
 
 /** Whether a batch with a valid CRC starts at `position`. */
-export async function isSoundAt({ fs, file, sizeBytes }: BatchFile, position: BytePosition): Promise<boolean> {
+export async function isValidBatchAt({ fs, file, sizeBytes }: BatchFile, position: BytePosition): Promise<boolean> {
   let isSound = false;
   await scanBatches(fs, file, { start: position, end: sizeBytes, verifyCrc: true }, () => {
     isSound = true;

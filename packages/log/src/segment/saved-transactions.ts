@@ -4,7 +4,7 @@
  */
 import type { Offset } from '@jackdaw/base';
 import { join } from 'node:path';
-import { canWait, readSmallFile, writeFully, type Fs } from '../disk/fs.ts';
+import { isTransientError, readSmallFile, writeFully, type Fs } from '../disk/fs.ts';
 import {
   offsetOfFileName,
   salvageSuffix,
@@ -34,7 +34,7 @@ export function saveTransactionIndex(fs: Fs, directory: string, baseOffset: Offs
     }
   } catch (error) {
     // A full disk must not keep the log from opening. The salvage then reports the transactions as uncertain.
-    if (!canWait(error)) throw error;
+    if (!isTransientError(error)) throw error;
   }
 }
 

@@ -9,7 +9,7 @@ import { sometimes } from '@jackdaw/base';
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchMaxTimestamp, batchSizeInBytes } from '@jackdaw/protocol';
 import { isPlausible, scanBatches, scanHeadersNow } from './batch-scanner.ts';
-import { isSoundAt } from './damage-search.ts';
+import { isValidBatchAt } from './damage-search.ts';
 import { offsetIndexSuffix, timeIndexSuffix } from '../files/file-names.ts';
 import { readFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { maxRelativeOffset, OffsetIndex, type IndexEntry } from './offset-index.ts';
@@ -196,7 +196,7 @@ export async function isConfirmedByBatch(
     isConfirmed = batchLastOffset(bytes, at) === entry.offset && batchMaxTimestamp(bytes, at) === entry.timestamp;
     return batchLastOffset(bytes, at) < entry.offset;
   });
-  return isConfirmed || (position < log.sizeBytes && !(await isSoundAt(log, position)));
+  return isConfirmed || (position < log.sizeBytes && !(await isValidBatchAt(log, position)));
 }
 
 async function pointsAtBatch(log: IndexedLog, entry: IndexEntry): Promise<boolean> {

@@ -112,11 +112,11 @@ export class SegmentList {
    * Runs an asynchronous read, and retries it if the log was truncated or had segments deleted meanwhile, since the result or
    * error may be stale (B14).
    */
-  async consistently<T>(look: () => Promise<T>): Promise<T> {
+  async consistently<T>(read: () => Promise<T>): Promise<T> {
     for (;;) {
       const { truncations } = this;
       try {
-        const found = await look();
+        const found = await read();
         if (truncations === this.truncations) return found;
       } catch (error) {
         if (truncations === this.truncations) throw error;

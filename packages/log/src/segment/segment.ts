@@ -226,11 +226,11 @@ export class Segment {
   }
 
   async #load(): Promise<SegmentIndexes> {
-    this.#loading ??= this.#loadAndNote().finally(() => (this.#loading = null));
+    this.#loading ??= this.#loadAndInstall().finally(() => (this.#loading = null));
     return this.#loading;
   }
 
-  async #loadAndNote(): Promise<SegmentIndexes> {
+  async #loadAndInstall(): Promise<SegmentIndexes> {
     const { indexes, wereRebuilt } = await loadIndexes(this.indexedLog());
     // A truncation during the load may have made this the active segment, with its own indexes.
     if (this.#indexes !== null) return this.#indexes;
@@ -268,7 +268,7 @@ export class Segment {
   }
 
   /** Closes the file unless the segment is pinned. It is reopened on demand. */
-  rest(): void {
+  closeIfUnpinned(): void {
     if (this.#pins === 0) this.#closeFile();
   }
 

@@ -46,7 +46,7 @@ async function compact({ log }: TestLog, nowMs = startMs): Promise<void> {
   const range = log.upkeep.compactionRange(nowMs, log.logEndOffset);
   assert.ok(range);
   const pace = (): Promise<void> => Promise.resolve();
-  const result = await log.upkeep.compact(range, { codecs, nowMs, maxKeys: 1_000, pace, isWanted: () => true });
+  const result = await log.upkeep.compact(range, { codecs, nowMs, maxKeys: 1_000, throttle: pace, shouldContinue: () => true });
   assert.equal(result.kind, 'compacted');
   await log.flush();
 }

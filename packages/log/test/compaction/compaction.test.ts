@@ -73,20 +73,26 @@ async function stateOf(log: PartitionLog): Promise<Map<string, string>> {
   return state;
 }
 
-interface How {
+interface CompactOptions {
   readonly nowMs?: number;
   readonly highWatermark?: number;
   readonly maxKeys?: number;
-  readonly pace?: CompactionOptions['pace'];
+  readonly pace?: CompactionOptions['throttle'];
   readonly codecs?: Codecs;
 }
 
-async function compact({ log, flusher }: TestLog, how: How = {}): Promise<CompactionResult | null> {
+async function compact({ log, flusher }: TestLog, options: CompactOptions = {}): Promise<CompactionResult | null> {
   await flusher.whenIdle();
-  const { nowMs = startMs, highWatermark = log.logEndOffset, maxKeys = 1_000, pace = () => Promise.resolve() } = how;
+  const { nowMs = startMs, highWatermark = log.logEndOffset, maxKeys = 1_000, pace = () => Promise.resolve() } = options;
   const range = log.upkeep.compactionRange(nowMs, highWatermark);
   if (range === null) return null;
-  const result = await log.upkeep.compact(range, { codecs: how.codecs ?? codecs, nowMs, maxKeys, pace, isWanted: () => true });
+  const result = await log.upkeep.compact(range, {
+    codecs: options.codecs ?? codecs,
+    nowMs,
+    maxKeys,
+    throttle: pace,
+    shouldContinue: () => true,
+  });
   await flusher.whenIdle();
   return result;
 }
@@ -244,8 +250,8 @@ test('B15, C1: duplicates are detected after compaction, also by producer state 
   const { log: again } = await openTestLog(fs, { ...cold, hadCleanShutdown: false });
   for (const log of [replica, again]) {
     for (const sequence of [7, 11]) {
-      const answer = log.appendAsLeader(sent(sequence), { leaderEpoch: 0, nowMs: startMs });
-      assert.deepEqual([answer.kind, 'baseOffset' in answer && answer.baseOffset], ['duplicate', sequence]);
+      const result = log.appendAsLeader(sent(sequence), { leaderEpoch: 0, nowMs: startMs });
+      assert.deepEqual([result.kind, 'baseOffset' in result && result.baseOffset], ['duplicate', sequence]);
     }
     assert.equal(append(log, sent(12)), 12);
   }
@@ -283,14 +289,14 @@ test('B15, B3: an undecodable batch with a valid CRC is reported as unreadable, 
   append(opened.log, pairs([['k', 'v0']]));
   append(opened.log, encodeBatch({ records, codec: codecGzip }, unreadable));
   await seal(opened);
-  const refusing: Codecs = {
+  const failingCodecs: Codecs = {
     ...codecs,
     decompress: () => {
       throw new CorruptCompressedError(codecGzip, 'no header');
     },
   };
   const names = fs.list('/data/topic-0');
-  assert.deepEqual(await compact(opened, { codecs: refusing }), { kind: 'unreadable', baseOffset: 1 });
+  assert.deepEqual(await compact(opened, { codecs: failingCodecs }), { kind: 'unreadable', baseOffset: 1 });
   assert.deepEqual(fs.list('/data/topic-0'), names);
 });
 
@@ -306,7 +312,13 @@ test('B15: closing a log does not wait for a throttled compaction', async () => 
   const { log } = opened;
   const range = log.upkeep.compactionRange(startMs, log.logEndOffset);
   assert.ok(range);
-  const compaction = log.upkeep.compact(range, { codecs, nowMs: startMs, maxKeys: 1_000, pace, isWanted: () => true });
+  const compaction = log.upkeep.compact(range, {
+    codecs,
+    nowMs: startMs,
+    maxKeys: 1_000,
+    throttle: pace,
+    shouldContinue: () => true,
+  });
   while (!hasPaused) await new Promise((resolve) => setImmediate(resolve));
   await log.close();
   assert.deepEqual(await compaction, { kind: 'interrupted' });

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { readFully, readSmallFile, StorageError, writeFully, type Fs } from '../../src/disk/fs.ts';
 
-interface Place {
+interface Fixture {
   fs: Fs;
   root: string;
 }
@@ -14,14 +14,14 @@ interface Place {
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const isKind = (kind: string) => (error: unknown) => error instanceof StorageError && error.kind === kind;
 
-export function fsConformance(name: string, setUp: () => Place): void {
+export function fsConformance(name: string, setUp: () => Fixture): void {
   describe(`${name} conforms to the Fs contract`, () => {
     testContents(setUp);
     testNames(setUp);
   });
 }
 
-function testContents(setUp: () => Place): void {
+function testContents(setUp: () => Fixture): void {
   test('data written from several buffers is read back at the same position', async () => {
     const { fs, root } = setUp();
     const file = fs.open(`${root}/a`, 'write');
@@ -68,7 +68,7 @@ function testContents(setUp: () => Place): void {
   });
 }
 
-function testNames(setUp: () => Place): void {
+function testNames(setUp: () => Fixture): void {
   test('read mode requires an existing file, and exclusive mode requires a new one', () => {
     const { fs, root } = setUp();
     assert.throws(() => fs.open(`${root}/a`, 'read'), isKind('notFound'));

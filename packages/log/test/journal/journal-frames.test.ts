@@ -47,10 +47,10 @@ test('frames round-trip, and a flipped bit loses only the frame that contains it
         return { number, entries: entries.map(({ batches, ...rest }) => ({ ...rest, batches: [...batches] })) };
       });
       assert.deepEqual(read(file), expected);
-      const place = firstFramePosition + (anywhere % (file.length - firstFramePosition));
-      file[place] = (file[place] ?? 0) ^ 0x10;
+      const position = firstFramePosition + (anywhere % (file.length - firstFramePosition));
+      file[position] = (file[position] ?? 0) ^ 0x10;
       let end = firstFramePosition;
-      const damaged = parts.findIndex((part) => (end += part.length) > place);
+      const damaged = parts.findIndex((part) => (end += part.length) > position);
       assert.deepEqual(
         read(file),
         expected.filter(({ number }) => number !== damaged),

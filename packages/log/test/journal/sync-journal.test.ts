@@ -23,38 +23,38 @@ async function open(disk: MemoryFs, options: Partial<LogManagerOptions> = {}): P
 }
 
 /** A log, with its partition key and the batches that it should contain. */
-interface Kept {
+interface TrackedLog {
   key: PartitionKey;
   log: PartitionLog;
   batches: { baseOffset: number; bytes: Uint8Array }[];
   epoch: number;
 }
 
-async function keep(manager: LogManager, topicName: string): Promise<Kept> {
+async function keep(manager: LogManager, topicName: string): Promise<TrackedLog> {
   const key = keyOf(topicName);
   return { key, log: await manager.getOrCreate(key, config), batches: [], epoch: 0 };
 }
 
-function add(kept: Kept, bytes: Uint8Array): void {
-  kept.batches.push({ baseOffset: append(kept.log, bytes, kept.epoch), bytes });
+function add(tracked: TrackedLog, bytes: Uint8Array): void {
+  tracked.batches.push({ baseOffset: append(tracked.log, bytes, tracked.epoch), bytes });
 }
 
 /** Truncates the log like a diverged follower. Later appends use a higher epoch. */
-function cut(kept: Kept, offset: number): void {
-  kept.log.truncateTo(offset);
-  kept.batches = kept.batches.filter(({ baseOffset }) => baseOffset < kept.log.logEndOffset);
-  kept.epoch++;
+function cut(tracked: TrackedLog, offset: number): void {
+  tracked.log.truncateTo(offset);
+  tracked.batches = tracked.batches.filter(({ baseOffset }) => baseOffset < tracked.log.logEndOffset);
+  tracked.epoch++;
 }
 
-async function change(manager: LogManager, logs: Kept[], prng: Prng): Promise<void> {
-  for (const [i, kept] of logs.entries()) {
-    const { log } = kept;
-    for (let n = prng.below(3); n > 0; n--) add(kept, batchOfSize(prng.chance(0.1) ? 1_500 : prng.between(80, 200)));
-    if (prng.chance(0.04)) cut(kept, prng.between(log.logStartOffset, log.logEndOffset));
+async function change(manager: LogManager, logs: TrackedLog[], prng: Prng): Promise<void> {
+  for (const [i, tracked] of logs.entries()) {
+    const { log } = tracked;
+    for (let n = prng.below(3); n > 0; n--) add(tracked, batchOfSize(prng.chance(0.1) ? 1_500 : prng.between(80, 200)));
+    if (prng.chance(0.04)) cut(tracked, prng.between(log.logStartOffset, log.logEndOffset));
     if (prng.chance(0.03)) log.advanceLogStartOffset(prng.between(log.logStartOffset, log.durableOffset), log.durableOffset);
     if (!prng.chance(0.01)) continue;
     await manager.remove(log);
-    logs[i] = await keep(manager, kept.key.topicName);
+    logs[i] = await keep(manager, tracked.key.topicName);
   }
   if (prng.chance(0.05)) await manager.checkpointRecoveryPoints();
   if (prng.chance(0.05)) await manager.runRetention(0, (log) => log.durableOffset);
@@ -62,22 +62,22 @@ async function change(manager: LogManager, logs: Kept[], prng: Prng): Promise<vo
 }
 
 interface Claim {
-  readonly kept: Kept;
+  readonly kept: TrackedLog;
   readonly durable: number;
   readonly start: number;
 }
 
 /** Asserts that each log still has every record that it had reported as durable. */
 async function check(manager: LogManager, claims: readonly Claim[], seed: number): Promise<void> {
-  for (const { kept, durable, start } of claims) {
-    const { topicName } = kept.key;
+  for (const { kept: tracked, durable, start } of claims) {
+    const { topicName } = tracked.key;
     const log = manager.get(topicName, 0);
     if (log === undefined) assert.equal(durable, 0, `seed ${seed}: ${topicName} is gone`);
     if (log === undefined) continue;
     const bounds = `${log.logStartOffset} to ${log.logEndOffset}`;
     const what = `seed ${seed}, ${topicName}: ${bounds}, was durable from ${start} to ${durable}`;
-    assert.ok(log.logEndOffset >= durable && log.logStartOffset <= Math.max(start, kept.log.logStartOffset), what);
-    const expected = kept.batches.filter(({ baseOffset }) => baseOffset >= log.logStartOffset && baseOffset < durable);
+    assert.ok(log.logEndOffset >= durable && log.logStartOffset <= Math.max(start, tracked.log.logStartOffset), what);
+    const expected = tracked.batches.filter(({ baseOffset }) => baseOffset >= log.logStartOffset && baseOffset < durable);
     const found = log.logStartOffset < log.logEndOffset ? await readAll(log) : Buffer.alloc(0);
     const from = expected[0] === undefined ? -1 : found.indexOf(expected[0].bytes);
     const bytes = Buffer.concat(expected.map((batch) => batch.bytes));
@@ -89,10 +89,14 @@ async function crashAndCheck(seed: number, mode: CrashMode): Promise<{ damaged: 
   const prng = new Prng(seed);
   const fs = new MemoryFs();
   let manager = await open(fs, { maxJournalBytes: prng.chance(0.5) ? 20_000 : 1 << 20 });
-  const logs: Kept[] = [];
+  const logs: TrackedLog[] = [];
   for (let i = 0; i < count; i++) logs.push(await keep(manager, `t${i}`));
   for (let n = prng.between(5, 60); n > 0; n--) await change(manager, logs, prng);
-  const claims = logs.map((kept) => ({ kept, durable: kept.log.durableOffset, start: kept.log.durableStartOffset }));
+  const claims = logs.map((tracked) => ({
+    kept: tracked,
+    durable: tracked.log.durableOffset,
+    start: tracked.log.durableStartOffset,
+  }));
   const hadJournal = (fs.stat(`/data/${journalFiles[0]}`)?.sizeBytes ?? 0) > 4_096;
   fs.crash(mode, prng);
   manager = await open(fs);
@@ -127,31 +131,31 @@ test('many logs share one sync, and their records are durable', async () => {
   };
   // The first rounds sync the logs individually and create the journal.
   for (let round = 0; round < 4; round++) {
-    for (const kept of logs) add(kept, batchOf(['a']));
+    for (const tracked of logs) add(tracked, batchOf(['a']));
     await untilDurable();
   }
   const before = fs.syncCount;
-  for (const kept of logs) add(kept, batchOf(['b']));
+  for (const tracked of logs) add(tracked, batchOf(['b']));
   await untilDurable();
   assert.ok(fs.syncCount - before < 5, `${fs.syncCount - before} syncs`);
   manager.abandon();
 });
 
 test('B3: corruption is detected in a non-final journal frame and in the records before the journaled ones', async () => {
-  for (const place of ['journal', 'log'] as const) {
+  for (const target of ['journal', 'log'] as const) {
     const fs = new MemoryFs();
     let manager = await open(fs);
-    const logs: Kept[] = [];
+    const logs: TrackedLog[] = [];
     for (let i = 0; i < count; i++) logs.push(await keep(manager, `t${i}`));
     for (let round = 0; round < 8; round++) {
-      for (const kept of logs) add(kept, batchOf([`${round}`]));
+      for (const tracked of logs) add(tracked, batchOf([`${round}`]));
       for (let n = 0; n < 5; n++) await nextTurn();
     }
     fs.crash('loseUnsynced', new Prng(1));
-    const path = place === 'journal' ? `/data/${journalFiles[0]}` : '/data/t0-0/00000000000000000000.log';
-    flipByte(fs, path, place === 'journal' ? 4_300 : 65);
+    const path = target === 'journal' ? `/data/${journalFiles[0]}` : '/data/t0-0/00000000000000000000.log';
+    flipByte(fs, path, target === 'journal' ? 4_300 : 65);
     manager = await open(fs);
-    assert.ok(manager.damagedLogs > 0, place);
+    assert.ok(manager.damagedLogs > 0, target);
     manager.abandon();
   }
 });
@@ -162,7 +166,7 @@ async function journaling(options: Partial<LogManagerOptions> = {}) {
   const manager = await open(fs, options);
   const logs = await Promise.all(Array.from({ length: count }, (_, i) => keep(manager, `t${i}`)));
   for (let round = 0; round < 3; round++) {
-    for (const kept of logs) add(kept, batchOf(['a']));
+    for (const tracked of logs) add(tracked, batchOf(['a']));
     for (let n = 0; n < 8; n++) await nextTurn();
   }
   assert.ok((fs.stat(`/data/${journalFiles[0]}`)?.sizeBytes ?? 0) > 4_096);
@@ -172,7 +176,7 @@ async function journaling(options: Partial<LogManagerOptions> = {}) {
 test('B10: logs are synced individually when the disk has no room for the journal', async () => {
   const { fs, manager, logs } = await journaling();
   fs.capacityBytes = fs.usedBytes + count * 100;
-  for (const kept of logs) add(kept, batchOf(['b']));
+  for (const tracked of logs) add(tracked, batchOf(['b']));
   for (let n = 0; n < 20; n++) await nextTurn();
   assert.ok(logs.every(({ log }) => log.durableOffset === log.logEndOffset));
   assert.equal(manager.failed.length, 0);
@@ -184,7 +188,7 @@ test('B9: a failed journal sync takes the directory offline and does not advance
   const { fs, logs } = await journaling({ onDirectoryOffline: (directory) => offline.push(directory.path) });
   const before = logs.map(({ log }) => log.durableOffset);
   fs.failSyncAfter = 0;
-  for (const kept of logs) add(kept, batchOf(['b']));
+  for (const tracked of logs) add(tracked, batchOf(['b']));
   for (let n = 0; n < 20; n++) await nextTurn();
   assert.deepEqual(offline, ['/data']);
   assert.deepEqual(
@@ -195,7 +199,7 @@ test('B9: a failed journal sync takes the directory offline and does not advance
 
 test('A25: a recreated log does not replay the journal entries of its predecessor', async () => {
   const { fs, manager, logs } = await journaling();
-  const [first] = logs as [Kept];
+  const [first] = logs as [TrackedLog];
   await manager.remove(first.log);
   // The topic id is the same: the replica is reassigned away from this broker and back.
   const log = await manager.getOrCreate(first.key, config);

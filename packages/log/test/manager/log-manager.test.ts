@@ -526,8 +526,8 @@ test('B10: below the free space reserve appends are rejected, but deletion and i
   while (appendOne(log).kind === 'appended');
   assert.ok(fs.usedBytes > 90_000 && fs.usedBytes <= 96_000, `${fs.usedBytes} bytes`);
   const { logEndOffset } = log;
-  const refused = appendOne(log);
-  assert.equal(refused.kind === 'error' && refused.error, ErrorCode.KAFKA_STORAGE_ERROR);
+  const rejected = appendOne(log);
+  assert.equal(rejected.kind === 'error' && rejected.error, ErrorCode.KAFKA_STORAGE_ERROR);
   const next = batchOfSize(500);
   patchBaseOffset(next, 0, logEndOffset);
   assert.throws(() => log.appendAsFollower(next), isStorageError(/bytes are reserved/));

@@ -32,10 +32,10 @@ async function beginRead(fs: MemoryFs, log: PartitionLog): Promise<SlowRead> {
   const ended = new Promise<void>((resolve) => (end = resolve));
   let reading: Promise<string> | null = null;
   await new Promise<void>((begin) => {
-    fs.read = async (...place) => {
+    fs.read = async (...args) => {
       begin();
       await ended;
-      return read(...place);
+      return read(...args);
     };
     const range = { fetchOffset: 0, maxOffset: log.logEndOffset, maxBytes: 100, minOneBatch: true };
     reading = Promise.resolve(log.read(range)).then(({ kind }) => kind);
@@ -113,7 +113,13 @@ async function compactAgain({ log, flusher, failures }: TestLog): Promise<void> 
   const range = log.upkeep.compactionRange(startMs, log.logEndOffset) ?? assert.fail('nothing to compact');
   const codecs = { compress: () => assert.fail(), decompress: () => assert.fail() };
   const pace = (): Promise<void> => Promise.resolve();
-  const result = await log.upkeep.compact(range, { codecs, nowMs: startMs, maxKeys: 100, pace, isWanted: () => true });
+  const result = await log.upkeep.compact(range, {
+    codecs,
+    nowMs: startMs,
+    maxKeys: 100,
+    throttle: pace,
+    shouldContinue: () => true,
+  });
   assert.deepEqual([result.kind, failures], ['compacted', []]);
 }
 

@@ -1,7 +1,7 @@
 /** Tests that the retention clock ignores forward jumps of the wall clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maxDoubtMs, RetentionClock } from '../../src/manager/retention-clock.ts';
+import { jumpAcceptanceMs, RetentionClock } from '../../src/manager/retention-clock.ts';
 
 const hourMs = 3_600_000;
 const startMs = 1_700_000_000_000;
@@ -22,6 +22,12 @@ test('B19: a large clock correction is accepted after several hours, and a small
   assert.equal(clock.trust(startMs + 330_000, 300_000), startMs + 330_000);
   const correctedMs = startMs + 24 * hourMs;
   assert.equal(clock.trust(correctedMs + 600_000, 600_000), startMs + 630_000);
-  assert.equal(clock.trust(correctedMs + 600_000 + maxDoubtMs, 600_000 + maxDoubtMs), correctedMs + 600_000 + maxDoubtMs);
-  assert.equal(clock.trust(correctedMs + 900_000 + maxDoubtMs, 900_000 + maxDoubtMs), correctedMs + 900_000 + maxDoubtMs);
+  assert.equal(
+    clock.trust(correctedMs + 600_000 + jumpAcceptanceMs, 600_000 + jumpAcceptanceMs),
+    correctedMs + 600_000 + jumpAcceptanceMs,
+  );
+  assert.equal(
+    clock.trust(correctedMs + 900_000 + jumpAcceptanceMs, 900_000 + jumpAcceptanceMs),
+    correctedMs + 900_000 + jumpAcceptanceMs,
+  );
 });

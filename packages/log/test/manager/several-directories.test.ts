@@ -21,7 +21,7 @@ async function written(manager: LogManager, key: PartitionKey, value: string): P
 }
 
 /** Asserts that an append fails because the log's disk is dead. */
-function refused(log: PartitionLog): void {
+function assertAppendFails(log: PartitionLog): void {
   const outcome = log.appendAsLeader(batchOf(['lost']), { leaderEpoch: 0, nowMs: startMs });
   assert.equal(outcome.kind === 'error' && outcome.error, ErrorCode.KAFKA_STORAGE_ERROR);
 }
@@ -71,7 +71,7 @@ test('B9: a dead disk takes its logs offline and closes their files, and new log
   const lost = await written(manager, keyOf('a'), 'on one');
   const kept = await written(manager, keyOf('b'), 'on two');
   fs.deadPaths.add('/one');
-  refused(lost);
+  assertAppendFails(lost);
   await assert.rejects(lost.flush(), StorageError);
   assert.deepEqual([lost.isOffline, kept.isOffline, failed.length], [true, false, 1]);
   assert.deepEqual([...manager.logs()], [kept]);
@@ -101,7 +101,7 @@ test('A25: the log of a deleted topic on a returning disk is not used for a new 
   const [former, next] = [keyOf('a'), keyOf('a')];
   const old = await written(first, former, 'old');
   fs.deadPaths.add('/one');
-  refused(old);
+  assertAppendFails(old);
   await assert.rejects(old.flush(), StorageError);
   await first.remove(old);
   assert.match((await written(first, next, 'new')).directory, /^\/two/);

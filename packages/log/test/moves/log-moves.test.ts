@@ -10,7 +10,7 @@ import type { LogManager } from '../../src/manager/log-manager.ts';
 import type { MoveOutcome } from '../../src/moves/log-move.ts';
 import { MemoryFs, type CrashMode } from '../../src/disk/memory-fs.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
-import { dying, keyOf, nextTurn, openSeveral, unhurried } from '../directory-support.ts';
+import { dying, keyOf, nextTurn, openSeveral, unthrottled } from '../directory-support.ts';
 import { append, batchOf, batchOfSize, logOf, readAll, startMs } from '../support.ts';
 
 /** Small segments, so that there are several. */
@@ -26,7 +26,7 @@ async function withLog(fs: Fs, batches = 20, options = {}): Promise<{ manager: L
 }
 
 /** Moves the log to the other directory. */
-async function move(manager: LogManager, log: PartitionLog, pace = unhurried): Promise<MoveOutcome> {
+async function move(manager: LogManager, log: PartitionLog, pace = unthrottled): Promise<MoveOutcome> {
   const to = manager.directories.find((directory) => directory !== manager.directoryOf(log));
   assert.ok(to !== undefined);
   await manager.moves.begin(log, to);
@@ -94,7 +94,7 @@ test('a truncation during a move is reflected in the destination', async () => {
       log.truncateTo(7);
       append(log, batchOf(['after the cut']), 2);
     };
-    const moving = move(manager, log, { ...unhurried, pace: async () => void (pieces++ === truncatedTo && cut()) });
+    const moving = move(manager, log, { ...unthrottled, throttle: async () => void (pieces++ === truncatedTo && cut()) });
     for (let turn = 0; turn < truncatedTo; turn++) await nextTurn();
     if (log.latestEpoch() !== 2) cut();
     assert.equal((await moving).kind, 'moved');
@@ -120,7 +120,7 @@ test('A1: a truncation and rewrite during any read of the move is copied correct
       for (let i = 0; i < 30; i++) append(log, batchOf([`again ${i}`]), 1);
       return count;
     };
-    const outcome = await move(manager, log, unhurried);
+    const outcome = await move(manager, log, unthrottled);
     fs.read = read;
     assert.equal(outcome.kind, 'moved');
     const bytes = await readAll(log);
@@ -144,7 +144,7 @@ test('B10: a move that runs out of space leaves the log in place and can be resu
   assert.deepEqual([log.isOffline, log.directory], [false, '/one/orders-0']);
   fs.capacityBytes = Number.POSITIVE_INFINITY;
   append(log, batchOf(['with room again']));
-  assert.equal((await manager.moves.run(log, unhurried)).kind, 'moved');
+  assert.equal((await manager.moves.run(log, unthrottled)).kind, 'moved');
 });
 
 test('B9: a move stops if either disk fails, and the log survives the failure of the other disk', async () => {
@@ -172,7 +172,7 @@ test('a cancelled move leaves exactly one log and no copy', async () => {
   const fs = new MemoryFs();
   const { manager, log } = await withLog(fs);
   let isBegun = false;
-  const moving = move(manager, log, { ...unhurried, pace: async () => void (isBegun = true) });
+  const moving = move(manager, log, { ...unthrottled, throttle: async () => void (isBegun = true) });
   while (!isBegun) await nextTurn();
   await manager.moves.cancel(log);
   const outcome = await moving;
@@ -197,7 +197,10 @@ test('B15: a log is not compacted during a move, because the copy could miss a t
   assert.ok(to !== undefined);
   await manager.moves.begin(log, to);
   let duringMove: unknown;
-  await manager.moves.run(log, { ...unhurried, pace: async () => void (duringMove = log.upkeep.compactionRange(startMs, 20)) });
+  await manager.moves.run(log, {
+    ...unthrottled,
+    throttle: async () => void (duringMove = log.upkeep.compactionRange(startMs, 20)),
+  });
   assert.equal(duringMove, null);
   assert.notEqual(log.upkeep.compactionRange(startMs, 20), null);
 });
@@ -248,7 +251,11 @@ test('a copy becomes the log if the source disk is lost', async () => {
   const fs = new MemoryFs();
   const { manager, log } = await withLog(fs);
   let pieces = 0;
-  const outcome = await move(manager, log, { ...unhurried, isWanted: () => pieces === 0, pace: async () => void pieces++ });
+  const outcome = await move(manager, log, {
+    ...unthrottled,
+    shouldContinue: () => pieces === 0,
+    throttle: async () => void pieces++,
+  });
   assert.equal(outcome.kind, 'interrupted');
   await manager.shutdown({ brokerEpoch: 1 });
   for (const name of fs.list('/one/orders-0')) fs.unlink(`/one/orders-0/${name}`);
@@ -307,7 +314,7 @@ async function crashAt(calls: number, mode: CrashMode): Promise<{ hasDied: boole
   );
   await readAll(only);
   // If a copy remains, resume the move.
-  if (again.moves.of(only) !== undefined) assert.equal((await again.moves.run(only, unhurried)).kind, 'moved');
+  if (again.moves.of(only) !== undefined) assert.equal((await again.moves.run(only, unthrottled)).kind, 'moved');
   const { directory } = only;
   append(only, batchOf(['after all']));
   await again.shutdown({ brokerEpoch: 2 });

@@ -562,9 +562,9 @@ test('C1: a replica that restarts its log gets the producer state of deleted rec
 test('C1, B14: producersAtStart retries if retention deletes segments concurrently (seed 394)', async () => {
   const leader = await openThreeSegments(new MemoryFs());
   assert.equal(leader.advanceLogStartOffset(6, 6), ErrorCode.NONE);
-  const told = leader.producersAtStart();
+  const pending = leader.producersAtStart();
   assert.equal((await leader.upkeep.retain(longAfter, 6)).deletedSegments, 3);
-  const { offset, snapshot } = await told;
+  const { offset, snapshot } = await pending;
   assert.equal(leader.isOffline, false);
   const { log: follower } = await openTestLog(new MemoryFs(), { isNew: true });
   follower.truncateFullyAndStartAt(offset, snapshot);

@@ -43,12 +43,12 @@ test('B3: a corrupt batch at a cached position is not served', async () => {
 });
 
 test('a cached position is used once, and is invalidated by truncation or compaction', () => {
-  const place = { segment: { baseOffset: 0 } as Segment, offset: 7, truncations: 0 };
+  const cursor = { segment: { baseOffset: 0 } as Segment, offset: 7, truncations: 0 };
   const ends = new ReadEnds();
   for (const other of [{ truncations: 1 }, { segment: { baseOffset: 0 } as Segment }]) {
-    ends.note(place, 500);
-    assert.equal(ends.take({ ...place, ...other }), null);
+    ends.add(cursor, 500);
+    assert.equal(ends.take({ ...cursor, ...other }), null);
   }
-  ends.note(place, 500);
-  assert.deepEqual([ends.take(place), ends.take(place)], [500, null]);
+  ends.add(cursor, 500);
+  assert.deepEqual([ends.take(cursor), ends.take(cursor)], [500, null]);
 });

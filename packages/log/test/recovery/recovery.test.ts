@@ -378,8 +378,8 @@ test('B10, B2: batches rejected on a full disk do not reappear after later appen
     // The disk has room for the append's first batch and part of its second.
     const [a, b] = [batchOf(['refused a']), batchOf(['refused b'])];
     fs.capacityBytes = fs.usedBytes + a.length + b.length - 1;
-    const refused = log.appendAsLeader(Buffer.concat([a, b]), { leaderEpoch: 0, nowMs: startMs });
-    assert.equal(refused.kind, 'error');
+    const rejected = log.appendAsLeader(Buffer.concat([a, b]), { leaderEpoch: 0, nowMs: startMs });
+    assert.equal(rejected.kind, 'error');
     fs.capacityBytes = Number.POSITIVE_INFINITY;
     append(log, batchOf(['later  a']));
     fs.crash('random', new Prng(seed));

@@ -172,20 +172,20 @@ export class AccessImage {
 }
 
 /** Adds the differences between two images to `delta`. Publishers need this when a snapshot replaces the image. */
-export function noteAccessDifference(before: AccessImage, after: AccessImage, delta: AccessDelta): void {
-  noteChanged(before.acls, after.acls, (id, acl) => delta.acls.set(id, acl));
+export function diffAccessImages(before: AccessImage, after: AccessImage, delta: AccessDelta): void {
+  forEachChange(before.acls, after.acls, (id, acl) => delta.acls.set(id, acl));
   for (const [id, acl] of before.acls) if (!after.acls.has(id)) delta.removedAcls.push(acl);
-  noteChanged(before.tokens, after.tokens, (id, token) => delta.tokens.set(id, token));
-  noteChanged(before.quotas, after.quotas, (key, quotas) => delta.quotas.set(key, quotas));
+  forEachChange(before.tokens, after.tokens, (id, token) => delta.tokens.set(id, token));
+  forEachChange(before.quotas, after.quotas, (key, quotas) => delta.quotas.set(key, quotas));
   // A credential change ends the user's console sessions, so an identical copy must not count as a change.
-  const users = new Map(Array.from(after.users, ([name, now]) => [name, unlessNew(before.users.get(name), now)]));
-  noteChanged(before.users, users, (name) => delta.users.add(name));
+  const users = new Map(Array.from(after.users, ([name, now]) => [name, reuseIfEqual(before.users.get(name), now)]));
+  forEachChange(before.users, users, (name) => delta.users.add(name));
 }
 
 type Credentials = ReadonlyMap<number, ScramCredential>;
 
 /** Returns `before` if the credentials are unchanged, so that callers can compare by identity. */
-function unlessNew(before: Credentials | undefined, now: Credentials): Credentials {
+function reuseIfEqual(before: Credentials | undefined, now: Credentials): Credentials {
   const isSame = before?.size === now.size && [...now].every(([mechanism, one]) => isSameCredential(before.get(mechanism), one));
   return isSame ? before : now;
 }
@@ -200,11 +200,11 @@ function isSameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
-function noteChanged<T>(
+function forEachChange<T>(
   before: ReadonlyMap<string, T>,
   after: ReadonlyMap<string, T>,
-  note: (key: string, value: T | null) => unknown,
+  onChange: (key: string, value: T | null) => unknown,
 ): void {
-  for (const key of before.keys()) if (!after.has(key)) note(key, null);
-  for (const [key, value] of after) if (before.get(key) !== value) note(key, value);
+  for (const key of before.keys()) if (!after.has(key)) onChange(key, null);
+  for (const [key, value] of after) if (before.get(key) !== value) onChange(key, value);
 }

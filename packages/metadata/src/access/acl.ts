@@ -74,28 +74,28 @@ export function invalidAclFilter(filter: AclFilter): string | null {
 /** Equivalent to Kafka's `AclBindingFilter.matches`. */
 export function matchesFilter(acl: AclBinding, filter: AclFilter): boolean {
   return (
-    isWanted(filter.resourceTypeFilter, acl.resourceType, AclResource.ANY) &&
+    matchesCode(filter.resourceTypeFilter, acl.resourceType, AclResource.ANY) &&
     matchesPattern(acl, filter) &&
     (filter.principalFilter === null || filter.principalFilter === acl.principal) &&
     (filter.hostFilter === null || filter.hostFilter === acl.host) &&
-    isWanted(filter.operation, acl.operation, AclOperation.ANY) &&
-    isWanted(filter.permissionType, acl.permissionType, AclPermission.ANY)
+    matchesCode(filter.operation, acl.operation, AclOperation.ANY) &&
+    matchesCode(filter.permissionType, acl.permissionType, AclPermission.ANY)
   );
 }
 
-function isWanted(wanted: number, value: number, any: number): boolean {
-  return wanted === any || wanted === value;
+function matchesCode(expected: number, value: number, any: number): boolean {
+  return expected === any || expected === value;
 }
 
 /** MATCH selects every ACL that applies to the named resource: literal, prefixed and wildcard. */
 function matchesPattern({ resourceName, patternType }: AclBinding, filter: AclFilter): boolean {
-  const { resourceNameFilter: wanted, patternTypeFilter } = filter;
+  const { resourceNameFilter: expected, patternTypeFilter } = filter;
   const isAnyPattern = patternTypeFilter === AclPattern.ANY || patternTypeFilter === AclPattern.MATCH;
   if (!isAnyPattern && patternTypeFilter !== patternType) return false;
-  if (wanted === null) return true;
-  if (patternTypeFilter !== AclPattern.MATCH) return wanted === resourceName;
-  if (patternType === AclPattern.PREFIXED) return wanted.startsWith(resourceName);
-  return wanted === resourceName || resourceName === anyResource;
+  if (expected === null) return true;
+  if (patternTypeFilter !== AclPattern.MATCH) return expected === resourceName;
+  if (patternType === AclPattern.PREFIXED) return expected.startsWith(resourceName);
+  return expected === resourceName || resourceName === anyResource;
 }
 
 /** Returns a key that uniquely identifies an ACL binding. */

@@ -68,7 +68,7 @@ interface Patterns {
 }
 
 const superUser: Decision = { isAllowed: true, because: 'superUser', acl: null };
-const refused: Decision = { isAllowed: false, because: 'noMatchingAcl', acl: null };
+const denied: Decision = { isAllowed: false, because: 'noMatchingAcl', acl: null };
 /** A resource name that no ACL mentions, used to probe the default decision (`authorizeByResourceType`). */
 const noSuchName = '\0';
 
@@ -78,7 +78,7 @@ export class Authorizer {
   /** Keyed by resource type. */
   readonly #patterns = new Map<number, Patterns>();
   readonly #rules = new Map<string, Rule>();
-  readonly #bearing: Rules[] = [];
+  readonly #matching: Rules[] = [];
 
   constructor(settings: AuthorizerSettings) {
     this.#settings = settings;
@@ -100,14 +100,14 @@ export class Authorizer {
     if (this.#settings.superUsers.has(subject.principal)) return superUser;
     const patterns = this.#patterns.get(resourceType);
     if (patterns === undefined) return this.#withoutAcl;
-    const bearing = this.#bearingOn(patterns, resourceName);
+    const matching = this.#findMatchingRules(patterns, resourceName);
     let allowing: Decision | null = null;
-    for (const rules of bearing) {
+    for (const rules of matching) {
       const rule = strongest(rules, subject, 1 << operation);
       if (rule?.isDenial === true) return rule.decision;
       allowing ??= rule?.decision ?? null;
     }
-    return allowing ?? (bearing.length > 0 ? refused : this.#withoutAcl);
+    return allowing ?? (matching.length > 0 ? denied : this.#withoutAcl);
   }
 
   /** Whether the subject is authorized for at least one resource of the type, existing or not (`authorizeByResourceType`). */
@@ -116,9 +116,9 @@ export class Authorizer {
     const byPrincipal = this.#patterns.get(action.resourceType)?.byPrincipal;
     const own = [...(byPrincipal?.get(subject.principal) ?? []), ...(byPrincipal?.get(anyPrincipal) ?? [])];
     // As in Kafka, implied operations do not count here.
-    const isMeant = ({ acl, host }: Rule): boolean =>
+    const applies = ({ acl, host }: Rule): boolean =>
       (acl.operation === action.operation || acl.operation === AclOperation.ALL) && matchesHost(host, subject.host);
-    const rules = own.filter(isMeant);
+    const rules = own.filter(applies);
     const denials = rules.filter(({ isDenial }) => isDenial).map(({ acl }) => acl);
     const isDenied = ({ resourceName, patternType }: AclEntry): boolean =>
       denials.some((denial) => {
@@ -130,8 +130,8 @@ export class Authorizer {
   }
 
   /** Returns the rules of every pattern that matches the name. The array is reused to avoid an allocation per decision. */
-  #bearingOn({ literal, any, prefixed }: Patterns, resourceName: string): readonly Rules[] {
-    const found = this.#bearing;
+  #findMatchingRules({ literal, any, prefixed }: Patterns, resourceName: string): readonly Rules[] {
+    const found = this.#matching;
     found.length = 0;
     const own = literal.get(resourceName);
     if (own !== undefined) found.push(own);
@@ -154,9 +154,9 @@ export class Authorizer {
     }
     const rules = rulesOf(patterns, rule.acl) ?? newRules(patterns, rule.acl);
     rules.set(principal, [...(rules.get(principal) ?? []), rule]);
-    const ofPrincipal = patterns.byPrincipal.get(principal);
-    if (ofPrincipal === undefined) patterns.byPrincipal.set(principal, new Set([rule]));
-    else ofPrincipal.add(rule);
+    const principalRules = patterns.byPrincipal.get(principal);
+    if (principalRules === undefined) patterns.byPrincipal.set(principal, new Set([rule]));
+    else principalRules.add(rule);
   }
 
   #remove(rule: Rule): void {
@@ -169,9 +169,9 @@ export class Authorizer {
     if (left.length > 0) rules.set(principal, left);
     else rules.delete(principal);
     if (rules.size === 0) dropRules(patterns, rule.acl);
-    const ofPrincipal = patterns.byPrincipal.get(principal);
-    ofPrincipal?.delete(rule);
-    if (ofPrincipal?.size === 0) patterns.byPrincipal.delete(principal);
+    const principalRules = patterns.byPrincipal.get(principal);
+    principalRules?.delete(rule);
+    if (principalRules?.size === 0) patterns.byPrincipal.delete(principal);
   }
 }
 
@@ -180,8 +180,8 @@ function strongest(rules: Rules, subject: Subject, bit: number): Rule | null {
   const own = rules.get(subject.principal);
   const found = own === undefined ? null : strongestOf(own, subject, bit);
   if (found?.isDenial === true) return found;
-  const ofAll = rules.get(anyPrincipal);
-  const other = ofAll === undefined ? null : strongestOf(ofAll, subject, bit);
+  const wildcardRules = rules.get(anyPrincipal);
+  const other = wildcardRules === undefined ? null : strongestOf(wildcardRules, subject, bit);
   return other?.isDenial === true ? other : (found ?? other);
 }
 

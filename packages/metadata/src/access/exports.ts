@@ -11,7 +11,7 @@ export {
   type AclEntry,
   type AclFilter,
 } from './acl.ts';
-export { AccessDelta, AccessImage, noteAccessDifference, quotaEntityKey, type EntityQuotas } from './access-image.ts';
+export { AccessDelta, AccessImage, diffAccessImages, quotaEntityKey, type EntityQuotas } from './access-image.ts';
 export {
   scramMechanisms,
   type AccessRecord,
@@ -21,7 +21,7 @@ export {
   type ScramMechanism,
 } from './access-records.ts';
 export { Authorizer, superUsersOf, type Action, type AuthorizerSettings, type Decision, type Subject } from './authorizer.ts';
-export { mayBringUsers } from './first-users.ts';
+export { canImportUsers } from './first-users.ts';
 export { clientHost, invalidHostPattern, type ClientHost } from './host-pattern.ts';
 export { connectionRates, limitsOf, type ClientLimit, type ClientLimits } from './quota-index.ts';
 export {

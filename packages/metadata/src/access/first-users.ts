@@ -16,7 +16,7 @@ import { configResourceTypes, firstUsersEndConfig, type ConfigRecord } from '../
 type Image = Pick<ImageContents, 'firstUsersEnd'>;
 
 /** Whether a broker with this epoch may still import bootstrap users. */
-export function mayBringUsers({ firstUsersEnd }: Image, brokerEpoch: number): boolean {
+export function canImportUsers({ firstUsersEnd }: Image, brokerEpoch: number): boolean {
   return firstUsersEnd === null || brokerEpoch < firstUsersEnd;
 }
 

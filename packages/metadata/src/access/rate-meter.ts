@@ -95,9 +95,9 @@ export class TokenBucket {
 
   #fill(limitPerSecond: number, nowMs: number): number {
     const { count, lengthMs } = this.#windows;
-    const most = (limitPerSecond * count * lengthMs) / 1_000;
-    const came = (limitPerSecond * (nowMs - this.#filledMs)) / 1_000;
-    this.#tokens = this.#tokens === null ? most : Math.min(most, this.#tokens + came);
+    const capacity = (limitPerSecond * count * lengthMs) / 1_000;
+    const refill = (limitPerSecond * (nowMs - this.#filledMs)) / 1_000;
+    this.#tokens = this.#tokens === null ? capacity : Math.min(capacity, this.#tokens + refill);
     this.#filledMs = nowMs;
     return this.#tokens;
   }

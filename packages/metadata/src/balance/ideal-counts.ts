@@ -33,10 +33,10 @@ export function idealCounts({ brokers, filling }: Pick<WorkingLayout, 'brokers' 
     if (sum(all, (number) => given(number, middle)) >= sum(filling, (number) => taken(number, middle))) low = middle;
     else high = middle;
   }
-  const gifts = all.map((number) => given(number, high));
+  const surpluses = all.map((number) => given(number, high));
   const gains = filling.map((number) => taken(number, low));
   let left = 0;
-  for (const [number, count] of gifts.entries()) {
+  for (const [number, count] of surpluses.entries()) {
     change(number, -count);
     left += count;
   }

@@ -9,10 +9,10 @@ import type { balanceModes } from '../config/broker-keys-balance.ts';
 import type { PartitionRegistration } from '../partition-registration.ts';
 import { noLeader } from '../records.ts';
 import { allCoordinatorTopics } from '../coordinator-topics.ts';
-import type { BrokerPart, LayoutPartition } from './layout.ts';
+import type { BrokerBalanceRole, LayoutPartition } from './layout.ts';
 
 /** The balancing goals set by operators or by the controller. */
-export interface BalanceWishes {
+export interface BalanceGoals {
   readonly mode: keyof typeof balanceModes;
   /** Brokers that should receive their fair share of replicas and leaders. */
   readonly fill: ReadonlySet<NodeId>;
@@ -26,14 +26,18 @@ export const replicaFactorKeys: ReadonlyMap<string, string> = new Map(
 );
 
 /** Classifies a broker for the planner. `isOpen` means that it is live and has a log directory that accepts new replicas. */
-export function brokerPart(id: NodeId, { isOpen }: { readonly isOpen: boolean }, { fill, drain }: BalanceWishes): BrokerPart {
+export function brokerBalanceRole(
+  id: NodeId,
+  { isOpen }: { readonly isOpen: boolean },
+  { fill, drain }: BalanceGoals,
+): BrokerBalanceRole {
   if (drain.has(id)) return 'leaving';
   if (!isOpen) return 'closed';
   return fill.has(id) ? 'filling' : 'open';
 }
 
 /** Whether the balancer automatically replaces replicas that are missing or were on unregistered brokers. */
-export function mendsUnasked({ mode, fill }: BalanceWishes): boolean {
+export function repairsAutomatically({ mode, fill }: BalanceGoals): boolean {
   return mode !== 'off' || fill.size > 0;
 }
 

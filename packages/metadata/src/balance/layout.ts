@@ -12,12 +12,12 @@ import type { NodeId } from '@jackdaw/base';
  * keeps its replicas but gets no new ones, because it is cordoned, fenced or shutting down. `leaving`: gives up all of its
  * replicas.
  */
-export type BrokerPart = 'filling' | 'open' | 'closed' | 'leaving';
+export type BrokerBalanceRole = 'filling' | 'open' | 'closed' | 'leaving';
 
 export interface LayoutBroker {
   readonly id: NodeId;
   readonly rack: string | null;
-  readonly part: BrokerPart;
+  readonly part: BrokerBalanceRole;
   /** The totals over all of the broker's disks, or null if unknown. */
   readonly disk: { readonly totalBytes: number; readonly freeBytes: number } | null;
 }

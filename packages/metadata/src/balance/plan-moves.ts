@@ -8,7 +8,7 @@
 
 import type { NodeId } from '@jackdaw/base';
 import type { Layout, PlannedMove } from './layout.ts';
-import { partRacks, replaceReplicas } from './replace-replicas.ts';
+import { separateRacks, replaceReplicas } from './replace-replicas.ts';
 import { spreadBytes } from './spread-bytes.ts';
 import { spreadLeaders } from './spread-leaders.ts';
 import { spreadReplicas } from './spread-replicas.ts';
@@ -26,7 +26,7 @@ export function* planInSteps(layout: Layout): Steps<PlannedMove[]> {
   for (let isChanged = true; isChanged;) {
     isChanged = false;
     // Repeat, because one step's moves may make room for another's.
-    for (const step of [replaceReplicas, partRacks, spreadReplicas, spreadBytes]) {
+    for (const step of [replaceReplicas, separateRacks, spreadReplicas, spreadBytes]) {
       isChanged = (yield* step(working)) || isChanged;
     }
   }

@@ -35,7 +35,7 @@ export function* replaceReplicas(layout: WorkingLayout): Steps<boolean> {
 }
 
 /** Moves one of two replicas that share a rack to an unused rack. Only `filling` brokers are targets. */
-export function* partRacks(layout: WorkingLayout): Steps<boolean> {
+export function* separateRacks(layout: WorkingLayout): Steps<boolean> {
   let isChanged = false;
   const candidates = layout.filling;
   if (candidates.length === 0) return false;

@@ -81,9 +81,9 @@ function* linksOf(layout: WorkingLayout): Steps<ReadonlyMap<number, ReadonlyMap<
     for (const partition of partitions) {
       if (partition.origin.freedom !== 'free') continue;
       const from = partition.replicas[0] as number;
-      const ofBroker = links.get(from) ?? new Map<number, Link>();
-      links.set(from, ofBroker);
-      for (const to of partition.replicas) if (to !== from && !ofBroker.has(to)) ofBroker.set(to, { partition, from, to });
+      const brokerLinks = links.get(from) ?? new Map<number, Link>();
+      links.set(from, brokerLinks);
+      for (const to of partition.replicas) if (to !== from && !brokerLinks.has(to)) brokerLinks.set(to, { partition, from, to });
     }
   }
   return links;

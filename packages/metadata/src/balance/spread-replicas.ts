@@ -18,15 +18,15 @@ const comparedTargets = 8;
 export function* spreadReplicas(layout: WorkingLayout): Steps<boolean> {
   if (!canGain(layout)) return false;
   const ideal = idealCounts(layout);
-  const towardsIdeal: Wish = {
+  const towardsIdeal: MoveFilter = {
     mayGive: (from) => layout.broker(from).replicaCount > (ideal[from] ?? 0),
     mayTake: (to) => layout.broker(to).replicaCount < (ideal[to] ?? 0),
-    isWanted: () => true,
+    isUseful: () => true,
   };
-  const anyGain: Wish = {
+  const anyGain: MoveFilter = {
     mayGive: () => true,
     mayTake: () => true,
-    isWanted: (from, to) => countGain(layout, from, to) > leastGain,
+    isUseful: (from, to) => countGain(layout, from, to) > leastGain,
   };
   let isChanged = false;
   for (const leastTopicGain of [leastGain, -leastGain, Number.NEGATIVE_INFINITY]) {
@@ -37,10 +37,10 @@ export function* spreadReplicas(layout: WorkingLayout): Steps<boolean> {
 }
 
 /** Restricts the sources and targets of moves. `mayGive` and `mayTake` change only when the broker loses or gains a replica. */
-interface Wish {
+interface MoveFilter {
   readonly mayGive: (from: number) => boolean;
   readonly mayTake: (to: number) => boolean;
-  readonly isWanted: (from: number, to: number) => boolean;
+  readonly isUseful: (from: number, to: number) => boolean;
 }
 
 function countGain(layout: WorkingLayout, from: number, to: number): number {
@@ -54,10 +54,10 @@ function canGain(layout: WorkingLayout): boolean {
 }
 
 /** Makes one pass over all replicas. */
-function* sweep(layout: WorkingLayout, wish: Wish, leastTopicGain: number): Steps<boolean> {
+function* sweep(layout: WorkingLayout, filter: MoveFilter, leastTopicGain: number): Steps<boolean> {
   const inTopic = new Uint32Array(layout.brokers.length);
-  const givers = layout.brokers.map((_, from) => wish.mayGive(from));
-  const search = { layout, wish, leastTopicGain, inTopic, takers: layout.filling.filter(wish.mayTake) };
+  const givers = layout.brokers.map((_, from) => filter.mayGive(from));
+  const search = { layout, wish: filter, leastTopicGain, inTopic, takers: layout.filling.filter(filter.mayTake) };
   let isChanged = false;
   for (const { partitions } of layout.topics) {
     if (search.takers.length === 0) break;
@@ -73,8 +73,8 @@ function* sweep(layout: WorkingLayout, wish: Wish, leastTopicGain: number): Step
         layout.place(partition, to, from);
         inTopic[from] = (inTopic[from] ?? 0) - 1;
         inTopic[to] = (inTopic[to] ?? 0) + 1;
-        givers[from] = wish.mayGive(from);
-        if (!wish.mayTake(to)) search.takers = search.takers.filter((one) => one !== to);
+        givers[from] = filter.mayGive(from);
+        if (!filter.mayTake(to)) search.takers = search.takers.filter((one) => one !== to);
         isChanged = true;
       }
     }
@@ -84,7 +84,7 @@ function* sweep(layout: WorkingLayout, wish: Wish, leastTopicGain: number): Step
 
 interface Search {
   readonly layout: WorkingLayout;
-  readonly wish: Wish;
+  readonly wish: MoveFilter;
   readonly leastTopicGain: number;
   /** The number of the current topic's replicas on each broker. */
   readonly inTopic: Uint32Array;
@@ -93,7 +93,7 @@ interface Search {
 
 /** Returns the best of the first few eligible target brokers for this replica, or null if there is none. */
 function targetOf(
-  { layout, wish, leastTopicGain, inTopic, takers }: Search,
+  { layout, wish: filter, leastTopicGain, inTopic, takers }: Search,
   partition: WorkingPartition,
   from: number,
 ): number | null {
@@ -104,7 +104,7 @@ function targetOf(
   const start = partition.origin.partitionId % takers.length;
   for (let at = 0; at < takers.length && compared < comparedTargets; at++) {
     const to = takers[(start + at) % takers.length] as number;
-    if (to === from || !wish.isWanted(from, to)) continue;
+    if (to === from || !filter.isUseful(from, to)) continue;
     const pair = { from: layout.broker(from), to: layout.broker(to) };
     const topicGain = gainOf(inTopic[from] ?? 0, inTopic[to] ?? 0, pair);
     if (topicGain < leastTopicGain || !layout.canTake(partition, to) || !layout.keepsRacks(partition, { from, to })) continue;

@@ -6,8 +6,8 @@
  */
 
 import { expectDefined, type NodeId } from '@jackdaw/base';
-import type { BrokerPart, Layout, LayoutPartition, LayoutTopic } from './layout.ts';
-import { PartMeter, type Steps } from '../steps.ts';
+import type { BrokerBalanceRole, Layout, LayoutPartition, LayoutTopic } from './layout.ts';
+import { StepMeter, type Steps } from '../steps.ts';
 
 /** The fraction of a disk that must remain free after replicas are moved to it. */
 export const reservedDiskShare = 0.1;
@@ -16,7 +16,7 @@ export interface WorkingBroker {
   readonly id: NodeId;
   /** A rack index, shared by all brokers in the same rack. */
   readonly rack: number;
-  readonly part: BrokerPart;
+  readonly part: BrokerBalanceRole;
   /** The broker's disk capacity relative to the largest, rounded to eighths so that similar disks get equal weights. */
   readonly weight: number;
   replicaCount: number;
@@ -47,7 +47,7 @@ export class WorkingLayout {
   readonly topics: WorkingTopic[] = [];
   /** The indexes of the brokers that should receive their full share. */
   readonly filling: readonly number[];
-  readonly meter = new PartMeter();
+  readonly meter = new StepMeter();
   /** The racks with at least one broker that accepts replicas. */
   readonly #openRacks: readonly number[];
   readonly #racks = new Map<string | null, number>();

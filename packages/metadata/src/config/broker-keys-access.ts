@@ -29,14 +29,14 @@ super.users string null - ro low
   Semicolon-separated principals, such as User:admin, that are allowed every operation regardless of ACLs.
 `;
 
-const own = `
+const custom = `
 jackdaw.ignored.guards list '' [${[...guardKeys.keys()].join(',')}] ro medium
   Java plug-in configs to ignore. Jackdaw cannot run plug-ins, so a config that enforces a policy prevents startup unless it is
   listed here. The policy is then not enforced, and the broker logs a warning every day.
 `;
 
 /** DescribeConfigs lists these only if they are set. */
-const ofFeatures = `
+const featureKeys = `
 jackdaw.mirror.allowed.urls list '' - ro medium
   Allowed values for a mirror's sasl.oauthbearer.token.endpoint.url. The broker opens no other URL or file for a mirror. Can also
   be set with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=URLS in KAFKA_OPTS.
@@ -56,6 +56,6 @@ quota.window.size.seconds int 1 >=1 ro low
   Length of each sample window for client quotas.
 `;
 
-export const accessBrokerKeys: readonly ConfigKey[] = [access, own, quotas]
+export const accessBrokerKeys: readonly ConfigKey[] = [access, custom, quotas]
   .flatMap((text) => readKeyTable(text, { status: 'honoured' }))
-  .concat(readKeyTable(authorizer + ofFeatures, { status: 'honoured', isDynamicOnly: true }));
+  .concat(readKeyTable(authorizer + featureKeys, { status: 'honoured', isDynamicOnly: true }));

@@ -84,7 +84,7 @@ security.inter.broker.protocol string PLAINTEXT {PLAINTEXT,SSL,SASL_PLAINTEXT,SA
   Security protocol between brokers. See docs/security.md for how each value applies to gRPC.
 `;
 
-const own = `
+const custom = `
 config.providers list '' - cluster low
   Names of the providers that resolve references to external secrets, such as \${name:path:key}. config.providers.<name>.class
   must be Kafka's FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider. The providers env, file and directory are
@@ -106,6 +106,6 @@ jackdaw.plaintext.brokers.allowed boolean false - ro medium
   running cluster to TLS.
 `;
 
-export const securityBrokerKeys: readonly ConfigKey[] = [tls, sasl, own].flatMap((text) =>
+export const securityBrokerKeys: readonly ConfigKey[] = [tls, sasl, custom].flatMap((text) =>
   readKeyTable(text, { status: 'honoured' }),
 );

@@ -210,7 +210,7 @@ group.coordinator.rebalance.protocols list classic,consumer,streams [consumer,cl
   Enabled rebalance protocols. Consumers with group.protocol=consumer can only join if the list includes consumer.
 `;
 
-const own = `
+const custom = `
 admin.host string 127.0.0.1 - ro medium
   Address on which the console, /metrics and /health/* are served. Use 0.0.0.0 in a container.
 admin.port int 9644 -1..65535 ro medium
@@ -280,5 +280,5 @@ export const serverBrokerKeys: readonly ConfigKey[] = [
   transactions,
   groups,
   consumerGroups,
-  own,
+  custom,
 ].flatMap((text) => readKeyTable(text, { status: 'honoured', rules }));

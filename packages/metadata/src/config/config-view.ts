@@ -26,19 +26,19 @@ export interface ConfigLayers {
 }
 
 /** Resolves config provider references such as `${file:/path:key}`. */
-export type ReferenceReader = (
+export type ReferenceResolver = (
   text: string,
 ) => { readonly ok: true; readonly value: string } | { readonly ok: false; readonly error: string };
 
 /** Injected because resolvers read files and environment variables. By default, references are left unresolved. */
 export interface References {
   /** Resolves references in dynamically set secrets. */
-  readonly inDynamic: ReferenceReader;
+  readonly inDynamic: ReferenceResolver;
   /** Resolves references in the options of a JAAS file. */
-  readonly inLoginFile: ReferenceReader;
+  readonly inLoginFile: ReferenceResolver;
 }
 
-const asWritten: ReferenceReader = (value) => ({ ok: true, value });
+const asWritten: ReferenceResolver = (value) => ({ ok: true, value });
 
 export class ConfigView {
   readonly references: References;
@@ -60,12 +60,12 @@ export class ConfigView {
    * Replaces the dynamic layers. Skips configs that are invalid or not allowed in their layer, and returns a warning for each.
    */
   replaceDynamic(layers: { readonly dynamicBroker: ConfigMap; readonly dynamicDefault: ConfigMap }): string[] {
-    const complaints: string[] = [];
+    const warnings: string[] = [];
     const keep = (layer: ConfigMap, isAllowed: (key: ConfigKey) => boolean): ConfigMap =>
       new Map(
         [...layer].flatMap(([name, written]) => {
-          const text = this.#resolved(name, written, complaints);
-          return text !== null && isUsable({ name, text, isAllowed, complaints }) ? [[name, text]] : [];
+          const text = this.#resolved(name, written, warnings);
+          return text !== null && isUsable({ name, text, isAllowed, warnings }) ? [[name, text]] : [];
         }),
       );
     this.#layers = {
@@ -74,15 +74,15 @@ export class ConfigView {
       staticBroker: this.#layers.staticBroker,
     };
     this.#parsed.clear();
-    return complaints;
+    return warnings;
   }
 
   /** Resolves references only in sensitive configs, so that a client can never read the resolved value back. */
-  #resolved(name: string, text: string, complaints: string[]): string | null {
+  #resolved(name: string, text: string, warnings: string[]): string | null {
     if (brokerKeyNamed(name)?.sensitive !== true) return text;
     const resolved = this.references.inDynamic(text);
     if (resolved.ok) return resolved.value;
-    complaints.push(`dynamic configuration ${name} is ignored: ${resolved.error}`);
+    warnings.push(`dynamic configuration ${name} is ignored: ${resolved.error}`);
     return null;
   }
 
@@ -143,21 +143,21 @@ interface DynamicEntry {
   readonly name: string;
   readonly text: string;
   readonly isAllowed: (key: ConfigKey) => boolean;
-  readonly complaints: string[];
+  readonly warnings: string[];
 }
 
 function isUsable(entry: DynamicEntry): boolean {
   const key = brokerKeyNamed(entry.name);
   if (key === undefined || !entry.isAllowed(key)) {
-    entry.complaints.push(`dynamic configuration ${entry.name} is ignored: it cannot be changed at this level`);
+    entry.warnings.push(`dynamic configuration ${entry.name} is ignored: it cannot be changed at this level`);
     return false;
   }
   const guard = missingGuard(entry.name, entry.text);
   if (guard !== null) {
-    entry.complaints.push(`dynamic configuration ${entry.name} is ignored: ${guardProblem(guard, entry.text)}`);
+    entry.warnings.push(`dynamic configuration ${entry.name} is ignored: ${guardProblem(guard, entry.text)}`);
     return false;
   }
   const parsed = parseConfigValue(key, entry.text);
-  if (!parsed.ok) entry.complaints.push(`dynamic configuration ${entry.name} is ignored: ${parsed.error}`);
+  if (!parsed.ok) entry.warnings.push(`dynamic configuration ${entry.name} is ignored: ${parsed.error}`);
   return parsed.ok;
 }

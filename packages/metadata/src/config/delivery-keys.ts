@@ -4,14 +4,14 @@
 
 import { readKeyTable } from './key-table.ts';
 
-const ofTopics = `
+const topicKeys = `
 jackdaw.delivery.delay.ms long 0 0..31536000000 cluster medium
   Minimum age of a record before consumers can fetch it. Requires message.timestamp.type=LogAppendTime and a retention longer
   than the delay.
 `;
 
 /** DescribeConfigs lists these only if they are set. */
-export const deliveryKeys = readKeyTable(ofTopics, {
+export const deliveryKeys = readKeyTable(topicKeys, {
   status: 'honoured',
   synonyms: new Map([['jackdaw.delivery.delay.ms', []]]),
   isDynamicOnly: true,

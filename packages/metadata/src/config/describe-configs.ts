@@ -136,7 +136,7 @@ function describeBroker(options: DescribeOptions): ConfigEntry[] {
 function describeListenerKeys(options: DescribeOptions): ConfigEntry[] {
   return [...options.view.layers.dynamicBroker].flatMap(([name, value]) => {
     const key = listenerKeyOf(name)?.key;
-    if (key === undefined || !isWanted(name, options)) return [];
+    if (key === undefined || !isRequested(name, options)) return [];
     const all = [{ name, value, source: configSources.dynamicBroker }];
     return [entry({ ...key, name }, { value, all, readOnly: false, options })];
   });
@@ -145,7 +145,7 @@ function describeListenerKeys(options: DescribeOptions): ConfigEntry[] {
 /** Describes static configs that are not in the table. As in Kafka, their type is unknown, so they are treated as sensitive. */
 function describeOpenKeys(options: DescribeOptions): ConfigEntry[] {
   return [...options.view.layers.staticBroker.keys()]
-    .filter((name) => !brokerConfigKeys.has(name) && isWanted(name, options))
+    .filter((name) => !brokerConfigKeys.has(name) && isRequested(name, options))
     .map((name) => ({
       name,
       value: null,
@@ -224,10 +224,10 @@ function inLayer(
 }
 
 function keysOf(table: ConfigTable, options: DescribeOptions): ConfigKey[] {
-  return [...table.values()].filter((key) => isWanted(key.name, options));
+  return [...table.values()].filter((key) => isRequested(key.name, options));
 }
 
-function isWanted(name: string, options: DescribeOptions): boolean {
+function isRequested(name: string, options: DescribeOptions): boolean {
   const { names } = options;
   return names === undefined || names === null || names.length === 0 || names.includes(name);
 }

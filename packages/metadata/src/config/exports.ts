@@ -14,7 +14,7 @@ export type {
 } from './config-key.ts';
 export { balanceModes } from './broker-keys-balance.ts';
 export { brokerConfigKeys } from './broker-keys.ts';
-export { ConfigView, type ConfigLayers, type ConfigMap, type ReferenceReader, type References } from './config-view.ts';
+export { ConfigView, type ConfigLayers, type ConfigMap, type ReferenceResolver, type References } from './config-view.ts';
 export {
   configSources,
   describeConfigs,

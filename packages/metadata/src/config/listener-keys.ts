@@ -19,7 +19,7 @@ export const saslMechanismNames: ReadonlySet<string> = new Set([
 ]);
 
 /** Matches the configs that can be set per listener. */
-const ofListeners = /^(ssl\.|sasl\.|principal\.builder\.class$|connections\.max\.reauth\.ms$|max\.connection)/;
+const perListenerKeyPattern = /^(ssl\.|sasl\.|principal\.builder\.class$|connections\.max\.reauth\.ms$|max\.connection)/;
 
 export interface ListenerKey {
   /** The listener name in lowercase. */
@@ -38,10 +38,10 @@ export function listenerKeyOf(name: string): ListenerKey | null {
     const listener = lower.slice(listenerKeyPrefix.length, dot);
     const rest = lower.slice(dot + 1);
     const mechanism = rest.slice(0, Math.max(0, rest.indexOf('.')));
-    const isOfMechanism = saslMechanismNames.has(mechanism);
-    const keyName = isOfMechanism ? rest.slice(mechanism.length + 1) : rest;
-    const key = ofListeners.test(keyName) ? brokerConfigKeys.get(keyName) : undefined;
-    if (key !== undefined) return { listener, mechanism: isOfMechanism ? mechanism : null, key };
+    const hasMechanism = saslMechanismNames.has(mechanism);
+    const keyName = hasMechanism ? rest.slice(mechanism.length + 1) : rest;
+    const key = perListenerKeyPattern.test(keyName) ? brokerConfigKeys.get(keyName) : undefined;
+    if (key !== undefined) return { listener, mechanism: hasMechanism ? mechanism : null, key };
   }
   return null;
 }

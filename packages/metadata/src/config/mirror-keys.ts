@@ -102,7 +102,7 @@ export function isMirrorConnectionKey(name: string): boolean {
   return /^(bootstrap|sasl|security|ssl)\./.test(name);
 }
 
-const ofTopics = `
+const topicKeys = `
 mirror.name string '' - cluster medium
   Name of the mirror that copies this topic. The mirror sets it, and the topic is read-only while it is set.
 mirror.source.topic string '' - cluster medium
@@ -115,8 +115,8 @@ mirror.topic.state string mirroring {finishing,mirroring,promoting} cluster medi
 `;
 
 /** DescribeConfigs lists these only if they are set. */
-export const mirroredTopicKeys = readKeyTable(ofTopics, {
+export const mirroredTopicKeys = readKeyTable(topicKeys, {
   status: 'honoured',
-  synonyms: noSynonyms(ofTopics),
+  synonyms: noSynonyms(topicKeys),
   isDynamicOnly: true,
 });

@@ -20,13 +20,13 @@ const integerLimits: ReadonlyMap<ConfigType, readonly [bigint, bigint]> = new Ma
 
 /** Parses and validates `text`. Null is allowed only for configs that have no default. */
 export function parseConfigValue(key: ConfigKey, text: string | null): ParsedConfigValue {
-  if (text === null) return key.defaultValue === null ? { ok: true, value: null } : wrong(key, text, 'Value must be non-null');
+  if (text === null) return key.defaultValue === null ? { ok: true, value: null } : invalid(key, text, 'Value must be non-null');
   if (text.length > maxConfigValueLength)
-    return wrong(key, text, `Value must be at most ${maxConfigValueLength} characters long`);
+    return invalid(key, text, `Value must be at most ${maxConfigValueLength} characters long`);
   const parsed = parseByType(key, text.trim());
   if (!parsed.ok) return parsed;
-  const complaint = key.rule === null ? null : breaksRule(key, key.rule, parsed.value);
-  return complaint === null ? parsed : { ok: false, error: complaint };
+  const validationError = key.rule === null ? null : breaksRule(key, key.rule, parsed.value);
+  return validationError === null ? parsed : { ok: false, error: validationError };
 }
 
 /** Returns the canonical form of a value, like Kafka's `convertToString`: trimmed, with no spaces around list commas. */
@@ -49,7 +49,7 @@ function parseByType(key: ConfigKey, text: string): ParsedConfigValue {
     case 'boolean': {
       const lower = text.toLowerCase();
       if (lower === 'true' || lower === 'false') return { ok: true, value: lower === 'true' };
-      return wrong(key, text, 'Expected value to be either true or false');
+      return invalid(key, text, 'Expected value to be either true or false');
     }
     case 'short':
     case 'int':
@@ -57,7 +57,7 @@ function parseByType(key: ConfigKey, text: string): ParsedConfigValue {
       return parseIntegerValue(key, text);
     case 'double': {
       const value = parseDouble(text);
-      return value === null ? wrong(key, text, 'Not a number of type DOUBLE') : { ok: true, value };
+      return value === null ? invalid(key, text, 'Not a number of type DOUBLE') : { ok: true, value };
     }
     case 'list':
       return { ok: true, value: splitList(text) };
@@ -72,7 +72,7 @@ function parseIntegerValue(key: ConfigKey, text: string): ParsedConfigValue {
   const value = parseInteger(text);
   const limits = integerLimits.get(key.type);
   if (value === null || limits === undefined || value < limits[0] || value > limits[1]) {
-    return wrong(key, text, `Not a number of type ${key.type.toUpperCase()}`);
+    return invalid(key, text, `Not a number of type ${key.type.toUpperCase()}`);
   }
   return { ok: true, value: clampToSafe(value) };
 }
@@ -107,13 +107,13 @@ function breaksRule(key: ConfigKey, rule: ConfigRule, value: ConfigValue): strin
       const fold = (text: string): string => (rule.ignoreCase ? text.toLowerCase() : text);
       if (typeof value === 'string' && rule.values.some((allowed) => fold(allowed) === fold(value))) return null;
       const label = rule.ignoreCase ? ' (case insensitive)' : '';
-      return complaint(key, String(value), `String must be one of${label}: ${rule.values.join(', ')}`);
+      return validationError(key, String(value), `String must be one of${label}: ${rule.values.join(', ')}`);
     }
     case 'list-of':
       return breaksListRule(key, rule.values, Array.isArray(value) ? value : []);
     case 'custom': {
       const text = rule.check(value);
-      return text === null ? null : complaint(key, displayed(value), text);
+      return text === null ? null : validationError(key, displayed(value), text);
     }
   }
 }
@@ -121,10 +121,10 @@ function breaksRule(key: ConfigKey, rule: ConfigRule, value: ConfigValue): strin
 function breaksRange(key: ConfigKey, rule: ConfigRule & { kind: 'range' }, value: ConfigValue): string | null {
   if (typeof value !== 'number' || value === rule.also) return null;
   if (rule.also !== null && (value < (rule.min ?? value) || value > (rule.max ?? value))) {
-    return complaint(key, String(value), `Value must be between ${rule.min} and ${rule.max} or equal to ${rule.also}`);
+    return validationError(key, String(value), `Value must be between ${rule.min} and ${rule.max} or equal to ${rule.also}`);
   }
-  if (rule.min !== null && value < rule.min) return complaint(key, String(value), `Value must be at least ${rule.min}`);
-  if (rule.max !== null && value > rule.max) return complaint(key, String(value), `Value must be no more than ${rule.max}`);
+  if (rule.min !== null && value < rule.min) return validationError(key, String(value), `Value must be at least ${rule.min}`);
+  if (rule.max !== null && value > rule.max) return validationError(key, String(value), `Value must be no more than ${rule.max}`);
   return null;
 }
 
@@ -133,7 +133,7 @@ function breaksListRule(key: ConfigKey, allowed: readonly string[], value: reado
   for (const item of value) {
     if (item === '') return `Configuration '${key.name}' values must not be empty.`;
     if (allowed.length > 0 && !allowed.includes(item))
-      return complaint(key, item, `String must be one of: ${allowed.join(', ')}`);
+      return validationError(key, item, `String must be one of: ${allowed.join(', ')}`);
   }
   return null;
 }
@@ -142,12 +142,12 @@ function displayed(value: ConfigValue): string {
   return Array.isArray(value) ? value.join(',') : String(value);
 }
 
-function wrong(key: ConfigKey, text: string | null, reason: string): ParsedConfigValue {
-  return { ok: false, error: complaint(key, text ?? 'null', reason) };
+function invalid(key: ConfigKey, text: string | null, reason: string): ParsedConfigValue {
+  return { ok: false, error: validationError(key, text ?? 'null', reason) };
 }
 
 /** Formats Kafka's error message, hiding passwords and truncating long values. */
-function complaint(key: ConfigKey, text: string, reason: string): string {
+function validationError(key: ConfigKey, text: string, reason: string): string {
   const shown = key.sensitive ? '[hidden]' : text.length > 256 ? `${text.slice(0, 256)}…` : text;
   return `Invalid value ${shown} for configuration ${key.name}: ${reason}`;
 }

@@ -19,7 +19,7 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
   ],
 ]);
 
-const ofTopics = `
+const topicKeys = `
 jackdaw.retry.dead.letter.topic string '' - cluster medium
   Dead-letter topic for records that have exhausted their retries or cannot be redelivered.
 jackdaw.retry.delays list '' @delays cluster medium
@@ -32,10 +32,10 @@ jackdaw.schedule.enable boolean false - cluster medium
   Whether this is a schedule topic. Its records are delivered to the topic and at the time given in their headers.
 `;
 
-const names = Array.from(ofTopics.matchAll(/^(\S+) /gm), (row) => row[1] ?? '');
+const names = Array.from(topicKeys.matchAll(/^(\S+) /gm), (row) => row[1] ?? '');
 
 /** DescribeConfigs lists these only if they are set. */
-export const scheduleTopicKeys = readKeyTable(ofTopics, {
+export const scheduleTopicKeys = readKeyTable(topicKeys, {
   status: 'honoured',
   synonyms: new Map(names.map((name) => [name, []])),
   rules,

@@ -57,21 +57,21 @@ export interface BrokerConfigChange {
 }
 
 /** Keystore and truststore configs, which can be changed dynamically only per listener (`SslConfigs.RECONFIGURABLE_CONFIGS`). */
-const ofListenersOnly = /^ssl\.(keystore|truststore|key)\./;
+const listenerOnlyKeyPattern = /^ssl\.(keystore|truststore|key)\./;
 
 /** Validates a dynamic broker config change (`DynamicBrokerConfig.validateConfigs`). */
 export function validateBrokerConfigChange(change: BrokerConfigChange): string | null {
   const guard = missingGuard(change.name, change.value ?? '');
   if (guard !== null) return `Invalid value for configuration ${change.name}: ${guardProblem(guard, change.value ?? '')}`;
-  const ofListener = listenerKeyOf(change.name);
-  if (ofListener !== null) return validateListenerConfigChange(change, ofListener.key);
+  const listenerKey = listenerKeyOf(change.name);
+  if (listenerKey !== null) return validateListenerConfigChange(change, listenerKey.key);
   const key = brokerConfigKeys.get(change.name);
   if (key === undefined) return unknownName(brokerConfigKeys, 'broker', change.name);
   if (key.updateMode === 'read-only') return `Cannot update these configs dynamically: [${key.name}]`;
   if (key.updateMode === 'per-broker' && change.scope === 'cluster') {
     return `Cannot update these configs at default cluster level, broker id must be specified: [${key.name}]`;
   }
-  if (ofListenersOnly.test(key.name)) {
+  if (listenerOnlyKeyPattern.test(key.name)) {
     return `These security configs can be dynamically updated only per-listener using the listener prefix: [${key.name}]`;
   }
   return validateIn(brokerConfigKeys, 'broker', change);

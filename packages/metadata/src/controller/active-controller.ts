@@ -30,7 +30,7 @@ import type {
   ControllerSettings,
   OperationResult,
 } from './operation.ts';
-import { balanceLeaders, electOwedLeaders, electUncleanLeaders, fenceStaleBrokers, maxElectionsPerRound } from './periodic.ts';
+import { balanceLeaders, electMissingLeaders, electUncleanLeaders, fenceStaleBrokers, maxElectionsPerRound } from './periodic.ts';
 
 export interface ActiveControllerOptions {
   /** The committed image, up to and including an entry of `term`. It is copied, never changed. */
@@ -82,9 +82,9 @@ export class ActiveController {
   readonly #balancer = new Balancer();
   readonly #maxEntryBytes: number;
   /** Incremental operations that are still in progress. */
-  readonly #underWay: Record<'elections' | 'fencing', Generator<OperationResult<null>, void> | null>;
+  readonly #inProgress: Record<'elections' | 'fencing', Generator<OperationResult<null>, void> | null>;
   /** Set when leaderless partitions may have become electable, for example after a broker was unfenced. */
-  #owesLeaders = false;
+  #needsElections = false;
   #nextBalanceMs: number;
   #nextUncleanElectionMs: number;
   #nextTokenCheckMs: number;
@@ -109,7 +109,7 @@ export class ActiveController {
       if (isFormerSelf) this.#heartbeats.expire(brokerId);
     }
     const context = this.#context({ nowMs, nextIndex: 0 }, newestVersion);
-    this.#underWay = { elections: electOwedLeaders(this.#image, context), fencing: null };
+    this.#inProgress = { elections: electMissingLeaders(this.#image, context), fencing: null };
     this.#nextBalanceMs = nowMs + this.#balanceIntervalMs();
     this.#nextUncleanElectionMs = nowMs + uncleanElectionIntervalMs;
     this.#nextTokenCheckMs = nowMs + this.#tokenCheckIntervalMs();
@@ -163,11 +163,11 @@ export class ActiveController {
     const parts = operation.isAtomic ? splitIntoEntries(result.records, this.#maxEntryBytes) : this.#entriesOf(result);
     if (operation.isAtomic && parts.length > 1) {
       const error = apiError('POLICY_VIOLATION', 'Unable to perform excessively large batch operation.');
-      return { entries: [], records: [], events: [], response: operation.refuse(error, request.body) };
+      return { entries: [], records: [], events: [], response: operation.errorResponse(error, request.body) };
     }
     const canElect =
       result.events.some(({ type }) => type === 'broker-unfenced') || this.#crashElections.takeRetry(request.nowMs);
-    this.#owesLeaders ||= canElect;
+    this.#needsElections ||= canElect;
     return { ...this.#propose(result, parts, request), response: result.response, ...(canElect && { isPart: true }) };
   }
 
@@ -193,7 +193,7 @@ export class ActiveController {
       if (result.records.length > 0) decisions.push(this.#propose(result, this.#entriesOf(result), at));
       return result;
     };
-    const isPart = this.#goOn(moment, decide) || this.#doPeriodically(moment.nowMs, decide);
+    const isPart = this.#continueIncrementalWork(moment, decide) || this.#runPeriodicTask(moment.nowMs, decide);
     return {
       entries: decisions.flatMap(({ entries }) => entries),
       records: decisions.flatMap(({ records }) => records),
@@ -203,26 +203,26 @@ export class ActiveController {
   }
 
   /** Continues fencing brokers and electing missing leaders. Returns true if it reached the per-turn limit on changes. */
-  #goOn(moment: ControllerMoment, decide: Decide): boolean {
-    this.#underWay.fencing ??= fenceStaleBrokers(this.#image, this.#context(moment, newestVersion));
-    if (this.#owesLeaders && this.#underWay.elections === null) {
-      this.#owesLeaders = false;
-      this.#underWay.elections = electOwedLeaders(this.#image, this.#context(moment, newestVersion));
+  #continueIncrementalWork(moment: ControllerMoment, decide: Decide): boolean {
+    this.#inProgress.fencing ??= fenceStaleBrokers(this.#image, this.#context(moment, newestVersion));
+    if (this.#needsElections && this.#inProgress.elections === null) {
+      this.#needsElections = false;
+      this.#inProgress.elections = electMissingLeaders(this.#image, this.#context(moment, newestVersion));
     }
     let changes = 0;
     for (const kind of ['fencing', 'elections'] as const) {
-      for (let step = this.#underWay[kind]?.next(); step?.done === false; step = this.#underWay[kind]?.next()) {
+      for (let step = this.#inProgress[kind]?.next(); step?.done === false; step = this.#inProgress[kind]?.next()) {
         const { value } = step;
         changes += decide(() => value).records.length;
         if (changes >= maxChangesAtOnce) return true;
       }
-      this.#underWay[kind] = null;
+      this.#inProgress[kind] = null;
     }
     return false;
   }
 
   /** Runs only the most overdue periodic task, because each scans all partitions. Returns true if another is also due. */
-  #doPeriodically(nowMs: number, decide: Decide): boolean {
+  #runPeriodicTask(nowMs: number, decide: Decide): boolean {
     const nextMs = (): number =>
       Math.min(this.#nextUncleanElectionMs, this.#nextBalanceMs, this.#nextTokenCheckMs, this.#balancer.dueMs);
     const dueMs = nextMs();

@@ -29,7 +29,7 @@ import { controllerConfigView } from './effective-config.ts';
 import type { ControllerContext } from './operation.ts';
 
 const minIsrConfig = 'min.insync.replicas';
-const ofLaterBrokers: ReadonlySet<string> = new Set(['mirror.name', 'jackdaw.delivery.delay.ms']);
+const featureGatedConfigs: ReadonlySet<string> = new Set(['mirror.name', 'jackdaw.delivery.delay.ms']);
 /** A proposed change to one resource's configs. */
 export interface ConfigChangeSet extends ConfigResource {
   /** All overrides after the change. */
@@ -62,10 +62,10 @@ export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet,
 
 export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
   // An older broker would ignore these configs, and so accept writes to a mirrored topic or deliver records early or never.
-  const needsAll = [...overrides.keys()].find((name) => ofLaterBrokers.has(name) || isScheduleKey(name));
-  if (needsAll !== undefined && jackdawLevel(image) < jackdawLevels.guarded) return needsGuarded(needsAll);
+  const gatedConfig = [...overrides.keys()].find((name) => featureGatedConfigs.has(name) || isScheduleKey(name));
+  if (gatedConfig !== undefined && jackdawLevel(image) < jackdawLevels.guarded) return featureLevelError(gatedConfig);
   const message = validateTopicConfigs(overrides);
-  return message === null ? checkOwnMirror(image, overrides) : apiError('INVALID_CONFIG', message);
+  return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
 }
 
 /** Returns the definition of a config for the resource type, or null if it is unknown. */
@@ -156,7 +156,7 @@ function checkBrokerName(image: MetadataImage, name: string, context: Controller
 /** Removing all of a mirror's configs deletes it, which is allowed only if it has no topics left. */
 function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | null {
   const { resourceName, overrides } = change;
-  if (jackdawLevel(image) < jackdawLevels.guarded) return needsGuarded('A mirror');
+  if (jackdawLevel(image) < jackdawLevels.guarded) return featureLevelError('A mirror');
   if (!/^[A-Za-z0-9][\w.-]{0,99}$/.test(resourceName)) {
     return apiError('INVALID_REQUEST', `Invalid mirror name '${resourceName}': use up to 100 letters, digits, '.', '_' and '-'.`);
   }
@@ -180,7 +180,7 @@ function checkStoredSecrets(image: MetadataImage, { resourceName, overrides, cha
   return apiError('INVALID_CONFIG', `${reason}: set or delete ${kept.join(' and ')} in the same request.`);
 }
 
-function needsGuarded(what: string): ApiError {
+function featureLevelError(what: string): ApiError {
   return apiError('UNSUPPORTED_VERSION', `${what} needs the feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`);
 }
 
@@ -190,7 +190,7 @@ function checkLimits(image: MetadataImage, change: ConfigChangeSet, context: Con
 }
 
 /** Checks that the topic's mirror exists. Otherwise the topic would be read-only forever. */
-function checkOwnMirror(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
+function checkMirrorExists(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
   const mirror = overrides.get('mirror.name') ?? '';
   if (mirror === '' || image.overridesOf(configResourceTypes.mirror, mirror).size > 0) return null;
   return apiError('INVALID_CONFIG', `Mirror ${mirror} does not exist.`);

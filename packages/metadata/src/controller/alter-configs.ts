@@ -57,7 +57,7 @@ interface NamedConfig {
   readonly name: string;
 }
 
-interface AlterationMeans<R> {
+interface AlterationContext<R> {
   readonly image: MetadataImage;
   readonly context: ControllerContext;
   readonly changesOf: (resource: R) => Changes | ApiError;
@@ -65,9 +65,9 @@ interface AlterationMeans<R> {
 
 function alterResources<R extends ConfigResource & { readonly configs: readonly NamedConfig[] }>(
   request: { readonly resources: readonly R[]; readonly validateOnly: boolean },
-  means: AlterationMeans<R>,
+  alteration: AlterationContext<R>,
 ): OperationResult<Response> {
-  const { image, context } = means;
+  const { image, context } = alteration;
   const decision = new Decision(image, context);
   const counts = new Map<string, number>();
   for (const resource of request.resources) {
@@ -81,7 +81,7 @@ function alterResources<R extends ConfigResource & { readonly configs: readonly 
     const isRepeated = counts.get(configKey(resourceType, resourceName)) !== 1;
     const changes = isRepeated
       ? apiError('INVALID_REQUEST', 'Each resource must appear at most once.')
-      : alterOne(resource, means);
+      : alterOne(resource, alteration);
     const outcome = Array.isArray(changes) ? (limits.addConfigs(changes) ?? changes) : changes;
     if (Array.isArray(outcome)) records.push(...outcome);
     return { ...(Array.isArray(outcome) ? noError : outcome), resourceType, resourceName };
@@ -92,7 +92,7 @@ function alterResources<R extends ConfigResource & { readonly configs: readonly 
 
 function alterOne<R extends ConfigResource & { readonly configs: readonly NamedConfig[] }>(
   resource: R,
-  { image, context, changesOf }: AlterationMeans<R>,
+  { image, context, changesOf }: AlterationContext<R>,
 ): ConfigRecord[] | ApiError {
   const { resourceType, resourceName, configs } = resource;
   if (new Set(configs.map(({ name }) => name)).size !== configs.length) {
@@ -109,10 +109,10 @@ function alterOne<R extends ConfigResource & { readonly configs: readonly NamedC
   const error = checkConfigChange(image, { resourceType, resourceName, overrides, changes }, context);
   if (error !== null) return error;
   // Write broker configs even if unchanged, because the broker may need to reload a file that they name (KAFKA-14136).
-  const isTold = (name: string, value: string | null): boolean =>
+  const needsRecord = (name: string, value: string | null): boolean =>
     value !== (before.get(name) ?? null) || (resourceType === configResourceTypes.broker && value !== null);
   return [...changes]
-    .filter(([name, value]) => isTold(name, value))
+    .filter(([name, value]) => needsRecord(name, value))
     .map(([name, value]) => ({ type: 'config', resourceType, resourceName, name, value }));
 }
 

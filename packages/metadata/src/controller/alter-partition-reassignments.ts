@@ -17,7 +17,7 @@ import { Decision } from './decision.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 type Response = AlterPartitionReassignmentsResponseDraft;
-type WantedReplicas = AlterPartitionReassignmentsRequest['topics'][number]['partitions'][number];
+type RequestedReplicas = AlterPartitionReassignmentsRequest['topics'][number]['partitions'][number];
 
 interface Moved {
   readonly topic: TopicImage;
@@ -34,9 +34,9 @@ export function alterPartitionReassignments(
   const { allowReplicationFactorChange } = request;
   const responses = request.topics.map(({ name, partitions }) => ({
     name,
-    partitions: partitions.map((wanted) => {
-      const outcome = alterOne(image, decision, { name, wanted, allowReplicationFactorChange });
-      return { partitionIndex: wanted.partitionIndex, ...outcome };
+    partitions: partitions.map((requested) => {
+      const outcome = alterOne(image, decision, { name, requested, allowReplicationFactorChange });
+      return { partitionIndex: requested.partitionIndex, ...outcome };
     }),
   }));
   return decision.result({ throttleTimeMs: 0, allowReplicationFactorChange, ...noError, responses });
@@ -54,44 +54,44 @@ function alterOne(
   decision: Decision,
   {
     name,
-    wanted,
+    requested,
     allowReplicationFactorChange,
   }: {
     name: string;
-    wanted: WantedReplicas;
+    requested: RequestedReplicas;
     allowReplicationFactorChange: boolean;
   },
 ): ApiError {
-  const { partitionIndex: partitionId, replicas } = wanted;
+  const { partitionIndex: partitionId, replicas } = requested;
   const topic = image.topicByName(name);
   if (topic === null) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `Unable to find a topic named ${name}.`);
   const before = decision.partition(topic.id, partitionId);
   if (before === null) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `Unable to find partition ${name}:${partitionId}.`);
   const moved = { topic, partitionId, before };
-  if (replicas === null) return callOff(decision, moved);
-  const error = wrongAssignment(image, replicas) ?? (allowReplicationFactorChange ? null : changedFactor(before, replicas));
+  if (replicas === null) return cancelReassignment(decision, moved);
+  const error = checkAssignment(image, replicas) ?? (allowReplicationFactorChange ? null : changedFactor(before, replicas));
   if (error !== null) return error;
   move(decision, moved, replicas);
   return noError;
 }
 
-export function move(decision: Decision, { topic, partitionId, before }: Moved, wanted: readonly number[]): void {
+export function move(decision: Decision, { topic, partitionId, before }: Moved, requested: readonly number[]): void {
   const original = replicasBefore(before);
   // A replica that an earlier reassignment was adding is dropped immediately, unless it has joined the ISR or ELR.
   const isLoss = (id: number): boolean =>
     !before.addingReplicas.includes(id) || before.isr.includes(id) || before.elr.includes(id);
-  const removingReplicas = before.replicas.filter((id) => !wanted.includes(id) && isLoss(id)).toSorted((a, b) => a - b);
-  const addingReplicas = wanted.filter((id) => !original.includes(id)).toSorted((a, b) => a - b);
+  const removingReplicas = before.replicas.filter((id) => !requested.includes(id) && isLoss(id)).toSorted((a, b) => a - b);
+  const addingReplicas = requested.filter((id) => !original.includes(id)).toSorted((a, b) => a - b);
   if (isReassigning(before)) sometimes('controller: a move takes the place of another');
   if (addingReplicas.length > 0) sometimes('controller: partition begins to move');
-  const replicas = [...wanted, ...removingReplicas];
+  const replicas = [...requested, ...removingReplicas];
   const originalReplicas =
     decision.level >= jackdawLevels.guarded && !isReassigning(before) ? before.replicas : before.originalReplicas;
   decision.changePartition(topic, partitionId, { replicas, removingReplicas, addingReplicas, originalReplicas });
 }
 
 /** Cancels a reassignment and restores the original replicas. This is unclean if only new replicas are in sync. */
-function callOff(decision: Decision, { topic, partitionId, before }: Moved): ApiError {
+function cancelReassignment(decision: Decision, { topic, partitionId, before }: Moved): ApiError {
   if (!isReassigning(before)) return apiError('NO_REASSIGNMENT_IN_PROGRESS');
   const replicas = replicasBefore(before);
   const inSync = before.isr.filter((id) => replicas.includes(id));
@@ -116,7 +116,7 @@ function replicasBefore({ replicas, addingReplicas, originalReplicas: known }: P
   return known.length > 0 ? known : replicas.filter((id) => !addingReplicas.includes(id));
 }
 
-function wrongAssignment(image: MetadataImage, replicas: readonly number[]): ApiError | null {
+function checkAssignment(image: MetadataImage, replicas: readonly number[]): ApiError | null {
   const invalid = (what: string): ApiError =>
     apiError('INVALID_REPLICA_ASSIGNMENT', `The manual partition assignment includes ${what}.`);
   if (replicas.length === 0) return invalid('an empty replica list');
@@ -130,8 +130,8 @@ function wrongAssignment(image: MetadataImage, replicas: readonly number[]): Api
 }
 
 /** Rejects a change of replication factor (KIP-860). An ongoing reassignment counts with its target replicas. */
-function changedFactor(before: PartitionRegistration, wanted: readonly number[]): ApiError | null {
+function changedFactor(before: PartitionRegistration, requested: readonly number[]): ApiError | null {
   const current = before.replicas.length - before.removingReplicas.length;
-  if (wanted.length === current) return null;
-  return apiError('INVALID_REPLICATION_FACTOR', `The replication factor is changed from ${current} to ${wanted.length}`);
+  if (requested.length === current) return null;
+  return apiError('INVALID_REPLICATION_FACTOR', `The replication factor is changed from ${current} to ${requested.length}`);
 }

@@ -95,7 +95,7 @@ function alterOne(decision: Decision, proposal: Proposal): PartitionResult {
 
 /** A higher epoch than ours means that this controller is stale. A lower one means that the leader is. */
 function checkEpochs(before: PartitionRegistration, { partition, leader }: Proposal): number | null {
-  noteOldEpochs(before, partition);
+  coverStaleEpochs(before, partition);
   if (partition.leaderEpoch > before.leaderEpoch) return ErrorCode.NOT_CONTROLLER;
   if (partition.partitionEpoch > before.partitionEpoch) return ErrorCode.NOT_CONTROLLER;
   if (partition.leaderEpoch < before.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
@@ -105,7 +105,7 @@ function checkEpochs(before: PartitionRegistration, { partition, leader }: Propo
 }
 
 /** Records simulator coverage of requests with stale epochs. */
-function noteOldEpochs(before: PartitionRegistration, { leaderEpoch, partitionEpoch }: AlteredPartition): void {
+function coverStaleEpochs(before: PartitionRegistration, { leaderEpoch, partitionEpoch }: AlteredPartition): void {
   if (leaderEpoch < before.leaderEpoch) sometimes('controller: ISR change of an old leader refused');
   else if (partitionEpoch < before.partitionEpoch) sometimes('controller: outdated ISR change refused');
 }
@@ -128,9 +128,9 @@ function checkMembers(before: PartitionRegistration, { image, isr }: Proposal): 
     if (!before.isr.includes(brokerId) && !isOnline) return true;
     return brokerEpoch !== -1 && broker?.brokerEpoch !== brokerEpoch;
   };
-  const isRefused = isr.some(isIneligible);
-  if (isRefused) sometimes('controller: ISR with an ineligible replica refused');
-  return isRefused ? ErrorCode.INELIGIBLE_REPLICA : null;
+  const hasIneligible = isr.some(isIneligible);
+  if (hasIneligible) sometimes('controller: ISR with an ineligible replica refused');
+  return hasIneligible ? ErrorCode.INELIGIBLE_REPLICA : null;
 }
 
 function failed(partition: AlteredPartition, errorCode: number): PartitionResult {

@@ -57,14 +57,14 @@ export function failedAssignReplicasToDirs(error: ApiError): Response {
   return { throttleTimeMs: 0, errorCode: error.errorCode, directories: [] };
 }
 
-interface Place {
+interface AssignmentTarget {
   readonly image: MetadataImage;
   readonly decision: Decision;
   readonly topic: TopicImage;
   readonly partitionIndex: number;
 }
 
-function assignOne({ image, decision, topic, partitionIndex }: Place, assignment: Assignment): number {
+function assignOne({ image, decision, topic, partitionIndex }: AssignmentTarget, assignment: Assignment): number {
   const { brokerId, directoryId, isOnline } = assignment;
   const before = decision.partition(topic.id, partitionIndex);
   if (before === null) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
@@ -81,9 +81,9 @@ function assignOne({ image, decision, topic, partitionIndex }: Place, assignment
     return ErrorCode.NONE;
   }
   const isLost = directoryId === directoryIds.lost;
-  if (isLost && isLastHope(image, before, brokerId)) sometimes('controller: damaged replica is the last hope');
+  if (isLost && isOnlyCandidate(image, before, brokerId)) sometimes('controller: damaged replica is the last hope');
   else if (isLost) sometimes('controller: damaged replica taken out of the ISR');
-  if (isLost && isLastHope(image, before, brokerId)) return ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE;
+  if (isLost && isOnlyCandidate(image, before, brokerId)) return ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE;
   decision.changePartition(topic, partitionIndex, {
     directories,
     isr: before.isr.filter((id) => id !== brokerId),
@@ -94,7 +94,7 @@ function assignOne({ image, decision, topic, partitionIndex }: Place, assignment
 }
 
 /** Whether this replica is the only one that could lead without losing committed records. */
-function isLastHope(image: MetadataImage, before: PartitionRegistration, brokerId: number): boolean {
+function isOnlyCandidate(image: MetadataImage, before: PartitionRegistration, brokerId: number): boolean {
   const { isr, elr, lastKnownElr } = before;
   // Only a last known leader can be elected now. Marking it lost would block that forever, with no replica to repair it from.
   if (isr.length === 0 && elr.length === 0) return lastKnownElr.includes(brokerId);

@@ -9,9 +9,9 @@ import type { NodeId } from '@jackdaw/base';
 import type { BrokerReport } from './broker-reports.ts';
 
 /** The ratio to the baseline latency above which the pace is halved. The goal is to stay below 1.2. */
-const disturbedRatio = 1.15;
+const slowDownRatio = 1.15;
 /** The ratio to the baseline latency below which the pace doubles. */
-const calmRatio = 1.08;
+const speedUpRatio = 1.08;
 const firstPace = 1 / 8;
 const slowestPace = 1 / 64;
 /** The weight of a new sample in the baseline's moving average. */
@@ -21,7 +21,7 @@ const driftShare = 0.01;
 
 export class BalancePace {
   #pace = firstPace;
-  readonly #calmMs = new Map<NodeId, number>();
+  readonly #baselineMs = new Map<NodeId, number>();
 
   /** The fraction of the configured limits that may be used, from {@link slowestPace} to 1. */
   get share(): number {
@@ -33,14 +33,14 @@ export class BalancePace {
     let worst = 0;
     for (const [brokerId, { produceP99Ms }] of reports) {
       if (produceP99Ms === null) continue;
-      const calmMs = this.#calmMs.get(brokerId) ?? produceP99Ms;
-      worst = Math.max(worst, produceP99Ms / calmMs);
-      const isSlower = isCopying && produceP99Ms > calmMs;
-      this.#calmMs.set(brokerId, calmMs + (produceP99Ms - calmMs) * (isSlower ? driftShare : learningShare));
+      const baselineMs = this.#baselineMs.get(brokerId) ?? produceP99Ms;
+      worst = Math.max(worst, produceP99Ms / baselineMs);
+      const isSlower = isCopying && produceP99Ms > baselineMs;
+      this.#baselineMs.set(brokerId, baselineMs + (produceP99Ms - baselineMs) * (isSlower ? driftShare : learningShare));
     }
     if (worst === 0) this.#pace = 1;
     else if (!isCopying) this.#pace = firstPace;
-    else if (worst > disturbedRatio) this.#pace = Math.max(slowestPace, this.#pace / 2);
-    else if (worst < calmRatio) this.#pace = Math.min(1, this.#pace * 2);
+    else if (worst > slowDownRatio) this.#pace = Math.max(slowestPace, this.#pace / 2);
+    else if (worst < speedUpRatio) this.#pace = Math.min(1, this.#pace * 2);
   }
 }

@@ -3,13 +3,13 @@
  */
 
 import type { NodeId } from '@jackdaw/base';
-import type { BalanceWishes } from '../balance/layout-rules.ts';
+import type { BalanceGoals } from '../balance/layout-rules.ts';
 import { balanceModes } from '../config/broker-keys-balance.ts';
 import type { ConfigView } from '../config/config-view.ts';
 import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, type ConfigRecord } from '../records.ts';
 
-export interface BalanceSettings extends BalanceWishes {
+export interface BalanceSettings extends BalanceGoals {
   readonly isPaused: boolean;
   readonly maxPartitions: number;
   readonly maxBytes: number;

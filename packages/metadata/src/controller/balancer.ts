@@ -18,22 +18,22 @@ import { balanceSettings, fillKey, listedRecord, unlistedRecord, type BalanceSet
 import { BalancePace } from './balance-pace.ts';
 import { hasWork, layoutOf } from './cluster-layout.ts';
 import { Decision } from './decision.ts';
-import { MovesUnderWay } from './moves-under-way.ts';
+import { OngoingReassignments } from './ongoing-reassignments.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 /** How often the balancer checks for work when nothing has changed. */
-export const lookIntervalMs = 60_000;
+export const checkIntervalMs = 60_000;
 /** The tick interval while the balancer is idle. `workIntervalMs` applies while it has work. */
-const restIntervalMs = 1_000;
+const idleIntervalMs = 1_000;
 const workIntervalMs = 100;
 /** How long to wait for brokers to report their partition sizes. */
-const longestAnswerMs = 10_000;
+const sizeReportTimeoutMs = 10_000;
 /** How often the pace is updated. Brokers report no more often than this. */
 const paceIntervalMs = 2_000;
 /** The number of planning steps per tick, which take a few milliseconds together. */
 const partsAtOnce = 20;
 /** The backoff after a rebalance for drift, so that an imbalance forced by racks or disks is not retried constantly. */
-const driftPauseMs = 3_600_000;
+const driftBackoffMs = 3_600_000;
 
 type Phase =
   /** Idle until something changes. */
@@ -48,11 +48,11 @@ export class Balancer {
   #phase: Phase = { name: 'resting' };
   /** The planned moves that have not started yet. */
   #queue: PlannedMove[] = [];
-  readonly #underWay = new MovesUnderWay();
+  readonly #ongoing = new OngoingReassignments();
   readonly #pace = new BalancePace();
-  #seen = '';
+  #lastFingerprint = '';
   #dueMs = 0;
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
   #nextPaceMs = 0;
   #noDriftUntilMs = 0;
 
@@ -69,15 +69,15 @@ export class Balancer {
   tick(image: MetadataImage, context: ControllerContext): OperationResult<null> {
     const { nowMs } = context;
     const decision = new Decision(image, context);
-    this.#dueMs = nowMs + restIntervalMs;
+    this.#dueMs = nowMs + idleIntervalMs;
     if (jackdawLevel(image) < jackdawLevels.elasticAndSecure) return decision.result(null);
     const settings = balanceSettings(decision.view);
-    this.#underWay.settle(image, decision);
+    this.#ongoing.settle(image, decision);
     if (nowMs >= this.#nextPaceMs) {
       this.#nextPaceMs = nowMs + paceIntervalMs;
-      this.#pace.update(context.reports.all, this.#phase.name === 'moving' || this.#underWay.count > 0);
+      this.#pace.update(context.reports.all, this.#phase.name === 'moving' || this.#ongoing.count > 0);
     }
-    this.#look(image, context, { settings, decision });
+    this.#checkForWork(image, context, { settings, decision });
     if (this.#phase.name === 'asking') this.#awaitSizes(image, context, { settings, decision });
     else if (this.#phase.name === 'measuring') this.#measure(image, context, { phase: this.#phase, decision });
     else if (this.#phase.name === 'planning') this.#plan(image, decision, this.#phase);
@@ -87,34 +87,36 @@ export class Balancer {
   }
 
   /** Checks for work if brokers or settings have changed, or if the periodic check is due. */
-  #look(image: MetadataImage, context: ControllerContext, { settings, decision }: Means): void {
+  #checkForWork(image: MetadataImage, context: ControllerContext, { settings, decision }: TickContext): void {
     const { nowMs } = context;
-    const seen = changesSeen(image, settings);
-    const isChanged = seen !== this.#seen;
-    if (!isChanged && nowMs < this.#nextLookMs) return;
+    const fingerprint = fingerprintOf(image, settings);
+    const isChanged = fingerprint !== this.#lastFingerprint;
+    if (!isChanged && nowMs < this.#nextCheckMs) return;
     if (!isChanged && this.#phase.name !== 'resting') return;
-    this.#seen = seen;
-    this.#nextLookMs = nowMs + lookIntervalMs;
+    this.#lastFingerprint = fingerprint;
+    this.#nextCheckMs = nowMs + checkIntervalMs;
     this.#queue = [];
     this.#phase = { name: 'resting' };
     if (settings.isPaused) return;
-    if (isChanged) this.#underWay.find(image, context.reports.partitionSizes());
+    if (isChanged) this.#ongoing.find(image, context.reports.partitionSizes());
     const isNeeded = hasWork(image, { settings, view: decision.view });
     const isDrift = !isNeeded && settings.mode === 'continuous' && nowMs >= this.#noDriftUntilMs;
-    if (isNeeded || isDrift) this.#ask(context, isDrift);
+    if (isNeeded || isDrift) this.#requestSizes(context, isDrift);
   }
 
-  #ask({ reports, nowMs }: ControllerContext, isDrift: boolean): void {
-    reports.ask(nowMs);
+  #requestSizes({ reports, nowMs }: ControllerContext, isDrift: boolean): void {
+    reports.requestSizes(nowMs);
     this.#phase = { name: 'asking', sinceMs: nowMs, isDrift };
   }
 
-  #awaitSizes(image: MetadataImage, context: ControllerContext, { settings, decision }: Means): void {
+  #awaitSizes(image: MetadataImage, context: ControllerContext, { settings, decision }: TickContext): void {
     const { reports, nowMs } = context;
     if (this.#phase.name !== 'asking') return;
     const { sinceMs, isDrift } = this.#phase;
-    const isAnswered = [...image.brokers.values()].every(({ brokerId, fenced }) => fenced || reports.hasAnswered(brokerId));
-    if (!isAnswered && nowMs < sinceMs + longestAnswerMs) return;
+    const haveAllReported = [...image.brokers.values()].every(
+      ({ brokerId, fenced }) => fenced || reports.hasReportedSizes(brokerId),
+    );
+    if (!haveAllReported && nowMs < sinceMs + sizeReportTimeoutMs) return;
     const layout = layoutOf(image, context, { settings, view: decision.view });
     const filling = new Set(layout.brokers.filter(({ part }) => part === 'filling').map(({ id }) => id));
     if (isDrift) this.#phase = { name: 'measuring', drift: driftedBrokers(layout) };
@@ -151,7 +153,7 @@ export class Balancer {
     this.#phase = { name: 'resting' };
     const record = listedRecord(image, fillKey, drifted);
     if (record === null) return;
-    this.#noDriftUntilMs = nowMs + driftPauseMs;
+    this.#noDriftUntilMs = nowMs + driftBackoffMs;
     decision.push(record);
   }
 
@@ -161,21 +163,21 @@ export class Balancer {
       partitions: Math.max(1, Math.floor(settings.maxPartitions * this.#pace.share)),
       bytes: settings.maxBytes * this.#pace.share,
     };
-    for (let move = this.#queue[0]; move !== undefined && this.#underWay.hasRoom(move, limits); move = this.#queue[0]) {
+    for (let move = this.#queue[0]; move !== undefined && this.#ongoing.hasRoom(move, limits); move = this.#queue[0]) {
       this.#queue.shift();
       const topic = image.topicsById.get(move.topicId);
       const before = decision.partition(move.topicId, move.partitionId);
-      if (topic === undefined || before === null || !isStillWanted(image, move, before.replicas)) continue;
+      if (topic === undefined || before === null || !isStillValid(image, move, before.replicas)) continue;
       beginMove(decision, { topic, partitionId: move.partitionId, before }, move.replicas);
-      this.#underWay.add(move);
+      this.#ongoing.add(move);
     }
-    if (this.#queue.length > 0 || this.#underWay.count > 0) return;
+    if (this.#queue.length > 0 || this.#ongoing.count > 0) return;
     // Force a new plan with fresh sizes, because partitions may have grown since the last one.
-    this.#seen = '';
+    this.#lastFingerprint = '';
   }
 }
 
-interface Means {
+interface TickContext {
   readonly settings: BalanceSettings;
   readonly decision: Decision;
 }
@@ -190,7 +192,7 @@ function resultOf<Result>(steps: Steps<Result>): Result | null {
 }
 
 /** Returns a fingerprint of the broker state and settings that affect a plan. */
-function changesSeen(image: MetadataImage, settings: BalanceSettings): string {
+function fingerprintOf(image: MetadataImage, settings: BalanceSettings): string {
   const brokers = [...image.brokers.values()].map(
     ({ brokerId, brokerEpoch, fenced, inControlledShutdown, cordonedLogDirs }) =>
       `${brokerId}:${brokerEpoch}:${fenced}:${inControlledShutdown}:${cordonedLogDirs?.length ?? 0}`,
@@ -200,7 +202,7 @@ function changesSeen(image: MetadataImage, settings: BalanceSettings): string {
 }
 
 /** Whether a planned move is still valid: the partition still has its replicas, and all target brokers are active. */
-function isStillWanted(image: MetadataImage, move: PlannedMove, replicas: readonly NodeId[]): boolean {
+function isStillValid(image: MetadataImage, move: PlannedMove, replicas: readonly NodeId[]): boolean {
   const isSame = move.before.every((id) => replicas.includes(id));
   return isSame && move.targets.every((id) => image.isActiveBroker(id));
 }

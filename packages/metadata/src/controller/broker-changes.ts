@@ -64,12 +64,12 @@ export function unfenceBroker(image: MetadataImage, decision: Decision, { broker
 
 /** Removes the broker from all ISRs and leaderships. It stays unfenced until the other brokers have applied this (F12). */
 export function beginControlledShutdown(image: MetadataImage, decision: Decision, broker: BrokerRegistration): void {
-  noteControlledShutdown(decision, broker);
+  markControlledShutdown(decision, broker);
   removeFromIsrs(image, decision, broker.brokerId);
 }
 
 /** Marks the broker as shutting down, so that it cannot become a leader or join an ISR. */
-function noteControlledShutdown(decision: Decision, { brokerId, brokerEpoch, inControlledShutdown }: BrokerRegistration): void {
+function markControlledShutdown(decision: Decision, { brokerId, brokerEpoch, inControlledShutdown }: BrokerRegistration): void {
   if (inControlledShutdown) return;
   sometimes('controller: controlled shutdown began');
   decision.push(brokerRegistrationChange(brokerId, brokerEpoch, { inControlledShutdown: 1 }));
@@ -89,7 +89,7 @@ export function* shutDownInParts(
     const current = image.brokers.get(broker.brokerId);
     if (current?.brokerEpoch !== broker.brokerEpoch) return;
     const decision = new Decision(image, context);
-    noteControlledShutdown(decision, current);
+    markControlledShutdown(decision, current);
     const { records, events } = decision;
     yield { records: [...records, ...part.records], response: null, events: [...events, ...part.events] };
   }
@@ -145,7 +145,7 @@ export function leavingIsrs(image: MetadataImage, brokerId: NodeId): ManyChanges
  * Removes the replicas in a broker's failed directories from their ISRs. If all directories have failed, the caller fences the
  * broker instead.
  */
-export function noteOfflineDirectories(
+export function handleOfflineDirectories(
   image: MetadataImage,
   decision: Decision,
   { broker, offline }: { broker: BrokerRegistration; offline: readonly string[] },

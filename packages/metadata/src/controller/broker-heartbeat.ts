@@ -18,7 +18,7 @@ import {
   fenceBroker,
   isLeadingAny,
   leavingIsrs,
-  noteOfflineDirectories,
+  handleOfflineDirectories,
   shutDownInParts,
   unfenceBroker,
 } from './broker-changes.ts';
@@ -44,18 +44,18 @@ export function brokerHeartbeat(
   context.crashElections.onHeartbeat(request);
   const next = nextState(image, request, { context, broker });
   changeState(image, decision, { broker, next, reason: fencingReason(request, broker) });
-  context.heartbeats.noteMetadataIndex(brokerId, request.currentMetadataOffset);
+  context.heartbeats.setMetadataIndex(brokerId, request.currentMetadataOffset);
   if (next === 'controlled-shutdown') {
     const isChanging = decision.records.length > 0;
-    context.heartbeats.noteControlledShutdown(brokerId, isChanging ? context.nextIndex : context.nextIndex - 1);
+    context.heartbeats.setControlledShutdownIndex(brokerId, isChanging ? context.nextIndex : context.nextIndex - 1);
   }
   // End the session, so that a restarted broker need not wait for it to expire.
   if (next === 'shutdown-now') {
     sometimes('controller: broker let go');
     context.heartbeats.remove(brokerId);
   }
-  noteOfflineDirectories(image, decision, { broker, offline: request.offlineLogDirs });
-  noteCordonedDirectories(decision, { broker, cordoned: request.cordonedLogDirs });
+  handleOfflineDirectories(image, decision, { broker, offline: request.offlineLogDirs });
+  updateCordonedDirectories(decision, { broker, cordoned: request.cordonedLogDirs });
   const wantsLogPositions = context.crashElections.positionsNeededFrom(brokerId);
   return decision.result({
     throttleTimeMs: 0,
@@ -63,7 +63,7 @@ export function brokerHeartbeat(
     isCaughtUp: request.currentMetadataOffset >= broker.brokerEpoch,
     isFenced: next === 'fenced' || next === 'shutdown-now',
     shouldShutDown: next === 'shutdown-now',
-    ...(context.reports.note(request, context.nowMs) && { wantsPartitionSizes: true }),
+    ...(context.reports.record(request, context.nowMs) && { wantsPartitionSizes: true }),
     ...(wantsLogPositions.length > 0 && { wantsLogPositions }),
   });
 }
@@ -86,12 +86,12 @@ export function failedBrokerHeartbeat(error: ApiError): Response {
   return { throttleTimeMs: 0, errorCode: error.errorCode, isCaughtUp: false, isFenced: true, shouldShutDown: false };
 }
 
-interface Asked {
+interface HeartbeatContext {
   readonly context: ControllerContext;
   readonly broker: BrokerRegistration;
 }
 
-function nextState(image: MetadataImage, request: BrokerHeartbeatRequest, { context, broker }: Asked): BrokerState {
+function nextState(image: MetadataImage, request: BrokerHeartbeatRequest, { context, broker }: HeartbeatContext): BrokerState {
   const wantFence = request.wantFence || hasLostAllDirectories(request, broker);
   if (broker.fenced) {
     if (request.wantShutDown) return 'shutdown-now';
@@ -151,7 +151,7 @@ function lowestActiveIndex(image: MetadataImage, context: ControllerContext): nu
   return lowest;
 }
 
-function noteCordonedDirectories(
+function updateCordonedDirectories(
   decision: Decision,
   { broker, cordoned }: { broker: BrokerRegistration; cordoned: readonly string[] | null },
 ): void {

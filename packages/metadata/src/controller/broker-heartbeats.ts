@@ -65,7 +65,7 @@ export class BrokerHeartbeats {
     return session !== undefined && session.brokerEpoch === brokerEpoch && this.#deadline(session) >= nowMs;
   }
 
-  noteMetadataIndex(brokerId: NodeId, index: RaftIndex): void {
+  setMetadataIndex(brokerId: NodeId, index: RaftIndex): void {
     const session = this.#sessions.get(brokerId);
     if (session !== undefined) session.metadataIndex = index;
   }
@@ -75,7 +75,7 @@ export class BrokerHeartbeats {
   }
 
   /** Records the index that every active broker must apply before this broker may stop. Only the first call has an effect. */
-  noteControlledShutdown(brokerId: NodeId, index: RaftIndex): void {
+  setControlledShutdownIndex(brokerId: NodeId, index: RaftIndex): void {
     const session = this.#sessions.get(brokerId);
     if (session !== undefined && session.controlledShutdownIndex < 0) session.controlledShutdownIndex = index;
   }

@@ -39,7 +39,7 @@ export function brokerRegistration(
   const brokerEpoch = isAmendment ? existing.brokerEpoch : context.nextIndex;
   if (isAmendment) sometimes('controller: registration repeated by the same process');
   if (!isAmendment) {
-    const isClean = existing !== null && isWholeSince(existing, request, context);
+    const isClean = existing !== null && areLogsIntactSince(existing, request, context);
     if (existing !== null && isClean) sometimes('controller: broker registered anew after a clean stop');
     if (existing !== null && !isClean) sometimes('controller: broker registered anew after an unclean stop');
     cleanUpAfterShutdown(image, decision, { brokerId: request.brokerId, isClean });
@@ -61,7 +61,7 @@ export function brokerRegistration(
     // Keep directories cordoned until the broker reports otherwise, so that it gets no replicas that would have to move again.
     cordonedLogDirs: existing?.cordonedLogDirs?.filter((directory) => request.logDirs.includes(directory)) ?? null,
   });
-  if (existing === null) giveShare(image, decision, request.brokerId);
+  if (existing === null) addToFillList(image, decision, request.brokerId);
   return decision.result({ throttleTimeMs: 0, errorCode: 0, brokerEpoch });
 }
 
@@ -74,7 +74,7 @@ export function* prepareRegistration(
   const existing = image.brokers.get(request.brokerId);
   if (existing === undefined || existing.incarnationId === request.incarnationId) return;
   if (checkRegistration(image, request, context) !== null) return;
-  const isClean = isWholeSince(existing, request, context);
+  const isClean = areLogsIntactSince(existing, request, context);
   yield* changeInParts(image, context, changesAfterShutdown(image, { brokerId: request.brokerId, isClean }));
 }
 
@@ -90,14 +90,18 @@ function checkRegistration(
 }
 
 /** Adds a new broker to the balancer's fill list if the cluster already has topics. */
-function giveShare(image: MetadataImage, decision: Decision, brokerId: number): void {
+function addToFillList(image: MetadataImage, decision: Decision, brokerId: number): void {
   const isBalancing = jackdawLevel(image) >= jackdawLevels.elasticAndSecure && balanceSettings(decision.view).mode !== 'off';
   const record = isBalancing && image.topicsById.size > 0 ? listedRecord(image, fillKey, [brokerId]) : null;
   if (record !== null) decision.push(record);
 }
 
 /** Whether the broker still has every record that it acknowledged under its last registration. */
-function isWholeSince(last: BrokerRegistration, request: BrokerRegistrationRequest, { apiVersion }: ControllerContext): boolean {
+function areLogsIntactSince(
+  last: BrokerRegistration,
+  request: BrokerRegistrationRequest,
+  { apiVersion }: ControllerContext,
+): boolean {
   if (apiVersion < firstVersionWithPreviousEpoch) return false;
   return last.brokerEpoch === request.previousBrokerEpoch || request.wholeSinceIncarnationIds.includes(last.incarnationId);
 }

@@ -26,14 +26,14 @@ export interface BrokerReport {
 export class BrokerReports {
   /** One report per broker, so the size is bounded by the number of registered brokers. */
   readonly #reports = new Map<NodeId, BrokerReport>();
-  #askedMs = Number.NEGATIVE_INFINITY;
+  #requestedMs = Number.NEGATIVE_INFINITY;
 
   get all(): ReadonlyMap<NodeId, BrokerReport> {
     return this.#reports;
   }
 
   /** Records a heartbeat's report. Returns whether the response should request partition sizes. */
-  note(request: BrokerHeartbeatRequest, nowMs: number): boolean {
+  record(request: BrokerHeartbeatRequest, nowMs: number): boolean {
     const { brokerId, diskTotalBytes, diskFreeBytes, produceP99Ms, partitionSizes } = request;
     const before = this.#reports.get(brokerId);
     const sizes = partitionSizes ?? before?.sizes ?? null;
@@ -44,7 +44,7 @@ export class BrokerReports {
       sizes,
       sizesMs,
     });
-    return sizesMs < this.#askedMs;
+    return sizesMs < this.#requestedMs;
   }
 
   remove(brokerId: NodeId): void {
@@ -52,13 +52,13 @@ export class BrokerReports {
   }
 
   /** Requests partition sizes from every broker. */
-  ask(nowMs: number): void {
-    this.#askedMs = nowMs;
+  requestSizes(nowMs: number): void {
+    this.#requestedMs = nowMs;
   }
 
   /** Whether the broker has reported its partition sizes since they were last requested. */
-  hasAnswered(brokerId: NodeId): boolean {
-    return (this.#reports.get(brokerId)?.sizesMs ?? Number.NEGATIVE_INFINITY) >= this.#askedMs;
+  hasReportedSizes(brokerId: NodeId): boolean {
+    return (this.#reports.get(brokerId)?.sizesMs ?? Number.NEGATIVE_INFINITY) >= this.#requestedMs;
   }
 
   /** Returns each partition's size, taken from its largest replica. */
@@ -66,10 +66,10 @@ export class BrokerReports {
     const sizes = new Map<string, Map<number, number>>();
     for (const report of this.#reports.values()) {
       for (const { topicId, partitions } of report.sizes ?? []) {
-        const ofTopic = sizes.get(topicId) ?? new Map<number, number>();
-        sizes.set(topicId, ofTopic);
+        const topicSizes = sizes.get(topicId) ?? new Map<number, number>();
+        sizes.set(topicId, topicSizes);
         for (const { partition, sizeBytes } of partitions) {
-          if (sizeBytes > (ofTopic.get(partition) ?? -1)) ofTopic.set(partition, sizeBytes);
+          if (sizeBytes > (topicSizes.get(partition) ?? -1)) topicSizes.set(partition, sizeBytes);
         }
       }
     }

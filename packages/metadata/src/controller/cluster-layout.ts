@@ -4,7 +4,7 @@
 
 import type { NodeId } from '@jackdaw/base';
 import type { Layout, LayoutTopic } from '../balance/layout.ts';
-import { brokerPart, layoutPartition, mendsUnasked, replicaFactorKeys } from '../balance/layout-rules.ts';
+import { brokerBalanceRole, layoutPartition, repairsAutomatically, replicaFactorKeys } from '../balance/layout-rules.ts';
 import type { ConfigView } from '../config/config-view.ts';
 import type { MetadataImage } from '../image.ts';
 import type { TopicImage } from '../image-parts.ts';
@@ -18,13 +18,13 @@ export function layoutOf(
   context: ControllerContext,
   { settings, view }: { settings: BalanceSettings; view: ConfigView },
 ): Layout {
-  const isMending = mendsUnasked(settings);
+  const isRepairing = repairsAutomatically(settings);
   const reports = context.reports.all;
   const sizes = context.reports.partitionSizes();
   const brokers = [...image.brokers.values()].map((broker) => ({
     id: broker.brokerId,
     rack: broker.rack,
-    part: brokerPart(
+    part: brokerBalanceRole(
       broker.brokerId,
       { isOpen: image.isActiveBroker(broker.brokerId) && takesNewReplicas(broker, context) },
       settings,
@@ -33,9 +33,9 @@ export function layoutOf(
   }));
   const topics = layoutTopics([...image.topicsById.values()], {
     sizes,
-    wantedReplicas: (topic) => (isMending ? configuredReplicas(topic, view) : 0),
+    wantedReplicas: (topic) => (isRepairing ? configuredReplicas(topic, view) : 0),
   });
-  if (isMending) return { brokers, topics };
+  if (isRepairing) return { brokers, topics };
   // As in Kafka, leave replicas on unregistered brokers where they are.
   const lost = [...lostBrokers(image)].map((id) => ({ id, rack: null, part: 'closed' as const, disk: null }));
   return { brokers: [...brokers, ...lost], topics };
@@ -48,9 +48,9 @@ function* layoutTopics(
 ): Generator<LayoutTopic> {
   for (const topic of topics) {
     const wanted = wantedReplicas(topic);
-    const ofTopic = sizes.get(topic.id);
+    const topicSizes = sizes.get(topic.id);
     const partitions = [...topic.partitions].map(([partitionId, registration]) =>
-      layoutPartition(registration, { partitionId, wantedReplicas: wanted, sizeBytes: ofTopic?.get(partitionId) ?? 0 }),
+      layoutPartition(registration, { partitionId, wantedReplicas: wanted, sizeBytes: topicSizes?.get(partitionId) ?? 0 }),
     );
     yield { id: topic.id, name: topic.name, partitions };
   }
@@ -60,11 +60,11 @@ function* layoutTopics(
 export function hasWork(image: MetadataImage, { settings, view }: { settings: BalanceSettings; view: ConfigView }): boolean {
   const { fill, drain } = settings;
   if ([...fill].some((id) => image.brokers.has(id))) return true;
-  const isMending = mendsUnasked(settings);
-  if (!isMending && drain.size === 0) return false;
-  const isLeft = (id: NodeId): boolean => drain.has(id) || (isMending && !image.brokers.has(id));
+  const isRepairing = repairsAutomatically(settings);
+  if (!isRepairing && drain.size === 0) return false;
+  const isLeft = (id: NodeId): boolean => drain.has(id) || (isRepairing && !image.brokers.has(id));
   for (const topic of image.topicsById.values()) {
-    const wanted = isMending ? Math.min(configuredReplicas(topic, view), image.brokers.size - drain.size) : 0;
+    const wanted = isRepairing ? Math.min(configuredReplicas(topic, view), image.brokers.size - drain.size) : 0;
     for (const { replicas } of topic.partitions.values()) if (replicas.length < wanted || replicas.some(isLeft)) return true;
   }
   return false;

@@ -57,18 +57,18 @@ export function failedCreatePartitions(error: ApiError, request: CreatePartition
 
 function extendTopic(
   image: MetadataImage,
-  wanted: ExtendedTopic,
+  requested: ExtendedTopic,
   context: PlacementContext & { readonly limits: MetadataLimits },
 ): { records: MetadataRecord[] } | ApiError {
-  const topic = image.topicByName(wanted.name);
+  const topic = image.topicByName(requested.name);
   if (topic === null) return apiError('UNKNOWN_TOPIC_OR_PARTITION');
   const present = topic.partitions.size;
-  if (wanted.count === present) return apiError('INVALID_PARTITIONS', `Topic already has ${present} partition(s).`);
-  if (wanted.count < present) {
-    const message = `The topic ${topic.name} currently has ${present} partition(s); ${wanted.count} would not be an increase.`;
+  if (requested.count === present) return apiError('INVALID_PARTITIONS', `Topic already has ${present} partition(s).`);
+  if (requested.count < present) {
+    const message = `The topic ${topic.name} currently has ${present} partition(s); ${requested.count} would not be an increase.`;
     return apiError('INVALID_PARTITIONS', message);
   }
-  const partitionCount = wanted.count - present;
+  const partitionCount = requested.count - present;
   if (partitionCount > maxPartitionsPerRequest) {
     return apiError('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
   }
@@ -76,9 +76,9 @@ function extendTopic(
   const limitError = context.limits.addReplicas(partitionCount * replicationFactor);
   if (limitError !== null) return limitError;
   const chosen =
-    wanted.assignments === null
+    requested.assignments === null
       ? placePartitions(image, { partitionCount, replicationFactor }, context)
-      : manualAssignments(image, wanted.assignments, { partitionCount, replicationFactor, firstPartitionId: present });
+      : manualAssignments(image, requested.assignments, { partitionCount, replicationFactor, firstPartitionId: present });
   if (!chosen.ok) return chosen.error;
   const records = chosen.assignments.map((replicas, i) =>
     newPartitionRecord(image, replicas, { topicId: topic.id, partitionId: present + i }),

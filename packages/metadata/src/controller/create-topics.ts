@@ -36,15 +36,15 @@ export function createTopics(
   context: ControllerContext,
 ): OperationResult<Response> {
   const decision = new Decision(image, context);
-  const { wanted, duplicates } = splitDuplicates(request.topics);
-  if (wanted.reduce((count, topic) => count + partitionCountOf(topic, decision.view), 0) > maxPartitionsPerRequest) {
+  const { requested, duplicates } = splitDuplicates(request.topics);
+  if (requested.reduce((count, topic) => count + partitionCountOf(topic, decision.view), 0) > maxPartitionsPerRequest) {
     const error = apiError('POLICY_VIOLATION', 'Excessively large number of partitions per request.');
     return decision.result(failedCreateTopics(error, request));
   }
   const limits = new MetadataLimits(image, decision.view, context.settings);
   const creation: Creation = { image, decision, context, limits, newNames: new Map(), created: [], common: null };
   const records: MetadataRecord[] = [];
-  const topics: TopicResult[] = wanted.map((topic) => {
+  const topics: TopicResult[] = requested.map((topic) => {
     const created = createOne(creation, topic);
     if ('errorCode' in created) return failedTopic(topic.name, created);
     records.push(...created.records);
@@ -149,9 +149,9 @@ function configsOf(topic: CreatableTopic): Map<string, string> {
 }
 
 function manualAssignments(image: MetadataImage, topic: CreatableTopic): Assignments {
-  const refuse = (error: ApiError): Assignments => ({ ok: false, error });
+  const reject = (error: ApiError): Assignments => ({ ok: false, error });
   const otherwiseGiven = (what: string): Assignments =>
-    refuse(apiError('INVALID_REQUEST', `A manual partition assignment was specified, but ${what} was not set to -1.`));
+    reject(apiError('INVALID_REQUEST', `A manual partition assignment was specified, but ${what} was not set to -1.`));
   if (topic.replicationFactor !== -1) return otherwiseGiven('replication factor');
   if (topic.numPartitions !== -1) return otherwiseGiven('numPartitions');
   const byPartition = new Map<number, readonly NodeId[]>();
@@ -159,16 +159,16 @@ function manualAssignments(image: MetadataImage, topic: CreatableTopic): Assignm
   for (const { partitionIndex: partitionId, brokerIds } of topic.assignments) {
     if (byPartition.has(partitionId)) {
       const message = `Found multiple manual partition assignments for partition ${partitionId}`;
-      return refuse(apiError('INVALID_REPLICA_ASSIGNMENT', message));
+      return reject(apiError('INVALID_REPLICA_ASSIGNMENT', message));
     }
     const error = checkManualAssignment(image, brokerIds, { replicationFactor, partitionId });
-    if (error !== null) return refuse(error);
+    if (error !== null) return reject(error);
     replicationFactor = brokerIds.length;
     byPartition.set(partitionId, brokerIds);
   }
   const assignments = Array.from({ length: byPartition.size }, (_, partitionId) => byPartition.get(partitionId) ?? null);
   if (assignments.every((replicas) => replicas !== null)) return { ok: true, assignments };
-  return refuse(apiError('INVALID_REPLICA_ASSIGNMENT', 'partitions should be a consecutive 0-based integer sequence'));
+  return reject(apiError('INVALID_REPLICA_ASSIGNMENT', 'partitions should be a consecutive 0-based integer sequence'));
 }
 
 function automaticAssignments({ image, decision, context }: Creation, topic: CreatableTopic): Assignments {
@@ -198,14 +198,14 @@ function describedConfigs(decision: Decision, topic: CreatableTopic): DescribedC
 }
 
 /** Separates the topics that appear once, in request order, from the duplicated names. */
-function splitDuplicates(topics: readonly CreatableTopic[]): { wanted: CreatableTopic[]; duplicates: ReadonlySet<string> } {
+function splitDuplicates(topics: readonly CreatableTopic[]): { requested: CreatableTopic[]; duplicates: ReadonlySet<string> } {
   const seen = new Set<string>();
   const duplicates = new Set<string>();
   for (const { name } of topics) {
     if (seen.has(name)) duplicates.add(name);
     seen.add(name);
   }
-  return { wanted: topics.filter(({ name }) => !duplicates.has(name)), duplicates };
+  return { requested: topics.filter(({ name }) => !duplicates.has(name)), duplicates };
 }
 
 /** Returns the number of partitions requested for a topic, without validating it. */

@@ -25,7 +25,7 @@ import type { ControllerContext, OperationResult } from './operation.ts';
 import { buildPartitionChange, type ElectionPolicy, type PartitionChangeInput } from './partition-change.ts';
 
 /** The desired state of a partition. Omitted fields keep their current values. */
-export type WantedPartition = Partial<
+export type PartitionUpdate = Partial<
   Pick<
     PartitionChangeInput,
     | 'isr'
@@ -89,10 +89,10 @@ export class Decision {
   }
 
   /** Adds a record that applies the desired state. Returns the new registration, or null if nothing changes. */
-  changePartition(topic: TopicImage, partitionId: number, wanted: WantedPartition): PartitionRegistration | null {
+  changePartition(topic: TopicImage, partitionId: number, update: PartitionUpdate): PartitionRegistration | null {
     const before = this.partition(topic.id, partitionId);
     if (before === null) return null;
-    const { isAlive = (id: NodeId) => this.#image.isActiveBroker(id) } = wanted;
+    const { isAlive = (id: NodeId) => this.#image.isActiveBroker(id) } = update;
     const config = this.electionConfig(topic);
     const partition = {
       topicId: topic.id,
@@ -100,13 +100,13 @@ export class Decision {
       registration: before,
       // Use the directory assigned by this change, so that the replica can lead immediately. Otherwise nothing might trigger an
       // election for a long time (Kafka waits until the next broker is unfenced).
-      mayLead: (id: NodeId) => isAlive(id) && this.#isOnline(id, wanted.directories?.get(id) ?? directoryOf(before, id)),
+      mayLead: (id: NodeId) => isAlive(id) && this.#isOnline(id, update.directories?.get(id) ?? directoryOf(before, id)),
     };
     const { crashElections, nowMs } = this.#context;
-    const wait = wanted.election === 'unclean' ? 'never' : config.uncleanElection ? 'limited' : 'unlimited';
+    const wait = update.election === 'unclean' ? 'never' : config.uncleanElection ? 'limited' : 'unlimited';
     const change = buildPartitionChange({
       election: config.uncleanElection ? 'unclean' : 'online',
-      ...wanted,
+      ...update,
       ...partition,
       compareLogs: (candidate, isEligible) => crashElections.chooseLeader({ ...partition, candidate, isEligible, wait, nowMs }),
       hasLostDirectory: (id) => this.#hasLostDirectory(id, directoryOf(before, id)),
@@ -119,7 +119,7 @@ export class Decision {
     this.#changed.set(partitionKey(topic.id, partitionId), after);
     this.records.push(change.record);
     const { uncleanElection: unclean, shorterReplica } = change;
-    this.#noteChange({ topicId: topic.id, topicName: topic.name, partitionId, before, after, unclean, shorterReplica });
+    this.#addChangeEvents({ topicId: topic.id, topicName: topic.name, partitionId, before, after, unclean, shorterReplica });
     return after;
   }
 
@@ -134,7 +134,7 @@ export class Decision {
     return !logDirs.includes(directoryId);
   }
 
-  #noteChange(change: {
+  #addChangeEvents(change: {
     topicId: string;
     topicName: string;
     partitionId: number;

@@ -36,13 +36,13 @@ export function createDelegationToken(
   const { ownerPrincipalType: ownerType, ownerPrincipalName: ownerName } = request;
   const owner = ownerName === null || ownerName === '' ? requester : `${ownerType ?? userType}:${ownerName}`;
   const response = { ...noToken(ErrorCode.NONE), ...requesterParts(requester), ...principalParts(owner) };
-  const refuse = (error: ErrorName): OperationResult<CreateDelegationTokenResponseDraft> => {
+  const reject = (error: ErrorName): OperationResult<CreateDelegationTokenResponseDraft> => {
     return { records: [], response: { ...response, errorCode: ErrorCode[error] }, events: [] };
   };
   const { credentials } = context.settings;
   const hmacOf = credentials?.tokenHmac ?? null;
-  if (credentials === undefined || hmacOf === null) return refuse('DELEGATION_TOKEN_AUTH_DISABLED');
-  if (request.renewers.some(({ principalType }) => principalType !== userType)) return refuse('INVALID_PRINCIPAL_TYPE');
+  if (credentials === undefined || hmacOf === null) return reject('DELEGATION_TOKEN_AUTH_DISABLED');
+  if (request.renewers.some(({ principalType }) => principalType !== userType)) return reject('INVALID_PRINCIPAL_TYPE');
   const view = controllerConfigView(image, context);
   const nowMs = credentials.wallMs();
   const longestMs = view.number('delegation.token.max.lifetime.ms');
@@ -52,7 +52,7 @@ export function createDelegationToken(
   const tokenId = context.newUuid();
   const renewers = request.renewers.map(({ principalType, principalName }) => `${principalType}:${principalName}`);
   const token = { owner, requester, renewers, issueTimestamp: nowMs, maxTimestamp, expirationTimestamp, tokenId };
-  if (!hasRoomForToken(image, token)) return refuse('POLICY_VIOLATION');
+  if (!hasRoomForToken(image, token)) return reject('POLICY_VIOLATION');
   const times = { issueTimestampMs: nowMs, expiryTimestampMs: expirationTimestamp, maxTimestampMs: maxTimestamp };
   return {
     records: [{ type: 'delegationToken', ...token }],
@@ -73,7 +73,7 @@ export function renewDelegationToken(
   const found = findToken(image, hmac, context);
   if (typeof found === 'string') return changed(found);
   const { token, nowMs } = found;
-  if (isOver(token, nowMs)) return changed('DELEGATION_TOKEN_EXPIRED');
+  if (isExpired(token, nowMs)) return changed('DELEGATION_TOKEN_EXPIRED');
   if (!mayChange(token, context.principal)) return changed('DELEGATION_TOKEN_OWNER_MISMATCH');
   const usualMs = controllerConfigView(image, context).number('delegation.token.expiry.time.ms');
   const periodMs = renewPeriodMs > 0 ? Math.min(usualMs, renewPeriodMs) : usualMs;
@@ -93,25 +93,25 @@ export function expireDelegationToken(
     const record: AccessRecord = { type: 'removeDelegationToken', tokenId: token.tokenId };
     return { records: [record], response: { throttleTimeMs: 0, errorCode: 0, expiryTimestampMs: nowMs }, events: [] };
   }
-  if (isOver(token, nowMs)) return changed('DELEGATION_TOKEN_EXPIRED');
+  if (isExpired(token, nowMs)) return changed('DELEGATION_TOKEN_EXPIRED');
   return movedTo(token, Math.min(token.maxTimestamp, nowMs + expiryTimePeriodMs));
 }
 
-export function failedChangeOfToken({ errorCode }: ApiError): RenewDelegationTokenResponseDraft {
+export function failedTokenChange({ errorCode }: ApiError): RenewDelegationTokenResponseDraft {
   return { throttleTimeMs: 0, errorCode, expiryTimestampMs: noTime };
 }
 
 /** A periodic task that removes expired tokens. */
 export function removeExpiredTokens(image: MetadataImage, context: ControllerContext): OperationResult<null> {
   const nowMs = context.settings.credentials?.wallMs() ?? 0;
-  const over = [...image.access.tokens.values()].filter((token) => isOver(token, nowMs));
-  return { records: over.map(({ tokenId }) => ({ type: 'removeDelegationToken', tokenId })), response: null, events: [] };
+  const expired = [...image.access.tokens.values()].filter((token) => isExpired(token, nowMs));
+  return { records: expired.map(({ tokenId }) => ({ type: 'removeDelegationToken', tokenId })), response: null, events: [] };
 }
 
 type Change = OperationResult<RenewDelegationTokenResponseDraft>;
 
 function changed(error: ErrorName): Change {
-  return { records: [], response: failedChangeOfToken({ errorCode: ErrorCode[error], errorMessage: null }), events: [] };
+  return { records: [], response: failedTokenChange({ errorCode: ErrorCode[error], errorMessage: null }), events: [] };
 }
 
 function movedTo(token: DelegationToken, expirationTimestamp: number): Change {
@@ -140,7 +140,7 @@ function isEqual(a: Uint8Array, b: Uint8Array): boolean {
   return difference === 0;
 }
 
-function isOver({ maxTimestamp, expirationTimestamp }: DelegationToken, nowMs: number): boolean {
+function isExpired({ maxTimestamp, expirationTimestamp }: DelegationToken, nowMs: number): boolean {
   return maxTimestamp < nowMs || expirationTimestamp < nowMs;
 }
 

@@ -53,14 +53,14 @@ import { createTopics, failedCreateTopics } from './create-topics.ts';
 import {
   createDelegationToken,
   expireDelegationToken,
-  failedChangeOfToken,
+  failedTokenChange,
   failedCreateDelegationToken,
   renewDelegationToken,
 } from './delegation-tokens.ts';
 import { deleteTopics, failedDeleteTopics } from './delete-topics.ts';
 import { electLeaders, failedElectLeaders } from './elect-leaders.ts';
 import { failedImportUsers, importUsers } from './import-users.ts';
-import { creationInParts, deletionInParts, electionInParts, type Division } from './large-requests.ts';
+import { creationInParts, deletionInParts, electionInParts, type RequestSplitter } from './large-requests.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { failedRegisterFirstUsers, registerFirstUsers } from './register-first-users.ts';
 import { failedUnregisterBroker, prepareUnregistration, unregisterBroker } from './unregister-broker.ts';
@@ -70,11 +70,11 @@ export interface Operation {
   readonly isAtomic: boolean;
   readonly decide: (image: MetadataImage, body: unknown, context: ControllerContext) => OperationResult<unknown>;
   /** Builds the response for a request that failed as a whole. */
-  readonly refuse: (error: ApiError, body: unknown) => unknown;
+  readonly errorResponse: (error: ApiError, body: unknown) => unknown;
   /** For operations that may change thousands of partitions: yields all batches but the last, before `decide` runs. */
   readonly prepare?: (image: MetadataImage, body: unknown, context: ControllerContext) => Iterable<OperationResult<null>>;
   /** Splits a request that may name thousands of topics or partitions. */
-  readonly division?: Division<unknown, unknown>;
+  readonly division?: RequestSplitter<unknown, unknown>;
 }
 
 export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Operation>([
@@ -100,16 +100,16 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   ],
   [ApiKey.AllocateProducerIds, atomic<AllocateProducerIdsRequest>(allocateProducerIds, failedAllocateProducerIds)],
   [ApiKey.UpdateFeatures, atomic<UpdateFeaturesRequest>(updateFeatures, failedUpdateFeatures)],
-  [ApiKey.CreateAcls, leveled<CreateAclsRequest>(createAcls, failedCreateAcls)],
-  [ApiKey.DeleteAcls, leveled<DeleteAclsRequest>(deleteAcls, failedDeleteAcls)],
+  [ApiKey.CreateAcls, featureGated<CreateAclsRequest>(createAcls, failedCreateAcls)],
+  [ApiKey.DeleteAcls, featureGated<DeleteAclsRequest>(deleteAcls, failedDeleteAcls)],
   [
     ApiKey.AlterUserScramCredentials,
-    leveled<AlterUserScramCredentialsRequest>(alterUserScramCredentials, failedAlterUserScramCredentials),
+    featureGated<AlterUserScramCredentialsRequest>(alterUserScramCredentials, failedAlterUserScramCredentials),
   ],
-  [ApiKey.CreateDelegationToken, leveled<CreateDelegationTokenRequest>(createDelegationToken, failedCreateDelegationToken)],
-  [ApiKey.RenewDelegationToken, leveled<RenewDelegationTokenRequest>(renewDelegationToken, failedChangeOfToken)],
-  [ApiKey.ExpireDelegationToken, leveled<ExpireDelegationTokenRequest>(expireDelegationToken, failedChangeOfToken)],
-  [ApiKey.AlterClientQuotas, leveled<AlterClientQuotasRequest>(alterClientQuotas, failedAlterClientQuotas)],
+  [ApiKey.CreateDelegationToken, featureGated<CreateDelegationTokenRequest>(createDelegationToken, failedCreateDelegationToken)],
+  [ApiKey.RenewDelegationToken, featureGated<RenewDelegationTokenRequest>(renewDelegationToken, failedTokenChange)],
+  [ApiKey.ExpireDelegationToken, featureGated<ExpireDelegationTokenRequest>(expireDelegationToken, failedTokenChange)],
+  [ApiKey.AlterClientQuotas, featureGated<AlterClientQuotasRequest>(alterClientQuotas, failedAlterClientQuotas)],
   [allocateNodeIdKey, atomic<AllocateNodeIdRequest>(allocateNodeId, failedAllocateNodeId)],
   [registerFirstUsersKey, atomic<RegisterFirstUsersRequest>(registerFirstUsers, failedRegisterFirstUsers)],
   [ApiKey.ImportUsers, atomic<ImportUsersRequest>(importUsers, failedImportUsers)],
@@ -120,36 +120,36 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
 export const controllerApiKeys: ReadonlySet<number> = new Set(operationByKey.keys());
 
 type Decide<Request> = (image: MetadataImage, request: Request, context: ControllerContext) => OperationResult<unknown>;
-type Refuse<Request> = (error: ApiError, request: Request) => unknown;
+type ErrorResponseBuilder<Request> = (error: ApiError, request: Request) => unknown;
 
-function atomic<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Operation {
-  return { ...divisible(decide, refuse), isAtomic: true };
+function atomic<Request>(decide: Decide<Request>, errorResponse: ErrorResponseBuilder<Request>): Operation {
+  return { ...divisible(decide, errorResponse), isAtomic: true };
 }
 
 /** Wraps an operation that writes newer record types, rejecting it until the cluster's feature level allows them. */
-function leveled<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Operation {
-  const operation = atomic(decide, refuse);
+function featureGated<Request>(decide: Decide<Request>, errorResponse: ErrorResponseBuilder<Request>): Operation {
+  const operation = atomic(decide, errorResponse);
   const text = `This operation requires feature level ${jackdawVersionFeature} ${jackdawLevels.elasticAndSecure}.`;
   return {
     ...operation,
     decide: (image, body, context) => {
       if (jackdawLevel(image) >= jackdawLevels.elasticAndSecure) return operation.decide(image, body, context);
-      return { records: [], response: operation.refuse(apiError('UNSUPPORTED_VERSION', text), body), events: [] };
+      return { records: [], response: operation.errorResponse(apiError('UNSUPPORTED_VERSION', text), body), events: [] };
     },
   };
 }
 
 /** Creates a non-atomic operation. This is where a request body is cast to its API's type. */
-function divisible<Request>(decide: Decide<Request>, refuse: Refuse<Request>): Operation {
+function divisible<Request>(decide: Decide<Request>, errorResponse: ErrorResponseBuilder<Request>): Operation {
   return {
     isAtomic: false,
     decide: (image, body, context) => decide(image, body as Request, context),
-    refuse: (error, body) => refuse(error, body as Request),
+    errorResponse: (error, body) => errorResponse(error, body as Request),
   };
 }
 
-function divided<Request, Response>(operation: Operation, division: Division<Request, Response>): Operation {
-  return { ...operation, division: division as unknown as Division<unknown, unknown> };
+function divided<Request, Response>(operation: Operation, division: RequestSplitter<Request, Response>): Operation {
+  return { ...operation, division: division as unknown as RequestSplitter<unknown, unknown> };
 }
 
 function prepared<Request>(

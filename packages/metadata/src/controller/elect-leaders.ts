@@ -30,14 +30,14 @@ export function electLeaders(
     return decision.result(failedElectLeaders(apiError('INVALID_REQUEST', `Unknown election type ${electionType}`)));
   }
   const isUnclean = electionType === uncleanElection;
-  const asked = topicPartitions ?? everyPartition(image);
-  const replicaElectionResults = asked.map(({ topic, partitions }) => {
+  const requested = topicPartitions ?? everyPartition(image);
+  const replicaElectionResults = requested.map(({ topic, partitions }) => {
     const results = partitions.map((partitionId) => ({
       partitionId,
       ...electOne(image, decision, { topicName: topic, partitionId, isUnclean }),
     }));
-    const wanted = topicPartitions !== null ? results : results.filter((it) => it.errorCode !== ErrorCode.ELECTION_NOT_NEEDED);
-    return { topic, partitionResult: wanted };
+    const reported = topicPartitions !== null ? results : results.filter((it) => it.errorCode !== ErrorCode.ELECTION_NOT_NEEDED);
+    return { topic, partitionResult: reported };
   });
   return decision.result({ throttleTimeMs: 0, errorCode: 0, replicaElectionResults });
 }

@@ -27,12 +27,12 @@ const keyBytes: ReadonlyMap<number, number> = new Map([
 ]);
 
 export function importUsers(image: MetadataImage, request: ImportUsersRequest): OperationResult<ImportUsersResponseDraft> {
-  const refusal = refusalOf(image, request);
-  if (refusal !== null) return { records: [], response: failedImportUsers(refusal), events: [] };
+  const error = validateRequest(image, request);
+  if (error !== null) return { records: [], response: failedImportUsers(error), events: [] };
   const records: AccessRecord[] = [];
   const results = request.users.map((user) => {
     const { name, credentials } = user;
-    const problem = problemOf(user);
+    const problem = validateUser(user);
     if (problem !== null) return { name, outcome: userImportOutcomes.refused, ...problem };
     const outcome = outcomeOf(image, user, request.replaces);
     if (outcome === 'created' || outcome === 'replaced') {
@@ -68,7 +68,7 @@ function outcomeOf(image: MetadataImage, user: User, replaces: boolean): keyof t
   return replaces ? 'replaced' : 'kept';
 }
 
-function refusalOf(image: MetadataImage, { users }: ImportUsersRequest): ApiError | null {
+function validateRequest(image: MetadataImage, { users }: ImportUsersRequest): ApiError | null {
   if (jackdawLevel(image) < jackdawLevels.guarded) {
     return apiError(
       'UNSUPPORTED_VERSION',
@@ -82,16 +82,16 @@ function refusalOf(image: MetadataImage, { users }: ImportUsersRequest): ApiErro
   return isUnique ? null : apiError('DUPLICATE_RESOURCE', 'The request names a user twice.');
 }
 
-function problemOf({ name, credentials }: User): ApiError | null {
+function validateUser({ name, credentials }: User): ApiError | null {
   if (name === '') return unacceptable('the name is empty');
   if (credentials.length === 0) return unacceptable('the user has no credential');
   if (new Set(credentials.map(({ mechanism }) => mechanism)).size < credentials.length) {
     return unacceptable('the user has two credentials for one mechanism');
   }
-  return credentials.map(problemOfCredential).find((problem) => problem !== null) ?? null;
+  return credentials.map(validateCredential).find((problem) => problem !== null) ?? null;
 }
 
-function problemOfCredential({ mechanism, salt, storedKey, serverKey, iterations }: Credential): ApiError | null {
+function validateCredential({ mechanism, salt, storedKey, serverKey, iterations }: Credential): ApiError | null {
   const wanted = keyBytes.get(mechanism);
   if (wanted === undefined) {
     return apiError('UNSUPPORTED_SASL_MECHANISM', `mechanism ${mechanism} is neither 1 (SCRAM-SHA-256) nor 2 (SCRAM-SHA-512)`);

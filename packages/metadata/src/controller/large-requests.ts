@@ -21,7 +21,7 @@ import { isElectionNeeded } from './elect-leaders.ts';
 import { maxChangesAtOnce, partitionsWhere } from './many-partitions.ts';
 import { maxPartitionsPerRequest } from './new-partitions.ts';
 
-export interface Division<Request, Response> {
+export interface RequestSplitter<Request, Response> {
   /** Splits the request into equivalent smaller requests. A small request is returned unchanged. */
   readonly divide: (image: MetadataImage, request: Request, view: () => ConfigView) => readonly Request[];
   /** Merges the partial responses into the response to the original request. */
@@ -31,7 +31,7 @@ export interface Division<Request, Response> {
 /** The maximum number of small topics that are created or deleted in one step. */
 const maxTopicsAtOnce = 50;
 
-export const creationInParts: Division<CreateTopicsRequest, CreateTopicsResponseDraft> = {
+export const creationInParts: RequestSplitter<CreateTopicsRequest, CreateTopicsResponseDraft> = {
   divide: (_image, request, view) => {
     const settings = view();
     const countOf = (topic: CreateTopicsRequest['topics'][number]): number => partitionCountOf(topic, settings);
@@ -48,7 +48,7 @@ export const creationInParts: Division<CreateTopicsRequest, CreateTopicsResponse
   join: (responses) => ({ throttleTimeMs: 0, topics: responses.flatMap(({ topics }) => topics) }),
 };
 
-export const deletionInParts: Division<DeleteTopicsRequest, DeleteTopicsResponseDraft> = {
+export const deletionInParts: RequestSplitter<DeleteTopicsRequest, DeleteTopicsResponseDraft> = {
   divide: (image, request) => {
     if (request.topicNames.length > 0) return [request];
     const keyOf = ({ name, topicId }: { name: string | null; topicId: string }): string =>
@@ -61,28 +61,28 @@ export const deletionInParts: Division<DeleteTopicsRequest, DeleteTopicsResponse
   join: (responses) => ({ throttleTimeMs: 0, responses: responses.flatMap((response) => response.responses) }),
 };
 
-export const electionInParts: Division<ElectLeadersRequest, ElectLeadersResponseDraft> = {
+export const electionInParts: RequestSplitter<ElectLeadersRequest, ElectLeadersResponseDraft> = {
   divide: (image, request) => {
     const isNeeded = (one: PartitionRegistration): boolean => isElectionNeeded(request.electionType, one);
     const all = (): NamedPartitions[] =>
       Array.from(partitionsWhere(image, isNeeded), ([{ name }, partitionId]) => ({ topic: name, partitions: [partitionId] }));
-    const asked = request.topicPartitions ?? all();
-    if (asked.length <= maxChangesAtOnce) return [request];
+    const requested = request.topicPartitions ?? all();
+    if (requested.length <= maxChangesAtOnce) return [request];
     const measures = {
       keyOf: ({ topic, partitions }: NamedPartitions) => `${topic}:${partitions.join()}`,
       weightOf: ({ partitions }: NamedPartitions) => partitions.length,
     };
-    const parts = inParts(asked, { ...measures, maxWeight: maxChangesAtOnce });
+    const parts = inParts(requested, { ...measures, maxWeight: maxChangesAtOnce });
     return parts.map((topicPartitions) => ({ ...request, topicPartitions }));
   },
   // A request for all partitions omits those that needed no election.
   join: (responses, { topicPartitions }) => {
-    const isTold = ({ errorCode }: { errorCode: number }): boolean =>
+    const isReported = ({ errorCode }: { errorCode: number }): boolean =>
       topicPartitions !== null || errorCode !== ErrorCode.ELECTION_NOT_NEEDED;
     return {
       ...{ throttleTimeMs: 0, errorCode: responses.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0 },
       replicaElectionResults: responses.flatMap(({ replicaElectionResults }) =>
-        replicaElectionResults.map((one) => ({ ...one, partitionResult: one.partitionResult.filter(isTold) })),
+        replicaElectionResults.map((one) => ({ ...one, partitionResult: one.partitionResult.filter(isReported) })),
       ),
     };
   },

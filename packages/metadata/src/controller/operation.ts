@@ -25,11 +25,11 @@ export interface ControllerSettings {
   /** The users to create if this controller bootstraps a new cluster, as given when the node was formatted. */
   readonly firstRecords?: readonly AccessRecord[];
   /** Omitted in tests that need no users or tokens. */
-  readonly credentials?: CredentialMeans;
+  readonly credentials?: CredentialServices;
 }
 
 /** The cryptography and wall clock needed by operations on users and tokens. */
-export interface CredentialMeans {
+export interface CredentialServices {
   readonly wallMs: () => number;
   /** Derives the stored key and server key from a salted password (RFC 5802). */
   readonly scramKeys: (mechanism: number, saltedPassword: Uint8Array) => { storedKey: Uint8Array; serverKey: Uint8Array };

@@ -240,8 +240,8 @@ function recordOf(target: Target, input: PartitionChangeInput): PartitionChangeR
 
 function recoveryStateOf(target: Target, input: PartitionChangeInput): number {
   const before = input.registration.leaderRecoveryState;
-  const wanted = target.uncleanElection ? leaderRecovering : (input.leaderRecoveryState ?? before);
-  return wanted === before ? -1 : wanted;
+  const desired = target.uncleanElection ? leaderRecovering : (input.leaderRecoveryState ?? before);
+  return desired === before ? -1 : desired;
 }
 
 function directoriesOf(target: Target, input: PartitionChangeInput): readonly string[] {
@@ -268,8 +268,8 @@ function lastKnownElrOf(target: Target, input: PartitionChangeInput): readonly N
   const isOut = (id: NodeId): boolean => target.replicas.includes(id) && !target.isr.includes(id);
   // A leader that is removed by a canceled reassignment is no longer a replica.
   const isLostLeader = (id: NodeId): boolean => losesLeader && id === before.leader && target.replicas.includes(id);
-  const wanted = withRecords([...known], input).filter((id) => isOut(id) || isLostLeader(id));
-  return changed(wanted, before.lastKnownElr);
+  const desired = withRecords([...known], input).filter((id) => isOut(id) || isLostLeader(id));
+  return changed(desired, before.lastKnownElr);
 }
 
 function isNoOp(record: PartitionChangeRecord): boolean {
@@ -287,8 +287,8 @@ function isNoOp(record: PartitionChangeRecord): boolean {
   );
 }
 
-function changed<T>(wanted: readonly T[], before: readonly T[]): readonly T[] | null {
-  return sameList(wanted, before) ? null : wanted;
+function changed<T>(desired: readonly T[], before: readonly T[]): readonly T[] | null {
+  return sameList(desired, before) ? null : desired;
 }
 
 function sameList<T>(a: readonly T[], b: readonly T[]): boolean {

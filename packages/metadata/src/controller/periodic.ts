@@ -50,8 +50,8 @@ export function* fenceStaleBrokers(image: MetadataImage, context: ControllerCont
  * Elects leaders for leaderless partitions that have a live replica. This also finishes elections that a previous controller
  * left incomplete.
  */
-export function* electOwedLeaders(image: MetadataImage, context: ControllerContext): Generator<OperationResult<null>, void> {
-  const owed: ManyChanges = {
+export function* electMissingLeaders(image: MetadataImage, context: ControllerContext): Generator<OperationResult<null>, void> {
+  const leaderless: ManyChanges = {
     // Not only the ISR and ELR: the last known leader, or any replica if unclean elections are enabled, may be electable too.
     matches: ({ leader, replicas }) => leader === noLeader && replicas.some((id) => image.isActiveBroker(id)),
     change: (decision, [topic, partitionId]) => {
@@ -59,9 +59,9 @@ export function* electOwedLeaders(image: MetadataImage, context: ControllerConte
       if (elected !== null) sometimes('controller: leader elected that a former controller owed');
     },
   };
-  yield* changeInParts(image, context, owed);
+  yield* changeInParts(image, context, leaderless);
   const decision = new Decision(image, context);
-  changeAll(image, decision, owed);
+  changeAll(image, decision, leaderless);
   yield decision.result(null);
 }
 

@@ -6,7 +6,7 @@
 
 import type { RegisterFirstUsersRequest, RegisterFirstUsersResponseDraft } from '@jackdaw/protocol';
 import type { UserScramCredentialRecord } from '../access/access-records.ts';
-import { firstUsersEndRecord, mayBringUsers } from '../access/first-users.ts';
+import { firstUsersEndRecord, canImportUsers } from '../access/first-users.ts';
 import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
@@ -21,10 +21,10 @@ export function registerFirstUsers(
 ): Result {
   if (jackdawLevel(image) < jackdawLevels.guarded) {
     const text = `This operation requires feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`;
-    return refused(apiError('UNSUPPORTED_VERSION', text));
+    return unchanged(apiError('UNSUPPORTED_VERSION', text));
   }
-  if (image.brokers.get(brokerId)?.brokerEpoch !== brokerEpoch) return refused(apiError('STALE_BROKER_EPOCH'));
-  if (!mayBringUsers(image, brokerEpoch)) return refused(noError);
+  if (image.brokers.get(brokerId)?.brokerEpoch !== brokerEpoch) return unchanged(apiError('STALE_BROKER_EPOCH'));
+  if (!canImportUsers(image, brokerEpoch)) return unchanged(noError);
   const { users: known } = image.access;
   const records = users
     .filter(({ name }) => !known.has(name))
@@ -37,6 +37,6 @@ export function failedRegisterFirstUsers(error: ApiError): RegisterFirstUsersRes
   return error;
 }
 
-function refused(response: ApiError): Result {
+function unchanged(response: ApiError): Result {
   return { records: [], response, events: [] };
 }

@@ -39,18 +39,18 @@ export function updateFeatures(
   context: ControllerContext,
 ): OperationResult<Response> {
   const decision = new Decision(image, context);
-  const wanted = new Map(request.featureUpdates.map(({ feature, maxVersionLevel }) => [feature, maxVersionLevel]));
+  const requested = new Map(request.featureUpdates.map(({ feature, maxVersionLevel }) => [feature, maxVersionLevel]));
   const levels = finalizedFeatures(image);
   for (const update of request.featureUpdates) {
     const { feature: name, maxVersionLevel: level } = update;
-    const reason = reasonAgainst(image, update, { current: levels.get(name) ?? 0, wanted });
+    const reason = validateUpdate(image, update, { current: levels.get(name) ?? 0, requested });
     if (reason !== null)
       return { records: [], response: failedUpdateFeatures(invalidUpdate(name, level, reason), request), events: [] };
     if (image.features.get(name) === level) continue;
     decision.push({ type: 'featureLevel', name, featureLevel: level });
     decision.events.push({ type: 'feature-level-changed', feature: name, level, previousLevel: levels.get(name) ?? 0 });
     if (level > (levels.get(name) ?? 0)) sometimes('controller: feature level raised');
-    if (name === jackdawVersionFeature && endsOwnUsers(image, level)) decision.push(firstUsersEndRecord(context.nextIndex));
+    if (name === jackdawVersionFeature && closesUserImport(image, level)) decision.push(firstUsersEndRecord(context.nextIndex));
   }
   const response = { throttleTimeMs: 0, errorCode: 0, errorMessage: null, results: resultsOf(request, apiError('NONE')) };
   return request.validateOnly ? { records: [], response, events: [] } : decision.result(response);
@@ -66,7 +66,7 @@ export function failedUpdateFeatures(error: ApiError, request: UpdateFeaturesReq
  * its own config; on upgrade, those of all running brokers are imported. A cluster without SASL listeners can still import
  * users when it is secured later.
  */
-function endsOwnUsers(image: MetadataImage, level: number): boolean {
+function closesUserImport(image: MetadataImage, level: number): boolean {
   if (jackdawLevel(image) >= jackdawLevels.guarded || level < jackdawLevels.guarded) return false;
   return [...image.brokers.values()].some(({ endPoints }) => {
     return endPoints.some(({ securityProtocol }) => saslProtocols.has(securityProtocol));
@@ -87,16 +87,16 @@ function resultsOf({ featureUpdates }: UpdateFeaturesRequest, error: ApiError): 
   return featureUpdates.map(({ feature }) => ({ feature, ...error }));
 }
 
-function reasonAgainst(
+function validateUpdate(
   image: MetadataImage,
   { feature: name, maxVersionLevel: level, upgradeType }: FeatureUpdate,
-  { current, wanted }: { current: number; wanted: ReadonlyMap<string, number> },
+  { current, requested }: { current: number; requested: ReadonlyMap<string, number> },
 ): string | null {
   if (![upgrade, safeDowngrade, unsafeDowngrade].includes(upgradeType)) {
     return 'The controller does not support the given upgrade type.';
   }
   if (level < 0) return 'A feature version cannot be less than 0.';
-  const unsupported = reasonOfNodes(image, name, level);
+  const unsupported = checkNodeSupport(image, name, level);
   if (unsupported !== null) return unsupported;
   if (level < current && upgradeType === upgrade) {
     return "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.";
@@ -107,12 +107,13 @@ function reasonAgainst(
   }
   if (name === kraftVersionFeature && level < current) return "Can't downgrade the version of this feature.";
   if (name === metadataVersionFeature && level === 0) return 'This feature cannot be disabled.';
-  const ofJackdaw = wanted.get(jackdawVersionFeature) ?? jackdawLevel(image);
-  const isEarly = level > 0 && !oldFeatures.has(name) && name !== jackdawVersionFeature && ofJackdaw === jackdawLevels.none;
+  const targetJackdawLevel = requested.get(jackdawVersionFeature) ?? jackdawLevel(image);
+  const isEarly =
+    level > 0 && !oldFeatures.has(name) && name !== jackdawVersionFeature && targetJackdawLevel === jackdawLevels.none;
   return isEarly ? `It needs ${jackdawVersionFeature} ${jackdawLevels.elasticAndSecure} or higher.` : null;
 }
 
-function reasonOfNodes(image: MetadataImage, name: string, level: number): string | null {
+function checkNodeSupport(image: MetadataImage, name: string, level: number): string | null {
   const own = reasonNotSupported('The controller', supportedFeatures, { name, level });
   if (own !== null) return own;
   for (const { brokerId, features } of image.brokers.values()) {

@@ -12,8 +12,8 @@ import type { BrokerFeature } from '../records.ts';
 export function finalizedFeatures(image: MetadataImage): ReadonlyMap<string, number> {
   const recorded = [...image.features].filter(([, level]) => level > 0);
   if (image.features.has(metadataVersionFeature)) return new Map(recorded);
-  const ofBrokers = Array.from(image.brokers.values(), ({ features }) => highestMetadataVersion(features));
-  return new Map([[metadataVersionFeature, Math.min(highestMetadataVersion(supportedFeatures), ...ofBrokers)], ...recorded]);
+  const brokerVersions = Array.from(image.brokers.values(), ({ features }) => highestMetadataVersion(features));
+  return new Map([[metadataVersionFeature, Math.min(highestMetadataVersion(supportedFeatures), ...brokerVersions)], ...recorded]);
 }
 
 function highestMetadataVersion(features: readonly BrokerFeature[]): number {

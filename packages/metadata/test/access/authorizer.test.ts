@@ -27,43 +27,43 @@ const entry = fc.record({
   operation: fc.constantFrom(ALL, READ, WRITE, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS),
   permissionType: fc.constantFrom(ALLOW, ALLOW, ALLOW, DENY),
 });
-const question = fc.record({
+const request = fc.record({
   principal: fc.constantFrom('User:alice', 'User:bob', 'User:root'),
   host: fc.constantFrom(...hosts),
   operation: fc.constantFrom(READ, WRITE, DESCRIBE, DESCRIBE_CONFIGS, ALTER),
   resourceType: fc.constantFrom(TOPIC, GROUP),
   resourceName: name,
 });
-type Question = typeof question extends fc.Arbitrary<infer Q> ? Q : never;
+type AuthorizationRequest = typeof request extends fc.Arbitrary<infer Q> ? Q : never;
 
-function isAllowedByModel(acls: readonly AclEntry[], asked: Question, settings: AuthorizerSettings): boolean {
-  if (settings.superUsers.has(asked.principal)) return true;
+function isAllowedByModel(acls: readonly AclEntry[], query: AuthorizationRequest, settings: AuthorizerSettings): boolean {
+  if (settings.superUsers.has(query.principal)) return true;
   const ofResource = acls.filter((acl) => {
-    if (acl.resourceType !== asked.resourceType) return false;
-    if (acl.patternType === PREFIXED) return asked.resourceName.startsWith(acl.resourceName);
-    return acl.resourceName === '*' || acl.resourceName === asked.resourceName;
+    if (acl.resourceType !== query.resourceType) return false;
+    if (acl.patternType === PREFIXED) return query.resourceName.startsWith(acl.resourceName);
+    return acl.resourceName === '*' || acl.resourceName === query.resourceName;
   });
   if (ofResource.length === 0) return settings.allowsWithoutAcl;
   const own = ofResource.filter((acl) => {
     const isHost = {
       '*': true,
-      '10.0.0.1': asked.host === '10.0.0.1',
-      '10.0.0.0/16': asked.host === '10.0.0.1',
-      '0:0:0:0:0:0:0:1': asked.host === '::1',
-      '::/0': asked.host === '::1',
+      '10.0.0.1': query.host === '10.0.0.1',
+      '10.0.0.0/16': query.host === '10.0.0.1',
+      '0:0:0:0:0:0:0:1': query.host === '::1',
+      '::/0': query.host === '::1',
     }[acl.host];
-    return isHost === true && (acl.principal === 'User:*' || acl.principal === asked.principal);
+    return isHost === true && (acl.principal === 'User:*' || acl.principal === query.principal);
   });
-  const speaks = (acl: AclEntry): boolean => acl.operation === ALL || acl.operation === asked.operation;
+  const speaks = (acl: AclEntry): boolean => acl.operation === ALL || acl.operation === query.operation;
   const implies = (acl: AclEntry): boolean => {
-    if (asked.operation === DESCRIBE) return [READ, WRITE, DELETE, ALTER].some((operation) => operation === acl.operation);
-    return asked.operation === DESCRIBE_CONFIGS && acl.operation === ALTER_CONFIGS;
+    if (query.operation === DESCRIBE) return [READ, WRITE, DELETE, ALTER].some((operation) => operation === acl.operation);
+    return query.operation === DESCRIBE_CONFIGS && acl.operation === ALTER_CONFIGS;
   };
   if (own.some((acl) => acl.permissionType === DENY && speaks(acl))) return false;
   return own.some((acl) => acl.permissionType === ALLOW && (speaks(acl) || implies(acl)));
 }
 
-function partsOf({ principal, host, operation, resourceType }: Question): [Subject, Action] {
+function partsOf({ principal, host, operation, resourceType }: AuthorizationRequest): [Subject, Action] {
   return [
     { principal, host: clientHost(host) },
     { operation, resourceType },
@@ -71,7 +71,11 @@ function partsOf({ principal, host, operation, resourceType }: Question): [Subje
 }
 
 test('the authorizer agrees with a linear-scan model after any ACL additions and removals', () => {
-  const run = ([drafts, removed]: [Omit<AclEntry, 'id'>[], boolean[]], questions: Question[], isOpen: boolean): void => {
+  const run = (
+    [drafts, removed]: [Omit<AclEntry, 'id'>[], boolean[]],
+    requests: AuthorizationRequest[],
+    isOpen: boolean,
+  ): void => {
     const settings = { superUsers: new Set(['User:root']), allowsWithoutAcl: isOpen };
     const authorizer = new Authorizer(settings);
     const acls = drafts.map((draft, i) => ({ id: String(i), ...draft }));
@@ -79,14 +83,14 @@ test('the authorizer agrees with a linear-scan model after any ACL additions and
     const left = acls.filter((_, i) => removed[i] !== true);
     for (const [i, acl] of acls.entries()) if (removed[i] === true) authorizer.update(acl.id, null);
     assert.equal(authorizer.aclCount, left.length);
-    for (const asked of questions) {
-      const decision = authorizer.decide(...partsOf(asked), asked.resourceName);
-      assert.equal(decision.isAllowed, isAllowedByModel(left, asked, settings), JSON.stringify({ left, asked, decision }));
+    for (const query of requests) {
+      const decision = authorizer.decide(...partsOf(query), query.resourceName);
+      assert.equal(decision.isAllowed, isAllowedByModel(left, query, settings), JSON.stringify({ left, asked: query, decision }));
     }
   };
   const property = fc.property(
     fc.tuple(fc.array(entry, { maxLength: 30 }), fc.array(fc.boolean(), { maxLength: 30 })),
-    fc.array(question, { minLength: 1, maxLength: 20 }),
+    fc.array(request, { minLength: 1, maxLength: 20 }),
     fc.boolean(),
     run,
   );

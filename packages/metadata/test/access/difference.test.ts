@@ -1,7 +1,7 @@
 /** Tests which users are reported as changed when a snapshot replaces an image. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AccessDelta, AccessImage, noteAccessDifference } from '../../src/access/access-image.ts';
+import { AccessDelta, AccessImage, diffAccessImages } from '../../src/access/access-image.ts';
 import type { UserScramCredentialRecord } from '../../src/access/access-records.ts';
 
 function imageOf(passwords: Readonly<Record<string, number>>): AccessImage {
@@ -18,6 +18,6 @@ function imageOf(passwords: Readonly<Record<string, number>>): AccessImage {
 test('only added users, removed users and users with new credentials are reported as changed', () => {
   const delta = new AccessDelta();
   const before = imageOf({ same: 1, changed: 2, gone: 3 });
-  noteAccessDifference(before, imageOf({ same: 1, changed: 9, fresh: 4 }), delta);
+  diffAccessImages(before, imageOf({ same: 1, changed: 9, fresh: 4 }), delta);
   assert.deepEqual([...delta.users].toSorted(), ['changed', 'fresh', 'gone']);
 });

@@ -3,12 +3,12 @@
  */
 
 import fc from 'fast-check';
-import type { BrokerPart, Layout, LayoutBroker, LayoutPartition, LayoutTopic, PlannedMove } from '../../src/index.ts';
+import type { BrokerBalanceRole, Layout, LayoutBroker, LayoutPartition, LayoutTopic, PlannedMove } from '../../src/index.ts';
 
 export const gib = 1024 ** 3;
 
 export interface DrawnShape {
-  readonly parts: readonly BrokerPart[];
+  readonly parts: readonly BrokerBalanceRole[];
   readonly racks?: readonly (string | null)[];
   readonly diskSizes?: readonly number[];
   readonly sizes?: readonly number[];

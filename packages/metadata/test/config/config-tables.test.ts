@@ -217,7 +217,7 @@ test('precedence is per-broker override, cluster default, then static value', ()
 
 test('invalid or disallowed dynamic configs are skipped with a warning', () => {
   const view = viewOf();
-  const complaints = view.replaceDynamic({
+  const warnings = view.replaceDynamic({
     dynamicBroker: new Map([
       ['num.partitions', '9'],
       ['unknown', 'x'],
@@ -227,7 +227,7 @@ test('invalid or disallowed dynamic configs are skipped with a warning', () => {
       ['message.max.bytes', 'many'],
     ]),
   });
-  assert.equal(complaints.length, 4);
+  assert.equal(warnings.length, 4);
   assert.equal(view.number('num.partitions'), 1);
   assert.equal(view.number('message.max.bytes'), 1_048_588);
 });

@@ -9,7 +9,7 @@ interface Arguments {
   readonly named: ReadonlyMap<string, string>;
 }
 
-interface Asked {
+interface ScriptRequest {
   readonly apiKey: number;
   readonly body: unknown;
 }
@@ -18,7 +18,7 @@ const codeOf = (values: Readonly<Record<string, number>>, name: string | undefin
   name === undefined ? otherwise : (values[name.toUpperCase()] ?? 99);
 
 /** `allow alice read topic:orders [from=host] [prefixed]`, or `deny …`; several are separated by `and`. */
-function create(permission: 'ALLOW' | 'DENY'): (args: Arguments) => Asked {
+function create(permission: 'ALLOW' | 'DENY'): (args: Arguments) => ScriptRequest {
   return ({ words, named }) => {
     const creations = sections(words).map(([user = '', operation, resource = '', pattern]) => {
       const [type, resourceName = ''] = resource.split(':');
@@ -37,7 +37,7 @@ function create(permission: 'ALLOW' | 'DENY'): (args: Arguments) => Asked {
 }
 
 /** `forget [user=] [topic=] [operation=] [pattern=]` */
-function forget({ named }: Arguments): Asked {
+function forget({ named }: Arguments): ScriptRequest {
   const user = named.get('user');
   const filter = {
     resourceTypeFilter: named.has('topic') ? AclResource.TOPIC : AclResource.ANY,
@@ -52,7 +52,7 @@ function forget({ named }: Arguments): Asked {
 }
 
 /** `password alice [mechanism=1] [iterations=4096]`, and `no-password alice`; several users at once. */
-function password({ words, named }: Arguments): Asked {
+function password({ words, named }: Arguments): ScriptRequest {
   const upsertions = words.map((name) => ({
     name: name === "''" ? '' : name,
     mechanism: Number(named.get('mechanism') ?? 1),
@@ -63,13 +63,13 @@ function password({ words, named }: Arguments): Asked {
   return { apiKey: ApiKey.AlterUserScramCredentials, body: { deletions: [], upsertions } };
 }
 
-function noPassword({ words, named }: Arguments): Asked {
+function noPassword({ words, named }: Arguments): ScriptRequest {
   const deletions = words.map((name) => ({ name, mechanism: Number(named.get('mechanism') ?? 1) }));
   return { apiKey: ApiKey.AlterUserScramCredentials, body: { deletions, upsertions: [] } };
 }
 
 /** `token [owner=] [lifetime=] [renewers …]`, `renew-token T1 [for=]`, `expire-token T1 [after=]` */
-function token({ words, named }: Arguments): Asked {
+function token({ words, named }: Arguments): ScriptRequest {
   const body = {
     ownerPrincipalType: 'User',
     ownerPrincipalName: named.get('owner') ?? null,
@@ -82,17 +82,17 @@ function token({ words, named }: Arguments): Asked {
   return { apiKey: ApiKey.CreateDelegationToken, body };
 }
 
-function renewToken({ words: [id = ''], named }: Arguments): Asked {
+function renewToken({ words: [id = ''], named }: Arguments): ScriptRequest {
   return { apiKey: ApiKey.RenewDelegationToken, body: { hmac: testHmac(id), renewPeriodMs: Number(named.get('for') ?? -1) } };
 }
 
-function expireToken({ words: [id = ''], named }: Arguments): Asked {
+function expireToken({ words: [id = ''], named }: Arguments): ScriptRequest {
   const expiryTimePeriodMs = Number(named.get('after') ?? -1);
   return { apiKey: ApiKey.ExpireDelegationToken, body: { hmac: testHmac(id), expiryTimePeriodMs } };
 }
 
 /** `quota user:alice,client-id:app producer_byte_rate=100 !consumer_byte_rate`; `user` alone is the default of all users. */
-function quota({ words, named }: Arguments): Asked {
+function quota({ words, named }: Arguments): ScriptRequest {
   const entries = sections(words).map(([parts = '', ...rest]) => {
     const entity = parts.split(',').map((part) => {
       const [entityType = '', entityName = null] = part.split(':');
@@ -114,7 +114,7 @@ function sections(words: readonly string[]): string[][] {
   return all;
 }
 
-export const accessCommands: ReadonlyMap<string, (args: Arguments) => Asked> = new Map([
+export const accessCommands: ReadonlyMap<string, (args: Arguments) => ScriptRequest> = new Map([
   ['allow', create('ALLOW')],
   ['deny', create('DENY')],
   ['forget', forget],

@@ -18,7 +18,7 @@ test('a session belongs to one incarnation', () => {
   const heartbeats = new BrokerHeartbeats(limits);
   heartbeats.touch(1, 7, 0);
   assert.equal(heartbeats.hasValidSession(1, 8, 0), false);
-  heartbeats.noteMetadataIndex(1, 50);
+  heartbeats.setMetadataIndex(1, 50);
   heartbeats.touch(1, 8, 0);
   assert.equal(heartbeats.metadataIndexOf(1), -1);
 });

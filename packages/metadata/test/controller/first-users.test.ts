@@ -11,7 +11,7 @@ import { testUuid, TestController } from '../fixtures.ts';
 const saslListener = [{ name: 'SASL_SSL', host: 'host', port: 9092, securityProtocol: 3 }];
 
 /** Sends a broker's bootstrap users, as a map from name to a stand-in for the password. */
-function bring(cluster: TestController, brokerId: number, users: Readonly<Record<string, string>>): number {
+function importUsers(cluster: TestController, brokerId: number, users: Readonly<Record<string, string>>): number {
   const body = {
     brokerId,
     brokerEpoch: cluster.epochOf(brokerId),
@@ -59,21 +59,21 @@ function raiseLevel(cluster: TestController): void {
 
 test('only brokers running at the time of the first import can add bootstrap users', () => {
   const cluster = TestController.withBrokers([1, 2]);
-  assert.equal(bring(cluster, 1, { admin: 'first' }), ErrorCode.NONE);
-  assert.equal(bring(cluster, 2, { admin: 'second', bob: 'his' }), ErrorCode.NONE);
+  assert.equal(importUsers(cluster, 1, { admin: 'first' }), ErrorCode.NONE);
+  assert.equal(importUsers(cluster, 2, { admin: 'second', bob: 'his' }), ErrorCode.NONE);
   assert.deepEqual(passwords(cluster), { admin: 'first', bob: 'his' });
   cluster.startBroker(3);
   restart(cluster, 2);
-  for (const brokerId of [2, 3]) assert.equal(bring(cluster, brokerId, { carol: 'hers' }), ErrorCode.NONE);
+  for (const brokerId of [2, 3]) assert.equal(importUsers(cluster, brokerId, { carol: 'hers' }), ErrorCode.NONE);
   assert.deepEqual(passwords(cluster), { admin: 'first', bob: 'his' });
 });
 
 test('no broker can reimport a deleted user', () => {
   const cluster = TestController.withBrokers([1, 2]);
-  bring(cluster, 1, { admin: 'first' });
+  importUsers(cluster, 1, { admin: 'first' });
   remove(cluster, 'admin');
   cluster.startBroker(3);
-  for (const brokerId of [1, 2, 3]) bring(cluster, brokerId, { admin: 'first' });
+  for (const brokerId of [1, 2, 3]) importUsers(cluster, brokerId, { admin: 'first' });
   assert.deepEqual(passwords(cluster), {});
 });
 
@@ -84,19 +84,19 @@ test('a user deleted before the first import is not recreated', () => {
     upsertions: [{ name: 'admin', mechanism: 2, iterations: 4_096, salt: bytesOf('s'), saltedPassword: bytesOf('own') }],
   });
   remove(cluster, 'admin');
-  bring(cluster, 1, { admin: 'first' });
+  importUsers(cluster, 1, { admin: 'first' });
   assert.deepEqual(passwords(cluster), {});
 });
 
 test('an existing user keeps its password, also after a failover and a snapshot', () => {
   const cluster = TestController.withBrokers([1, 2]);
-  bring(cluster, 1, { admin: 'first' });
+  importUsers(cluster, 1, { admin: 'first' });
   cluster.handle(ApiKey.AlterUserScramCredentials, {
     deletions: [],
     upsertions: [{ name: 'admin', mechanism: 2, iterations: 4_096, salt: bytesOf('s'), saltedPassword: bytesOf('new') }],
   });
   cluster.failOver();
-  bring(cluster, 2, { admin: 'first' });
+  importUsers(cluster, 2, { admin: 'first' });
   assert.match(passwords(cluster)['admin'] ?? '', /new$/);
   const { appliedIndex: index, appliedTerm: term, firstUsersEnd } = cluster.committed;
   assert.ok(firstUsersEnd !== null && firstUsersEnd > 0);
@@ -106,22 +106,22 @@ test('an existing user keeps its password, also after a failover and a snapshot'
 test('an import that was lost in a failover can be repeated', () => {
   const cluster = TestController.withBrokers([1]);
   cluster.isCommitting = false;
-  bring(cluster, 1, { admin: 'first' });
+  importUsers(cluster, 1, { admin: 'first' });
   cluster.isCommitting = true;
   cluster.failOver();
   assert.deepEqual(passwords(cluster), {});
-  bring(cluster, 1, { admin: 'first' });
+  importUsers(cluster, 1, { admin: 'first' });
   assert.deepEqual(passwords(cluster), { admin: 'first' });
 });
 
 test('in a 0.2.0 cluster, only brokers running during the feature upgrade can import users', () => {
   const cluster = clusterOf020([1, 2, 3]);
-  assert.equal(bring(cluster, 1, { admin: 'first' }), ErrorCode.UNSUPPORTED_VERSION);
+  assert.equal(importUsers(cluster, 1, { admin: 'first' }), ErrorCode.UNSUPPORTED_VERSION);
   raiseLevel(cluster);
   restart(cluster, 3);
-  bring(cluster, 3, { mallory: 'old' });
-  bring(cluster, 1, { admin: 'first' });
-  bring(cluster, 2, { admin: 'second', bob: 'his' });
+  importUsers(cluster, 3, { mallory: 'old' });
+  importUsers(cluster, 1, { admin: 'first' });
+  importUsers(cluster, 2, { admin: 'second', bob: 'his' });
   assert.deepEqual(passwords(cluster), { admin: 'first', bob: 'his' });
 });
 
@@ -130,7 +130,7 @@ test('a 0.2.0 cluster without SASL listeners can import users when it is secured
   cluster.startBroker(1);
   raiseLevel(cluster);
   restart(cluster, 1);
-  bring(cluster, 1, { admin: 'first' });
+  importUsers(cluster, 1, { admin: 'first' });
   assert.deepEqual(passwords(cluster), { admin: 'first' });
 });
 

@@ -13,7 +13,7 @@ function credential(mechanism: number, password: number): User['credentials'][nu
   return { mechanism, salt: Uint8Array.of(7), storedKey: key, serverKey: key, iterations: 4_096 };
 }
 
-function ask(cluster: TestController, users: User[], options: Partial<ImportUsersRequest> = {}): string[] {
+function importUsers(cluster: TestController, users: User[], options: Partial<ImportUsersRequest> = {}): string[] {
   const request = { users, replaces: false, validateOnly: false, ...options };
   const { errorCode, errorMessage, results } = cluster.handle(ApiKey.ImportUsers, request).response as ImportUsersResponse;
   if (errorCode !== 0) return [`${errorName(errorCode)}: ${errorMessage}`];
@@ -30,14 +30,14 @@ test('an existing user is kept by default, and replacing it removes all old cred
   const cluster = TestController.withBrokers([1]);
   const first = { name: 'alice', credentials: [credential(1, 10), credential(2, 10)] };
   const second = { name: 'alice', credentials: [credential(2, 20)] };
-  assert.deepEqual(ask(cluster, [first], { validateOnly: true }), ['created']);
+  assert.deepEqual(importUsers(cluster, [first], { validateOnly: true }), ['created']);
   assert.deepEqual(passwords(cluster), []);
-  assert.deepEqual(ask(cluster, [first]), ['created']);
-  assert.deepEqual(ask(cluster, [first], { replaces: true }), ['same']);
-  assert.deepEqual(ask(cluster, [second]), ['kept']);
-  assert.deepEqual(ask(cluster, [second], { replaces: true, validateOnly: true }), ['replaced']);
+  assert.deepEqual(importUsers(cluster, [first]), ['created']);
+  assert.deepEqual(importUsers(cluster, [first], { replaces: true }), ['same']);
+  assert.deepEqual(importUsers(cluster, [second]), ['kept']);
+  assert.deepEqual(importUsers(cluster, [second], { replaces: true, validateOnly: true }), ['replaced']);
   assert.deepEqual(passwords(cluster), ['alice 1 10', 'alice 2 10']);
-  assert.deepEqual(ask(cluster, [second], { replaces: true }), ['replaced']);
+  assert.deepEqual(importUsers(cluster, [second], { replaces: true }), ['replaced']);
   assert.deepEqual(passwords(cluster), ['alice 2 20']);
 });
 
@@ -49,11 +49,11 @@ test('a user with an invalid credential is rejected, and the other users are imp
     name: `user-${i}`,
     credentials: [good, { ...credential(2, 10), ...fields }],
   }));
-  assert.deepEqual(ask(cluster, [...users, { name: '', credentials: [good] }, { name: 'none', credentials: [] }]), [
+  assert.deepEqual(importUsers(cluster, [...users, { name: '', credentials: [good] }, { name: 'none', credentials: [] }]), [
     'mechanism 3 is neither 1 (SCRAM-SHA-256) nor 2 (SCRAM-SHA-512)',
     'the user has two credentials for one mechanism',
-    '4095 iterations, and 4096 to 16384 are allowed',
-    '16385 iterations, and 4096 to 16384 are allowed',
+    'the iteration count is 4095, but must be between 4096 and 16384',
+    'the iteration count is 16385, but must be between 4096 and 16384',
     'the salt is 0 bytes long, but must be between 1 and 256',
     'a key is 32 bytes long, but its mechanism requires 64',
     'created',
@@ -67,10 +67,10 @@ test('a request is rejected if it is too large, repeats a user, or needs a highe
   const cluster = TestController.withBrokers([]);
   const alice = { name: 'alice', credentials: [credential(1, 10)] };
   const many = Array.from({ length: 1_001 }, (_, i) => ({ ...alice, name: `user-${i}` }));
-  assert.match(ask(cluster, many).join(), /^INVALID_REQUEST: .* 1001 users; the limit is 1000/);
-  assert.match(ask(cluster, [alice, alice]).join(), /^DUPLICATE_RESOURCE/);
+  assert.match(importUsers(cluster, many).join(), /^INVALID_REQUEST: .* 1001 users; the limit is 1000/);
+  assert.match(importUsers(cluster, [alice, alice]).join(), /^DUPLICATE_RESOURCE/);
   cluster.committed.replay({ type: 'featureLevel', name: jackdawVersionFeature, featureLevel: 1 });
   cluster.failOver();
-  assert.match(ask(cluster, [alice]).join(), /^UNSUPPORTED_VERSION: .*jackdaw.version 2/);
+  assert.match(importUsers(cluster, [alice]).join(), /^UNSUPPORTED_VERSION: .*jackdaw.version 2/);
   assert.deepEqual(passwords(cluster), []);
 });

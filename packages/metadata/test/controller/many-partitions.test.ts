@@ -126,9 +126,9 @@ test('many topics are created and deleted in batches, each atomically, and dupli
   const doomed = names.map((name) => ({ name, topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }));
   const deleted = cluster.handle(ApiKey.DeleteTopics, { topics: doomed, topicNames: [], timeoutMs: 0 }, 6);
   assert.ok(deleted.entries.length > 2);
-  const refused = (deleted.response as DeleteTopicsResponse).responses.filter(({ errorCode }) => errorCode !== 0);
+  const failed = (deleted.response as DeleteTopicsResponse).responses.filter(({ errorCode }) => errorCode !== 0);
   assert.deepEqual(
-    refused.map(({ name, errorCode }) => [name, errorCode]),
+    failed.map(({ name, errorCode }) => [name, errorCode]),
     [['t7', ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]],
   );
   assert.equal(cluster.committed.topicsById.size, 0);

@@ -79,7 +79,7 @@ const commands: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['fail-over', failOver],
   ['level', useLevel],
   ['show', show],
-  ['as', speakAs],
+  ['as', setPrincipal],
   ...Array.from(accessCommands, ([name, request]): [string, Command] => [
     name,
     ({ test }, args) => {
@@ -90,7 +90,7 @@ const commands: ReadonlyMap<string, Command> = new Map<string, Command>([
 ]);
 
 /** `as alice`: sends the following requests as this user. */
-function speakAs({ test }: ScriptState, { words: [user = ''] }: Arguments): string {
+function setPrincipal({ test }: ScriptState, { words: [user = ''] }: Arguments): string {
   test.principal = `User:${user}`;
   return '';
 }

@@ -72,9 +72,9 @@ test('E8, F15: kraft.version 1 requires support from every broker and cannot be 
 
 test('the updates in a request are applied atomically', () => {
   const cluster = TestController.withBrokers([1]);
-  const answer = update(cluster, { 'metadata.version': 32, 'no.such.feature': 1 }, { upgradeType: 2 });
+  const response = update(cluster, { 'metadata.version': 32, 'no.such.feature': 1 }, { upgradeType: 2 });
   assert.match(
-    answer.errorMessage ?? '',
+    response.errorMessage ?? '',
     /failed for all features .* no\.such\.feature\. The controller does not support this feature/,
   );
   assert.equal(finalizedFeatures(cluster.committed).get('metadata.version'), 33);

@@ -42,16 +42,16 @@ interface CheckedRecords {
   offsetOfMaxTimestamp: number;
 }
 
-interface RefusedRecords {
+interface RejectedRecords {
   error: number;
   message: string;
   recordErrors: RecordError[];
 }
 
 /** Validates a batch's uncompressed records against its header. Throws `CorruptRecordError` if they are malformed. */
-export function checkRecords(records: Uint8Array, header: BatchHeader, rules: RecordRules): CheckedRecords | RefusedRecords {
+export function checkRecords(records: Uint8Array, header: BatchHeader, rules: RecordRules): CheckedRecords | RejectedRecords {
   const { recordsCount, baseTimestamp } = header;
-  const faults = new Faults();
+  const errors = new RecordErrors();
   const cursor = new RecordCursor(records);
   const batchTimestamp = header.timestampType === 'LogAppendTime' ? header.maxTimestamp : null;
   let maxTimestamp = noTimestamp;
@@ -65,9 +65,9 @@ export function checkRecords(records: Uint8Array, header: BatchHeader, rules: Re
       invalidRecord(`record ${index} of the batch has an invalid offset delta ${cursor.offsetDelta}`);
     const timestamp = batchTimestamp ?? baseTimestamp + cursor.timestampDelta;
     if (rules.isCompacted && cursor.keyLength < 0) {
-      faults.add(ErrorCode.INVALID_RECORD, index, 'a compacted topic cannot accept a record without a key');
+      errors.add(ErrorCode.INVALID_RECORD, index, 'a compacted topic cannot accept a record without a key');
     } else if (!isTimestampAllowed(timestamp, header, rules)) {
-      faults.add(ErrorCode.INVALID_TIMESTAMP, index, timestampFault(timestamp, rules));
+      errors.add(ErrorCode.INVALID_TIMESTAMP, index, timestampErrorMessage(timestamp, rules));
     }
     if (timestamp > maxTimestamp) {
       maxTimestamp = timestamp;
@@ -75,10 +75,10 @@ export function checkRecords(records: Uint8Array, header: BatchHeader, rules: Re
     }
   }
   if (!cursor.isAtEnd()) invalidRecord(`the batch has trailing bytes after its ${recordsCount} records`);
-  return faults.refusal() ?? { maxTimestamp, offsetOfMaxTimestamp };
+  return errors.toRejection() ?? { maxTimestamp, offsetOfMaxTimestamp };
 }
 
-function tooManyRecords(): RefusedRecords {
+function tooManyRecords(): RejectedRecords {
   const message = `the batch has more than ${maxRecordsAndHeaders} records and headers; send smaller batches`;
   return { error: ErrorCode.MESSAGE_TOO_LARGE, message, recordErrors: [] };
 }
@@ -95,7 +95,7 @@ function isTimestampAllowed(timestamp: number, header: BatchHeader, rules: Recor
   return header.timestampType !== 'LogAppendTime';
 }
 
-function timestampFault(timestamp: number, rules: RecordRules): string {
+function timestampErrorMessage(timestamp: number, rules: RecordRules): string {
   if (rules.timestampType === 'LogAppendTime' || timestamp === noTimestamp) {
     return 'a producer may not set the timestamp type LogAppendTime';
   }
@@ -105,14 +105,14 @@ function timestampFault(timestamp: number, rules: RecordRules): string {
 }
 
 /** Collects the errors of invalid records. */
-class Faults {
+class RecordErrors {
   readonly #errors: RecordError[] = [];
   #count = 0;
-  #hasTimestampFault = false;
+  #hasTimestampError = false;
 
   add(error: number, batchIndex: number, message: string): void {
     this.#count++;
-    if (error === ErrorCode.INVALID_TIMESTAMP) this.#hasTimestampFault = true;
+    if (error === ErrorCode.INVALID_TIMESTAMP) this.#hasTimestampError = true;
     if (this.#errors.length < maxRecordErrors) this.#errors.push({ batchIndex, message });
   }
 
@@ -120,12 +120,12 @@ class Faults {
    * Returns the batch's rejection, or null if no record was invalid. Any invalid timestamp makes the error code
    * INVALID_TIMESTAMP.
    */
-  refusal(): RefusedRecords | null {
+  toRejection(): RejectedRecords | null {
     const recordErrors = this.#errors;
     const [first] = recordErrors;
     if (first === undefined) return null;
-    const error = this.#hasTimestampFault ? ErrorCode.INVALID_TIMESTAMP : ErrorCode.INVALID_RECORD;
-    const what = this.#hasTimestampFault ? 'an invalid timestamp' : 'an invalid record';
+    const error = this.#hasTimestampError ? ErrorCode.INVALID_TIMESTAMP : ErrorCode.INVALID_RECORD;
+    const what = this.#hasTimestampError ? 'an invalid timestamp' : 'an invalid record';
     const message = `${this.#count} record(s) rejected for ${what}; the first is record ${first.batchIndex}: ${first.message}`;
     return { error, message, recordErrors };
   }

@@ -86,7 +86,7 @@ export { CorruptRecordError, type CorruptReason } from './record-errors.ts';
 export {
   compressionTypes,
   validateBatches,
-  type RefusedBatches,
+  type RejectedBatches,
   type ValidateOptions,
   type ValidBatches,
 } from './validate-batches.ts';

@@ -33,7 +33,7 @@ export interface RecordFilter {
   /** The delete horizon, in epoch milliseconds, for a batch that has tombstones but no horizon yet. */
   readonly deleteHorizonMs: number;
   /** Sets the horizon even without tombstones, for example on the marker of a transaction that has no records left. */
-  readonly mayGo?: boolean;
+  readonly isExpirable?: boolean;
   readonly codecs: Codecs;
   readonly limits: DecodeLimits;
 }
@@ -54,7 +54,7 @@ export function filterRecords(batch: Uint8Array, filter: RecordFilter): Uint8Arr
   if (count < 0) invalidRecord(`a batch has an invalid record count ${count}`);
   const cursor = new RecordCursor(records);
   const retained: Range[] = [];
-  let hasTombstone = filter.mayGo === true;
+  let hasTombstone = filter.isExpirable === true;
   for (let index = 0; index < count; index++) {
     cursor.advance();
     if (!filter.retains(cursor)) continue;

@@ -79,7 +79,7 @@ export interface ValidBatches {
 }
 
 /** The result for a batch that failed validation. */
-export interface RefusedBatches {
+export interface RejectedBatches {
   /** The Kafka error code. */
   error: number;
   message: string;
@@ -88,39 +88,39 @@ export interface RefusedBatches {
 }
 
 /** Validates the bytes that a producer sent for one partition. Patches the timestamp fields and CRC in place. */
-export function validateBatches(bytes: Uint8Array, options: ValidateOptions): ValidBatches | RefusedBatches {
+export function validateBatches(bytes: Uint8Array, options: ValidateOptions): ValidBatches | RejectedBatches {
   try {
     const end = expectOneBatch(bytes, options);
     if (typeof end !== 'number') return end;
     return validateBatch(end === bytes.length ? bytes : bytes.subarray(0, end), options);
   } catch (error) {
-    return refusalOf(error);
+    return rejectionOf(error);
   }
 }
 
 /** Returns the batch's end position, or a rejection unless the bytes hold exactly one batch with magic 2. */
-function expectOneBatch(bytes: Uint8Array, options: ValidateOptions): number | RefusedBatches {
+function expectOneBatch(bytes: Uint8Array, options: ValidateOptions): number | RejectedBatches {
   const end = endOfBatch(bytes, 0);
-  if (end < 0) return refuse(ErrorCode.INVALID_RECORD, 'a produce request must have one record batch for each partition');
+  if (end < 0) return reject(ErrorCode.INVALID_RECORD, 'a produce request must have one record batch for each partition');
   const magic = batchMagic(bytes, 0);
   if (magic !== currentMagic) {
-    return refuse(ErrorCode.INVALID_RECORD, `message format ${magic} is not accepted, only record batches of magic 2`);
+    return reject(ErrorCode.INVALID_RECORD, `message format ${magic} is not accepted, only record batches of magic 2`);
   }
   if (options.requestVersion !== undefined && options.requestVersion < 7 && batchCodec(bytes, 0) === codecZstd) {
-    return refuse(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, 'zstd requires Produce version 7 or later');
+    return reject(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, 'zstd requires Produce version 7 or later');
   }
   // As in Kafka, an incomplete second batch is dropped, and a complete one is rejected.
   if (endOfBatch(bytes, end) >= 0) {
-    return refuse(ErrorCode.INVALID_RECORD, 'a produce request may have only one record batch for each partition');
+    return reject(ErrorCode.INVALID_RECORD, 'a produce request may have only one record batch for each partition');
   }
   return end;
 }
 
-function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatches | RefusedBatches {
+function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatches | RejectedBatches {
   const header = batch.length < batchHeaderBytes ? null : readBatchHeader(batch, 0);
-  if (header === null) return refuse(ErrorCode.CORRUPT_MESSAGE, `a batch of ${batch.length} bytes is shorter than its header`);
-  const refusal = checkEnvelope(batch, header, options) ?? checkHeader(header, options);
-  if (refusal !== null) return refusal;
+  if (header === null) return reject(ErrorCode.CORRUPT_MESSAGE, `a batch of ${batch.length} bytes is shorter than its header`);
+  const rejection = checkEnvelope(batch, header, options) ?? checkHeader(header, options);
+  if (rejection !== null) return rejection;
   const source = header.codec as CodecId;
   const stored = batch.subarray(batchHeaderBytes);
   const records = source === codecNone ? stored : options.codecs.decompress(source, stored, options.maxDecompressedBytes);
@@ -132,7 +132,7 @@ function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatche
   if (target !== source || (source !== codecNone && options.codecs.isReadableByAll?.(source, stored) === false)) {
     const packed = target === codecNone ? records : options.codecs.compress(target, records, options.compressionLevel);
     result = replaceRecords(batch, { records: packed, codec: target });
-    if (result.length > options.maxMessageBytes) return refuseSize(result.length, options);
+    if (result.length > options.maxMessageBytes) return rejectTooLarge(result.length, options);
   }
   const isAppendTime = options.timestampType === 'LogAppendTime';
   const maxTimestamp = isAppendTime ? options.nowMs : checked.maxTimestamp;
@@ -148,43 +148,43 @@ function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatche
 }
 
 /** Checks the base offset, size, CRC and codec, before the rest of the header is trusted. */
-function checkEnvelope(batch: Uint8Array, header: BatchHeader, options: ValidateOptions): RefusedBatches | null {
+function checkEnvelope(batch: Uint8Array, header: BatchHeader, options: ValidateOptions): RejectedBatches | null {
   const origin = options.origin ?? 'client';
   if (origin === 'client' && header.baseOffset !== 0) {
-    return refuse(ErrorCode.INVALID_RECORD, `the base offset of a produced batch must be 0, but is ${header.baseOffset}`);
+    return reject(ErrorCode.INVALID_RECORD, `the base offset of a produced batch must be 0, but is ${header.baseOffset}`);
   }
-  if (batch.length > options.maxMessageBytes) return refuseSize(batch.length, options);
+  if (batch.length > options.maxMessageBytes) return rejectTooLarge(batch.length, options);
   if (!isValidCrc(batch, 0))
-    return refuse(ErrorCode.CORRUPT_MESSAGE, `the batch does not match its checksum (stored ${header.crc})`);
+    return reject(ErrorCode.CORRUPT_MESSAGE, `the batch does not match its checksum (stored ${header.crc})`);
   if (!isCodecId(header.codec)) {
-    return refuse(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, `unknown compression codec ${header.codec}`);
+    return reject(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, `unknown compression codec ${header.codec}`);
   }
   return null;
 }
 
 /** Checks the header's consistency (LogValidator.validateBatch) and its idempotence and transaction fields. */
-function checkHeader(header: BatchHeader, options: ValidateOptions): RefusedBatches | null {
+function checkHeader(header: BatchHeader, options: ValidateOptions): RejectedBatches | null {
   if ((options.origin ?? 'client') !== 'client') return null;
   const { lastOffsetDelta, recordsCount, producerId } = header;
   if (lastOffsetDelta < 0)
-    return refuse(ErrorCode.INVALID_RECORD, `the batch has an invalid last offset delta ${lastOffsetDelta}`);
-  if (recordsCount <= 0) return refuse(ErrorCode.INVALID_RECORD, `the batch has an invalid record count ${recordsCount}`);
+    return reject(ErrorCode.INVALID_RECORD, `the batch has an invalid last offset delta ${lastOffsetDelta}`);
+  if (recordsCount <= 0) return reject(ErrorCode.INVALID_RECORD, `the batch has an invalid record count ${recordsCount}`);
   if (lastOffsetDelta + 1 !== recordsCount) {
-    return refuse(
+    return reject(
       ErrorCode.INVALID_RECORD,
       `the batch spans ${lastOffsetDelta + 1} offsets but declares ${recordsCount} records`,
     );
   }
-  if (header.isControl) return refuse(ErrorCode.INVALID_RECORD, 'clients are not allowed to write control records');
-  if (!Number.isSafeInteger(producerId)) return refuse(ErrorCode.INVALID_RECORD, `the producer id ${producerId} is out of range`);
+  if (header.isControl) return reject(ErrorCode.INVALID_RECORD, 'clients are not allowed to write control records');
+  if (!Number.isSafeInteger(producerId)) return reject(ErrorCode.INVALID_RECORD, `the producer id ${producerId} is out of range`);
   if (producerId >= 0 && header.baseSequence < 0) {
-    return refuse(ErrorCode.INVALID_RECORD, `producer ${producerId} sent the invalid sequence number ${header.baseSequence}`);
+    return reject(ErrorCode.INVALID_RECORD, `producer ${producerId} sent the invalid sequence number ${header.baseSequence}`);
   }
   if (producerId >= 0 && header.producerEpoch < 0) {
-    return refuse(ErrorCode.INVALID_RECORD, `producer ${producerId} sent the invalid epoch ${header.producerEpoch}`);
+    return reject(ErrorCode.INVALID_RECORD, `producer ${producerId} sent the invalid epoch ${header.producerEpoch}`);
   }
   if (header.isTransactional && producerId < 0) {
-    return refuse(ErrorCode.INVALID_RECORD, 'a transactional batch needs a producer id');
+    return reject(ErrorCode.INVALID_RECORD, 'a transactional batch needs a producer id');
   }
   return null;
 }
@@ -196,27 +196,27 @@ function targetCodec(source: CodecId, header: BatchHeader, options: ValidateOpti
   return codecIdOf(options.compressionType) ?? codecNone;
 }
 
-function refusalOf(error: unknown): RefusedBatches {
+function rejectionOf(error: unknown): RejectedBatches {
   if (error instanceof CorruptRecordError) {
-    return refuse(error.reason === 'corrupt' ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.INVALID_RECORD, error.message);
+    return reject(error.reason === 'corrupt' ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.INVALID_RECORD, error.message);
   }
   // On MESSAGE_TOO_LARGE a producer splits the batch and retries, which is the right response for legitimate data.
   if (error instanceof DecompressedTooLargeError) {
     const { sizeBytes, maxBytes } = error;
     const limit = `the limit is max.decompressed.message.bytes=${maxBytes}`;
-    return refuse(ErrorCode.MESSAGE_TOO_LARGE, `the batch decompresses to ${sizeBytes} bytes or more; ${limit}`);
+    return reject(ErrorCode.MESSAGE_TOO_LARGE, `the batch decompresses to ${sizeBytes} bytes or more; ${limit}`);
   }
   // The CRC matched, so the producer sent bad data and a retry cannot help. Kafka returns UNKNOWN_SERVER_ERROR here.
-  if (error instanceof CorruptCompressedError) return refuse(ErrorCode.INVALID_RECORD, error.message);
+  if (error instanceof CorruptCompressedError) return reject(ErrorCode.INVALID_RECORD, error.message);
   throw error;
 }
 
-function refuseSize(sizeInBytes: number, options: ValidateOptions): RefusedBatches {
+function rejectTooLarge(sizeInBytes: number, options: ValidateOptions): RejectedBatches {
   const limit = options.maxMessageBytes;
-  return refuse(ErrorCode.MESSAGE_TOO_LARGE, `the batch has ${sizeInBytes} bytes; the limit is max.message.bytes=${limit}`);
+  return reject(ErrorCode.MESSAGE_TOO_LARGE, `the batch has ${sizeInBytes} bytes; the limit is max.message.bytes=${limit}`);
 }
 
-function refuse(error: number, message: string): RefusedBatches {
+function reject(error: number, message: string): RejectedBatches {
   return { error, message, recordErrors: [] };
 }
 

@@ -90,20 +90,20 @@ function makeSeed(schema: MessageSchema, version: number, { draft, hasHeader }: 
 function tryFrame(origin: Seed, frame: Uint8Array, thorough: boolean): boolean {
   try {
     const reader = new Reader(frame);
-    const { schema, version } = origin.hasHeader ? addressee(reader) : origin;
+    const { schema, version } = origin.hasHeader ? resolveRequest(reader) : origin;
     const start = reader.position;
     const body = decodeBody(schema, version, reader);
     if (thorough) checkDecoded({ ...origin, schema, version, frame: frame.subarray(start) }, body);
     return true;
   } catch (error) {
-    if (error instanceof ProtocolError) return checkRefused(origin, frame, thorough);
+    if (error instanceof ProtocolError) return checkRejected(origin, frame, thorough);
     const where = `${origin.schema.name} v${origin.version} ${Buffer.from(frame).toString('hex')}`;
     throw new Error(`neither decoded nor refused: ${where}`, { cause: error });
   }
 }
 
 /** Reads the request header and resolves the schema and version, as a broker would. */
-function addressee(reader: Reader): { schema: MessageSchema; version: number } {
+function resolveRequest(reader: Reader): { schema: MessageSchema; version: number } {
   const { apiKey, apiVersion } = readRequestHeader(reader);
   const definition = apiDefinitions.get(apiKey);
   if (definition === undefined || !isSupportedVersion(apiKey, apiVersion)) throw new ProtocolError('no such API or version');
@@ -117,7 +117,7 @@ function checkDecoded({ schema, version, frame }: Seed, body: unknown): void {
   assert.ok(isDeepStrictEqual(again, body), 'encoded and decoded again it is something else');
 }
 
-function checkRefused({ schema, version, hasHeader }: Seed, frame: Uint8Array, thorough: boolean): false {
+function checkRejected({ schema, version, hasHeader }: Seed, frame: Uint8Array, thorough: boolean): false {
   if (thorough && !hasHeader) {
     let refused = false;
     try {

@@ -27,7 +27,7 @@ const options: records.ValidateOptions = {
 
 test('F6: 200,000 mutated batches either decode or fail with a documented error', () => {
   const prng = new Prng(20_261_122);
-  const seeds = soundBatches();
+  const seeds = validBatches();
   const seen = { valid: 0, refused: 0, decoded: 0, corrupt: 0 };
   for (let round = 0; round < mutations; round++) {
     // Decompression costs fifty times as much as iteration, so the compressed (last) seed is used in one round in twenty.
@@ -72,8 +72,8 @@ function isDocumented(error: unknown): boolean {
 }
 
 /** Applies one to four mutations (a random byte, a bit flip, an extreme byte or a truncation), and sometimes fixes the CRC. */
-function mutate(sound: Uint8Array, prng: Prng): Uint8Array {
-  let bytes = Uint8Array.from(sound);
+function mutate(original: Uint8Array, prng: Prng): Uint8Array {
+  let bytes = Uint8Array.from(original);
   for (let changes = prng.between(1, 4); changes > 0; changes--) {
     const position = prng.below(bytes.length);
     const kind = prng.below(20);
@@ -87,7 +87,7 @@ function mutate(sound: Uint8Array, prng: Prng): Uint8Array {
   return bytes;
 }
 
-function soundBatches(): Uint8Array[] {
+function validBatches(): Uint8Array[] {
   const sent: records.RecordToWrite[] = Array.from({ length: 4 }, (_, index) => ({
     key: index === 2 ? null : Buffer.from(`key ${index}`),
     value: index === 3 ? null : Buffer.from(`value ${index}`),

@@ -13,7 +13,7 @@ import { isValidCrc, patchCrc, readBatchHeader } from '../../src/records/header.
 import * as layout from '../../src/records/layout.ts';
 import {
   validateBatches,
-  type RefusedBatches,
+  type RejectedBatches,
   type ValidateOptions,
   type ValidBatches,
 } from '../../src/records/validate-batches.ts';
@@ -89,9 +89,9 @@ test('F6: impossible lengths and magics are CORRUPT_MESSAGE, and old formats are
 });
 
 test('F6: any bit flip from the CRC field onward is CORRUPT_MESSAGE', () => {
-  const sound = batchOf({});
-  for (let position = layout.crcPosition; position < sound.length; position++) {
-    const bytes = Uint8Array.from(sound);
+  const valid = batchOf({});
+  for (let position = layout.crcPosition; position < valid.length; position++) {
+    const bytes = Uint8Array.from(valid);
     bytes[position] = (bytes[position] as number) ^ (1 << (position % 8));
     expectError(validateBatches(bytes, options), ErrorCode.CORRUPT_MESSAGE);
   }
@@ -104,7 +104,7 @@ test('a batch above max.message.bytes is MESSAGE_TOO_LARGE, and one of exactly t
 });
 
 test('F6: a header with invalid offsets, counts, producer fields or flags is INVALID_RECORD', () => {
-  const lies: ((bytes: Uint8Array) => void)[] = [
+  const invalidCases: ((bytes: Uint8Array) => void)[] = [
     (bytes) => writeInt64(bytes, layout.baseOffsetPosition, 1),
     (bytes) => writeInt32(bytes, layout.lastOffsetDeltaPosition, -1),
     (bytes) => writeInt32(bytes, layout.lastOffsetDeltaPosition, 3),
@@ -122,9 +122,9 @@ test('F6: a header with invalid offsets, counts, producer fields or flags is INV
     (bytes) => setProducer(bytes, { epoch: -1, sequence: 0 }),
     (bytes) => setProducer(bytes, { id: 2 ** 60, epoch: 0, sequence: 0 }),
   ];
-  for (const lie of lies) {
+  for (const corrupt of invalidCases) {
     for (const codec of [0, 1] as const) {
-      expectError(validateBatches(changed({ codec }, lie), options), ErrorCode.INVALID_RECORD);
+      expectError(validateBatches(changed({ codec }, corrupt), options), ErrorCode.INVALID_RECORD);
     }
   }
   expectValid(
@@ -137,17 +137,17 @@ test('F6: a header with invalid offsets, counts, producer fields or flags is INV
 
 test('F6: records with inconsistent lengths, offsets or counts are INVALID_RECORD', () => {
   // One record: length 8, attributes, timestamp delta, offset delta, key −1, value "ab", no headers.
-  const sound = '10' + '00' + '00' + '00' + '01' + '04' + '6162' + '00';
-  expectValid(validateBatches(rawBatch(sound, 1), options));
-  const lies: [string, number][] = [
+  const valid = '10' + '00' + '00' + '00' + '01' + '04' + '6162' + '00';
+  expectValid(validateBatches(rawBatch(valid, 1), options));
+  const invalidCases: [string, number][] = [
     ['', 1],
-    ['12' + sound.slice(2), 1],
-    ['0e' + sound.slice(2), 1],
-    ['01' + sound.slice(2), 1],
+    ['12' + valid.slice(2), 1],
+    ['0e' + valid.slice(2), 1],
+    ['01' + valid.slice(2), 1],
     ['00', 1],
-    [sound + '00', 1],
-    [sound + sound, 1],
-    [sound + sound, 2],
+    [valid + '00', 1],
+    [valid + valid, 1],
+    [valid + valid, 2],
     ['10' + '00' + '00' + '02' + '01' + '04' + '6162' + '00', 1],
     ['10' + '00' + '00' + '01' + '01' + '04' + '6162' + '00', 1],
     ['10' + '00' + '00' + '00' + '03' + '04' + '6162' + '00', 1],
@@ -157,7 +157,7 @@ test('F6: records with inconsistent lengths, offsets or counts are INVALID_RECOR
     ['14' + '00' + '00' + '00' + '01' + '04' + '6162' + '02' + '01' + '01', 1],
     ['ffffffffff', 1],
   ];
-  for (const [hex, count] of lies) {
+  for (const [hex, count] of invalidCases) {
     expectError(validateBatches(rawBatch(hex, count), options), ErrorCode.INVALID_RECORD);
     const packed = gzipSync(Buffer.from(hex, 'hex')).toString('hex');
     expectError(validateBatches(rawBatch(packed, count, 1), options), ErrorCode.INVALID_RECORD);
@@ -184,12 +184,12 @@ test('F6: a batch that decompresses beyond the limit is MESSAGE_TOO_LARGE', () =
 test('out-of-range timestamps are INVALID_TIMESTAMP, and each offending record is listed', () => {
   const sent = [nowMs, nowMs + 3_600_001, nowMs - 5_000, -1, nowMs - 60_001].map(at);
   const strict = { ...options, beforeMaxMs: 60_000 };
-  const refused = expectError(validateBatches(batchOf({ records: sent }), strict), ErrorCode.INVALID_TIMESTAMP);
+  const rejected = expectError(validateBatches(batchOf({ records: sent }), strict), ErrorCode.INVALID_TIMESTAMP);
   assert.deepEqual(
-    refused.recordErrors.map((error) => error.batchIndex),
+    rejected.recordErrors.map((error) => error.batchIndex),
     [1, 4],
   );
-  assert.match(refused.recordErrors[0]?.message ?? '', /1700003600001.*\[1699999940000, 1700003600000\]/);
+  assert.match(rejected.recordErrors[0]?.message ?? '', /1700003600001.*\[1699999940000, 1700003600000\]/);
   expectValid(validateBatches(batchOf({ records: [nowMs + 3_600_000, nowMs - 60_000].map(at) }), strict));
   // With LogAppendTime, the producer's timestamps are not checked.
   expectValid(validateBatches(batchOf({ records: sent }), { ...strict, timestampType: 'LogAppendTime' }));
@@ -202,9 +202,9 @@ test('a keyless record on a compacted topic is INVALID_RECORD, but a bad timesta
   const empty = { ...keyed, key: Buffer.alloc(0) };
   expectValid(validateBatches(batchOf({ records: [empty] }), compacted));
   const mixed = batchOf({ records: [keyed, at(nowMs), keyed, at(nowMs)] });
-  const refused = expectError(validateBatches(mixed, compacted), ErrorCode.INVALID_RECORD);
+  const rejected = expectError(validateBatches(mixed, compacted), ErrorCode.INVALID_RECORD);
   assert.deepEqual(
-    refused.recordErrors.map((error) => error.batchIndex),
+    rejected.recordErrors.map((error) => error.batchIndex),
     [1, 3],
   );
   const late = batchOf({ records: [at(nowMs), { ...keyed, timestamp: nowMs + 9_999_999 }] });
@@ -213,9 +213,9 @@ test('a keyless record on a compacted topic is INVALID_RECORD, but a bad timesta
 
 test('a rejection lists at most 1,000 record errors but counts all of them', () => {
   const sent = Array.from({ length: 1_500 }, () => at(nowMs + 9_999_999));
-  const refused = expectError(validateBatches(batchOf({ records: sent }), options), ErrorCode.INVALID_TIMESTAMP);
-  assert.equal(refused.recordErrors.length, 1_000);
-  assert.match(refused.message, /^1500 record/);
+  const rejected = expectError(validateBatches(batchOf({ records: sent }), options), ErrorCode.INVALID_TIMESTAMP);
+  assert.equal(rejected.recordErrors.length, 1_000);
+  assert.match(rejected.message, /^1500 record/);
 });
 
 test('on a LogAppendTime topic, the attributes, maxTimestamp and CRC are set for the append time', () => {
@@ -239,8 +239,8 @@ test('a producer that sets the LogAppendTime flag is handled as in Kafka', () =>
   assert.ok(isValidCrc(result.batches, 0));
   expectError(validateBatches(flagged(-1), options), ErrorCode.INVALID_TIMESTAMP);
   const appendTime = { ...options, timestampType: 'LogAppendTime' } as const;
-  const refused = expectError(validateBatches(flagged(nowMs), appendTime), ErrorCode.INVALID_TIMESTAMP);
-  assert.equal(refused.recordErrors.length, 3);
+  const rejected = expectError(validateBatches(flagged(nowMs), appendTime), ErrorCode.INVALID_TIMESTAMP);
+  assert.equal(rejected.recordErrors.length, 3);
 });
 
 test('an incorrect maxTimestamp is corrected', () => {
@@ -330,12 +330,12 @@ function setProducer(bytes: Uint8Array, producer: { id?: number; epoch: number; 
   writeInt32(bytes, layout.baseSequencePosition, producer.sequence);
 }
 
-function expectValid(result: ValidBatches | RefusedBatches): ValidBatches {
+function expectValid(result: ValidBatches | RejectedBatches): ValidBatches {
   if (result.error !== null) assert.fail(`refused with ${result.error}: ${result.message}`);
   return result;
 }
 
-function expectError(result: ValidBatches | RefusedBatches, error: number): RefusedBatches {
+function expectError(result: ValidBatches | RejectedBatches, error: number): RejectedBatches {
   if (result.error === null) assert.fail('passed');
   assert.equal(result.error, error, result.message);
   assert.ok(result.message.length > 0);

@@ -6,8 +6,8 @@ import { utf8Decode } from '@jackdaw/base';
 import type { Entry, Voter } from '../../src/index.ts';
 
 function voterText({ directoryId, data, isVacant }: Voter): string {
-  const place = data.length === 0 ? '' : `@${utf8Decode(data)}`;
-  return `${directoryId ?? '?'}${place}${isVacant ? '(vacant)' : ''}`;
+  const address = data.length === 0 ? '' : `@${utf8Decode(data)}`;
+  return `${directoryId ?? '?'}${address}${isVacant ? '(vacant)' : ''}`;
 }
 
 export function contentOf(entry: Entry): string {

@@ -82,7 +82,7 @@ export class Environment {
       ...this.#limits,
     });
     if (machine.hasVotersInLog) machine.node.keepVotersInLog(new Map());
-    if (machine.voters.length === 0) machine.node.lookAt([...this.machines.keys()]);
+    if (machine.voters.length === 0) machine.node.setContacts([...this.machines.keys()]);
   }
 
   machine(id: number): Machine {

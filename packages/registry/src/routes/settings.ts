@@ -57,12 +57,12 @@ function changeConfig(state: RegistryState, call: Call): Decision<object> {
   const { compatibility, normalize } = fieldsOf(call.body);
   // Stringify other types, so that they are rejected as unknown compatibility levels.
   const level = typeof compatibility === 'string' || compatibility === null ? compatibility : JSON.stringify(compatibility);
-  const { records, answer } = setConfig(state, scopeIn(call, 'configure'), {
+  const { records, result: answer } = setConfig(state, scopeIn(call, 'configure'), {
     ...(compatibility !== undefined && { compatibility: level }),
     ...((typeof normalize === 'boolean' || normalize === null) && { normalize }),
   });
   const { compatibilityLevel, ...others } = answer;
-  return { records, answer: { ...others, compatibility: compatibilityLevel } };
+  return { records, result: { ...others, compatibility: compatibilityLevel } };
 }
 
 function readMode(state: RegistryState, call: Call): object {
@@ -77,11 +77,11 @@ function changeMode(state: RegistryState, call: Call): Decision<object> {
   const change = { mode: typeof mode === 'string' ? mode : '', isForced: isTrue(call, 'force') };
   const scope = scopeIn(call, 'configure');
   if (change.mode.toUpperCase() === 'IMPORT') expectMayImport(call);
-  const { records, answer } = setMode(state, scope, change);
-  return { records, answer: { mode: answer } };
+  const { records, result: answer } = setMode(state, scope, change);
+  return { records, result: { mode: answer } };
 }
 
 function removeMode(state: RegistryState, call: Call): Decision<object> {
-  const { records, answer } = deleteMode(state, scopeIn(call, 'configure'));
-  return { records, answer: { mode: answer } };
+  const { records, result: answer } = deleteMode(state, scopeIn(call, 'configure'));
+  return { records, result: { mode: answer } };
 }

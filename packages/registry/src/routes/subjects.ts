@@ -113,8 +113,8 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
   const request = schemaRequestOf(state, call);
   if (request.id !== null && registeredAs(state, request) === null) expectMayImport(call);
   try {
-    const { records, answer } = yield* register(state, request);
-    return { records, answer: describeVersion(answer) };
+    const { records, result: answer } = yield* register(state, request);
+    return { records, result: describeVersion(answer) };
   } catch (error) {
     const isIncompatible = error instanceof RegistryError && error.code === errorCodes.incompatible;
     if (!isIncompatible || mayCompare(state, call, versionsOf(state, request.subject, 'without'))) throw error;

@@ -10,7 +10,7 @@ import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { parseJson } from '../json.ts';
 import { Budget } from './budget.ts';
 import { problemsReading } from './compatibility.ts';
-import { formerNames, strictNames } from './names.ts';
+import { legacyNames, strictNames } from './names.ts';
 import { parseType, type ParseContext } from './parse.ts';
 import { resolve } from './resolve.ts';
 import type { AvroSchema } from './schema.ts';
@@ -44,7 +44,7 @@ interface Parsed {
 /** Parses the imports, which must be in dependency order, and then the schema itself. */
 function parseAll(text: string, imports: Imports, { isStored }: { readonly isStored: boolean }): Parsed {
   const context: ParseContext = {
-    names: isStored ? formerNames : strictNames,
+    names: isStored ? legacyNames : strictNames,
     checksDefaults: !isStored,
     budget: new Budget('the schema'),
     types: new Map(),

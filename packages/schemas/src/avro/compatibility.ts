@@ -35,22 +35,22 @@ interface Verdict {
 }
 
 interface Problem {
-  readonly place: Place | null;
+  readonly path: PathNode | null;
   /** Builds the message lazily. Most problems are never reported, because a union tries all of its branches. */
-  readonly tell: () => string;
+  readonly describe: () => string;
 }
 
 /** A path in the reader's schema, as a linked list from the innermost step outward. Null is the root. */
-interface Place {
+interface PathNode {
   /** A field index or a JSON pointer segment. */
   readonly step: number | string;
-  readonly outer: Place | null;
+  readonly outer: PathNode | null;
 }
 
 interface Pair {
   readonly reader: AvroSchema;
   readonly writer: AvroSchema;
-  readonly place: Place | null;
+  readonly path: PathNode | null;
 }
 
 interface PairOf<T extends AvroSchema> extends Pair {
@@ -73,35 +73,35 @@ const compatible: Verdict = { problems: [], broken: [] };
 export function problemsReading(reader: AvroSchema, writer: AvroSchema, areSame: () => boolean): readonly string[] {
   const comparison: Comparison = { budget: new Budget('the comparison', maxSteps), verdicts: new Map() };
   try {
-    return sentencesOf(judge({ reader, writer, place: null }, comparison));
+    return messagesOf(comparePair({ reader, writer, path: null }, comparison));
   } catch (error) {
     if (error instanceof InvalidSchemaError) return error instanceof BudgetExceededError && areSame() ? [] : [error.message];
     throw error;
   }
 }
 
-function sentencesOf(verdict: Verdict): string[] {
-  const sentences = new Set<string>();
+function messagesOf(verdict: Verdict): string[] {
+  const messages = new Set<string>();
   const seen = new Set([verdict]);
   for (const { problems, broken } of seen) {
-    for (const { place, tell } of problems) {
-      if (sentences.size >= maxProblems) return [...sentences, 'further incompatibilities are omitted'];
-      sentences.add(`${pathOf(place)}: ${tell()}`);
+    for (const { path, describe } of problems) {
+      if (messages.size >= maxProblems) return [...messages, 'further incompatibilities are omitted'];
+      messages.add(`${pathOf(path)}: ${describe()}`);
     }
     for (const part of broken) seen.add(part);
   }
-  return [...sentences];
+  return [...messages];
 }
 
-function pathOf(place: Place | null): string {
+function pathOf(path: PathNode | null): string {
   const steps: string[] = [];
-  for (let inner = place; inner !== null; inner = inner.outer) {
+  for (let inner = path; inner !== null; inner = inner.outer) {
     steps.push(typeof inner.step === 'number' ? `fields/${inner.step}/type` : inner.step);
   }
   return shortened(`/${steps.toReversed().join('/')}`);
 }
 
-function judge(pair: Pair, comparison: Comparison): Verdict {
+function comparePair(pair: Pair, comparison: Comparison): Verdict {
   const { reader, writer } = pair;
   const { verdicts, budget } = comparison;
   if (isPrimitiveName(reader.type) && isPrimitiveName(writer.type)) {
@@ -121,8 +121,8 @@ function judge(pair: Pair, comparison: Comparison): Verdict {
   return verdict;
 }
 
-function judgePart(part: Pair, { broken }: Verdict, comparison: Comparison): void {
-  const verdict = judge(part, comparison);
+function compareNested(part: Pair, { broken }: Verdict, comparison: Comparison): void {
+  const verdict = comparePair(part, comparison);
   if (isBroken(verdict)) broken.push(verdict);
 }
 
@@ -131,24 +131,24 @@ function isBroken({ problems, broken }: Verdict): boolean {
 }
 
 function compare(pair: Pair, verdict: Verdict, comparison: Comparison): void {
-  const { reader, writer, place } = pair;
+  const { reader, writer, path } = pair;
   if (writer.type === 'union') {
-    for (const branch of writer.branches) judgePart({ reader, writer: branch, place }, verdict, comparison);
+    for (const branch of writer.branches) compareNested({ reader, writer: branch, path }, verdict, comparison);
   } else if (reader.type === 'union') {
     tryBranches(pair, verdict, comparison);
   } else if (reader.type === 'record' && writer.type === 'record') {
-    compareNames({ reader, writer, place }, verdict);
-    compareFields({ reader, writer, place }, verdict, comparison);
+    compareNames({ reader, writer, path }, verdict);
+    compareFields({ reader, writer, path }, verdict, comparison);
   } else if (reader.type === 'enum' && writer.type === 'enum') {
-    compareNames({ reader, writer, place }, verdict);
-    compareSymbols({ reader, writer, place }, verdict, comparison);
+    compareNames({ reader, writer, path }, verdict);
+    compareSymbols({ reader, writer, path }, verdict, comparison);
   } else if (reader.type === 'fixed' && writer.type === 'fixed') {
-    compareNames({ reader, writer, place }, verdict);
-    const tell = () => `${nameOf(reader)} has ${reader.size} bytes, but the writer's has ${writer.size}`;
-    if (reader.size !== writer.size) verdict.problems.push({ place, tell });
+    compareNames({ reader, writer, path }, verdict);
+    const describe = () => `${nameOf(reader)} has ${reader.size} bytes, but the writer's has ${writer.size}`;
+    if (reader.size !== writer.size) verdict.problems.push({ path, describe });
   } else if ('element' in reader && 'element' in writer && reader.type === writer.type) {
-    const inner = { step: reader.type === 'array' ? 'items' : 'values', outer: place };
-    judgePart({ reader: reader.element, writer: writer.element, place: inner }, verdict, comparison);
+    const inner = { step: reader.type === 'array' ? 'items' : 'values', outer: path };
+    compareNested({ reader: reader.element, writer: writer.element, path: inner }, verdict, comparison);
   } else {
     verdict.problems.push(cannotRead(pair));
   }
@@ -158,29 +158,29 @@ function canPromote(reader: AvroSchema, writer: AvroSchema): boolean {
   return reader.type === writer.type || promotions.get(reader.type)?.includes(writer.type) === true;
 }
 
-function cannotRead({ reader, writer, place }: Pair): Problem {
-  return { place, tell: () => `${nameOf(reader)} cannot read ${nameOf(writer)}` };
+function cannotRead({ reader, writer, path }: Pair): Problem {
+  return { path, describe: () => `${nameOf(reader)} cannot read ${nameOf(writer)}` };
 }
 
 /**
  * A reader's union is compatible if any branch can read the writer's type. If none can, also reports the problems of branches
  * with a matching type and name.
  */
-function tryBranches({ reader, writer, place }: Pair, { problems, broken }: Verdict, comparison: Comparison): void {
-  const meant: Verdict[] = [];
+function tryBranches({ reader, writer, path }: Pair, { problems, broken }: Verdict, comparison: Comparison): void {
+  const candidates: Verdict[] = [];
   for (const [index, branch] of reader.type === 'union' ? reader.branches.entries() : []) {
-    const verdict = judge({ reader: branch, writer, place: { step: String(index), outer: place } }, comparison);
+    const verdict = comparePair({ reader: branch, writer, path: { step: String(index), outer: path } }, comparison);
     if (!isBroken(verdict)) return;
     if (branch.type === writer.type && !('name' in branch && 'name' in writer && !isSameName(branch, writer)))
-      meant.push(verdict);
+      candidates.push(verdict);
   }
-  problems.push({ place, tell: () => `no branch of the union can read ${nameOf(writer)}` });
-  for (const one of meant) broken.push(one);
+  problems.push({ path, describe: () => `no branch of the union can read ${nameOf(writer)}` });
+  for (const one of candidates) broken.push(one);
 }
 
-function compareNames({ reader, writer, place }: PairOf<NamedType>, { problems }: Verdict): void {
-  const tell = () => `${nameOf(reader)} has no name or alias that matches ${excerpt(writer.name.full)}`;
-  if (!isSameName(reader, writer)) problems.push({ place, tell });
+function compareNames({ reader, writer, path }: PairOf<NamedType>, { problems }: Verdict): void {
+  const describe = () => `${nameOf(reader)} has no name or alias that matches ${excerpt(writer.name.full)}`;
+  if (!isSameName(reader, writer)) problems.push({ path, describe });
 }
 
 /** Whether the names match. Namespaces are compared only for aliases. */
@@ -189,17 +189,17 @@ function isSameName(reader: NamedType, writer: NamedType): boolean {
   return reader.aliases.some(({ full, space }) => full === writer.name.full && (space !== null || reader.name.space === null));
 }
 
-function compareFields({ reader, writer, place }: PairOf<RecordType>, verdict: Verdict, comparison: Comparison): void {
+function compareFields({ reader, writer, path }: PairOf<RecordType>, verdict: Verdict, comparison: Comparison): void {
   for (const [index, field] of reader.fields.entries()) {
     comparison.budget.spend(1 + field.aliases.length);
     const written = writtenField(field, writer);
     if (written !== undefined) {
-      const inner = { step: index, outer: place };
-      judgePart({ reader: field.schema, writer: written.schema, place: inner }, verdict, comparison);
+      const inner = { step: index, outer: path };
+      compareNested({ reader: field.schema, writer: written.schema, path: inner }, verdict, comparison);
     } else if (field.defaultValue === undefined) {
-      const tell = () =>
+      const describe = () =>
         `the field ${excerpt(field.name)} has no default, and the writer's ${excerpt(writer.name.full)} lacks it`;
-      verdict.problems.push({ place, tell });
+      verdict.problems.push({ path, describe });
     }
   }
 }
@@ -212,14 +212,14 @@ function writtenField({ name, aliases }: Field, { fieldsByName }: RecordType): F
   throw new InvalidSchemaError(`the field ${excerpt(name)} and its aliases match several of the writer's fields`);
 }
 
-function compareSymbols({ reader, writer, place }: PairOf<EnumType>, { problems }: Verdict, { budget }: Comparison): void {
+function compareSymbols({ reader, writer, path }: PairOf<EnumType>, { problems }: Verdict, { budget }: Comparison): void {
   if (reader.defaultSymbol !== null) return;
   budget.spend(Math.ceil((reader.symbols.length + writer.symbols.length) / symbolsInStep));
   const known = new Set(reader.symbols);
   const missing = writer.symbols.filter((symbol) => !known.has(symbol));
   const named = missing.slice(0, maxSymbolsNamed).map(excerpt).join(', ');
-  const tell = () => `${nameOf(reader)} has no default, and lacks ${missing.length} of the writer's symbols: ${named}`;
-  if (missing.length > 0) problems.push({ place, tell });
+  const describe = () => `${nameOf(reader)} has no default, and lacks ${missing.length} of the writer's symbols: ${named}`;
+  if (missing.length > 0) problems.push({ path, describe });
 }
 
 function nameOf(schema: AvroSchema): string {

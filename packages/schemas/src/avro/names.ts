@@ -20,12 +20,12 @@ export interface NameRules {
 /** The rules of the Avro specification. */
 export const strictNames: NameRules = { pattern: /^[A-Za-z_][A-Za-z0-9_]*$/, isStrict: true };
 /** The rules of Java's Avro before 1.12, which allowed letters from any alphabet. */
-export const formerNames: NameRules = { pattern: /^(?!.*[\u{10000}-\u{10ffff}])[\p{L}_][\p{L}\p{Nd}_]*$/u, isStrict: false };
+export const legacyNames: NameRules = { pattern: /^(?!.*[\u{10000}-\u{10ffff}])[\p{L}_][\p{L}\p{Nd}_]*$/u, isStrict: false };
 
 /** The maximum length of a full name. A huge namespace would be repeated for every type in it. */
 const maxNameLength = 1_000;
 /** Avro's type keywords. A namespaced type with such a name is always written with its full name. */
-const typeWords: ReadonlySet<string> = new Set([
+const typeKeywords: ReadonlySet<string> = new Set([
   ...['record', 'enum', 'array', 'map', 'union', 'fixed'],
   ...['string', 'bytes', 'int', 'long', 'float', 'double', 'boolean', 'null'],
 ]);
@@ -54,7 +54,7 @@ export function checkSpace({ space }: Name, rules: NameRules): void {
 
 /** Returns the name as it is written inside `currentSpace`, without the namespace where that is unambiguous. */
 export function shortName({ simple, space, full }: Name, currentSpace: string | null): string {
-  return space !== null && space === currentSpace && !typeWords.has(simple) ? simple : full;
+  return space !== null && space === currentSpace && !typeKeywords.has(simple) ? simple : full;
 }
 
 /** Quotes a name or value for an error message, truncating it if it is long. */

@@ -83,16 +83,16 @@ function parseUnion(items: readonly Json[], space: string | null, context: Parse
   return { type: 'union', branches };
 }
 
-interface CollectionPlace {
+interface CollectionContext {
   readonly type: 'array' | 'map';
   readonly space: string | null;
   readonly context: ParseContext;
 }
 
-function parseCollection(json: JsonObject, { type, space, context }: CollectionPlace): AvroSchema {
-  const word = type === 'array' ? 'items' : 'values';
-  if (!json.has(word)) throw new InvalidSchemaError(`${type === 'array' ? 'an array' : 'a map'} has no "${word}"`);
-  const element = parseType(json.get(word), space, context);
+function parseCollection(json: JsonObject, { type, space, context }: CollectionContext): AvroSchema {
+  const keyword = type === 'array' ? 'items' : 'values';
+  if (!json.has(keyword)) throw new InvalidSchemaError(`${type === 'array' ? 'an array' : 'a map'} has no "${keyword}"`);
+  const element = parseType(json.get(keyword), space, context);
   const collection = { type, element, properties: propertiesOf(json, reserved.type) };
   link(element, context, (found) => (collection.element = found));
   return collection;
@@ -167,13 +167,13 @@ function parseFields(json: JsonObject, record: Name, context: ParseContext): Fie
   });
 }
 
-interface FieldPlace {
+interface FieldContext {
   readonly name: string;
   readonly record: Name;
   readonly context: ParseContext;
 }
 
-function parseField(json: JsonObject, { name, record, context }: FieldPlace): Field {
+function parseField(json: JsonObject, { name, record, context }: FieldContext): Field {
   const schema = parseType(json.get('type'), record.space, context);
   const field: Field = {
     name,

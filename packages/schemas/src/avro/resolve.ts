@@ -51,17 +51,18 @@ function visitRecord(record: RecordType, context: ParseContext): void {
 }
 
 function checkDefaults(record: RecordType, context: ParseContext): void {
-  const place = (name: string) => excerpt(`${record.name.full}.${name}`);
+  const fieldName = (name: string) => excerpt(`${record.name.full}.${name}`);
   for (const { name, schema, defaultValue } of record.fields) {
     if (defaultValue === undefined) continue;
     const onRecord = (filled: RecordType) => {
-      if (!context.complete.has(filled)) throw new InvalidSchemaError(`the default of ${place(name)} is infinitely recursive`);
+      if (!context.complete.has(filled))
+        throw new InvalidSchemaError(`the default of ${fieldName(name)} is infinitely recursive`);
     };
     const isValid = isValidDefault(schema, defaultValue, {
       budget: context.budget,
       typeOf: (reference) => typeOf(reference, context),
       onRecord,
     });
-    if (!isValid) throw new InvalidSchemaError(`the default of ${place(name)} does not match its type`);
+    if (!isValid) throw new InvalidSchemaError(`the default of ${fieldName(name)} does not match its type`);
   }
 }

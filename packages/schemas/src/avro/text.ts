@@ -94,7 +94,7 @@ function propertiesOf(schema: Described): JsonObject {
   return new Map([['logicalType', logicalType], ...properties]);
 }
 
-interface NamePlace {
+interface NameContext {
   readonly space: string | null;
   readonly budget: Budget;
 }
@@ -103,7 +103,7 @@ interface NamePlace {
  * Returns the name as written in `space`, and charges the budget for its length, because a long namespace may be repeated for
  * every name.
  */
-function nameWithin(name: Name, { space, budget }: NamePlace): string {
+function nameWithin(name: Name, { space, budget }: NameContext): string {
   const text = shortName(name, space);
   budget.spend(Math.ceil(text.length / charactersInStep));
   return text;

@@ -80,7 +80,7 @@ class Flattening {
 
   #written(schema: Json, write: Write): Json {
     if (!isObject(schema)) return schema !== false;
-    const { dialect } = this.#references.placeOf(schema);
+    const { dialect } = this.#references.scopeOf(schema);
     const name = stringAt(schema, '$ref') ?? (dialect.isModern ? stringAt(schema, '$dynamicRef') : undefined);
     const found = name === undefined ? undefined : this.#references.find(schema, name);
     const reference = found === undefined ? {} : this.#referenceTo(found);

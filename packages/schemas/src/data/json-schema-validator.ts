@@ -52,7 +52,7 @@ export function checkOf(text: string, imports: Imports, effort: Effort): Check {
     const error = validate.errors?.[0];
     // Release the errors, because there can be one per step and the validator is cached.
     validate.errors = null;
-    throw new InvalidDataError(`${placeOf(error?.instancePath ?? '')}: ${error?.message ?? 'does not match the schema'}`);
+    throw new InvalidDataError(`${pointerToPath(error?.instancePath ?? '')}: ${error?.message ?? 'does not match the schema'}`);
   };
 }
 
@@ -98,8 +98,8 @@ function compile(steps: Steps, schema: object): ReturnType<Ajv2019['compile']> {
     keyword: 'uniqueItems',
     type: 'array',
     error: { message: 'must not have duplicate items' },
-    validate: (isWanted: unknown, items: readonly Json[]) => {
-      const texts = isWanted === true ? items.map((item) => countedText(item, steps)) : [];
+    validate: (isEnabled: unknown, items: readonly Json[]) => {
+      const texts = isEnabled === true ? items.map((item) => countedText(item, steps)) : [];
       return new Set(texts).size === texts.length;
     },
   });
@@ -158,7 +158,7 @@ function compilePattern(pattern: string): RE2JS | null {
 }
 
 /** Converts a JSON pointer such as `/items/2/price` to a path such as `items[2].price`. */
-function placeOf(pointer: string): string {
+function pointerToPath(pointer: string): string {
   const parts = pointer
     .split('/')
     .slice(1)

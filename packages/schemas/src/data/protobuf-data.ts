@@ -45,7 +45,7 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
     expectAffordable(1 + bytes.length / 2);
     const reader = new ByteReader(bytes);
     const type = messages.at(readPath(reader));
-    return declared(() => {
+    return asInvalidData(() => {
       const data = reader.rest();
       if (messages.hasPackedFields && data.length > maxPackedItems && packedItemsIn(type, data) > maxPackedItems) {
         throw new InvalidDataError(`the message's lists have more than ${maxPackedItems} numbers`);
@@ -60,14 +60,14 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
       expectAffordable(objectsIn(json));
       const path = [0];
       const type = messages.at(path);
-      return declared(() => {
+      return asInvalidData(() => {
         const message = messageOf(type, withoutBigints(json));
         return joinedBytes(pathBytes(path), type.encode(message).finish());
       });
     },
     decode(bytes) {
       const { type, json } = decoded(bytes);
-      return declared(() => new Defaults().added(type, json));
+      return asInvalidData(() => new Defaults().added(type, json));
     },
     decodeSparse(bytes) {
       const { json } = decoded(bytes);
@@ -155,7 +155,7 @@ function joinedBytes(first: Uint8Array, second: Uint8Array): Uint8Array {
 }
 
 /** Runs `work` and converts any protobufjs error, whose message names the field, into an InvalidDataError. */
-function declared<T>(work: () => T): T {
+function asInvalidData<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {

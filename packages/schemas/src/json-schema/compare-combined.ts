@@ -17,7 +17,7 @@ export function compareCombined(pair: Pair<CombinedSchema>, compare: Compare): r
       return found.every(isAllowed) ? found : undefined;
     }),
   );
-  const pairs = mostPairs(fits);
+  const pairs = maximumMatching(fits);
   const isWhole = pairs.length === Math.min(original.schemas.length, update.schemas.length);
   return [
     ...criterion,
@@ -49,20 +49,20 @@ function compareCounts({ original, update }: Pair<CombinedSchema>): readonly Dif
  * Returns the values of a maximum bipartite matching of rows to columns, found with augmenting paths. Undefined cells cannot be
  * matched.
  */
-function mostPairs<T>(rows: readonly (readonly (T | undefined)[])[]): readonly T[] {
+function maximumMatching<T>(rows: readonly (readonly (T | undefined)[])[]): readonly T[] {
   const rowOf = new Map<number, number>();
-  const place = (row: number, seen: Set<number>): boolean => {
+  const augment = (row: number, seen: Set<number>): boolean => {
     for (const [column, value] of (rows[row] ?? []).entries()) {
       if (value === undefined || seen.has(column)) continue;
       seen.add(column);
       const other = rowOf.get(column);
-      if (other === undefined || place(other, seen)) {
+      if (other === undefined || augment(other, seen)) {
         rowOf.set(column, row);
         return true;
       }
     }
     return false;
   };
-  for (const row of rows.keys()) place(row, new Set());
+  for (const row of rows.keys()) augment(row, new Set());
   return [...rowOf].map(([column, row]) => rows[row]?.[column]).filter((value) => value !== undefined);
 }

@@ -8,8 +8,8 @@ import type { Compare } from './compare-schemas.ts';
 import { isAllowed, type Difference } from './differences.ts';
 import type { ArraySchema, ObjectSchema, Rest, Schema } from './model.ts';
 
-type Things = 'PROPERTIES' | 'ITEMS';
-type Thing = 'PROPERTY' | 'ITEM';
+type PluralKind = 'PROPERTIES' | 'ITEMS';
+type SingularKind = 'PROPERTY' | 'ITEM';
 
 export interface Pair<T> {
   readonly original: T;
@@ -31,39 +31,43 @@ export function ruleFor({ schema, name, compare }: Missing): Schema | undefined 
   return schema.unevaluated?.kind === 'none' || schema.unevaluated?.kind === 'any' ? undefined : schema.unevaluated;
 }
 
-export function compareAdditional(things: Things, { original, update }: Pair<Rest>, compare: Compare): readonly Difference[] {
+export function compareAdditional(kind: PluralKind, { original, update }: Pair<Rest>, compare: Compare): readonly Difference[] {
   const wasClosed = original?.kind === 'none';
   if (wasClosed !== (update?.kind === 'none'))
-    return [{ kind: `ADDITIONAL_${things}_${wasClosed ? 'ADDED' : 'REMOVED'}`, path: '' }];
-  if (original === undefined && update !== undefined) return [{ kind: `ADDITIONAL_${things}_NARROWED`, path: '' }];
-  if (original !== undefined && update === undefined) return [{ kind: `ADDITIONAL_${things}_EXTENDED`, path: '' }];
+    return [{ kind: `ADDITIONAL_${kind}_${wasClosed ? 'ADDED' : 'REMOVED'}`, path: '' }];
+  if (original === undefined && update !== undefined) return [{ kind: `ADDITIONAL_${kind}_NARROWED`, path: '' }];
+  if (original !== undefined && update === undefined) return [{ kind: `ADDITIONAL_${kind}_EXTENDED`, path: '' }];
   return compare(original, update);
 }
 
-export function compareUnevaluated(things: Things, { original, update }: Pair<Rest>, compare: Compare): readonly Difference[] {
+export function compareUnevaluated(kind: PluralKind, { original, update }: Pair<Rest>, compare: Compare): readonly Difference[] {
   if (original === undefined && update === undefined) return [];
   const wasClosed = original?.kind === 'none';
   if (wasClosed !== (update?.kind === 'none'))
-    return [{ kind: `UNEVALUATED_${things}_${wasClosed ? 'ADDED' : 'REMOVED'}`, path: '' }];
+    return [{ kind: `UNEVALUATED_${kind}_${wasClosed ? 'ADDED' : 'REMOVED'}`, path: '' }];
   const [wasFree, isFree] = [original?.kind === 'any', update?.kind === 'any'];
   if (original === undefined || (wasFree && update !== undefined && !isFree))
-    return [{ kind: `UNEVALUATED_${things}_NARROWED`, path: '' }];
-  if (update === undefined || (isFree && !wasFree)) return [{ kind: `UNEVALUATED_${things}_EXTENDED`, path: '' }];
+    return [{ kind: `UNEVALUATED_${kind}_NARROWED`, path: '' }];
+  if (update === undefined || (isFree && !wasFree)) return [{ kind: `UNEVALUATED_${kind}_EXTENDED`, path: '' }];
   return compare(original, update);
 }
 
 /** Classifies an added or removed property or item by whether the other schema's partially open content model covers it. */
-export function compareWithRule(thing: Thing, change: 'ADDED' | 'REMOVED', found: readonly Difference[]): readonly Difference[] {
+export function compareWithRule(
+  kind: SingularKind,
+  change: 'ADDED' | 'REMOVED',
+  found: readonly Difference[],
+): readonly Difference[] {
   const covered = found.every(isAllowed) ? 'IS' : 'NOT';
-  return [...found, { kind: `${thing}_${change}_${covered}_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`, path: '' }];
+  return [...found, { kind: `${kind}_${change}_${covered}_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`, path: '' }];
 }
 
-export function compareRemoved(thing: Thing, old: Schema, missing: Missing): readonly Difference[] {
-  if (isOpen(missing.schema)) return [{ kind: `${thing}_REMOVED_FROM_OPEN_CONTENT_MODEL`, path: '' }];
+export function compareRemoved(kind: SingularKind, old: Schema, missing: Missing): readonly Difference[] {
+  if (isOpen(missing.schema)) return [{ kind: `${kind}_REMOVED_FROM_OPEN_CONTENT_MODEL`, path: '' }];
   const rule = ruleFor(missing);
-  if (rule !== undefined) return compareWithRule(thing, 'REMOVED', missing.compare(old, rule));
-  if (old.kind === 'none') return [{ kind: `${thing}_WITH_FALSE_REMOVED_FROM_CLOSED_CONTENT_MODEL`, path: '' }];
-  return [{ kind: `${thing}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, path: '' }];
+  if (rule !== undefined) return compareWithRule(kind, 'REMOVED', missing.compare(old, rule));
+  if (old.kind === 'none') return [{ kind: `${kind}_WITH_FALSE_REMOVED_FROM_CLOSED_CONTENT_MODEL`, path: '' }];
+  return [{ kind: `${kind}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, path: '' }];
 }
 
 /** A property or item that `schema` does not declare. */

@@ -26,7 +26,7 @@ import type {
   Schema,
   StringSchema,
 } from './model.ts';
-import { References, type Place } from './references.ts';
+import { References, type SchemaScope } from './references.ts';
 
 interface Loading {
   readonly references: References;
@@ -57,8 +57,8 @@ function load(loading: Loading, json: Json): Schema {
   if (!isObject(json)) return { kind: json === false ? 'none' : 'any', annotations: {} };
   const known = loading.loaded.get(json);
   if (known !== undefined) return known;
-  const place = loading.references.placeOf(json);
-  const schema = { ...single(bodies({ loading, json, place })), annotations: annotations(json, place) };
+  const scope = loading.references.scopeOf(json);
+  const schema = { ...single(bodies({ loading, json, scope })), annotations: annotations(json, scope) };
   loading.loaded.set(json, schema);
   return schema;
 }
@@ -67,7 +67,7 @@ function load(loading: Loading, json: Json): Schema {
 interface Source {
   readonly loading: Loading;
   readonly json: JsonObject;
-  readonly place: Place;
+  readonly scope: SchemaScope;
 }
 
 function single(found: readonly Body[]): Body {
@@ -78,17 +78,17 @@ function single(found: readonly Body[]): Body {
 }
 
 function bodies(source: Source): readonly Body[] {
-  const { json, place } = source;
-  const reference = stringAt(json, '$ref') ?? (place.dialect.isModern ? stringAt(json, '$dynamicRef') : undefined);
+  const { json, scope } = source;
+  const reference = stringAt(json, '$ref') ?? (scope.dialect.isModern ? stringAt(json, '$dynamicRef') : undefined);
   const referred = reference === undefined ? [] : [referenceTo(source, reference)];
-  if (referred.length > 0 && !place.dialect.isModern) return referred;
+  if (referred.length > 0 && !scope.dialect.isModern) return referred;
   const type = property(json, 'type');
   return [
     ...referred,
     ...choices(source),
     ...typed(source, type),
     ...groups.filter(({ types }) => !covers(type, types)).flatMap((group) => group.read(source) ?? []),
-    ...(place.dialect.name !== '4' && ['if', 'then', 'else'].some((name) => name in json)
+    ...(scope.dialect.name !== '4' && ['if', 'then', 'else'].some((name) => name in json)
       ? [{ kind: 'condition' } as const]
       : []),
   ];
@@ -104,7 +104,7 @@ function referenceTo({ loading, json }: Source, reference: string): Body {
   return { kind: 'reference', target };
 }
 
-function choices({ loading, json, place }: Source): readonly Body[] {
+function choices({ loading, json, scope }: Source): readonly Body[] {
   const found: Body[] = [];
   const values = property(json, 'enum');
   if (isArray(values)) found.push({ kind: 'enum', values: new Set(values.map(textOf)) });
@@ -115,7 +115,7 @@ function choices({ loading, json, place }: Source): readonly Body[] {
   const not = property(json, 'not');
   if (not !== undefined) found.push({ kind: 'not', schema: load(loading, not) });
   const value = property(json, 'const');
-  if (value !== undefined && place.dialect.name !== '4') found.push({ kind: 'const', value: textOf(value) });
+  if (value !== undefined && scope.dialect.name !== '4') found.push({ kind: 'const', value: textOf(value) });
   return found;
 }
 
@@ -214,7 +214,7 @@ const anyObject: ObjectSchema = {
 };
 
 function objectSchema(source: Source): ObjectSchema | undefined {
-  const { json, place } = source;
+  const { json, scope } = source;
   if (!hasAny(json, objectKeywords)) return undefined;
   const required = property(json, 'required');
   const dependencies = ['dependencies', 'dependentRequired', 'dependentSchemas'].flatMap((keyword) => entries(json, keyword));
@@ -225,7 +225,7 @@ function objectSchema(source: Source): ObjectSchema | undefined {
     required: new Set(isArray(required) ? required.map(String) : []),
     patternProperties: schemasByName(source, entries(json, 'patternProperties')),
     additional: rest(source, 'additionalProperties'),
-    unevaluated: place.dialect.isModern ? ruleAt(source, 'unevaluatedProperties') : undefined,
+    unevaluated: scope.dialect.isModern ? ruleAt(source, 'unevaluatedProperties') : undefined,
     maxProperties: numberAt(json, 'maxProperties'),
     minProperties: numberAt(json, 'minProperties'),
     requiredWith: new Map(names.map(([name, others]) => [name, new Set(others.map(String))])),
@@ -259,19 +259,19 @@ const anyArray: ArraySchema = {
  * that.
  */
 function arraySchema(source: Source): ArraySchema | undefined {
-  const { loading, json, place } = source;
+  const { loading, json, scope } = source;
   if (!hasAny(json, arrayKeywords)) return undefined;
   const items = property(json, 'items');
-  const prefix = place.dialect.name === '2020-12' ? property(json, 'prefixItems') : items;
-  const restKeyword = place.dialect.name === '2020-12' && (isArray(prefix) || items === false) ? 'items' : 'additionalItems';
+  const prefix = scope.dialect.name === '2020-12' ? property(json, 'prefixItems') : items;
+  const restKeyword = scope.dialect.name === '2020-12' && (isArray(prefix) || items === false) ? 'items' : 'additionalItems';
   const hasEvery = items !== undefined && !isArray(items) && restKeyword !== 'items';
-  const hasContains = place.dialect.isModern && 'contains' in json;
+  const hasContains = scope.dialect.isModern && 'contains' in json;
   return {
     kind: 'array',
-    every: hasEvery && !(place.dialect.isModern && items === true) ? load(loading, items) : undefined,
+    every: hasEvery && !(scope.dialect.isModern && items === true) ? load(loading, items) : undefined,
     items: isArray(prefix) ? prefix.map((item) => load(loading, item)) : [],
     additional: rest(source, restKeyword),
-    unevaluated: place.dialect.isModern ? ruleAt(source, 'unevaluatedItems') : undefined,
+    unevaluated: scope.dialect.isModern ? ruleAt(source, 'unevaluatedItems') : undefined,
     maxItems: numberAt(json, 'maxItems'),
     minItems: numberAt(json, 'minItems'),
     maxContains: numberAt(json, 'maxContains'),
@@ -280,7 +280,7 @@ function arraySchema(source: Source): ArraySchema | undefined {
   };
 }
 
-function annotations(json: JsonObject, { dialect }: Place): Annotations {
+function annotations(json: JsonObject, { dialect }: SchemaScope): Annotations {
   // Before draft 2019-09, keywords next to `$ref` are ignored.
   if (!dialect.isModern && '$ref' in json) return {};
   return {

@@ -8,14 +8,14 @@ import { isArray, isObject, parseJson, property, stringAt, type Json, type JsonO
 import { resolveUri, splitFragment } from './uris.ts';
 
 /** The base URI, document and draft that apply to a subschema. */
-export interface Place {
+export interface SchemaScope {
   readonly base: string;
   readonly document: Json;
   readonly dialect: Dialect;
 }
 
 export class References {
-  readonly #places = new Map<Json, Place>();
+  readonly #scopes = new Map<Json, SchemaScope>();
   readonly #byUri = new Map<string, Json>();
   readonly #byName = new Map<string, Json>();
 
@@ -30,15 +30,15 @@ export class References {
     }
   }
 
-  placeOf(schema: JsonObject): Place {
-    const place = this.#places.get(schema);
-    if (place === undefined) throw new Error('an object that is in no document');
-    return place;
+  scopeOf(schema: JsonObject): SchemaScope {
+    const scope = this.#scopes.get(schema);
+    if (scope === undefined) throw new Error('an object that is in no document');
+    return scope;
   }
 
   /** Resolves `reference` as it appears in the subschema `from`. Returns undefined if there is no target. */
   find(from: JsonObject, reference: string): Json | undefined {
-    const { base, document } = this.placeOf(from);
+    const { base, document } = this.scopeOf(from);
     const uri = resolveUri(base, reference);
     const named = this.#byUri.get(uri.endsWith('#') ? uri.slice(0, -1) : uri);
     if (named !== undefined) return named;
@@ -59,14 +59,14 @@ export class References {
   }
 
   /** Recursively indexes each object's base URI, `$id` and anchors. */
-  #add(value: Json, place: Place): void {
-    if (isArray(value)) for (const item of value) this.#add(item, place);
-    if (!isObject(value) || this.#places.has(value)) return;
-    const id = stringAt(value, place.dialect.idKeyword);
-    const base = id === undefined ? place.base : resolveUri(place.base, id);
-    const here = base === place.base ? place : { ...place, base };
-    this.#places.set(value, here);
-    if (value === place.document) this.#name(place.base, value);
+  #add(value: Json, scope: SchemaScope): void {
+    if (isArray(value)) for (const item of value) this.#add(item, scope);
+    if (!isObject(value) || this.#scopes.has(value)) return;
+    const id = stringAt(value, scope.dialect.idKeyword);
+    const base = id === undefined ? scope.base : resolveUri(scope.base, id);
+    const here = base === scope.base ? scope : { ...scope, base };
+    this.#scopes.set(value, here);
+    if (value === scope.document) this.#name(scope.base, value);
     if (id !== undefined) this.#name(base, value);
     for (const keyword of ['$anchor', '$dynamicAnchor']) {
       const anchor = stringAt(value, keyword);

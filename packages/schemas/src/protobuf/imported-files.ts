@@ -15,14 +15,14 @@ export interface ImportedFile {
 /** Returns the transitive imports. Missing files are skipped, because they matter only if one of their types is used. */
 export function importedFiles(names: readonly string[], imports: Imports): readonly ImportedFile[] {
   const found = new Map<string, ImportedFile>();
-  const wanted = new Set(names);
+  const pending = new Set(names);
   // The set grows during this loop.
-  for (const name of wanted) {
+  for (const name of pending) {
     const text = imports.get(name);
     const file = text === undefined ? knownFile(name) : { text, file: readImport(name, text) };
     if (file === undefined) continue;
     found.set(name, file);
-    for (const further of file.file.dependency) wanted.add(further);
+    for (const further of file.file.dependency) pending.add(further);
   }
   return [...found.values()];
 }

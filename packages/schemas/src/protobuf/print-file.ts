@@ -37,8 +37,8 @@ export function printFile(file: ProtoFile, types: OptionTypes): string {
   return [...head, ...rest.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]), ''].join('\n');
 }
 
-function kindOfImport({ publicDependency, weakDependency }: ProtoFile, place: number): string {
-  return publicDependency.includes(place) ? 'public ' : weakDependency.includes(place) ? 'weak ' : '';
+function kindOfImport({ publicDependency, weakDependency }: ProtoFile, index: number): string {
+  return publicDependency.includes(index) ? 'public ' : weakDependency.includes(index) ? 'weak ' : '';
 }
 
 interface Printing {
@@ -64,7 +64,7 @@ function printMessage(message: ProtoMessage, outer: Printing): string {
 function sectionsOf(message: ProtoMessage, outer: Printing): readonly (readonly string[])[] {
   const print = { ...outer, messages: byName(message.nestedType) };
   const isInOneof = ({ oneofIndex, proto3Optional }: ProtoField): boolean => oneofIndex !== undefined && proto3Optional !== true;
-  const { early, nested } = placesOf(message, print);
+  const { early, nested } = orderMembers(message, print);
   const members = grouped(message.field.filter(isInOneof), ({ oneofIndex }) => oneofIndex);
   const oneofs = message.oneofDecl.map((oneof, i) => ({ ...oneof, fields: members.get(i) ?? [] }));
   return [
@@ -92,7 +92,7 @@ function sectionsOf(message: ProtoMessage, outer: Printing): readonly (readonly 
  * declare a nested type, and the order of nested types must be preserved, so such a field is printed late if its type follows a
  * nested message.
  */
-function placesOf(
+function orderMembers(
   { field, nestedType }: ProtoMessage,
   { messages }: Printing,
 ): { readonly early: readonly ProtoField[]; readonly nested: readonly (ProtoField | ProtoMessage)[] } {

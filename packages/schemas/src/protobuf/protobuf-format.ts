@@ -101,9 +101,9 @@ function checkOptions(file: ProtoFile, types: OptionTypes): void {
  * once its text is available.
  */
 function textOf(descriptor: Uint8Array, imports: Imports): string {
-  const plain = decode(ownOptions(), descriptor);
+  const plain = decode(builtInOptions(), descriptor);
   const imported = importedFiles(plain.dependency, imports);
-  const text = printFile(nameAll(plain, imported, {}).file, ownOptions());
+  const text = printFile(nameAll(plain, imported, {}).file, builtInOptions());
   const optionTypes = optionTypesOf({ file: readText(text), text }, imported, {});
   return printFile(nameAll(decode(optionTypes, descriptor), imported, { optionTypes }).file, optionTypes);
 }
@@ -132,11 +132,11 @@ function nameAll(file: ProtoFile, imported: readonly ImportedFile[], resolving: 
 /** Returns the file's option types. Most files declare no custom options and share the built-in types. */
 function optionTypesOf(own: ImportedFile, imported: readonly ImportedFile[], { isStored }: Resolving): OptionTypes {
   const all = [own, ...imported];
-  if (!all.some(({ file }) => file.extension.length > 0 || file.messageType.some(hasExtensions))) return ownOptions();
+  if (!all.some(({ file }) => file.extension.length > 0 || file.messageType.some(hasExtensions))) return builtInOptions();
   try {
     return new OptionTypes(all.map(({ text }) => text));
   } catch (error) {
-    if (isStored === true) return ownOptions();
+    if (isStored === true) return builtInOptions();
     throw new InvalidSchemaError(`the schema is not valid: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
@@ -147,6 +147,6 @@ function hasExtensions({ extension, nestedType }: ProtoMessage): boolean {
 
 let own: OptionTypes | undefined;
 /** Returns the types of Protobuf's built-in options. */
-function ownOptions(): OptionTypes {
+function builtInOptions(): OptionTypes {
   return (own ??= new OptionTypes([]));
 }

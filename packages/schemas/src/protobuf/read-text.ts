@@ -37,14 +37,14 @@ export function readText(text: string): ProtoFile {
 
 type Declarations = Pick<ProtoFile, 'messageType' | 'enumType' | 'service' | 'extension'>;
 
-interface Place extends Pick<SourceOrder, 'nested'> {
+interface ParseScope extends Pick<SourceOrder, 'nested'> {
   /** The name of the enclosing message, as a key into `nested`. */
   readonly within: string;
 }
 
-function declarations({ nestedArray }: protobuf.NamespaceBase, place: Place): Declarations {
+function declarations({ nestedArray }: protobuf.NamespaceBase, scope: ParseScope): Declarations {
   return {
-    messageType: nestedArray.filter((object) => object instanceof protobuf.Type).map((type) => message(type, place)),
+    messageType: nestedArray.filter((object) => object instanceof protobuf.Type).map((type) => message(type, scope)),
     enumType: nestedArray.filter((object) => object instanceof protobuf.Enum).map(enumeration),
     service: nestedArray.filter((object) => object instanceof protobuf.Service).map(service),
     extension: nestedArray.flatMap(extension),
@@ -55,9 +55,9 @@ function extension(object: protobuf.ReflectionObject): ProtoField[] {
   return object instanceof protobuf.Field && object.extend !== undefined ? [{ ...field(object), extendee: object.extend }] : [];
 }
 
-function message(type: protobuf.Type, { nested, within }: Place): ProtoMessage {
-  const place = { nested, within: `${within}.${type.name}` };
-  const { messageType, enumType, extension: extensions } = declarations(type, place);
+function message(type: protobuf.Type, { nested, within }: ParseScope): ProtoMessage {
+  const scope = { nested, within: `${within}.${type.name}` };
+  const { messageType, enumType, extension: extensions } = declarations(type, scope);
   // Each proto3 `optional` field has a synthetic oneof. As in protoc, those come after the real ones.
   const isReal = ({ fieldsArray }: protobuf.OneOf): boolean => fieldsArray.every((one) => !isProto3Optional(one));
   const oneofs = [...type.oneofsArray.filter(isReal), ...type.oneofsArray.filter((oneof) => !isReal(oneof))];
@@ -74,7 +74,7 @@ function message(type: protobuf.Type, { nested, within }: Place): ProtoMessage {
       oneofIndex: one.partOf === null ? undefined : oneofs.indexOf(one.partOf),
     })),
     oneofDecl: oneofs.map((oneof) => ({ name: oneof.name, options: optionsOf(oneof) })),
-    nestedType: inOrder([...messageType, ...maps.map(mapEntry)], nested.get(place.within) ?? []),
+    nestedType: inOrder([...messageType, ...maps.map(mapEntry)], nested.get(scope.within) ?? []),
     enumType,
     extension: extensions,
     extensionRange: ranges(type.extensions ?? [], 1),
@@ -86,8 +86,8 @@ function message(type: protobuf.Type, { nested, within }: Place): ProtoMessage {
 
 /** Sorts nested types into source order. `names` lists the nested messages and map fields in that order. */
 function inOrder(messages: readonly ProtoMessage[], names: readonly string[]): readonly ProtoMessage[] {
-  const places = new Map(names.flatMap((name, i) => [[name, i] as const, [entryName(name), i] as const]));
-  return [...messages].sort((a, b) => (places.get(a.name) ?? 0) - (places.get(b.name) ?? 0));
+  const indexes = new Map(names.flatMap((name, i) => [[name, i] as const, [entryName(name), i] as const]));
+  return [...messages].sort((a, b) => (indexes.get(a.name) ?? 0) - (indexes.get(b.name) ?? 0));
 }
 
 function isProto3Optional({ options }: protobuf.FieldBase): boolean {

@@ -22,7 +22,7 @@ export function readSourceOrder(text: string): SourceOrder {
   const parts = grouped(nested, ([around]) => around);
   const valueOf = (name: string): string | undefined => statements.find(([first]) => first === name)?.at(-1);
   const imports = statements.filter(([first, second]) => first === 'import' && second !== 'option');
-  const placesOf = (kind: string): readonly number[] =>
+  const indexesOf = (kind: string): readonly number[] =>
     [...imports.keys()].filter((i) => imports[i]?.length === 3 && imports[i][1] === kind);
   const syntax = valueOf('syntax');
   const edition = valueOf('edition');
@@ -30,8 +30,8 @@ export function readSourceOrder(text: string): SourceOrder {
     syntax: edition !== undefined ? 'editions' : syntax === 'proto2' ? undefined : syntax,
     edition: edition === undefined ? undefined : `EDITION_${edition}`,
     dependency: imports.map((statement) => statement.at(-1) ?? ''),
-    publicDependency: placesOf('public'),
-    weakDependency: placesOf('weak'),
+    publicDependency: indexesOf('public'),
+    weakDependency: indexesOf('weak'),
     nested: new Map([...parts].map(([around, list]) => [around, list.map(([, name]) => name)])),
   };
 }

@@ -27,14 +27,14 @@ export function* incompatibilities(
   if (level === 'NONE') return [];
   const compared = level.endsWith('_TRANSITIVE') ? versions.toReversed() : versions.slice(-1);
   for (const version of compared) {
-    const problems = problemsBeside(state, candidate, { version, level });
+    const problems = problemsWithVersion(state, candidate, { version, level });
     if (problems.length > 0) return [...problems, `{validateFields: 'false', compatibility: '${level}'}`];
     yield;
   }
   return [];
 }
 
-function problemsBeside(
+function problemsWithVersion(
   state: RegistryState,
   { type, schema }: Candidate,
   { version, level }: { readonly version: SchemaVersion; readonly level: CompatibilityLevel },

@@ -74,7 +74,7 @@ export class Contents {
    * Interns a schema and increments its reference count; pair with `release`. `probable` is a candidate with the same text,
    * which saves a slow lookup of a long text.
    */
-  take(fields: ContentFields, probable: SchemaContent | null): SchemaContent {
+  acquire(fields: ContentFields, probable: SchemaContent | null): SchemaContent {
     if (probable !== null && isSame(probable, fields)) {
       (probable as Counted).uses++;
       return probable;

@@ -4,10 +4,10 @@
  */
 import type { RegistryRecord } from './records.ts';
 
-export interface Decision<Answer> {
+export interface Decision<Result> {
   /** Empty if the state is already as requested. */
   readonly records: readonly RegistryRecord[];
-  readonly answer: Answer;
+  readonly result: Result;
 }
 
 /**

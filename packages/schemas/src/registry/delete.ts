@@ -16,11 +16,11 @@ interface Deletion {
 /** Deletes one version. The result is its version number. */
 export function deleteVersion(
   state: RegistryState,
-  { subject, version: wanted }: { readonly subject: string; readonly version: number },
+  { subject, version: requested }: { readonly subject: string; readonly version: number },
   { isPermanent }: Deletion,
 ): Decision<number> {
-  const found = wanted === latestVersion ? state.latest(subject) : state.version(subject, wanted);
-  if (found === null) throw state.versions(subject).length > 0 ? registryErrors.versionNotFound(wanted) : noSubject(subject);
+  const found = requested === latestVersion ? state.latest(subject) : state.version(subject, requested);
+  if (found === null) throw state.versions(subject).length > 0 ? registryErrors.versionNotFound(requested) : noSubject(subject);
   const { version, id, content, isDeleted } = found;
   if (isDeleted && !isPermanent) throw registryErrors.versionSoftDeleted(subject, version);
   expectNotReadOnly(state, subject);
@@ -28,12 +28,12 @@ export function deleteVersion(
   if (!isPermanent) {
     const { type: schemaType, text: schema, ...others } = content;
     const record = schemaRecord({ subject, version, id, schemaType, schema, ...others, deleted: true });
-    return { records: state.withStrayKeys(record), answer: version };
+    return { records: state.withStrayKeys(record), result: version };
   }
   if (!isDeleted) throw registryErrors.versionNotSoftDeleted(subject, version);
   const isLast = state.versions(subject).length === 1;
   const records = [...tombstoneOf(state, schemaKey(subject, version)), ...(isLast ? settingsOf(state, subject) : [])];
-  return { records, answer: version };
+  return { records, result: version };
 }
 
 /** Deletes a subject. The result lists the deleted version numbers. */
@@ -48,12 +48,12 @@ export function deleteSubject(state: RegistryState, subject: string, { isPermane
     const referrers = referrersOf(state, one, { isPermanent }).filter((referrer) => referrer.subject !== subject);
     if (referrers.length > 0) throw registryErrors.referenceExists(subject, one.version);
   }
-  const answer = versions.map(({ version }) => version);
-  if (!isPermanent) return { records: [deleteSubjectRecord(subject, answer.at(-1) ?? 0)], answer };
+  const result = versions.map(({ version }) => version);
+  if (!isPermanent) return { records: [deleteSubjectRecord(subject, result.at(-1) ?? 0)], result };
   if (live.length > 0) throw registryErrors.subjectNotSoftDeleted(subject);
   // Delete the latest version first, because later versions may reference earlier ones in the same subject.
-  const tombstones = answer.toReversed().flatMap((version) => tombstoneOf(state, schemaKey(subject, version)));
-  return { records: [...tombstones, ...settingsOf(state, subject)], answer };
+  const tombstones = result.toReversed().flatMap((version) => tombstoneOf(state, schemaKey(subject, version)));
+  return { records: [...tombstones, ...settingsOf(state, subject)], result };
 }
 
 /** Returns the versions that reference this one. For a permanent delete, soft-deleted versions count too. */

@@ -17,7 +17,7 @@ export type ParsedRecord = {
   | { readonly type: 'NOOP' }
 );
 
-interface SchemaPlace {
+interface SchemaKeyFields {
   /** The record's key in Jackdaw's canonical form. */
   readonly key: string;
   readonly subject: string;
@@ -67,7 +67,7 @@ export function parseRecord(record: RegistryRecord): ParsedRecord | null {
 }
 
 /** Parses a SCHEMA record. A topic may hold a million of them, so avoid spread copies here and in the callees. */
-function parseSchema({ key, subject, version }: SchemaPlace, value: JsonObject | null): ParsedRecord | null {
+function parseSchema({ key, subject, version }: SchemaKeyFields, value: JsonObject | null): ParsedRecord | null {
   if (value === null) return { type: 'SCHEMA', key, subject, version, fields: null };
   const { id, schema, schemaType, references, metadata, ruleSet, deleted } = value;
   if (!isWhole(id) || typeof schema !== 'string') return null;

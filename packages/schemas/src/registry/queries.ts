@@ -39,7 +39,9 @@ export function versionWithId(state: RegistryState, id: number, scope: string): 
 
 /** Returns all versions in the same context that have the same schema id. */
 export function usesOf(state: RegistryState, version: SchemaVersion, deleted: Deleted): readonly SchemaVersion[] {
-  return state.withId(parseSubject(version.subject).context, version.id).filter(({ isDeleted }) => isMeant(isDeleted, deleted));
+  return state
+    .withId(parseSubject(version.subject).context, version.id)
+    .filter(({ isDeleted }) => matchesDeleted(isDeleted, deleted));
 }
 
 export interface ContextId {
@@ -67,11 +69,11 @@ export function idsOfGuid(
  */
 export function subjectsWith(state: RegistryState, prefix: string, deleted: Deleted): string[] {
   const isEverywhere = prefix.startsWith(anyContext);
-  const wanted = isEverywhere ? { context: '', name: prefix.slice(anyContext.length) } : parseSubject(prefix);
+  const requested = isEverywhere ? { context: '', name: prefix.slice(anyContext.length) } : parseSubject(prefix);
   return state.subjects.filter((subject) => {
     const { context, name } = parseSubject(subject);
-    if (!name.startsWith(wanted.name) || (!isEverywhere && context !== wanted.context)) return false;
-    return isMeant(
+    if (!name.startsWith(requested.name) || (!isEverywhere && context !== requested.context)) return false;
+    return matchesDeleted(
       state.versions(subject).every(({ isDeleted }) => isDeleted),
       deleted,
     );
@@ -80,7 +82,7 @@ export function subjectsWith(state: RegistryState, prefix: string, deleted: Dele
 
 /** Returns the subject's versions in ascending order. */
 export function versionsOf(state: RegistryState, subject: string, deleted: Deleted): readonly SchemaVersion[] {
-  return state.versions(subject).filter(({ isDeleted }) => isMeant(isDeleted, deleted));
+  return state.versions(subject).filter(({ isDeleted }) => matchesDeleted(isDeleted, deleted));
 }
 
 /** Returns the latest version whose metadata has all the given properties, or null if there is none. */
@@ -111,6 +113,6 @@ export function inAnyContext<Found>(
   return null;
 }
 
-function isMeant(isDeleted: boolean, deleted: Deleted): boolean {
+function matchesDeleted(isDeleted: boolean, deleted: Deleted): boolean {
   return deleted === 'with' || isDeleted === (deleted === 'only');
 }

@@ -12,7 +12,7 @@ import { configFor, expectNotReadOnly, inContext, modeFor, tombstoneOf } from '.
 import { contextPrefix, expectSubject, parseSubject } from './subject-name.ts';
 
 /** The maximum number of recent versions with references against which a request without references is matched. */
-const maxWrittenOut = 20;
+const maxInlinedCandidates = 20;
 const maxVersion = 2 ** 31 - 1;
 
 /** A schema submitted by a client. */
@@ -36,7 +36,7 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
   // Look for an existing version first. Producers re-register their schemas, and must keep working even if the subject is
   // read-only.
   const same = registeredAs(state, request);
-  if (same !== null) return { records: [], answer: same };
+  if (same !== null) return { records: [], result: same };
 
   const { subject } = request;
   const versions = state.versions(subject);
@@ -67,7 +67,7 @@ export function* register(state: RegistryState, request: SchemaRequest): Steps<D
       schemaRecord({ subject, version, id, schemaType, schema, references, metadata, ruleSet, deleted: false }),
     ),
   ];
-  return { records, answer: { subject, version, id, content: known ?? state.contents.describe(fields) } };
+  return { records, result: { subject, version, id, content: known ?? state.contents.describe(fields) } };
 }
 
 /** Returns the existing version that `register` would return without writing. Null if it would write a record or fail. */
@@ -122,15 +122,17 @@ function findSame(state: RegistryState, versions: readonly SchemaVersion[], requ
   // Skip parsing for contexts that do not have the subject.
   if (versions.length === 0) return null;
   const prepared = prepare(state, request, { isNew: false });
-  const candidates = versions.filter(({ version, content }) => isMeant(content, prepared, { version, wanted: request.version }));
+  const candidates = versions.filter(({ version, content }) =>
+    matchesRequest(content, prepared, { version, wanted: request.version }),
+  );
   const same = candidates.findLast(({ content }) => content.text === prepared.text);
   if (same !== undefined || request.references.length > 0) return same ?? null;
-  const referring = candidates.filter(({ content }) => content.references.length > 0).slice(-maxWrittenOut);
-  return referring.findLast((version) => isWrittenOut(state, version, request)) ?? null;
+  const referring = candidates.filter(({ content }) => content.references.length > 0).slice(-maxInlinedCandidates);
+  return referring.findLast((version) => isInlinedForm(state, version, request)) ?? null;
 }
 
 /** Whether a version matches the request in everything but the text. Omitted references, metadata or rules match any. */
-function isMeant(
+function matchesRequest(
   content: ContentFields,
   { type, references, metadata, ruleSet }: ContentFields,
   { version, wanted }: { readonly version: number; readonly wanted: number | null },
@@ -148,7 +150,7 @@ function isMeant(
  * Whether the request is this version with its references inlined, as Avro clients send it. If so, parsing it with the
  * version's references yields the version's text.
  */
-function isWrittenOut(state: RegistryState, { content }: SchemaVersion, request: SchemaRequest): boolean {
+function isInlinedForm(state: RegistryState, { content }: SchemaVersion, request: SchemaRequest): boolean {
   try {
     return prepare(state, { ...request, references: content.references }, { isNew: false }).text === content.text;
   } catch (error) {

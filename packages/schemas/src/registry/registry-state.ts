@@ -139,7 +139,7 @@ export class RegistryState {
   }
 
   referrersOf(subject: string, version: number): readonly SchemaVersion[] {
-    return [...(this.#referrers.get(placeOf(subject, version)) ?? nothing)];
+    return [...(this.#referrers.get(versionKey(subject, version)) ?? nothing)];
   }
 
   /** Returns the record, preceded by tombstones for all other spellings of its key so that none of them survives compaction. */
@@ -151,7 +151,7 @@ export class RegistryState {
   replay(record: RegistryRecord): boolean {
     const parsed = parseRecord(record);
     if (parsed === null) return false;
-    this.#noteStrayKey(record, parsed.key);
+    this.#trackStrayKey(record, parsed.key);
     try {
       return this.#apply(parsed);
     } catch (error) {
@@ -203,7 +203,7 @@ export class RegistryState {
     // An id always denotes one text. A deposed leader may have assigned the id again, in which case the first schema keeps it.
     const probable = sameId?.[0]?.content ?? null;
     if (probable !== null && probable.text !== schema) return false;
-    const content = this.contents.take({ type: schemaType, text: schema, references, metadata, ruleSet }, probable);
+    const content = this.contents.acquire({ type: schemaType, text: schema, references, metadata, ruleSet }, probable);
     this.#size.onVersion(subject, content, 1);
     let versions = this.#subjects.get(subject);
     const isReplaced = (versions?.at(-1)?.version ?? 0) >= version;
@@ -227,9 +227,9 @@ export class RegistryState {
     return true;
   }
 
-  #remove(subject: string, isMeant: (version: SchemaVersion) => boolean): void {
+  #remove(subject: string, shouldRemove: (version: SchemaVersion) => boolean): void {
     const versions = this.#subjects.get(subject);
-    const removed = versions?.filter(isMeant) ?? nothing;
+    const removed = versions?.filter(shouldRemove) ?? nothing;
     if (versions === undefined || removed.length === 0) return;
     const context = this.#contextOf(subject);
     for (const version of removed) {
@@ -238,7 +238,8 @@ export class RegistryState {
       for (const reference of version.content.references) {
         const referrers = this.#referrersOf(version, reference);
         referrers.delete(version);
-        if (referrers.size === 0) this.#referrers.delete(placeOf(referredSubject(subject, reference.subject), reference.version));
+        if (referrers.size === 0)
+          this.#referrers.delete(versionKey(referredSubject(subject, reference.subject), reference.version));
       }
       this.#size.onVersion(subject, version.content, -1);
       this.contents.release(version.content);
@@ -271,13 +272,13 @@ export class RegistryState {
   }
 
   #referrersOf({ subject }: SchemaVersion, to: { readonly subject: string; readonly version: number }): Set<StoredVersion> {
-    const place = placeOf(referredSubject(subject, to.subject), to.version);
-    let referrers = this.#referrers.get(place);
-    if (referrers === undefined) this.#referrers.set(place, (referrers = new Set()));
+    const key = versionKey(referredSubject(subject, to.subject), to.version);
+    let referrers = this.#referrers.get(key);
+    if (referrers === undefined) this.#referrers.set(key, (referrers = new Set()));
     return referrers;
   }
 
-  #noteStrayKey({ key, value }: RegistryRecord, ours: string): void {
+  #trackStrayKey({ key, value }: RegistryRecord, ours: string): void {
     if (key === ours) return;
     const others = (this.#strayKeys.get(ours) ?? nothing).filter((one) => one !== key);
     const keys = value === null ? others : [...others, key];
@@ -286,6 +287,6 @@ export class RegistryState {
   }
 }
 
-function placeOf(subject: string, version: number): string {
+function versionKey(subject: string, version: number): string {
   return `${version}:${subject}`;
 }

@@ -24,7 +24,7 @@ export interface Formats {
 }
 
 /** The cache limit, in characters of schema text. The parsed forms take several times as much memory. */
-const maxKeptCharacters = 4 * 1024 * 1024;
+const maxCachedCharacters = 4 * 1024 * 1024;
 /** The maximum number of a schema's transitive references. */
 const maxImports = 1000;
 /** The maximum total length of a schema's references. One schema can be referenced under many names, and is parsed for each. */
@@ -37,8 +37,8 @@ export class SchemaParser {
   readonly #storedFormats: ReadonlyMap<string, SchemaFormat>;
   readonly #state: Pick<RegistryState, 'version' | 'latest'>;
   /** The LRU cache of parsed schemas, with the most recently used last. */
-  readonly #kept = new Map<SchemaVersion, ParsedSchema>();
-  #keptCharacters = 0;
+  readonly #cache = new Map<SchemaVersion, ParsedSchema>();
+  #cachedCharacters = 0;
 
   constructor({ formats, storedFormats = [] }: Formats, state: Pick<RegistryState, 'version' | 'latest'>) {
     this.#formats = new Map(formats.map((format) => [format.type, format]));
@@ -68,13 +68,13 @@ export class SchemaParser {
 
   ofVersion(version: SchemaVersion): ParsedSchema {
     const { subject, content } = version;
-    const kept = this.#kept.get(version);
-    const parsed = kept ?? this.parse({ subject, ...content }, { isNew: false });
-    if (kept !== undefined) this.forget(version);
-    this.#kept.set(version, parsed);
-    this.#keptCharacters += content.text.length;
-    for (const [oldest] of this.#kept) {
-      if (this.#keptCharacters <= maxKeptCharacters) break;
+    const cached = this.#cache.get(version);
+    const parsed = cached ?? this.parse({ subject, ...content }, { isNew: false });
+    if (cached !== undefined) this.forget(version);
+    this.#cache.set(version, parsed);
+    this.#cachedCharacters += content.text.length;
+    for (const [oldest] of this.#cache) {
+      if (this.#cachedCharacters <= maxCachedCharacters) break;
       this.forget(oldest);
     }
     return parsed;
@@ -90,7 +90,7 @@ export class SchemaParser {
   }
 
   forget(version: SchemaVersion): void {
-    if (this.#kept.delete(version)) this.#keptCharacters -= version.content.text.length;
+    if (this.#cache.delete(version)) this.#cachedCharacters -= version.content.text.length;
   }
 
   /** Replaces "latest" in references with the actual version numbers. */

@@ -87,15 +87,15 @@ export function setConfig(state: RegistryState, scope: Scope, change: ConfigChan
   const stored = configOrder.flatMap((name) => ((fields[name] ?? null) === null ? [] : [[name, fields[name]] as const]));
   const value = JSON.stringify({ ...named(scope), ...Object.fromEntries(stored) });
   const records = state.withStrayKeys({ key: settingKey('CONFIG', scope), value });
-  return { records, answer: configIn(fields) };
+  return { records, result: configIn(fields) };
 }
 
 /** Deletes a scope's config. The result is the deleted config. */
 export function deleteConfig(state: RegistryState, scope: Scope): Decision<Config> {
-  const answer = ownConfig(state, scope);
-  if (answer === null) throw registryErrors.subjectNotFound(scope ?? '');
+  const result = ownConfig(state, scope);
+  if (result === null) throw registryErrors.subjectNotFound(scope ?? '');
   expectNotReadOnly(state, scope);
-  return { records: tombstoneOf(state, settingKey('CONFIG', scope)), answer };
+  return { records: tombstoneOf(state, settingKey('CONFIG', scope)), result };
 }
 
 export function setMode(
@@ -110,13 +110,13 @@ export function setMode(
   const isNewImport = mode === 'IMPORT' && modeFor(state, scope) !== 'IMPORT' && !isForced;
   const value = JSON.stringify({ ...named(scope), mode });
   const record = { key: settingKey('MODE', scope), value };
-  return { records: [...(isNewImport ? emptied(state, scope) : []), ...state.withStrayKeys(record)], answer: mode };
+  return { records: [...(isNewImport ? emptied(state, scope) : []), ...state.withStrayKeys(record)], result: mode };
 }
 
 export function deleteMode(state: RegistryState, scope: Scope): Decision<Mode> {
-  const answer = ownMode(state, scope);
-  if (answer === null) throw registryErrors.subjectNotFound(scope ?? '');
-  return { records: tombstoneOf(state, settingKey('MODE', scope)), answer };
+  const result = ownMode(state, scope);
+  if (result === null) throw registryErrors.subjectNotFound(scope ?? '');
+  return { records: tombstoneOf(state, settingKey('MODE', scope)), result };
 }
 
 /** Returns tombstones for a key and all of its alternative spellings. */

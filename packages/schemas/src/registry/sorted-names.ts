@@ -18,17 +18,17 @@ export class SortedNames {
 
   /** Must be called after a key is added to the map. */
   onAdded(name: string): void {
-    this.#sorted?.splice(placeIn(this.#sorted, name), 0, name);
+    this.#sorted?.splice(lowerBound(this.#sorted, name), 0, name);
   }
 
   /** Must be called after a key is deleted from the map. */
   onDeleted(name: string): void {
-    this.#sorted?.splice(placeIn(this.#sorted, name), 1);
+    this.#sorted?.splice(lowerBound(this.#sorted, name), 1);
   }
 }
 
 /** Returns the index of the first element that is not less than `name`. */
-function placeIn(sorted: readonly string[], name: string): number {
+function lowerBound(sorted: readonly string[], name: string): number {
   let low = 0;
   let high = sorted.length;
   while (low < high) {

@@ -80,7 +80,7 @@ describe('Avro compatibility', () => {
       if (schema === null) continue;
       const found = schema.problemsReading(schema);
       // Skip schemas in which an alias matches another field of the same record.
-      if (found.some((problem) => problem.includes('aliases fit several'))) continue;
+      if (found.some((problem) => problem.includes('aliases match several'))) continue;
       assert.deepEqual(found, [], schema.text);
       assert.deepEqual(avroFormat.parse(schema.normalized(), new Map()).problemsReading(schema), [], schema.text);
     }

@@ -17,7 +17,7 @@ const ring = (length: number) =>
   JSON.stringify(numbers(length).map((index) => record(`R${index}`, [['next', `R${(index + 1) % length}`]])));
 
 const longSpace = 'n'.repeat(900);
-const refused: Readonly<Record<string, string>> = {
+const rejected: Readonly<Record<string, string>> = {
   'lists without end': '['.repeat(500_000),
   'objects without end': '{"type":'.repeat(100_000),
   'a megabyte': `"${'x'.repeat(2 ** 20)}"`,
@@ -47,7 +47,7 @@ const refused: Readonly<Record<string, string>> = {
 };
 
 describe('malicious Avro schemas', () => {
-  for (const [what, text] of Object.entries(refused)) {
+  for (const [what, text] of Object.entries(rejected)) {
     it(`are rejected: ${what}`, () => {
       assert.throws(
         () => avroFormat.parse(text, none),

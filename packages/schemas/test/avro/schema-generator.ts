@@ -145,9 +145,9 @@ export class SchemaGenerator {
 
   /** Applies one random change to a property anywhere in the schema. */
   #change(holder: NodeObject): void {
-    const places: { readonly node: NodeObject; readonly name: string }[] = [];
-    collect(holder, places);
-    const { node, name } = this.#pick(places);
+    const targets: { readonly node: NodeObject; readonly name: string }[] = [];
+    collect(holder, targets);
+    const { node, name } = this.#pick(targets);
     const value = node[name];
     if (name === 'fields' || name === 'symbols') this.#changeList(name, value as Node[]);
     else if (name === 'name') this.#rename(node, value as string);
@@ -184,15 +184,15 @@ export class SchemaGenerator {
   }
 }
 
-function collect(node: Node, places: { node: NodeObject; name: string }[]): void {
+function collect(node: Node, targets: { node: NodeObject; name: string }[]): void {
   if (typeof node !== 'object' || node === null) return;
   if (Array.isArray(node)) {
-    for (const item of node) collect(item, places);
+    for (const item of node) collect(item, targets);
     return;
   }
   for (const [name, value] of Object.entries(node)) {
     if (['doc', 'logicalType', 'zone', 'order', 'rank', 'access', 'precision', 'scale'].includes(name)) continue;
-    places.push({ node, name });
-    if (name !== 'default') collect(value, places);
+    targets.push({ node, name });
+    if (name !== 'default') collect(value, targets);
   }
 }

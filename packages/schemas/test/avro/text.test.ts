@@ -113,7 +113,7 @@ describe('Avro schema normalization', () => {
 
 describe('an invalid Avro schema', () => {
   const reasons = {
-    '': 'not JSON: at character 0 found the end of the input, not a value',
+    '': 'invalid JSON at character 0: expected a value, but found the end of the input',
     '{"type":"record"}': 'a "record" type must have a name',
     '{"type":"record","name":"R"}': 'the record "R" has no list of fields',
     '{"type":"enum","name":"E","symbols":["A","A"]}': 'the enum "E" has the symbol "A" twice',

@@ -15,7 +15,7 @@ const record = (...fields: readonly (readonly [string, unknown])[]) => ({
   fields: fields.map(([name, type]) => ({ name, type })),
 });
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
-const refused = (message: string) => ({ name: 'InvalidDataError', message });
+const invalidData = (message: string) => ({ name: 'InvalidDataError', message });
 
 describe('the Avro data codec', () => {
   it('writes the schema id followed by the encoding from the specification', () => {
@@ -71,19 +71,19 @@ describe('the Avro data codec', () => {
       [{ items: [{ price: { int: 2 ** 31 } }], kind: 'a' }, 'items[0].price: expected a 32-bit integer, not 2147483648'],
       ['x', 'the value: expected an object, not "x"'],
     ];
-    for (const [value, message] of wrong) assert.throws(() => order.encode(value), refused(message));
+    for (const [value, message] of wrong) assert.throws(() => order.encode(value), invalidData(message));
   });
 
   it('reports the location of invalid bytes when decoding', () => {
     const order = codec(record(['a', 'string'], ['b', { type: 'enum', name: 'E', symbols: ['X'] }]));
     const header = [0, 0, 0, 0, 7];
-    assert.throws(() => order.decode(Uint8Array.of(...header, 8, 97)), refused('a: the data is truncated'));
+    assert.throws(() => order.decode(Uint8Array.of(...header, 8, 97)), invalidData('a: the data is truncated'));
     assert.throws(
       () => order.decode(Uint8Array.of(...header, 2, 97, 2)),
-      refused('b: the union or enum index 1 is out of range; there are 1 choices'),
+      invalidData('b: the union or enum index 1 is out of range; there are 1 choices'),
     );
-    assert.throws(() => order.decode(Uint8Array.of(0, 0, 0, 0, 8, 0, 0)), refused('the data has schema id 8, not 7'));
-    assert.throws(() => order.decode(Uint8Array.of(1, 2)), refused('the data has no schema'));
+    assert.throws(() => order.decode(Uint8Array.of(0, 0, 0, 0, 8, 0, 0)), invalidData('the data has schema id 8, not 7'));
+    assert.throws(() => order.decode(Uint8Array.of(1, 2)), invalidData('the data has no schema id'));
   });
 
   it('round-trips data of any schema, and throws only InvalidDataError for corrupt bytes', () => {

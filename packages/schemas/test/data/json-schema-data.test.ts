@@ -5,7 +5,7 @@ import { dataCodecOf, exactJsonText, InvalidDataError, parseExactJson } from '..
 
 const codec = (schema: object, references: readonly { name: string; text: string }[] = []) =>
   dataCodecOf({ id: 3, type: 'JSON', text: JSON.stringify(schema), references });
-const refused = (message: RegExp) => (error: unknown) => error instanceof InvalidDataError && message.test(error.message);
+const invalidData = (message: RegExp) => (error: unknown) => error instanceof InvalidDataError && message.test(error.message);
 
 describe('the JSON Schema data codec', () => {
   const order = codec({
@@ -27,15 +27,15 @@ describe('the JSON Schema data codec', () => {
   });
 
   it('names the invalid field', () => {
-    assert.throws(() => order.encode({ id: 1, items: [{}, { price: -1 }] }), refused(/^items\[1\]\.price: must be >= 0$/));
-    assert.throws(() => order.encode({}), refused(/^the value: must have required property 'id'$/));
-    assert.throws(() => order.encode({ id: 1, kind: { deep: [2] } }), refused(/^kind: must be one of the values/));
-    assert.throws(() => order.encode({ id: 1, x: 1 }), refused(/additional properties/));
+    assert.throws(() => order.encode({ id: 1, items: [{}, { price: -1 }] }), invalidData(/^items\[1\]\.price: must be >= 0$/));
+    assert.throws(() => order.encode({}), invalidData(/^the value: must have required property 'id'$/));
+    assert.throws(() => order.encode({ id: 1, kind: { deep: [2] } }), invalidData(/^kind: must be one of the values/));
+    assert.throws(() => order.encode({ id: 1, x: 1 }), invalidData(/additional properties/));
   });
 
   it('validates by the rules of the draft that the schema declares', () => {
     const draft4 = codec({ $schema: 'http://json-schema.org/draft-04/schema#', id: 'a', maximum: 5, exclusiveMaximum: true });
-    assert.throws(() => draft4.encode(5), refused(/must be < 5/));
+    assert.throws(() => draft4.encode(5), invalidData(/must be < 5/));
     const draft7 = codec({
       $schema: 'http://json-schema.org/draft-07/schema#',
       $ref: '#/definitions/a',
@@ -50,29 +50,29 @@ describe('the JSON Schema data codec', () => {
       $defs: { unused: { $ref: '#n' } },
     });
     modern.encode(['a', 1]);
-    assert.throws(() => modern.encode(['a', 'b']), refused(/^\[1\]: must be integer/));
+    assert.throws(() => modern.encode(['a', 'b']), invalidData(/^\[1\]: must be integer/));
   });
 
   it('validates against referenced schemas', () => {
     const item = { name: 'item.json', text: '{"type":"object","required":["price"]}' };
     const user = codec({ properties: { item: { $ref: 'item.json' }, next: { $ref: '#' } } }, [item]);
     user.encode({ next: { next: { item: { price: 1 } } } });
-    assert.throws(() => user.encode({ next: { item: {} } }), refused(/^next\.item: must have required property 'price'/));
+    assert.throws(() => user.encode({ next: { item: {} } }), invalidData(/^next\.item: must have required property 'price'/));
   });
 
   it('bounds the validation time', () => {
     const deep = { properties: { a: { anyOf: [{ $ref: '#' }, { $ref: '#' }] } }, required: ['b'] };
     let value: object = {};
     for (let level = 0; level < 100; level++) value = { a: value, b: 1 };
-    assert.throws(() => codec(deep).encode(value), refused(/takes more than \d+ steps/));
+    assert.throws(() => codec(deep).encode(value), invalidData(/takes more than \d+ steps/));
     const words = codec({ pattern: '^(a+)+$' });
-    assert.throws(() => words.encode(`${'a'.repeat(100_000)}b`), refused(/must match pattern/));
+    assert.throws(() => words.encode(`${'a'.repeat(100_000)}b`), invalidData(/must match pattern/));
   });
 
   it('throws InvalidDataError for corrupt bytes', () => {
     const bytes = (text: string) => Buffer.from(`\0\0\0\0\u0003${text}`, 'latin1');
     for (const text of ['', '{', '{"a":1', '\u00ff', '['.repeat(100_000), `${'['.repeat(100_000)}${']'.repeat(100_000)}`]) {
-      assert.throws(() => order.decode(bytes(text)), refused(/./));
+      assert.throws(() => order.decode(bytes(text)), invalidData(/./));
     }
   });
 });
@@ -86,7 +86,7 @@ describe('exact JSON', () => {
 
   it('rejects invalid JSON', () => {
     for (const text of ['', '{a:1}', '/* x */ 1234567890123456789', '[1,]']) {
-      assert.throws(() => parseExactJson(text), refused(/^not JSON: /));
+      assert.throws(() => parseExactJson(text), invalidData(/^not JSON: /));
     }
   });
 });

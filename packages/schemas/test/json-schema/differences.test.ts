@@ -132,7 +132,7 @@ const allowed = {
   ...Object.fromEntries(limitExamples(true)),
 } satisfies Record<string, Example>;
 
-const refused = {
+const incompatible = {
   SCHEMA_ADDED: [{ type: 'array' }, { type: 'array', items: text }],
   TYPE_NARROWED: [number, whole],
   TYPE_CHANGED: [text, number],
@@ -222,7 +222,7 @@ describe('a difference between JSON schemas', () => {
     });
   }
 
-  for (const [kind, example] of Object.entries<Example>(refused)) {
+  for (const [kind, example] of Object.entries<Example>(incompatible)) {
     it(`is incompatible: ${kind}`, () => {
       const problems = problemsIn(example);
       assert.ok(
@@ -233,6 +233,6 @@ describe('a difference between JSON schemas', () => {
   }
 
   it('has an example for every kind', () => {
-    assert.deepEqual([...Object.keys(allowed), ...Object.keys(refused)].sort(), Object.keys(differenceKinds).sort());
+    assert.deepEqual([...Object.keys(allowed), ...Object.keys(incompatible)].sort(), Object.keys(differenceKinds).sort());
   });
 });

@@ -37,7 +37,7 @@ describe('the text of a JSON schema', () => {
 });
 
 describe('a JSON schema is rejected', () => {
-  const refuses = (schema: unknown, message: RegExp): void => {
+  const assertRejected = (schema: unknown, message: RegExp): void => {
     assert.throws(
       () => parse(schema),
       (error: Error) => error instanceof InvalidSchemaError && message.test(error.message),
@@ -45,28 +45,28 @@ describe('a JSON schema is rejected', () => {
   };
 
   it('if it is not JSON or not an object', () => {
-    refuses('{"type": ', /no JSON/);
-    refuses('"string"', /not valid/);
-    refuses('[]', /not valid/);
+    assertRejected('{"type": ', /not valid JSON/);
+    assertRejected('"string"', /not valid/);
+    assertRejected('[]', /not valid/);
   });
 
   it('if a keyword has an invalid value for its draft', () => {
-    refuses({ type: 'text' }, /#\/type must be equal to one of the allowed values/);
-    refuses({ exclusiveMaximum: true, maximum: 5 }, /#\/exclusiveMaximum/);
+    assertRejected({ type: 'text' }, /#\/type must be equal to one of the allowed values/);
+    assertRejected({ exclusiveMaximum: true, maximum: 5 }, /#\/exclusiveMaximum/);
     parse({ $schema: `${draft('draft-04')}#`, exclusiveMaximum: true, maximum: 5 });
-    refuses({ $schema: draft('draft-04'), exclusiveMaximum: 5 }, /exclusiveMaximum/);
-    refuses({ $schema: draft('draft/2020-12'), prefixItems: {} }, /prefixItems/);
-    refuses({ $schema: draft('draft/2019-09'), dependentRequired: [] }, /dependentRequired/);
+    assertRejected({ $schema: draft('draft-04'), exclusiveMaximum: 5 }, /exclusiveMaximum/);
+    assertRejected({ $schema: draft('draft/2020-12'), prefixItems: {} }, /prefixItems/);
+    assertRejected({ $schema: draft('draft/2019-09'), dependentRequired: [] }, /dependentRequired/);
   });
 
   it('if it is nested too deeply', () => {
-    refuses(`${'{"not":'.repeat(50_000)}{}${'}'.repeat(50_000)}`, /nested more than/);
+    assertRejected(`${'{"not":'.repeat(50_000)}{}${'}'.repeat(50_000)}`, /nested more than/);
   });
 
   it('if a reference cannot be resolved', () => {
-    refuses({ $ref: 'address.json' }, /refers to address\.json/);
-    refuses({ properties: { a: { $ref: '#/definitions/a' } } }, /refers to #\/definitions\/a/);
-    refuses({ $ref: '#/definitions/a', definitions: { a: { items: { $ref: '#/definitions/b' } } } }, /definitions\/b/);
+    assertRejected({ $ref: 'address.json' }, /refers to address\.json/);
+    assertRejected({ properties: { a: { $ref: '#/definitions/a' } } }, /refers to #\/definitions\/a/);
+    assertRejected({ $ref: '#/definitions/a', definitions: { a: { items: { $ref: '#/definitions/b' } } } }, /definitions\/b/);
   });
 });
 
@@ -75,16 +75,16 @@ describe('a stored JSON schema', () => {
 
   it('need not be valid for its draft', () => {
     const loose = { type: 'object', properties: { a: { type: 'string', maxLength: 'no number' } }, required: true };
-    refusesNothing(loose);
+    assertAcceptedOnlyAsStored(loose);
   });
 
   it('may have unresolved references, which accept any value', () => {
-    refusesNothing({ properties: { a: { $ref: 'http://a.example/a' } } });
+    assertAcceptedOnlyAsStored({ properties: { a: { $ref: 'http://a.example/a' } } });
     const older = parse({ properties: { a: { type: 'string' } } });
     assert.deepEqual(problems(older, stored({ properties: { a: { $ref: 'http://a.example/a' } } })), []);
   });
 
-  function refusesNothing(schema: object): void {
+  function assertAcceptedOnlyAsStored(schema: object): void {
     assert.throws(() => parse(schema), InvalidSchemaError);
     assert.deepEqual(problems(stored(schema), stored(schema)), []);
   }

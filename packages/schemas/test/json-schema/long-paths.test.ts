@@ -14,6 +14,6 @@ function cycleOf(length: number, type: string): ReturnType<typeof jsonSchemaForm
 
 test('a path through two cycles of long names keeps only its innermost steps', () => {
   const problems = cycleOf(12, 'integer').problemsReading(cycleOf(11, 'string'));
-  assert.ok(problems.some((problem) => /^#\/…\/.*\/properties\/leaf has another type/.test(problem)));
+  assert.ok(problems.some((problem) => /^#\/…\/.*\/properties\/leaf has a different type/.test(problem)));
   assert.ok(problems.every(({ length }) => length < 1_200));
 });

@@ -38,7 +38,7 @@ const allowed: Readonly<Record<string, Example>> = {
   ],
 };
 
-const refused: Readonly<Record<string, Example>> = {
+const incompatible: Readonly<Record<string, Example>> = {
   PACKAGE_CHANGED: [proto3('package a;'), proto3('package b;')],
   MESSAGE_REMOVED: [proto3('message A { message B {} }'), proto3('message A {}')],
   FIELD_KIND_CHANGED: [message('A a = 1;'), message('map<string, A> a = 1;')],
@@ -78,7 +78,7 @@ describe('a difference between .proto files', () => {
     });
   }
 
-  for (const [kind, example] of Object.entries(refused)) {
+  for (const [kind, example] of Object.entries(incompatible)) {
     it(`is incompatible: ${kind}`, () => {
       const problems = problemsIn(example);
       assert.ok(
@@ -89,7 +89,7 @@ describe('a difference between .proto files', () => {
   }
 
   it('has an example for every kind', () => {
-    assert.deepEqual([...Object.keys(allowed), ...Object.keys(refused)].sort(), Object.keys(differenceKinds).sort());
+    assert.deepEqual([...Object.keys(allowed), ...Object.keys(incompatible)].sort(), Object.keys(differenceKinds).sort());
   });
 });
 

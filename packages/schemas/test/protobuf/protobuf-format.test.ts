@@ -152,7 +152,7 @@ describe('the descriptor of a .proto file', () => {
 });
 
 describe('a .proto file is rejected', () => {
-  const refuses = (text: string, message: RegExp, imports?: Readonly<Record<string, string>>): void => {
+  const assertRejected = (text: string, message: RegExp, imports?: Readonly<Record<string, string>>): void => {
     assert.throws(
       () => parse(text, imports),
       (error: Error) => error instanceof InvalidSchemaError && message.test(error.message),
@@ -160,24 +160,24 @@ describe('a .proto file is rejected', () => {
   };
 
   it('if it is malformed', () => {
-    refuses('{"type": "string"}', /not valid/);
-    refuses('message A {', /not valid/);
-    refuses('} message A {}', /unmatched }/);
-    refuses('syntax = "proto3"; message A { int32 a = 1; int32 b = 1; }', /duplicate id 1/);
-    refuses('c29tZXRoaW5nIGVsc2U=', /neither the text .* nor a FileDescriptorProto/);
+    assertRejected('{"type": "string"}', /not valid/);
+    assertRejected('message A {', /not valid/);
+    assertRejected('} message A {}', /unmatched }/);
+    assertRejected('syntax = "proto3"; message A { int32 a = 1; int32 b = 1; }', /duplicate id 1/);
+    assertRejected('c29tZXRoaW5nIGVsc2U=', /neither the text .* nor a FileDescriptorProto/);
   });
 
   it('if it uses an unknown type', () => {
-    refuses('syntax = "proto3"; package a; message B { C c = 1; }', /a\.B\.c has the type C, which is not defined/);
-    refuses('syntax = "proto3"; import "c.proto"; message B { C c = 1; }', /has the type C/);
-    refuses('syntax = "proto3"; import "c.proto";', /the reference c\.proto cannot be used/, { 'c.proto': 'message' });
+    assertRejected('syntax = "proto3"; package a; message B { C c = 1; }', /a\.B\.c has the type C, which is not defined/);
+    assertRejected('syntax = "proto3"; import "c.proto"; message B { C c = 1; }', /has the type C/);
+    assertRejected('syntax = "proto3"; import "c.proto";', /the reference c\.proto cannot be used/, { 'c.proto': 'message' });
   });
 
   it('if it would take too long to parse', () => {
     const fields = Array.from({ length: 10_000 }, (_, i) => `int32 f${i} = ${i + 1};`).join('');
-    refuses(`syntax = "proto3"; message A { ${fields} }`, /too many fields or options/);
-    refuses(`syntax = "proto3"; ${'option (a).b = 1; '.repeat(10_000)}`, /too many fields or options/);
-    refuses(`syntax = "proto3"; ${'message A { '.repeat(5000)}${'}'.repeat(5000)}`, /max depth/);
+    assertRejected(`syntax = "proto3"; message A { ${fields} }`, /too many fields or options/);
+    assertRejected(`syntax = "proto3"; ${'option (a).b = 1; '.repeat(10_000)}`, /too many fields or options/);
+    assertRejected(`syntax = "proto3"; ${'message A { '.repeat(5000)}${'}'.repeat(5000)}`, /max depth/);
   });
 });
 

@@ -6,8 +6,8 @@ import { versionOf } from '../../src/registry/queries.ts';
 import { configFor, deleteConfig, deleteMode, modeFor, ownConfig, setConfig, setMode } from '../../src/registry/settings.ts';
 import { Ledger } from './ledger.ts';
 
-const softly = { isPermanent: false };
-const forGood = { isPermanent: true };
+const soft = { isPermanent: false };
+const permanent = { isPermanent: true };
 
 function codeOf(act: () => unknown): number | null {
   try {
@@ -23,27 +23,27 @@ test('versions and subjects must be soft-deleted before permanent deletion', () 
   const { state } = ledger;
   ledger.register('s', 'a');
   ledger.register('s', 'a [b]');
-  const version = (number: number, how: typeof softly): number | null =>
+  const version = (number: number, how: typeof soft): number | null =>
     codeOf(() => ledger.write(deleteVersion(state, { subject: 's', version: number }, how)));
-  const subject = (how: typeof softly): number | null => codeOf(() => ledger.write(deleteSubject(state, 's', how)));
+  const subject = (how: typeof soft): number | null => codeOf(() => ledger.write(deleteSubject(state, 's', how)));
   assert.equal(
-    codeOf(() => deleteSubject(state, 'none', softly)),
+    codeOf(() => deleteSubject(state, 'none', soft)),
     40401,
   );
-  assert.deepEqual([version(9, softly), version(1, forGood), subject(forGood)], [40402, 40407, 40405]);
-  assert.deepEqual([version(1, softly), version(1, softly)], [null, 40406]);
+  assert.deepEqual([version(9, soft), version(1, permanent), subject(permanent)], [40402, 40407, 40405]);
+  assert.deepEqual([version(1, soft), version(1, soft)], [null, 40406]);
   assert.equal(
     codeOf(() => versionOf(state, { subject: 's', version: 1 }, { withDeleted: false })),
     40402,
   );
   assert.equal(versionOf(state, { subject: 's', version: 1 }, { withDeleted: true }).id, 1);
-  assert.deepEqual([subject(softly), subject(softly)], [null, 40404]);
+  assert.deepEqual([subject(soft), subject(soft)], [null, 40404]);
   assert.equal(
     codeOf(() => versionOf(state, { subject: 's', version: 1 }, { withDeleted: false })),
     40401,
   );
-  assert.deepEqual(ledger.write(deleteSubject(state, 's', forGood)), [1, 2]);
-  assert.deepEqual([subject(forGood), state.contents.size], [40401, 0]);
+  assert.deepEqual(ledger.write(deleteSubject(state, 's', permanent)), [1, 2]);
+  assert.deepEqual([subject(permanent), state.contents.size], [40401, 0]);
   assert.equal(ledger.register('s', 'c').id, 3, 'ids are not given twice');
 });
 
@@ -52,25 +52,25 @@ test('referenced schemas cannot be deleted, and soft-deleted referrers block per
   const { state } = ledger;
   ledger.register('part', 'p');
   ledger.register('whole', '@part', { references: [{ name: 'part', subject: 'part', version: 1 }] });
-  const part = (how: typeof softly): number | null => codeOf(() => ledger.write(deleteSubject(state, 'part', how)));
-  assert.equal(part(softly), 42206);
+  const part = (how: typeof soft): number | null => codeOf(() => ledger.write(deleteSubject(state, 'part', how)));
+  assert.equal(part(soft), 42206);
   assert.equal(
-    codeOf(() => deleteVersion(state, { subject: 'part', version: 1 }, softly)),
+    codeOf(() => deleteVersion(state, { subject: 'part', version: 1 }, soft)),
     42206,
   );
-  ledger.write(deleteSubject(state, 'whole', softly));
-  assert.deepEqual([part(softly), part(forGood)], [null, 42206]);
-  ledger.write(deleteSubject(state, 'whole', forGood));
-  assert.equal(part(forGood), null);
+  ledger.write(deleteSubject(state, 'whole', soft));
+  assert.deepEqual([part(soft), part(permanent)], [null, 42206]);
+  ledger.write(deleteSubject(state, 'whole', permanent));
+  assert.equal(part(permanent), null);
 });
 
 test('the settings of a subject are deleted with its last version', () => {
   const ledger = new Ledger();
   ledger.register('s', 'a');
   ledger.write(setConfig(ledger.state, 's', { compatibility: 'FULL' }));
-  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, softly));
+  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, soft));
   assert.equal(ownConfig(ledger.state, 's')?.compatibilityLevel, 'FULL');
-  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, forGood));
+  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, permanent));
   assert.equal(ownConfig(ledger.state, 's'), null);
 });
 
@@ -107,7 +107,7 @@ test('a read-only subject rejects registration, deletion and config changes unti
     42205,
   );
   assert.equal(
-    codeOf(() => deleteSubject(state, 's', softly)),
+    codeOf(() => deleteSubject(state, 's', soft)),
     42205,
   );
   assert.equal(
@@ -135,7 +135,7 @@ test('import mode requires a scope without live versions, unless forced', () => 
   const begin = (isForced: boolean): number | null =>
     codeOf(() => ledger.write(setMode(state, 's', { mode: 'IMPORT', isForced })));
   assert.equal(begin(false), 42205);
-  ledger.write(deleteSubject(state, 's', softly));
+  ledger.write(deleteSubject(state, 's', soft));
   assert.equal(begin(false), null);
   assert.deepEqual(state.versions('s'), [], 'what was deleted softly is gone');
   ledger.register('s', 'b', { id: 9 });

@@ -9,9 +9,9 @@ export class Ledger {
   readonly state: RegistryState = newState();
   readonly records: RegistryRecord[] = [];
 
-  write<Answer>(decision: Decision<Answer>): Answer {
+  write<Result>(decision: Decision<Result>): Result {
     this.append(...decision.records);
-    return decision.answer;
+    return decision.result;
   }
 
   append(...records: readonly RegistryRecord[]): void {
@@ -48,7 +48,7 @@ export function allSteps<Result>(steps: Steps<Result>): Result {
 }
 
 /** Returns a comparable snapshot of the state, excluding the highest id. */
-export function shown(state: RegistryState): unknown {
+export function snapshotOf(state: RegistryState): unknown {
   return {
     subjects: state.subjects.map((subject) => [
       subject,

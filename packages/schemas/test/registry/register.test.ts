@@ -6,9 +6,9 @@ import { compatibilityLevels, setConfig, setMode } from '../../src/registry/sett
 import { deleteSubject, deleteVersion } from '../../src/registry/delete.ts';
 import { allSteps, Ledger, schemaRequest } from './ledger.ts';
 
-const softly = { isPermanent: false };
+const soft = { isPermanent: false };
 
-function refusal(code: number, message?: RegExp): (error: unknown) => boolean {
+function registryError(code: number, message?: RegExp): (error: unknown) => boolean {
   return (error) => {
     const { code: actual, message: text } = error as { readonly code: number; readonly message: string };
     assert.deepEqual([actual, text], [code, text]);
@@ -61,9 +61,9 @@ test('an incompatible schema is rejected with reasons, and deleted versions are 
   const ledger = new Ledger();
   ledger.register('s', 'a');
   const message = /^Schema being registered is incompatible with an earlier schema for subject "s", details: \[b is missing, /;
-  assert.throws(() => ledger.register('s', 'b'), refusal(40901, message));
-  assert.throws(() => ledger.register('s', 'a', { type: 'JSON' }), refusal(40901, /different schema type/));
-  ledger.write(deleteSubject(ledger.state, 's', softly));
+  assert.throws(() => ledger.register('s', 'b'), registryError(40901, message));
+  assert.throws(() => ledger.register('s', 'a', { type: 'JSON' }), registryError(40901, /different schema type/));
+  ledger.write(deleteSubject(ledger.state, 's', soft));
   assert.equal(ledger.register('s', 'b').version, 2);
 });
 
@@ -71,7 +71,7 @@ test('re-registering a soft-deleted schema keeps its id and replaces the old ver
   const ledger = new Ledger();
   ledger.register('s', 'a');
   ledger.register('s', 'a [b]');
-  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, softly));
+  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, soft));
   const { id, version } = ledger.register('s', 'a');
   assert.deepEqual({ id, version }, { id: 1, version: 3 });
   assert.deepEqual(
@@ -84,7 +84,7 @@ test('references are resolved in the context of the referrer, and "latest" is pi
   const ledger = new Ledger();
   ledger.register(':.c:part', 'p');
   const references = [{ name: 'part', subject: 'part', version: -1 }];
-  assert.throws(() => ledger.register('whole', 'a @part', { references }), refusal(42201, /No schema reference found/));
+  assert.throws(() => ledger.register('whole', 'a @part', { references }), registryError(42201, /No schema reference found/));
   const { content } = ledger.register(':.c:whole', 'a @part', { references });
   assert.deepEqual(content.references, [{ name: 'part', subject: 'part', version: 1 }]);
   ledger.register(':.c:part', 'p [q]');
@@ -109,7 +109,7 @@ test('a stored schema is found under the lenient rules, even in read-only mode',
   ledger.write(setMode(ledger.state, null, { mode: 'READONLY', isForced: false }));
   assert.equal(ledger.register('s', 'old-name').version, 1);
   ledger.write(setMode(ledger.state, null, { mode: 'READWRITE', isForced: false }));
-  assert.throws(() => ledger.register('t', 'old-name'), refusal(42201, /old-name has a dash/));
+  assert.throws(() => ledger.register('t', 'old-name'), registryError(42201, /old-name has a dash/));
 });
 
 test('a normalized schema is found by a lookup that also normalizes', () => {
@@ -133,12 +133,12 @@ test('rules are inherited by the next version, and may be omitted in a lookup', 
 
 test('explicit ids and arbitrary versions are accepted only in import mode', () => {
   const ledger = new Ledger();
-  assert.throws(() => ledger.register('s', 'a', { id: 7, version: 3 }), refusal(42205, /is not in import mode/));
+  assert.throws(() => ledger.register('s', 'a', { id: 7, version: 3 }), registryError(42205, /is not in import mode/));
   ledger.write(setMode(ledger.state, null, { mode: 'import', isForced: false }));
-  assert.throws(() => ledger.register('s', 'a'), refusal(42205, /is not in read-write mode/));
+  assert.throws(() => ledger.register('s', 'a'), registryError(42205, /is not in read-write mode/));
   ledger.register('s', 'a', { id: 7, version: 3 });
   ledger.register('s', 'b', { id: 5, version: 1 });
-  assert.throws(() => ledger.register('t', 'c', { id: 7 }), refusal(42205, /Overwrite new schema with id 7/));
+  assert.throws(() => ledger.register('t', 'c', { id: 7 }), registryError(42205, /Overwrite new schema with id 7/));
   assert.deepEqual(
     Array.from(ledger.state.versions('s'), ({ version, id }) => [version, id]),
     [
@@ -148,15 +148,15 @@ test('explicit ids and arbitrary versions are accepted only in import mode', () 
   );
   ledger.write(setMode(ledger.state, null, { mode: 'READWRITE', isForced: false }));
   assert.equal(ledger.register('t', 'new').id, 8, 'own ids go on after the highest');
-  assert.throws(() => ledger.register('t', 'new [x]', { version: 9 }), refusal(42201, /not one more/));
+  assert.throws(() => ledger.register('t', 'new [x]', { version: 9 }), registryError(42201, /not one more/));
 });
 
 test('an invalid schema, an unknown type and an invalid subject name are rejected', () => {
   const ledger = new Ledger();
-  assert.throws(() => ledger.register('s', '!'), refusal(42201, /^Invalid schema of type AVRO, details: ! is no word$/));
-  assert.throws(() => ledger.register('s', ' '), refusal(42201, /^Empty schema$/));
-  assert.throws(() => ledger.register('s', 'a', { type: 'PROTOBUF' }), refusal(42201, /^Invalid schema type PROTOBUF$/));
+  assert.throws(() => ledger.register('s', '!'), registryError(42201, /^Invalid schema of type AVRO, details: ! is no word$/));
+  assert.throws(() => ledger.register('s', ' '), registryError(42201, /^Empty schema$/));
+  assert.throws(() => ledger.register('s', 'a', { type: 'PROTOBUF' }), registryError(42201, /^Invalid schema type PROTOBUF$/));
   for (const name of ['', 'a\nb', '__GLOBAL', ':.__GLOBAL:x', ':.c:']) {
-    assert.throws(() => ledger.register(name, 'a'), refusal(42208), JSON.stringify(name));
+    assert.throws(() => ledger.register(name, 'a'), registryError(42208), JSON.stringify(name));
   }
 });

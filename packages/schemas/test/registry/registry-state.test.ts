@@ -5,10 +5,10 @@ import { Prng } from '@jackdaw/base';
 import { deleteSubject, deleteVersion } from '../../src/registry/delete.ts';
 import { idsOfGuid, subjectsWith, versionWithId } from '../../src/registry/queries.ts';
 import { deleteConfig, deleteMode, setConfig, setMode } from '../../src/registry/settings.ts';
-import { Ledger, shown } from './ledger.ts';
+import { Ledger, snapshotOf } from './ledger.ts';
 
-const softly = { isPermanent: false };
-const forGood = { isPermanent: true };
+const soft = { isPermanent: false };
+const permanent = { isPermanent: true };
 
 test('records match the Confluent format, including property order and spacing', () => {
   const ledger = new Ledger();
@@ -19,9 +19,9 @@ test('records match the Confluent format, including property order and spacing',
   ledger.write(setConfig(ledger.state, 's', { compatibility: 'full' }));
   ledger.write(setConfig(ledger.state, null, { compatibility: 'NONE', normalize: true }));
   ledger.write(setMode(ledger.state, 's', { mode: 'READWRITE', isForced: false }));
-  ledger.write(deleteVersion(ledger.state, { subject: 't', version: -1 }, softly));
-  ledger.write(deleteVersion(ledger.state, { subject: 't', version: 1 }, forGood));
-  ledger.write(deleteSubject(ledger.state, 's', softly));
+  ledger.write(deleteVersion(ledger.state, { subject: 't', version: -1 }, soft));
+  ledger.write(deleteVersion(ledger.state, { subject: 't', version: 1 }, permanent));
+  ledger.write(deleteSubject(ledger.state, 's', soft));
   const key = '{"keytype":"SCHEMA","subject":"t","version":1,"magic":1}';
   const schema = '"subject":"t","version":1,"id":2,"schemaType":"JSON","references":[{"name":"n","subject":"s","version":1}]';
   assert.deepEqual(
@@ -50,11 +50,11 @@ test('keys that other registries spelled differently are tombstoned on update or
   ledger.append({ key, value: '{"subject":"s","version":1,"id":4,"schema":"a","deleted":false}' });
   ledger.append({ key: config, value: '{"compatibilityLevel":"NONE"}' });
   assert.equal(ledger.state.latest('s')?.id, 4);
-  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, softly));
+  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, soft));
   assert.equal(ledger.compacted().latest('s'), null);
-  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, forGood));
+  ledger.write(deleteVersion(ledger.state, { subject: 's', version: 1 }, permanent));
   ledger.write(deleteConfig(ledger.state, null));
-  assert.deepEqual(shown(ledger.compacted()), shown(ledger.state));
+  assert.deepEqual(snapshotOf(ledger.compacted()), snapshotOf(ledger.state));
   assert.deepEqual([ledger.state.subjects, ledger.state.configs.size], [[], 0]);
 });
 
@@ -139,7 +139,7 @@ test('after random operations, replaying the compacted topic gives the same stat
     const ledger = new Ledger();
     const one = <T>(list: readonly T[]): T => list[prng.below(list.length)]!;
     const subjects = ['a', 'b', ':.c:a'];
-    const [refusals, changes] = [new Set<number>(), () => ledger.records.length];
+    const [errorCodesSeen, changes] = [new Set<number>(), () => ledger.records.length];
     for (let step = 0; step < 80; step++) {
       const subject = one(subjects);
       const deletion = { isPermanent: prng.chance(0.5) };
@@ -154,15 +154,15 @@ test('after random operations, replaying the compacted topic gives the same stat
         () => ledger.write(setMode(ledger.state, subject, { mode: one(['READONLY', 'READWRITE']), isForced: false })),
         () => ledger.write(deleteMode(ledger.state, subject)),
       ]);
-      const before = [changes(), JSON.stringify(shown(ledger.state))];
+      const before = [changes(), JSON.stringify(snapshotOf(ledger.state))];
       try {
         operation();
       } catch (error) {
-        refusals.add((error as { readonly code: number }).code);
-        assert.deepEqual([changes(), JSON.stringify(shown(ledger.state))], before, 'a refusal changes nothing');
+        errorCodesSeen.add((error as { readonly code: number }).code);
+        assert.deepEqual([changes(), JSON.stringify(snapshotOf(ledger.state))], before, 'a refusal changes nothing');
       }
-      assert.deepEqual(shown(ledger.compacted()), shown(ledger.state), `seed ${seed}, step ${step}`);
+      assert.deepEqual(snapshotOf(ledger.compacted()), snapshotOf(ledger.state), `seed ${seed}, step ${step}`);
     }
-    assert.ok(!refusals.has(undefined as never), `seed ${seed}: a refusal without a code`);
+    assert.ok(!errorCodesSeen.has(undefined as never), `seed ${seed}: a refusal without a code`);
   }
 });

@@ -41,7 +41,7 @@ export type Command =
   | MinimiseCommand
   | BatchCommand
   | { readonly kind: 'help' }
-  | { readonly kind: 'wrong'; readonly complaint: string };
+  | { readonly kind: 'wrong'; readonly message: string };
 
 export const usage = `Usage: npm run sim -- OPTIONS
 
@@ -81,7 +81,7 @@ const optionsOfProgram = {
   quiet: { type: 'boolean', default: false },
 } as const;
 
-class WrongArguments extends Error {
+class UsageError extends Error {
   override readonly name = 'WrongArguments';
 }
 
@@ -90,7 +90,7 @@ export function readCommand(args: readonly string[], cores: number): Command {
   try {
     return commandOf(args, cores);
   } catch (error) {
-    return { kind: 'wrong', complaint: error instanceof Error ? error.message : String(error) };
+    return { kind: 'wrong', message: error instanceof Error ? error.message : String(error) };
   }
 }
 
@@ -99,10 +99,10 @@ function commandOf(args: readonly string[], cores: number): Command {
   if (values.help) return { kind: 'help' };
   const isBatch = values.seeds !== undefined;
   if ([values.seed, values.plan, values.seeds].filter((value) => value !== undefined).length !== 1) {
-    throw new WrongArguments('give one of --seed, --plan and --seeds');
+    throw new UsageError('give one of --seed, --plan and --seeds');
   }
   if (isBatch) {
-    if (values.trace || values.minimise) throw new WrongArguments('--trace and --minimise take one --seed or --plan');
+    if (values.trace || values.minimise) throw new UsageError('--trace and --minimise take one --seed or --plan');
     return {
       kind: 'batch',
       seeds: countOf('seeds', values.seeds, 1),
@@ -123,7 +123,7 @@ function commandOf(args: readonly string[], cores: number): Command {
 function countOf(name: string, text: string | undefined, least: number): number {
   const value = Number(text);
   if (text === undefined || !/^\d+$/.test(text) || !Number.isSafeInteger(value) || value < least || value >= 2 ** 32) {
-    throw new WrongArguments(`--${name} takes a whole number from ${least}, not ${text ?? 'nothing'}`);
+    throw new UsageError(`--${name} takes a whole number from ${least}, not ${text ?? 'nothing'}`);
   }
   return value;
 }

@@ -117,7 +117,7 @@ const steps: readonly (readonly [string, (plan: RunPlan) => Iterable<RunPlan>])[
   ['a smaller workload', smallerWorkload],
   ['fewer topics', fewerTopics],
   ['fewer settings', fewerSettings],
-  ['a kinder world', kinderWorld],
+  ['a kinder world', milderWorld],
   ['right clocks', rightClocks],
   ['no buggify', (plan) => (plan.buggify === 0 ? [] : [{ ...plan, buggify: 0 }])],
   ['shorter faults', shorterFaults],
@@ -176,11 +176,11 @@ function* fewerTopics(plan: RunPlan): Iterable<RunPlan> {
   }
 }
 
-function* kinderWorld(plan: RunPlan): Iterable<RunPlan> {
+function* milderWorld(plan: RunPlan): Iterable<RunPlan> {
   const { knobs } = plan;
   for (const part of ['network', 'rpc', 'sockets', 'disk'] as const) {
     for (const [name, value] of Object.entries(knobs[part])) {
-      if (value !== 0 && !unkindToLeaveOut.has(name)) {
+      if (value !== 0 && !durationKnobs.has(name)) {
         yield { ...plan, knobs: { ...knobs, [part]: { ...knobs[part], [name]: 0 } } };
       }
     }
@@ -188,7 +188,7 @@ function* kinderWorld(plan: RunPlan): Iterable<RunPlan> {
 }
 
 /** Knobs that are never zeroed, because they are durations rather than faults. */
-const unkindToLeaveOut: ReadonlySet<string> = new Set(['meanDelayMs', 'meanSyncMs', 'meanReadMs', 'stallMs', 'stragglerMs']);
+const durationKnobs: ReadonlySet<string> = new Set(['meanDelayMs', 'meanSyncMs', 'meanReadMs', 'stallMs', 'stragglerMs']);
 
 function* rightClocks(plan: RunPlan): Iterable<RunPlan> {
   const isWrong = ({ clockFault }: RunPlan['nodes'][number]): boolean =>

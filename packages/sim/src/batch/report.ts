@@ -63,19 +63,19 @@ function costLines(tally: Tally, elapsedSeconds: number): string[] {
   ];
 }
 
-function verdictOf(tally: Tally, places: { readonly never: number; readonly missed: number }): string {
+function verdictOf(tally: Tally, coverage: { readonly never: number; readonly missed: number }): string {
   if (tally.failures.length > 0) return `verdict: FAILED: npm run sim -- --seed ${tally.failures[0]?.seed ?? 0} --minimise`;
-  if (places.never === 0) return 'verdict: every check held, every rare place was reached';
-  if (places.missed === 0) return 'verdict: every check held';
-  return `verdict: FAILED: every check held, but ${places.missed} rare places were never reached: the simulator is blind there`;
+  if (coverage.never === 0) return 'verdict: every check held, every rare place was reached';
+  if (coverage.missed === 0) return 'verdict: every check held';
+  return `verdict: FAILED: every check held, but ${coverage.missed} rare places were never reached: the simulator is blind there`;
 }
 
 /** Returns the final report as JSON. */
 export function asJson(tally: Tally, batch: BatchTime & { readonly catalogue: readonly string[] }): string {
   const { seeds, runs, compared, cpuMs, virtualMs, events, failures, sometimes, hashes } = tally;
   const totals = { seeds, runs, compared, elapsedMs: batch.elapsedMs, cpuMs, virtualMs, events };
-  const places = { sometimes: Object.fromEntries(sometimes), neverReached: tally.neverReached(batch.catalogue) };
-  return `${JSON.stringify({ ...totals, failures, ...places, hashes: [...hashes] }, null, 2)}\n`;
+  const coverage = { sometimes: Object.fromEntries(sometimes), neverReached: tally.neverReached(batch.catalogue) };
+  return `${JSON.stringify({ ...totals, failures, ...coverage, hashes: [...hashes] }, null, 2)}\n`;
 }
 
 function count(value: number | undefined): string {

@@ -1,7 +1,7 @@
 /**
  * Accumulates a batch's results: failures, coverage points, costs and determinism checks.
  */
-import { rarestPlaces } from './rarest-places.ts';
+import { rarestCoveragePoints } from './rarest-coverage-points.ts';
 import type { SeedFailure, SeedOutcome } from './seed-outcome.ts';
 
 /** The batch sizes from which all but the rarest coverage points, and then all of them, must be hit. */
@@ -55,7 +55,7 @@ export class Tally {
   /** Returns the coverage points that were not hit although the batch was large enough. */
   missed(catalogue: readonly string[]): string[] {
     const never = this.neverReached(catalogue);
-    return never.filter((name) => this.seeds >= (rarestPlaces.has(name) ? seedsThatReachAll : seedsThatReachMost));
+    return never.filter((name) => this.seeds >= (rarestCoveragePoints.has(name) ? seedsThatReachAll : seedsThatReachMost));
   }
 
   /** Returns the CPU time per run at the given quantile, from 0 to 1. */

@@ -8,7 +8,7 @@ import { runPlan, type RunResult } from '../run.ts';
 import type { Chunk, SeedOutcome } from './seed-outcome.ts';
 
 /** The number of stack frames in a failure report. */
-const toldFrames = 20;
+const reportedFrames = 20;
 /** The checks whose failures are exceptions, and so need a stack trace. */
 const checksWithStacks: ReadonlySet<string> = new Set(['UncaughtError', 'UnexpectedEnd', 'unexpected-answer']);
 
@@ -48,8 +48,8 @@ function outcomeOf(seed: number): SeedOutcome {
 function runSeed(seed: number): RunResult {
   const result = runPlan(drawPlan(seed));
   if (result.failure === null || !checksWithStacks.has(result.failure.check)) return result;
-  Error.stackTraceLimit = toldFrames;
-  const told = runPlan(drawPlan(seed));
+  Error.stackTraceLimit = reportedFrames;
+  const rerun = runPlan(drawPlan(seed));
   Error.stackTraceLimit = 0;
-  return told.failure?.check === result.failure.check ? { ...result, failure: told.failure } : result;
+  return rerun.failure?.check === result.failure.check ? { ...result, failure: rerun.failure } : result;
 }

@@ -51,7 +51,7 @@ export class Worker {
     const before = this.#child;
     const child = this.#childForNext(seeds.length);
     const isFresh = child !== before;
-    let lastWords = '';
+    let stderrTail = '';
     let done = 0;
     let hasHung = false;
     return new Promise((resolve) => {
@@ -66,8 +66,8 @@ export class Worker {
         child.kill('SIGKILL');
       };
       let timer = setTimeout(hang, limitMs);
-      const onWords = (words: Buffer): void => {
-        lastWords = (lastWords + words.toString()).slice(-keptErrorBytes);
+      const onStderr = (chunk: Buffer): void => {
+        stderrTail = (stderrTail + chunk.toString()).slice(-keptErrorBytes);
       };
       const onMessage = (outcome: SeedOutcome): void => {
         if (this.#isStopped) return;
@@ -87,8 +87,8 @@ export class Worker {
         if (seed !== undefined && !this.#isStopped) {
           done++;
           const how = code === null ? `signal ${signal ?? 'unknown'}` : `exit code ${code}`;
-          const crash = `the process ended with ${how}\n${lastWords}`;
-          const hung = `no end within ${this.#timeoutMs / 1_000} s\n${lastWords}`;
+          const crash = `the process ended with ${how}\n${stderrTail}`;
+          const hung = `no end within ${this.#timeoutMs / 1_000} s\n${stderrTail}`;
           onOutcome(deathOf(seed, hasHung ? { check: 'Hang', detail: hung } : { check: 'Crash', detail: crash }));
         }
         leave();
@@ -97,12 +97,12 @@ export class Worker {
         clearTimeout(timer);
         child.off('message', onMessage);
         child.off('exit', onExit);
-        child.stderr?.off('data', onWords);
+        child.stderr?.off('data', onStderr);
         resolve(done);
       };
       child.on('message', onMessage);
       child.on('exit', onExit);
-      child.stderr?.on('data', onWords);
+      child.stderr?.on('data', onStderr);
       child.send({ seeds });
     });
   }

@@ -50,8 +50,8 @@ export function createWatch(ghosts = new GhostPartitions(), reach: Reach | null 
   const metadata = new MetadataSafety(ghosts, (ghost, cluster) => {
     records.expectCandidates(ghost, cluster);
     expectJoins(ghost);
-    const led = ghost.leaders.get(ghost.registration.leaderEpoch);
-    if (led !== undefined) expectSuperset(ghost, led.leader, led.label);
+    const leadership = ghost.leaders.get(ghost.registration.leaderEpoch);
+    if (leadership !== undefined) expectSuperset(ghost, leadership.leader, leadership.label);
   });
   const raft = new RaftSafety((entry, live) => metadata.onCommitted(entry, live));
   const safety = [
@@ -73,9 +73,9 @@ export function createWatch(ghosts = new GhostPartitions(), reach: Reach | null 
 }
 
 function bounds(reach: Reach, metadata: MetadataSafety): Family[] {
-  const looking: Family = { onEvent: () => undefined, onTime: () => reach.look() };
+  const reachSampler: Family = { onEvent: () => undefined, onTime: () => reach.sample() };
   return [
-    looking,
+    reachSampler,
     new QuorumBounds(reach),
     new SessionBounds(reach, metadata),
     new GroupSessions(reach),

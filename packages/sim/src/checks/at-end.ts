@@ -28,7 +28,7 @@ export const endChecks: readonly Check[] = [
 
 interface Replica {
   readonly node: SimNode;
-  readonly hosted: Partition;
+  readonly localReplica: Partition;
 }
 
 interface AtRest {
@@ -68,18 +68,18 @@ function expectNoStrays(cluster: SimCluster): void {
   }
 }
 
-function forEachPartition(cluster: SimCluster, look: (partition: AtRest) => void): void {
+function forEachPartition(cluster: SimCluster, visit: (partition: AtRest) => void): void {
   for (const topic of cluster.image?.topicsById.values() ?? []) {
     for (const [number, registration] of topic.partitions) {
       const name = `${topic.name}-${number}`;
       const replicas = registration.replicas.map((id): Replica => {
         const node = cluster.node(id);
-        const hosted = node.services?.replicas.getById(topic.id, number);
-        return hosted === undefined ? fail('FullyReplicated', `node ${id} has no ${name}`) : { node, hosted };
+        const localReplica = node.services?.replicas.getById(topic.id, number);
+        return localReplica === undefined ? fail('FullyReplicated', `node ${id} has no ${name}`) : { node, localReplica };
       });
-      const leader = replicas.find(({ node }) => node.id === registration.leader)?.hosted.leader ?? null;
+      const leader = replicas.find(({ node }) => node.id === registration.leader)?.localReplica.leader ?? null;
       if (leader === null) fail('FullyReplicated', `${name}: node ${registration.leader} should lead and does not`);
-      look({ name, registration, replicas, leader, cluster });
+      visit({ name, registration, replicas, leader, cluster });
     }
   }
 }
@@ -90,14 +90,14 @@ function expectFullyReplicated({ name, registration, replicas, leader }: AtRest)
   if (isReassigning(registration)) fail('FullyReplicated', `${name} is still moving`);
   if (elr.length > 0) fail('FullyReplicated', `${name}: nodes ${elr.join()} are in the ELR`);
   if (leader.isUnderMinIsr || !leader.isHighWatermarkReady) fail('FullyReplicated', `${name}: its leader is not ready`);
-  const ends = replicas.map(({ hosted }) => hosted.log?.logEndOffset ?? -1);
-  for (const { node, hosted } of replicas) {
-    const { log, highWatermark } = hosted;
+  const ends = replicas.map(({ localReplica }) => localReplica.log?.logEndOffset ?? -1);
+  for (const { node, localReplica } of replicas) {
+    const { log, highWatermark } = localReplica;
     if (log === null) fail('FullyReplicated', `${name}: its log is not open on node ${node.id}`);
     const bounds = [log.logEndOffset, log.durableOffset, highWatermark, log.lastStableOffset(highWatermark)];
     if (bounds.every((bound) => bound === ends[0])) continue;
-    const told = `end, durable, high watermark and stable offset are ${bounds.join(', ')}`;
-    fail('FullyReplicated', `${name} on node ${node.id}: ${told}; the others end at ${ends.join()}`);
+    const detail = `end, durable, high watermark and stable offset are ${bounds.join(', ')}`;
+    fail('FullyReplicated', `${name} on node ${node.id}: ${detail}; the others end at ${ends.join()}`);
   }
 }
 
@@ -111,13 +111,15 @@ function expectNothingWaits({ name, leader }: AtRest): void {
  * undetected.
  */
 function expectEqualLogs({ name, replicas, cluster }: AtRest): void {
-  const sound = replicas.filter(({ node }) => !cluster.damaged.has(node.id));
-  const from = Math.max(...sound.map(({ hosted }) => hosted.log?.logStartOffset ?? 0));
+  const intact = replicas.filter(({ node }) => !cluster.damaged.has(node.id));
+  const from = Math.max(...intact.map(({ localReplica }) => localReplica.log?.logStartOffset ?? 0));
   let first: { readonly id: number; readonly bytes: Buffer } | null = null;
-  for (const { node, hosted } of sound) {
-    if (hosted.log === null) continue;
-    const isCompacted = hosted.topicName === compactedTopic;
-    const bytes = isCompacted ? Buffer.from(newestRecords(hosted.log, node.disk)) : logBytesFrom(hosted.log, node.disk, from);
+  for (const { node, localReplica } of intact) {
+    if (localReplica.log === null) continue;
+    const isCompacted = localReplica.topicName === compactedTopic;
+    const bytes = isCompacted
+      ? Buffer.from(newestRecords(localReplica.log, node.disk))
+      : logBytesFrom(localReplica.log, node.disk, from);
     if (first === null) {
       first = { id: node.id, bytes };
       const invalid = isCompacted ? null : firstInvalidBatch(bytes);
@@ -132,14 +134,17 @@ function expectEqualLogs({ name, replicas, cluster }: AtRest): void {
 
 /** Checks that all replicas have the same producer state, so that any future leader detects duplicates (C1). */
 function expectEqualProducers({ name, replicas, cluster }: AtRest): void {
-  const sound = replicas.filter(({ node }) => !cluster.damaged.has(node.id));
-  const [first, ...others] = sound.map(({ node, hosted }) => ({ id: node.id, known: hosted.log?.activeProducers() ?? [] }));
+  const intact = replicas.filter(({ node }) => !cluster.damaged.has(node.id));
+  const [first, ...others] = intact.map(({ node, localReplica }) => ({
+    id: node.id,
+    known: localReplica.log?.activeProducers() ?? [],
+  }));
   for (const other of others) {
     const unknown = first?.known.find((one) => !other.known.some((its) => isDeepStrictEqual(its, one)));
     const extra = other.known.find((one) => !first?.known.some((its) => isDeepStrictEqual(its, one)));
     if (unknown === undefined && extra === undefined) continue;
-    const told = JSON.stringify([unknown ?? null, extra ?? null]);
-    fail('ProducersEqual', `${name}: nodes ${first?.id} and ${other.id} know producers differently: ${told}`);
+    const detail = JSON.stringify([unknown ?? null, extra ?? null]);
+    fail('ProducersEqual', `${name}: nodes ${first?.id} and ${other.id} know producers differently: ${detail}`);
   }
 }
 

@@ -14,9 +14,9 @@ export class CommittedBatches {
   /** The offset after the last batch returned. */
   end = 0;
 
-  takeNew(node: SimNode, hosted: Partition): Uint8Array[] {
-    if (hosted.highWatermark <= this.end) return [];
-    const batches = batchesOnDisk(node, hosted, this.end).filter((batch) => batchLastOffset(batch, 0) < hosted.highWatermark);
+  takeNew(node: SimNode, replica: Partition): Uint8Array[] {
+    if (replica.highWatermark <= this.end) return [];
+    const batches = batchesOnDisk(node, replica, this.end).filter((batch) => batchLastOffset(batch, 0) < replica.highWatermark);
     const last = batches.at(-1);
     if (last !== undefined) this.end = batchLastOffset(last, 0) + 1;
     return batches;

@@ -70,7 +70,7 @@ export class CommittedRecords {
       if (byEpoch === undefined) ghost.written.set(batch.baseOffset, (byEpoch = new Map<number, BatchMark>()));
       const known = byEpoch.get(batch.leaderEpoch);
       if (isLost) return;
-      if (live.cluster.damaged.size > 0) adoptMended(ghost, live.cluster, batch);
+      if (live.cluster.damaged.size > 0) adoptRepairedEpoch(ghost, live.cluster, batch);
       if (known === undefined || known.epochBefore === undefined) byEpoch.set(batch.leaderEpoch, batch);
       if (known !== undefined) expectMatching(known, batch, `${ghost.name} on ${live.label}`);
     });
@@ -98,7 +98,7 @@ export class CommittedRecords {
     const holder = ghost.holders.get(live.node.id);
     if (holder === undefined || this.#isLost(seen)) return;
     const prefix = { of: ghost.committed, upTo: committedEnd };
-    const from = seen.hosted.log?.logStartOffset ?? 0;
+    const from = seen.localReplica.log?.logStartOffset ?? 0;
     expectPrefix(prefix, holder.mirror, { check: 'LeaderHasAllAckedValues', who: `${nameOf(seen)}, now its leader`, from });
   }
 
@@ -112,7 +112,7 @@ export class CommittedRecords {
     let end = ghost.committedEnd;
     const before = end;
     // Records below the log start offset are deleted and may differ.
-    const from = Math.max(seen.checkedUpTo, seen.hosted.log?.logStartOffset ?? 0);
+    const from = Math.max(seen.checkedUpTo, seen.localReplica.log?.logStartOffset ?? 0);
     for (let i = holder.mirror.indexOf(from); i < batches.length; i++) {
       const batch = batches[i] as BatchMark;
       if (batch.nextOffset > highWatermark) break;
@@ -185,7 +185,7 @@ function nameOf({ ghost, live }: SeenReplica): string {
  * Accepts a committed batch whose corrupt epoch was repaired on a sole replica (B3). A reassignment copies the new epoch to
  * other nodes, but the records are unchanged.
  */
-function adoptMended(ghost: GhostPartition, { damaged }: SimCluster, batch: BatchMark): void {
+function adoptRepairedEpoch(ghost: GhostPartition, { damaged }: SimCluster, batch: BatchMark): void {
   const known = committedAt(ghost, batch.baseOffset);
   if (known === undefined || isSameBatch(known, batch)) return;
   if (!isSameBatch({ ...known, leaderEpoch: batch.leaderEpoch }, batch)) return;
@@ -212,16 +212,16 @@ function committedAt({ committed }: GhostPartition, baseOffset: number): BatchMa
 export function expectPrefix(
   prefix: { of: readonly BatchMark[]; upTo: number },
   mirror: LogMirror,
-  told: { check: string; who: string; from: number },
+  context: { check: string; who: string; from: number },
 ): void {
-  let at = mirror.indexOf(told.from);
-  if ((mirror.batches[at]?.baseOffset ?? told.from) < told.from) at++;
+  let at = mirror.indexOf(context.from);
+  if ((mirror.batches[at]?.baseOffset ?? context.from) < context.from) at++;
   for (const batch of prefix.of) {
     if (batch.nextOffset > prefix.upTo) return;
-    if (batch.baseOffset < told.from) continue;
+    if (batch.baseOffset < context.from) continue;
     const own = mirror.batches[at++];
     if (own !== undefined && isSameBatch(own, batch)) continue;
     const found = own === undefined ? 'nothing' : describeBatch(own);
-    fail(told.check, `${told.who} has ${found} in the place of ${describeBatch(batch)}`);
+    fail(context.check, `${context.who} has ${found} in the place of ${describeBatch(batch)}`);
   }
 }

@@ -13,7 +13,7 @@ export class ControllerImage implements Family {
   readonly #seen = new WeakMap<LiveNode, number>();
 
   onEvent(live: LiveNode): void {
-    const { quorum, image, decidedImage } = live.services;
+    const { quorum, image, controllerImage: decidedImage } = live.services;
     if (quorum.softState.role !== 'leader') return;
     const committed = image();
     if (this.#seen.get(live) === committed.appliedIndex) return;

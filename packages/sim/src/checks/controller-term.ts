@@ -9,7 +9,7 @@
 import { fail } from './check.ts';
 import type { Family, LiveNode } from './watch.ts';
 
-const refusedMark = 'broker: controller begins again from what is committed';
+const rejectedMark = 'broker: controller begins again from what is committed';
 
 export const controllerTerm: Family = {
   onEvent({ node, services, label }: LiveNode): void {
@@ -20,7 +20,7 @@ export const controllerTerm: Family = {
     fail('ControllerIsOfItsTerm', `${label} is ${role} in term ${term}, and its controller is that of term ${active}`);
   },
   onMark({ services, label }: LiveNode, name: string): void {
-    if (name !== refusedMark) return;
+    if (name !== rejectedMark) return;
     const { role, term, transferringTo } = services.quorum.status;
     // The cluster's first proposal is made as soon as there is a leader, even during a transfer.
     if (role === 'leader' && (transferringTo === null || services.image().clusterId === null)) return;

@@ -29,7 +29,7 @@ import { fail, type Check } from './check.ts';
 import { CommittedBatches, nodeOfEvent, wallMsOf } from './committed-batches.ts';
 
 /** A scheduled record's state. `contested` means that it was withdrawn after becoming due, so it may still be delivered. */
-type Fate = 'open' | 'aborted' | 'waiting' | 'withdrawn' | 'contested' | 'delivered';
+type TicketState = 'open' | 'aborted' | 'waiting' | 'withdrawn' | 'contested' | 'delivered';
 
 interface Ticket {
   readonly name: string;
@@ -38,7 +38,7 @@ interface Ticket {
   readonly dueMs: number;
   /** The topic in which it has to arrive. */
   readonly target: string;
-  fate: Fate;
+  state: TicketState;
   wasDue: boolean;
 }
 
@@ -61,14 +61,14 @@ export class Deliveries implements Check {
   readonly name = 'Deliveries';
   /** How often each value has been committed to the payments topic and to the dead-letter topic. */
   readonly paymentsSeen = new Map<string, number>();
-  readonly lettersSeen = new Map<string, number>();
+  readonly deadLettersSeen = new Map<string, number>();
   readonly #committed = new Map<string, CommittedBatches>();
   readonly #sources = new Map<string, Source>();
   readonly #tickets = new Map<string, Ticket>();
 
   /** Returns the tickets that are still undelivered or in an open transaction. */
   missing(): string[] {
-    return [...this.#tickets.values()].filter(({ fate }) => fate === 'waiting' || fate === 'open').map(({ name }) => name);
+    return [...this.#tickets.values()].filter(({ state: fate }) => fate === 'waiting' || fate === 'open').map(({ name }) => name);
   }
 
   has(ticket: string): boolean {
@@ -80,10 +80,10 @@ export class Deliveries implements Check {
    * rescheduled.
    */
   hasOverdue(cluster: SimCluster): boolean {
-    return [...this.#tickets.values()].some(({ fate, source, dueMs, target }) => {
+    return [...this.#tickets.values()].some(({ state: fate, source, dueMs, target }) => {
       if (fate !== 'waiting' || (target === letters && source.topic === schedules)) return false;
-      const led = leadershipOf(cluster, source.topic, source.partition);
-      return led === null || dueMs <= wallMsOf(cluster.node(led.nodeId));
+      const leadership = leadershipOf(cluster, source.topic, source.partition);
+      return leadership === null || dueMs <= wallMsOf(cluster.node(leadership.nodeId));
     });
   }
 
@@ -91,22 +91,22 @@ export class Deliveries implements Check {
     const node = nodeOfEvent(cluster);
     if (node === null) return;
     for (const topic of Object.values(laterTopics)) {
-      for (const hosted of node.services?.replicas.ofTopic(topic) ?? []) {
-        if (hosted.leader === null) continue;
-        if (topic === schedules || topic === retries) this.#followSource(node, hosted);
-        else for (const batch of this.#newBatches(node, hosted)) this.#onArrived(topic, batch);
+      for (const replica of node.services?.replicas.ofTopic(topic) ?? []) {
+        if (replica.leader === null) continue;
+        if (topic === schedules || topic === retries) this.#followSource(node, replica);
+        else for (const batch of this.#newBatches(node, replica)) this.#onArrived(topic, batch);
       }
     }
   }
 
-  #newBatches(node: SimNode, hosted: Partition): Uint8Array[] {
-    let committed = this.#committed.get(hosted.name);
-    if (committed === undefined) this.#committed.set(hosted.name, (committed = new CommittedBatches()));
-    return committed.takeNew(node, hosted);
+  #newBatches(node: SimNode, replica: Partition): Uint8Array[] {
+    let committed = this.#committed.get(replica.name);
+    if (committed === undefined) this.#committed.set(replica.name, (committed = new CommittedBatches()));
+    return committed.takeNew(node, replica);
   }
 
-  #followSource(node: SimNode, hosted: Partition): void {
-    const { name, topicName: topic, partition } = hosted;
+  #followSource(node: SimNode, replica: Partition): void {
+    const { name, topicName: topic, partition } = replica;
     let source = this.#sources.get(name);
     if (source === undefined) {
       source = { topic, partition, writtenMs: 0, open: new Map(), byId: new Map(), notDue: new Set() };
@@ -114,7 +114,7 @@ export class Deliveries implements Check {
     }
     const nowMs = wallMsOf(node);
     markDue(source, nowMs);
-    for (const batch of this.#newBatches(node, hosted)) {
+    for (const batch of this.#newBatches(node, replica)) {
       if (!isControlBatch(batch, 0)) this.#onWritten(source, batch);
       else if (batchProducerId(batch, 0) < 0) source.writtenMs = batchMaxTimestamp(batch, 0);
       else onMarker(source, batch);
@@ -126,7 +126,7 @@ export class Deliveries implements Check {
     for (const record of recordsOf(batch)) {
       const name = headerOf(record, ticketHeader) ?? '';
       if (this.#tickets.has(name)) fail('DeliveredOnce', `${name} is in ${source.topic} twice`);
-      const ticket: Ticket = { name, source, record, ...planOf(source, record), fate: 'open', wasDue: false };
+      const ticket: Ticket = { name, source, record, ...planOf(source, record), state: 'open', wasDue: false };
       this.#tickets.set(name, ticket);
       source.notDue.add(ticket);
       const producerId = batchProducerId(batch, 0);
@@ -138,21 +138,21 @@ export class Deliveries implements Check {
   #onArrived(topic: string, batch: Uint8Array): void {
     if (isControlBatch(batch, 0)) return;
     for (const record of recordsOf(batch)) {
-      const seen = topic === payments ? this.paymentsSeen : topic === letters ? this.lettersSeen : null;
+      const seen = topic === payments ? this.paymentsSeen : topic === letters ? this.deadLettersSeen : null;
       seen?.set(textOf(record.value), (seen.get(textOf(record.value)) ?? 0) + 1);
       const name = headerOf(record, ticketHeader);
       // An original payment, rather than a redelivery, has no ticket.
       if (name === null && topic === payments) continue;
       const ticket = this.#tickets.get(name ?? '');
       if (ticket === undefined) fail('WithdrawnNeverDelivered', `${name} is in ${topic}, and committed nowhere else`);
-      if (ticket.fate === 'delivered') fail('DeliveredOnce', `${name} has come to ${topic} again`);
-      if (ticket.fate !== 'waiting' && ticket.fate !== 'contested') {
-        fail('WithdrawnNeverDelivered', `${name} is ${ticket.fate}, and has come to ${topic}`);
+      if (ticket.state === 'delivered') fail('DeliveredOnce', `${name} has come to ${topic} again`);
+      if (ticket.state !== 'waiting' && ticket.state !== 'contested') {
+        fail('WithdrawnNeverDelivered', `${name} is ${ticket.state}, and has come to ${topic}`);
       }
       if (!ticket.wasDue) fail('DeliveredOnlyWhenDue', `${name} has come to ${topic}; no leader's clock was at ${ticket.dueMs}`);
       const [found, expected] = [describeArrival(topic, record), expectedArrival(ticket)];
       if (found !== expected) fail('DeliveredAsWritten', `${name} has come as ${found}, not as ${expected}`);
-      ticket.fate = 'delivered';
+      ticket.state = 'delivered';
     }
   }
 }
@@ -170,18 +170,18 @@ function onMarker({ open }: Source, batch: Uint8Array): void {
   if (marker === null) return;
   for (const ticket of open.get(marker.producerId) ?? []) {
     if (marker.isCommit) takeEffect(ticket);
-    else ticket.fate = 'aborted';
+    else ticket.state = 'aborted';
   }
   open.delete(marker.producerId);
 }
 
 function takeEffect(ticket: Ticket): void {
   const { source, record } = ticket;
-  ticket.fate = record.value === null ? 'withdrawn' : 'waiting';
+  ticket.state = record.value === null ? 'withdrawn' : 'waiting';
   const id = headerOf(record, 'deliver-id');
   if (id === null) return;
   const before = source.byId.get(id);
-  if (before?.fate === 'waiting') before.fate = before.wasDue ? 'contested' : 'withdrawn';
+  if (before?.state === 'waiting') before.state = before.wasDue ? 'contested' : 'withdrawn';
   source.byId.set(id, ticket);
 }
 

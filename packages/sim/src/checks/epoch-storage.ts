@@ -25,14 +25,14 @@ interface EpochEntry {
   readonly start: number;
 }
 
-const lookEveryMs = 50;
+const checkIntervalMs = 50;
 const retained = 'log: segments deleted by retention';
 /** The size of a batch header. */
 const headerBytes = 61;
 
 export class EpochStorage implements Family {
   readonly #seen = new Map<LiveNode, Seen>();
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
 
   onStarted(live: LiveNode): void {
     this.#seen.set(live, { points: new RecoveryPoints(live.node), truncations: new Map(), hasRetained: false });
@@ -63,8 +63,8 @@ export class EpochStorage implements Family {
 
   onTime(cluster: SimCluster): void {
     const { nowMs } = cluster.world.loop;
-    if (nowMs < this.#nextLookMs) return;
-    this.#nextLookMs = nowMs + lookEveryMs;
+    if (nowMs < this.#nextCheckMs) return;
+    this.#nextCheckMs = nowMs + checkIntervalMs;
     for (const [live, { points }] of this.#seen) {
       points.refresh();
       if (!cluster.damaged.has(live.node.id)) expectFound(live, points);
@@ -108,8 +108,8 @@ function expectOutlived({ node, label }: LiveNode, log: PartitionLog): void {
   // As above, the checkpoint may start too late if a crash lowered the log start offset.
   if ((epochIn(entries, log.logStartOffset) ?? entries[0]?.epoch ?? -1) >= epoch) return;
   const where = `records of epoch ${epoch} before ${first} are gone, the log starts at ${log.logStartOffset}`;
-  const told = entries.map((entry) => `${entry.epoch} from ${entry.start}`).join(', ');
-  fail('EpochsOutliveRecords', `${label}: ${log.name}: ${where}, and the file has the epochs ${told}`);
+  const listed = entries.map((entry) => `${entry.epoch} from ${entry.start}`).join(', ');
+  fail('EpochsOutliveRecords', `${label}: ${log.name}: ${where}, and the file has the epochs ${listed}`);
 }
 
 /** Parses the epoch checkpoint: a version, a count, and one `epoch startOffset` per line. */

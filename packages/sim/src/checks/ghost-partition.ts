@@ -51,7 +51,7 @@ export class GhostPartition {
   /** The lowest `min.insync.replicas` ever in effect, which determines how many disk losses the partition must tolerate. */
   lowestMinIsr: number;
   /** The reason why data loss is permitted in this partition, or null if it is not. */
-  excuse: string | null = null;
+  lossReason: string | null = null;
 
   constructor(key: { topicName: string; partition: number }, registration: PartitionRegistration, minIsr: number) {
     this.topicName = key.topicName;
@@ -102,11 +102,11 @@ export class GhostPartitions {
    * it is applied only where the cluster must tolerate it (faults/atlas.ts).
    */
   mayHaveLost(cluster: SimCluster, ghost: GhostPartition): boolean {
-    if (ghost.excuse !== null || ghost.isCompacted) return true;
+    if (ghost.lossReason !== null || ghost.isCompacted) return true;
     if (this.lossy.size === 0) return false;
     const lost = ghost.registration.replicas.filter((id) => this.hasLost(cluster, id));
     if (lost.length < ghost.lowestMinIsr) return false;
-    ghost.excuse = `nodes ${lost.join()} may have lost their page cache, and min.insync.replicas was ${ghost.lowestMinIsr}`;
+    ghost.lossReason = `nodes ${lost.join()} may have lost their page cache, and min.insync.replicas was ${ghost.lowestMinIsr}`;
     return true;
   }
 }

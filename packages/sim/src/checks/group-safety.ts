@@ -51,11 +51,11 @@ export class GroupSafety implements Family {
       if (!shard.isActive) continue;
       let seen = this.#shards.get(shard);
       if (seen === undefined) this.#shards.set(shard, (seen = { groups: new Map() }));
-      this.#look(live, shard, seen);
+      this.#check(live, shard, seen);
     }
   }
 
-  #look(live: LiveNode, shard: Shard, { groups }: SeenShard): void {
+  #check(live: LiveNode, shard: Shard, { groups }: SeenShard): void {
     let count = 0;
     for (const group of shard.groups()) {
       // These groups assign through heartbeats and are checked on the clients (workload/assigned-owners.ts, share-book.ts).

@@ -34,7 +34,7 @@ export class GroupSessions implements Family {
   /** Keyed by the deadline object, which a member keeps if its removal fails. */
   readonly #sessions = new WeakMap<Member['session'], Session>();
   readonly #live = new Set<LiveNode>();
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
 
   constructor(reach: Reach) {
     this.#reach = reach;
@@ -70,8 +70,8 @@ export class GroupSessions implements Family {
 
   onTime(cluster: SimCluster): void {
     const { nowMs } = cluster.world.loop;
-    if (nowMs < this.#nextLookMs) return;
-    this.#nextLookMs = nowMs + 100;
+    if (nowMs < this.#nextCheckMs) return;
+    this.#nextCheckMs = nowMs + 100;
     for (const live of this.#live) this.#expectEnds(live, nowMs);
   }
 

@@ -20,7 +20,7 @@ export class IsrPace implements Family {
   readonly #image: () => MetadataImage;
   /** Each partition's epoch at the start of the period, keyed by topic id and partition. */
   #epochs = new Map<string, number>();
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
 
   constructor(image: () => MetadataImage) {
     this.#image = image;
@@ -31,8 +31,8 @@ export class IsrPace implements Family {
   }
 
   onTime({ world }: SimCluster): void {
-    if (world.loop.nowMs < this.#nextLookMs) return;
-    this.#nextLookMs = world.loop.nowMs + periodMs;
+    if (world.loop.nowMs < this.#nextCheckMs) return;
+    this.#nextCheckMs = world.loop.nowMs + periodMs;
     const epochs = new Map<string, number>();
     for (const topic of this.#image().topicsById.values()) {
       for (const [partition, { partitionEpoch, isr }] of topic.partitions) {

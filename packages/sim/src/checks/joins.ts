@@ -13,15 +13,15 @@ export function expectJoins(ghost: GhostPartition): void {
   const { joined, name } = ghost;
   ghost.joined = [];
   for (const { id, leaderEpoch, brokerEpoch } of joined) {
-    const led = ghost.leaders.get(leaderEpoch);
+    const leadership = ghost.leaders.get(leaderEpoch);
     // The leader stopped before it was observed in this epoch.
-    if (led === undefined) continue;
+    if (leadership === undefined) continue;
     // The follower may have restarted again before the join was committed, and so report a newer broker epoch.
-    const reported = led.leader.follower(id)?.brokerEpoch ?? -1;
+    const reported = leadership.leader.follower(id)?.brokerEpoch ?? -1;
     if (reported < 0 || reported >= brokerEpoch) continue;
     fail(
       'JoinsByOwnReport',
-      `${name}: node ${id} joins the ISR under ${brokerEpoch}; to ${led.label} it reported under ${reported}`,
+      `${name}: node ${id} joins the ISR under ${brokerEpoch}; to ${leadership.label} it reported under ${reported}`,
     );
   }
 }

@@ -17,7 +17,7 @@ export interface BatchMark {
   readonly epochBefore?: number | undefined;
 }
 
-interface PlacedBatch extends BatchMark {
+interface LocatedBatch extends BatchMark {
   /** Base offset of its segment. */
   readonly segment: number;
   readonly position: number;
@@ -29,7 +29,7 @@ const headerBytes = 61;
 
 export class LogMirror {
   /** The batches in offset order. Those below the log start offset may no longer be on disk. */
-  readonly batches: PlacedBatch[] = [];
+  readonly batches: LocatedBatch[] = [];
   #truncations: number;
 
   constructor(log: PartitionLog) {
@@ -45,7 +45,7 @@ export class LogMirror {
     if (log.truncations !== this.#truncations) {
       this.#truncations = log.truncations;
       while (this.end > log.logEndOffset) this.batches.pop();
-      this.#forgetMended(log, disk);
+      this.#forgetRepaired(log, disk);
     }
     if (this.end >= log.logEndOffset) return;
     const segments = log.segmentBaseOffsets;
@@ -58,7 +58,7 @@ export class LogMirror {
       while (bytes.length - position >= headerBytes && this.end < log.logEndOffset) {
         const endPosition = position + batchSizeInBytes(bytes, position);
         if (endPosition <= position + headerBytes - 1 || endPosition > bytes.length) return;
-        const batch = placedBatch(bytes, position, { segment, position, endPosition });
+        const batch = locatedBatch(bytes, position, { segment, position, endPosition });
         position = endPosition;
         if (batch.nextOffset <= this.end) continue;
         this.batches.push(batch);
@@ -68,7 +68,7 @@ export class LogMirror {
   }
 
   /** Drops the trailing batches whose epoch `repairEpochs` has rewritten, so that they are read again. */
-  #forgetMended(log: PartitionLog, disk: MemoryFs): void {
+  #forgetRepaired(log: PartitionLog, disk: MemoryFs): void {
     for (let last = this.batches.at(-1); last !== undefined; last = this.batches.at(-1)) {
       const bytes = disk.contentOf(segmentPath(log.directory, last.segment));
       if (bytes === null || bytes.length < last.endPosition) return;
@@ -106,17 +106,17 @@ export class LogMirror {
   }
 }
 
-function placedBatch(
+function locatedBatch(
   bytes: Uint8Array,
   position: number,
-  place: { segment: number; position: number; endPosition: number },
-): PlacedBatch {
+  location: { segment: number; position: number; endPosition: number },
+): LocatedBatch {
   return {
     baseOffset: batchBaseOffset(bytes, position),
     nextOffset: batchLastOffset(bytes, position) + 1,
     leaderEpoch: batchLeaderEpoch(bytes, position),
     crc: batchCrc(bytes, position),
-    ...place,
+    ...location,
   };
 }
 

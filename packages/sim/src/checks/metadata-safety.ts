@@ -109,7 +109,7 @@ export class MetadataSafety implements Family {
       this.#onPartition(change, { delta, live });
     }
     this.#expectUncleanOut(delta);
-    if (delta.changedConfigs.size > 0) this.#noteMinIsr(live.cluster);
+    if (delta.changedConfigs.size > 0) this.#recordMinIsr(live.cluster);
     if (delta.changedBrokers.size === 0) return;
     for (const ghost of this.#ghosts.all()) this.#expectLive(ghost);
   }
@@ -176,7 +176,7 @@ export class MetadataSafety implements Family {
     }
     for (const [id, holder] of ghost.holders) if (!after.replicas.includes(id)) holder.isGone = true;
     ghost.lowestMinIsr = Math.min(ghost.lowestMinIsr, minIsr);
-    noteJoins(ghost, after, this.image);
+    recordJoins(ghost, after, this.image);
     ghost.registration = after;
     if (after.leader >= 0 && !ghost.elected.has(after.leaderEpoch)) {
       ghost.elected.set(after.leaderEpoch, after.leader);
@@ -189,7 +189,7 @@ export class MetadataSafety implements Family {
   #onElected(ghost: GhostPartition, after: PartitionRegistration, { delta, live: { cluster } }: Step): void {
     const { registration: before, name } = ghost;
     if (before.isr.includes(after.leader) || before.elr.includes(after.leader)) return;
-    if (joinsWithTheEnd(before, after, after.leader)) return;
+    if (joinsAsReassignmentEnds(before, after, after.leader)) return;
     if (replacesShorterLog(ghost, after, [...before.isr, ...before.elr]) && after.leaderRecoveryState !== leaderRecovering)
       return;
     const lists = `ISR ${before.isr.join()} nor ELR ${before.elr.join()}`;
@@ -202,7 +202,7 @@ export class MetadataSafety implements Family {
     if (isBestKnown && !this.#isUncleanAllowed(ghost, cluster)) return;
     const isAllowed = this.#ghosts.mayHaveLost(cluster, ghost) || this.#isUncleanAllowed(ghost, cluster);
     if (!isAllowed) fail('CleanElection', `${detail}, and nothing allows that`);
-    ghost.excuse ??= `node ${after.leader} was elected uncleanly in epoch ${after.leaderEpoch}`;
+    ghost.lossReason ??= `node ${after.leader} was elected uncleanly in epoch ${after.leaderEpoch}`;
   }
 
   /** Whether unclean election is enabled by configuration, or may have been requested by the workload's admin client. */
@@ -211,7 +211,7 @@ export class MetadataSafety implements Family {
     return this.#configOf(cluster, topicName, 'unclean.leader.election.enable') === 'true';
   }
 
-  #noteMinIsr(cluster: SimCluster): void {
+  #recordMinIsr(cluster: SimCluster): void {
     for (const ghost of this.#ghosts.all()) {
       ghost.lowestMinIsr = Math.min(ghost.lowestMinIsr, this.#minIsrOf(cluster, ghost.topicName, ghost.registration));
     }
@@ -248,19 +248,19 @@ export class MetadataSafety implements Family {
 }
 
 /** Records the ISR additions that the leader requested. The controller itself only ever adds a new leader. */
-function noteJoins(ghost: GhostPartition, after: PartitionRegistration, image: MetadataImage): void {
+function recordJoins(ghost: GhostPartition, after: PartitionRegistration, image: MetadataImage): void {
   const { registration: before } = ghost;
   if (after === before) return;
   for (const id of after.isr) {
     const brokerEpoch = image.brokers.get(id)?.brokerEpoch;
-    const isAsked = after.leaderEpoch === before.leaderEpoch ? id !== after.leader : joinsWithTheEnd(before, after, id);
+    const isAsked = after.leaderEpoch === before.leaderEpoch ? id !== after.leader : joinsAsReassignmentEnds(before, after, id);
     if (before.isr.includes(id) || !isAsked || brokerEpoch === undefined) continue;
     ghost.joined.push({ id, leaderEpoch: before.leaderEpoch, brokerEpoch });
   }
 }
 
 /** Whether the replica joined the ISR in the change that completed a reassignment. It may then become the leader immediately. */
-function joinsWithTheEnd(before: PartitionRegistration, after: PartitionRegistration, id: number): boolean {
+function joinsAsReassignmentEnds(before: PartitionRegistration, after: PartitionRegistration, id: number): boolean {
   return isReassigning(before) && !isReassigning(after) && before.replicas.includes(id) && after.isr.includes(id);
 }
 

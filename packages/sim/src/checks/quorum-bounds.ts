@@ -85,7 +85,7 @@ export class QuorumBounds implements Family {
     const voters = votersOf(live);
     const reach = this.#reach;
     // Resample, because a voter may have resumed and granted its pre-vote since the last sample.
-    reach.look();
+    reach.sample();
     const sinceMs = nowMs - 2 * electionMs(cluster) * drift - latenessMs(cluster);
     if (this.#transferMs > sinceMs) return;
     const silent = voters.filter((id) => id !== node.id && reach.silentSinceMs(id, node.id) < sinceMs);
@@ -103,11 +103,11 @@ export class QuorumBounds implements Family {
     const voters = votersOf(live);
     const reach = this.#reach;
     const sinceMs = cluster.world.loop.nowMs - 1.5 * electionMs(cluster) * drift;
-    for (const { live: leader, term: ledTerm, sinceMs: ledSinceMs } of this.#leaderships.values()) {
-      if (ledTerm !== term - 1 || leader === live || ledSinceMs > sinceMs) continue;
-      const loyal = voters.filter((id) => id !== node.id && reach.wellSinceMs(leader.node.id, id) < sinceMs - reconnectMs);
+    for (const { live: leader, term: leaderTerm, sinceMs: leaderSinceMs } of this.#leaderships.values()) {
+      if (leaderTerm !== term - 1 || leader === live || leaderSinceMs > sinceMs) continue;
+      const loyal = voters.filter((id) => id !== node.id && reach.healthySinceMs(leader.node.id, id) < sinceMs - reconnectMs);
       if ((voters.length - loyal.length) * 2 > voters.length) continue;
-      const detail = `begins term ${term}, while nodes ${loyal.join()} hear ${leader.label}, which leads in term ${ledTerm}`;
+      const detail = `begins term ${term}, while nodes ${loyal.join()} hear ${leader.label}, which leads in term ${leaderTerm}`;
       fail('HealthyLeaderIsNotDeposed', `${live.label} ${detail}`);
     }
   }

@@ -18,7 +18,7 @@ interface Heard {
   /** Maps each term to the voters that granted a pre-vote for it. */
   readonly granted: Map<number, Set<number>>;
   /** The terms that this process may start because it received TimeoutNow. */
-  readonly toldToBegin: Set<number>;
+  readonly transferTerms: Set<number>;
   /** The last message from a leader, timed by this process's clock. */
   leader: { readonly id: number; readonly term: number; readonly atMs: number } | null;
   /** For each vote request, whether it arrived at least once while no lease applied. */
@@ -58,7 +58,7 @@ export class QuorumMessages implements Family {
     if (isNew) this.#expectPreVotes(live, heard, softState.term);
   }
 
-  #expectPreVotes(live: LiveNode, { granted, toldToBegin }: Heard, term: number): void {
+  #expectPreVotes(live: LiveNode, { granted, transferTerms: toldToBegin }: Heard, term: number): void {
     const voters = votersOf(live);
     const grants = granted.get(term) ?? new Set();
     for (const known of [...granted.keys()]) if (known < term) granted.delete(known);
@@ -72,7 +72,7 @@ export class QuorumMessages implements Family {
   #heardBy(process: SimProcess): Heard {
     let heard = this.#heard.get(process);
     if (heard === undefined) {
-      heard = { granted: new Map(), toldToBegin: new Set(), leader: null, mayGrant: new Map(), softState: null, wrong: null };
+      heard = { granted: new Map(), transferTerms: new Set(), leader: null, mayGrant: new Map(), softState: null, wrong: null };
       this.#heard.set(process, heard);
     }
     return heard;
@@ -82,28 +82,28 @@ export class QuorumMessages implements Family {
     const heard = this.#heardBy(process);
     const term = frame.term ?? 0;
     const isOfLeader = exists(frame.heartbeat) || exists(frame.append) || exists(frame.snapshot) || exists(frame.timeoutNow);
-    if (isOfLeader) heard.leader = this.#wordOf(process, { frame, term }) ?? heard.leader;
-    if (exists(frame.timeoutNow)) heard.toldToBegin.add(term + 1);
+    if (isOfLeader) heard.leader = this.#leaderContactOf(process, { frame, term }) ?? heard.leader;
+    if (exists(frame.timeoutNow)) heard.transferTerms.add(term + 1);
     if (frame.preVoteReply?.isGranted === true) {
       const grants = heard.granted.get(term) ?? new Set();
       heard.granted.set(term, grants.add(frame.from));
     }
-    if (exists(frame.preVote)) this.#onAsked(process, `pre-vote to node ${frame.from} in term ${term}`);
+    if (exists(frame.preVote)) this.#onVoteRequest(process, `pre-vote to node ${frame.from} in term ${term}`);
     if (frame.vote !== null && frame.vote !== undefined) {
       const request = `vote to node ${frame.from} in term ${term}`;
       if (frame.vote.isTransfer) heard.mayGrant.set(request, true);
-      else this.#onAsked(process, request);
+      else this.#onVoteRequest(process, request);
     }
   }
 
   /** Returns the leader contact that this frame represents, or null if it is from an older term. */
-  #wordOf(process: SimProcess, { frame, term }: { frame: QuorumFrame; term: number }): Heard['leader'] {
+  #leaderContactOf(process: SimProcess, { frame, term }: { frame: QuorumFrame; term: number }): Heard['leader'] {
     const quorum = this.#quorumOf(process);
     if (quorum === null || term < quorum.status.term) return null;
     return { id: frame.from, term, atMs: process.clock.monotonicMs() };
   }
 
-  #onAsked(process: SimProcess, request: string): void {
+  #onVoteRequest(process: SimProcess, request: string): void {
     const heard = this.#heardBy(process);
     const isFree = !this.#isLeaseKnown(process, heard);
     heard.mayGrant.set(request, isFree || heard.mayGrant.get(request) === true);

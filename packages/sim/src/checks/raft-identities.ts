@@ -20,7 +20,7 @@ export interface VoterDisk {
 /** The number of entries that may be committed between a proposal and its write to disk. */
 const toleratedEntries = 5;
 
-export function expectNoStrangerCounted({ cluster, services, label }: LiveNode, committed: ReadonlyMap<number, string>): void {
+export function expectNoWipedVoterCounted({ cluster, services, label }: LiveNode, committed: ReadonlyMap<number, string>): void {
   if (cluster.damaged.size === 0 || services.quorum.softState.role !== 'leader') return;
   const { peers, role, commitIndex } = services.quorum.status;
   // With a slow disk, the leader's storage may not have the committed entries yet.

@@ -17,7 +17,7 @@
 import { identitiesOfVoters, type Entry, type HardState, type SoftState } from '@jackdaw/raft';
 import { fail } from './check.ts';
 import { hashStart, mixBytes, mixNumber, mixText } from './hash.ts';
-import { expectNoStrangerCounted, expectReadmission } from './raft-identities.ts';
+import { expectNoWipedVoterCounted, expectReadmission } from './raft-identities.ts';
 import { setsAround, votersOf } from './voter-sets.ts';
 import type { Family, LiveNode } from './watch.ts';
 
@@ -78,21 +78,21 @@ export class RaftSafety implements Family {
     const seen = this.#seen.get(live);
     if (seen === undefined) return;
     const { quorum } = live.services;
-    this.#lookAtDisk(live, seen.disk);
+    this.#checkDisk(live, seen.disk);
     if (quorum.softState !== seen.softState) this.#onSoftState(live, seen, quorum.softState);
     const applied = live.services.image().appliedIndex;
     if (applied !== seen.applied) this.#onApplied(live, seen, applied);
-    expectNoStrangerCounted(live, this.#identities);
+    expectNoWipedVoterCounted(live, this.#identities);
   }
 
   /** Samples the disk once more, because state persisted during the final event may already have been acknowledged. */
   onDied(live: LiveNode): void {
     const seen = this.#seen.get(live);
     this.#seen.delete(live);
-    if (seen !== undefined) this.#lookAtDisk(live, seen.disk);
+    if (seen !== undefined) this.#checkDisk(live, seen.disk);
   }
 
-  #lookAtDisk(live: LiveNode, disk: Disk): void {
+  #checkDisk(live: LiveNode, disk: Disk): void {
     const { storage } = live.services.quorum;
     const hardState = storage.initialState();
     if (hardState !== disk.hardState) this.#onHardState(live, disk, hardState);

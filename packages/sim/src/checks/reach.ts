@@ -7,7 +7,7 @@
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { FaultKind } from '../faults/actions.ts';
-import { lateMs } from '../faults/replication-schemes.ts';
+import { lateMs } from '../faults/replication-scenarios.ts';
 import type { SimNode } from '../node/sim-node.ts';
 import type { SimProcess } from '../world/process.ts';
 
@@ -34,7 +34,7 @@ export class Reach {
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
-    cluster.world.network.onShut((from, to) => {
+    cluster.world.network.onBlocked((from, to) => {
       const key = `${from}>${to}`;
       this.#troubledMs.set(key, Math.max(this.#troubledMs.get(key) ?? 0, cluster.world.loop.nowMs));
     });
@@ -49,22 +49,22 @@ export class Reach {
     this.#cutMs = this.#cluster.world.loop.nowMs;
   }
 
-  look(): void {
+  sample(): void {
     const { nodes, world } = this.#cluster;
     const { network } = world;
     this.#nowMs = world.loop.nowMs;
     for (const node of nodes) {
-      this.#lookAt(node);
+      this.#sampleNode(node);
       for (const { host } of nodes) {
         const key = `${node.host}>${host}`;
         const slowedByMs = network.slowedByMs(node.host, host);
-        if (slowedByMs === 0 && !network.isShut(node.host, host)) continue;
+        if (slowedByMs === 0 && !network.isBlocked(node.host, host)) continue;
         this.#troubledMs.set(key, Math.max(this.#troubledMs.get(key) ?? 0, this.#nowMs + slowedByMs));
       }
     }
   }
 
-  #lookAt(node: SimNode): void {
+  #sampleNode(node: SimNode): void {
     const seen = this.#seen.get(node.id);
     if (seen === undefined) return;
     const { process, disk, database } = node;
@@ -85,8 +85,8 @@ export class Reach {
     seen.isDead = isDead;
     seen.pausedUntilMs = isPaused ? (process?.pausedUntilMs ?? 0) : nowMs;
     const slowedByMs = this.#cluster.world.slowDisks.get(node.id) ?? 0;
-    const isHurt = slowedByMs > 0 || disk.holdSyncs || disk.failing.size > 0 || database.isFailing;
-    if (isHurt || disk.capacityBytes !== Infinity) seen.diskSinceMs = Math.max(seen.diskSinceMs, nowMs + slowedByMs);
+    const isImpaired = slowedByMs > 0 || disk.holdSyncs || disk.failing.size > 0 || database.isFailing;
+    if (isImpaired || disk.capacityBytes !== Infinity) seen.diskSinceMs = Math.max(seen.diskSinceMs, nowMs + slowedByMs);
   }
 
   /** Returns the time since which the node has run without a pause, or Infinity if it is not running. */
@@ -98,12 +98,12 @@ export class Reach {
   silentSinceMs(from: number, to: number): number {
     const { network } = this.#cluster.world;
     const down = this.#seen.get(from)?.downSinceMs ?? Infinity;
-    const shut = network.shutSinceMs(this.#hostOf(from), this.#hostOf(to)) ?? Infinity;
+    const shut = network.blockedSinceMs(this.#hostOf(from), this.#hostOf(to)) ?? Infinity;
     return Math.min(down, shut);
   }
 
   /** Returns the time since which both nodes, and the links between them, have been healthy. Infinity if a node is down. */
-  wellSinceMs(a: number, b: number): number {
+  healthySinceMs(a: number, b: number): number {
     if (a === b) return this.upSinceMs(a);
     const [from, to] = [this.#hostOf(a), this.#hostOf(b)];
     return Math.max(
@@ -118,7 +118,7 @@ export class Reach {
   /** Returns the time since which this node has been able to commit entries with a majority of the voters. */
   quorumSinceMs(id: number): number {
     const { voters } = this.#cluster.plan;
-    const since = voters.map((voter) => Math.max(this.wellSinceMs(id, voter), this.#voterDiskSinceMs(voter)));
+    const since = voters.map((voter) => Math.max(this.healthySinceMs(id, voter), this.#voterDiskSinceMs(voter)));
     return Math.max(
       this.upSinceMs(id),
       this.#voterDiskSinceMs(id),
@@ -133,7 +133,7 @@ export class Reach {
 
   /** Like `diskSinceMs`, but Infinity for a voter whose disk has ever been corrupted, failed or full. */
   #voterDiskSinceMs(id: number): number {
-    const { damaged, ailing } = this.#cluster;
+    const { damaged, withDiskFaults: ailing } = this.#cluster;
     return damaged.has(id) || ailing.has(id) ? Infinity : this.diskSinceMs(id);
   }
 

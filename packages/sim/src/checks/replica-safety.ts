@@ -28,7 +28,7 @@ import type { Family, LiveNode } from './watch.ts';
 export interface SeenReplica {
   readonly live: LiveNode;
   readonly ghost: GhostPartition;
-  readonly hosted: Partition;
+  readonly localReplica: Partition;
   log: PartitionLog | null;
   role: Partition['role'];
   highWatermark: number;
@@ -68,14 +68,14 @@ export class ReplicaSafety implements Family {
     const image = live.services.image();
     if (image !== node.image || image.appliedIndex !== node.applied) this.#onImage(live, node, image);
     const { replicas } = node;
-    for (let i = 0; i < replicas.length; i++) this.#look(replicas[i] as SeenReplica);
+    for (let i = 0; i < replicas.length; i++) this.#check(replicas[i] as SeenReplica);
   }
 
   onDied(live: LiveNode): void {
     // Data synced during the process's final event may already have been reported to the leader.
     for (const seen of this.#seen.get(live)?.replicas ?? []) {
-      this.#noteSynced(seen);
-      noteHighWatermark(seen);
+      this.#recordSynced(seen);
+      recordHighWatermark(seen);
     }
     this.#seen.delete(live);
     if (isPageCacheRun(live.cluster)) this.#ghosts.lossy.add(live.node.id);
@@ -85,31 +85,31 @@ export class ReplicaSafety implements Family {
   #onImage(live: LiveNode, node: SeenNode, image: MetadataImage): void {
     node.image = image;
     node.applied = image.appliedIndex;
-    const known = new Map(node.replicas.map((seen) => [seen.hosted, seen]));
+    const known = new Map(node.replicas.map((seen) => [seen.localReplica, seen]));
     node.replicas = [];
-    for (const hosted of live.services.replicas.partitions()) {
-      const seen = known.get(hosted) ?? this.#begin(live, hosted);
+    for (const localReplica of live.services.replicas.partitions()) {
+      const seen = known.get(localReplica) ?? this.#begin(live, localReplica);
       if (seen !== null) node.replicas.push(seen);
     }
   }
 
-  #begin(live: LiveNode, hosted: Partition): SeenReplica | null {
-    const ghost = this.#ghosts.get(hosted.topicId, hosted.partition);
+  #begin(live: LiveNode, localReplica: Partition): SeenReplica | null {
+    const ghost = this.#ghosts.get(localReplica.topicId, localReplica.partition);
     if (ghost === undefined) return null;
     return {
-      ...{ live, ghost, hosted, log: null, role: hosted.role },
+      ...{ live, ghost, localReplica, log: null, role: localReplica.role },
       ...{ highWatermark: -1, logEnd: -1, durable: -1, logStart: -1, truncations: -1 },
       ...{ maximalIsr: null, partitionEpoch: -1, checkedUpTo: 0 },
     };
   }
 
-  #look(seen: SeenReplica): void {
-    const { hosted } = seen;
-    const { log, role } = hosted;
-    noteHighWatermark(seen);
+  #check(seen: SeenReplica): void {
+    const { localReplica } = seen;
+    const { log, role } = localReplica;
+    recordHighWatermark(seen);
     if (log === null) return;
-    if (log.isOffline) return this.#noteSynced(seen);
-    const { highWatermark } = hosted;
+    if (log.isOffline) return this.#recordSynced(seen);
+    const { highWatermark } = localReplica;
     const isSame =
       role === seen.role &&
       highWatermark === seen.highWatermark &&
@@ -122,8 +122,8 @@ export class ReplicaSafety implements Family {
   }
 
   /** Updates the durable offset of a failed or dead log, which may have synced or been truncated since it was last seen. */
-  #noteSynced(seen: SeenReplica): void {
-    const { log } = seen.hosted;
+  #recordSynced(seen: SeenReplica): void {
+    const { log } = seen.localReplica;
     const holder = seen.ghost.holders.get(seen.live.node.id);
     if (log === null || log !== seen.log || holder === undefined) return;
     const isCut = log.durableOffset < seen.durable;
@@ -132,9 +132,9 @@ export class ReplicaSafety implements Family {
   }
 
   #onChanged(seen: SeenReplica, log: PartitionLog, highWatermark: number): void {
-    const { hosted, ghost } = seen;
+    const { localReplica, ghost } = seen;
     const isNewLog = seen.log !== log;
-    const isNewRole = hosted.role !== seen.role || isNewLog;
+    const isNewRole = localReplica.role !== seen.role || isNewLog;
     if (isNewLog) this.#records.onOpened(seen, log);
     else this.#records.onLog(seen, log);
     const isExcused =
@@ -144,7 +144,7 @@ export class ReplicaSafety implements Family {
     if (isNewLog) expectOwnDirectory(seen, log);
     if (isNewRole) expectNewerRole(seen);
     if (!isNewLog && !isExcused) expectOrder(seen, log, { highWatermark, isNewRole });
-    const { role } = hosted;
+    const { role } = localReplica;
     const { partitionEpoch } = seen;
     if (role.kind === 'leader') this.#onLeader(seen, role.leader, { isNewRole, highWatermark });
     if (role.kind === 'leader' && !isNewRole) expectMinIsr({ ...seen, partitionEpoch }, role.leader, log);
@@ -182,17 +182,17 @@ export class ReplicaSafety implements Family {
 }
 
 /** Checks that the log's latest leader epoch starts within the log. */
-function expectEpochsInLog({ live, ghost, hosted, ...seen }: SeenReplica, log: PartitionLog): void {
+function expectEpochsInLog({ live, ghost, localReplica, ...seen }: SeenReplica, log: PartitionLog): void {
   const latest = log.latestEpoch();
   const end = log.logEndOffset;
   if (latest === null) return;
-  const isCut = seen.log === log && end < seen.logEnd && hosted.role.kind === 'follower';
+  const isCut = seen.log === log && end < seen.logEnd && localReplica.role.kind === 'follower';
   if (log.epochForOffset(end) === latest && !(isCut && log.epochForOffset(end - 1) !== latest)) return;
   const where = isCut ? 'not before' : 'behind';
   fail('EpochsInLog', `${ghost.name} on ${live.label}: epoch ${latest} begins ${where} the log's end, ${end}`);
 }
 
-function expectNewerRole({ live, ghost, hosted: { role } }: SeenReplica): void {
+function expectNewerRole({ live, ghost, localReplica: { role } }: SeenReplica): void {
   if (role.kind === 'none') return;
   const { leaderEpoch } = role.kind === 'leader' ? role.leader : role.follower;
   const newest = ghost.newestRoles.get(live.node.id) ?? -1;
@@ -201,10 +201,10 @@ function expectNewerRole({ live, ghost, hosted: { role } }: SeenReplica): void {
   fail('RolesGrow', `${live.label} is a ${role.kind} of ${ghost.name} in epoch ${leaderEpoch}, ${was}`);
 }
 
-function expectOwnDirectory({ live, ghost, hosted }: SeenReplica, log: PartitionLog): void {
+function expectOwnDirectory({ live, ghost, localReplica }: SeenReplica, log: PartitionLog): void {
   const bytes = live.node.disk.contentOf(`${log.directory}/partition.metadata`);
-  if (bytes === null || Buffer.from(bytes).includes(hosted.topicId) || live.cluster.damaged.has(live.node.id)) return;
-  fail('OwnDirectory', `${ghost.name} on ${live.label}, of topic ${hosted.topicId}, is in the directory of another topic`);
+  if (bytes === null || Buffer.from(bytes).includes(localReplica.topicId) || live.cluster.damaged.has(live.node.id)) return;
+  fail('OwnDirectory', `${ghost.name} on ${live.label}, of topic ${localReplica.topicId}, is in the directory of another topic`);
 }
 
 /** Checks that nothing is appended below min ISR. Applies only to runs in which every producer uses acks=all. */
@@ -217,8 +217,8 @@ function expectMinIsr({ live, ghost, logEnd, partitionEpoch }: SeenReplica, lead
   );
 }
 
-function noteHighWatermark({ ghost, hosted }: SeenReplica): void {
-  if (hosted.highWatermark > ghost.highestWatermark) ghost.highestWatermark = hosted.highWatermark;
+function recordHighWatermark({ ghost, localReplica }: SeenReplica): void {
+  if (localReplica.highWatermark > ghost.highestWatermark) ghost.highestWatermark = localReplica.highWatermark;
 }
 
 /** Checks that the current leader's maximal ISR includes every member of the ISR in the metadata. */
@@ -229,12 +229,12 @@ export function expectSuperset(ghost: GhostPartition, leader: PartitionLeader, l
   fail('ReplicationQuorumSuperset', `${ghost.name}: the ISR is ${isr.join()}, and its leader, ${label}, counts ${counted}`);
 }
 
-function expectBounds({ live, ghost, hosted }: SeenReplica, log: PartitionLog, highWatermark: number): void {
+function expectBounds({ live, ghost, localReplica }: SeenReplica, log: PartitionLog, highWatermark: number): void {
   const { logEndOffset, durableOffset, logStartOffset } = log;
   const who = `${ghost.name} on ${live.label}`;
   if (durableOffset > logEndOffset)
     fail('DurableInLog', `${who}: durable up to ${durableOffset}, the log ends at ${logEndOffset}`);
-  if (hosted.role.kind === 'none') return;
+  if (localReplica.role.kind === 'none') return;
   if (highWatermark > logEndOffset) {
     fail('HighWatermarkInLog', `${who}: high watermark ${highWatermark}, the log ends at ${logEndOffset}`);
   }

@@ -20,7 +20,7 @@ import type { Family, LiveNode } from './watch.ts';
 const rights: readonly Right[] = ['READ', 'WRITE', 'DESCRIBE'];
 
 /** A request in progress, and the decisions that its broker's ACLs have implied since it started. */
-interface Question {
+interface PendingRequest {
   readonly nodeId: number;
   readonly right: Right;
   wasAllowed: boolean;
@@ -39,66 +39,69 @@ export class Rights implements Check, Family {
   /** The allowed operations on each node. A node that is down allows nothing. */
   readonly #known = new Map<number, Known>();
   /** The request in progress for each client, which sends one at a time. */
-  readonly #open = new Map<string, Question>();
-  #lastWord: readonly Right[] | null = null;
+  readonly #open = new Map<string, PendingRequest>();
+  #finalRights: readonly Right[] | null = null;
 
   onEvent({ node, services }: LiveNode): void {
     const { appliedIndex, access } = services.image();
     if (this.#known.get(node.id)?.appliedIndex === appliedIndex) return;
     this.#known.set(node.id, { appliedIndex, rights: rightsOf([...access.acls.values()]) });
-    for (const question of this.#open.values()) if (question.nodeId === node.id) this.#look(question);
+    for (const request of this.#open.values()) if (request.nodeId === node.id) this.#check(request);
   }
 
   onDied({ node }: LiveNode): void {
     this.#known.delete(node.id);
-    for (const question of this.#open.values()) if (question.nodeId === node.id) this.#look(question);
+    for (const request of this.#open.values()) if (request.nodeId === node.id) this.#check(request);
   }
 
   onHistory(_: SimCluster, event: HistoryEvent): void {
     if (event.op === 'right') this.#onUsed(event);
-    else if (event.op === 'rights-settled') this.#lastWord = event.rights;
+    else if (event.op === 'rights-settled') this.#finalRights = event.rights;
     else if (event.op === 'intruded') fail('LoginComesFirst', `${event.process} was answered ${event.request} without a login`);
   }
 
   atEnd({ nodes }: SimCluster): void {
-    const lastWord = this.#lastWord;
-    if (lastWord === null) return;
+    const finalRights = this.#finalRights;
+    if (finalRights === null) return;
     const subject = { principal: guestPrincipal, host: clientHost('anywhere') };
     for (const { id, services } of nodes) {
       for (const right of rights) {
         const need = { operation: AclOperation[right], resourceType: AclResource.TOPIC };
         const isAllowed = services?.access.explain(subject, need, guestTopic)?.isAllowed;
-        if (isAllowed === lastWord.includes(right)) continue;
-        fail('LastWordCounts', `node ${id} says ${isAllowed} of ${right}; the guests may ${lastWord.join(', ') || 'do nothing'}`);
+        if (isAllowed === finalRights.includes(right)) continue;
+        fail(
+          'LastWordCounts',
+          `node ${id} says ${isAllowed} of ${right}; the guests may ${finalRights.join(', ') || 'do nothing'}`,
+        );
       }
     }
   }
 
   #onUsed({ type, process, nodeId, right }: RightUsed): void {
     if (type === 'invoke') {
-      const question = { nodeId, right, wasAllowed: false, wasForbidden: false };
-      this.#open.set(process, question);
-      this.#look(question);
+      const request = { nodeId, right, wasAllowed: false, wasForbidden: false };
+      this.#open.set(process, request);
+      this.#check(request);
       return;
     }
-    const question = this.#open.get(process);
+    const request = this.#open.get(process);
     this.#open.delete(process);
-    if (question === undefined || type === 'info') return;
-    const told = `${process} was ${type} when it asked node ${nodeId} for ${right}, which its metadata`;
-    if (type === 'served' && !question.wasAllowed) fail('ServedByRight', `${told} did not allow at any moment`);
-    if (type === 'refused' && !question.wasForbidden) fail('RefusedByRight', `${told} allowed continuously`);
+    if (request === undefined || type === 'info') return;
+    const detail = `${process} was ${type} when it asked node ${nodeId} for ${right}, which its metadata`;
+    if (type === 'served' && !request.wasAllowed) fail('ServedByRight', `${detail} did not allow at any moment`);
+    if (type === 'refused' && !request.wasForbidden) fail('RefusedByRight', `${detail} allowed continuously`);
   }
 
-  #look(question: Question): void {
-    const isAllowed = (this.#known.get(question.nodeId)?.rights ?? nothing).has(question.right);
-    if (isAllowed) question.wasAllowed = true;
-    else question.wasForbidden = true;
+  #check(request: PendingRequest): void {
+    const isAllowed = (this.#known.get(request.nodeId)?.rights ?? nothing).has(request.right);
+    if (isAllowed) request.wasAllowed = true;
+    else request.wasForbidden = true;
   }
 }
 
 /** Returns the operations that the guest principal may perform on its topic. A DENY overrides any ALLOW. */
 function rightsOf(acls: readonly AclEntry[]): ReadonlySet<Right> {
-  const bearing = acls.filter(
+  const applicable = acls.filter(
     ({ principal, resourceType, patternType, resourceName }) =>
       resourceType === AclResource.TOPIC &&
       (principal === guestPrincipal || principal === 'User:*') &&
@@ -106,15 +109,15 @@ function rightsOf(acls: readonly AclEntry[]): ReadonlySet<Right> {
         ? guestTopic.startsWith(resourceName)
         : resourceName === guestTopic || resourceName === '*'),
   );
-  const speaks = (right: Right, permission: number): boolean =>
-    bearing.some(
+  const hasAcl = (right: Right, permission: number): boolean =>
+    applicable.some(
       ({ permissionType, operation }) =>
         permissionType === permission &&
         (operation === AclOperation[right] ||
           operation === AclOperation.ALL ||
           (right === 'DESCRIBE' && permission === AclPermission.ALLOW && describing.has(operation))),
     );
-  return new Set(rights.filter((right) => speaks(right, AclPermission.ALLOW) && !speaks(right, AclPermission.DENY)));
+  return new Set(rights.filter((right) => hasAcl(right, AclPermission.ALLOW) && !hasAcl(right, AclPermission.DENY)));
 }
 
 /** The operations that imply DESCRIBE. */

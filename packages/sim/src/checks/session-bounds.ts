@@ -22,7 +22,7 @@ interface Behind {
 const drift = 1.06;
 /** Allowance for the periodic session and ISR checks, and for committing the change. A healthy quorum needs less. */
 const slackMs = 1_000;
-const lookEveryMs = 50;
+const checkIntervalMs = 50;
 const sessionMark = 'controller: broker fenced because its session ended';
 /** The coverage point at which the controller resets its state and renews every broker's session. */
 const beginsAgainMark = 'broker: controller begins again from what is committed';
@@ -35,7 +35,7 @@ export class SessionBounds implements Family {
   #activeSinceMs = 0;
   /** The time since which each broker has been unfenced under its current broker epoch. */
   readonly #servesSince = new Map<number, { readonly brokerEpoch: number; readonly sinceMs: number }>();
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
   readonly #live = new Set<LiveNode>();
 
   constructor(reach: Reach, metadata: MetadataSafety) {
@@ -54,10 +54,10 @@ export class SessionBounds implements Family {
 
   onTime(cluster: SimCluster): void {
     const { nowMs } = cluster.world.loop;
-    if (nowMs < this.#nextLookMs) return;
-    this.#nextLookMs = nowMs + lookEveryMs;
-    this.#noteController(nowMs);
-    this.#noteBrokers(nowMs);
+    if (nowMs < this.#nextCheckMs) return;
+    this.#nextCheckMs = nowMs + checkIntervalMs;
+    this.#trackController(nowMs);
+    this.#trackBrokers(nowMs);
     if (this.#controller === null) return;
     const worksSinceMs = Math.max(this.#activeSinceMs, this.#reach.quorumSinceMs(this.#controller.node.id));
     if (nowMs - worksSinceMs < slackMs) return;
@@ -80,12 +80,12 @@ export class SessionBounds implements Family {
       if (isStopping) return;
       // A broker whose registration is not committed yet also has a session, whose history is unknown here.
       const sinceMs = this.#servesSince.get(id)?.sinceMs ?? nowMs;
-      if (nowMs - Math.max(sinceMs, reach.wellSinceMs(id, node.id)) < windowMs) return;
+      if (nowMs - Math.max(sinceMs, reach.healthySinceMs(id, node.id)) < windowMs) return;
     }
     fail('LivelyBrokerIsNotFenced', `${live.label} ends a session, and has been in touch with all brokers for ${windowMs} ms`);
   }
 
-  #noteController(nowMs: number): void {
+  #trackController(nowMs: number): void {
     let active: LiveNode | null = null;
     for (const live of this.#live) {
       const { quorum, image } = live.services;
@@ -98,7 +98,7 @@ export class SessionBounds implements Family {
     this.#activeSinceMs = nowMs;
   }
 
-  #noteBrokers(nowMs: number): void {
+  #trackBrokers(nowMs: number): void {
     const { brokers } = this.#metadata.image;
     for (const [id, { brokerEpoch, fenced }] of brokers) {
       if (fenced) this.#servesSince.delete(id);
@@ -122,37 +122,37 @@ export class SessionBounds implements Family {
     const { nowMs } = live.cluster.world.loop;
     const reach = this.#reach;
     // A deposed leader first has to receive and persist the new metadata.
-    const since = Math.max(worksSinceMs, reach.wellSinceMs(live.node.id, controller.node.id), reach.diskSinceMs(live.node.id));
-    const isToldAll = nowMs - since >= slackMs + straggleMs(live.cluster);
-    for (const hosted of live.services.replicas.partitions()) {
-      if (hosted.role.kind !== 'leader') continue;
-      const { leader } = hosted.role;
+    const since = Math.max(worksSinceMs, reach.healthySinceMs(live.node.id, controller.node.id), reach.diskSinceMs(live.node.id));
+    const hasCurrentMetadata = nowMs - since >= slackMs + straggleMs(live.cluster);
+    for (const localReplica of live.services.replicas.partitions()) {
+      if (localReplica.role.kind !== 'leader') continue;
+      const { leader } = localReplica.role;
       let behind = this.#behind.get(leader);
       if (behind === undefined) this.#behind.set(leader, (behind = new Map<number, Behind>()));
       for (const id of leader.committedIsr) {
         if (id === live.node.id) continue;
-        const lag = noteLag(behind, { id, hosted, leader, nowMs });
+        const lag = trackLag(behind, { id, localReplica, leader, nowMs });
         if (lag === null) continue;
         const stuckMs = nowMs - Math.max(lag.sinceMs, reach.upSinceMs(live.node.id));
-        if (stuckMs <= lagMs(live) * drift + slackMs + latenessMs(live.cluster) || !isToldAll) continue;
+        if (stuckMs <= lagMs(live) * drift + slackMs + latenessMs(live.cluster) || !hasCurrentMetadata) continue;
         if (live.cluster.plan.buggify > 0 && stuckMs <= lagMs(live) * drift + 5 * slackMs) continue;
         const detail = `node ${id} lacks ${lag.end} for ${Math.round(stuckMs)} ms and is in the ISR`;
-        fail('StuckFollowerLeavesIsr', `${live.label} leads ${hosted.topicName}-${hosted.partition}: ${detail}`);
+        fail('StuckFollowerLeavesIsr', `${live.label} leads ${localReplica.topicName}-${localReplica.partition}: ${detail}`);
       }
     }
   }
 }
 
-interface Looked {
+interface LagSample {
   readonly id: number;
-  readonly hosted: Partition;
+  readonly localReplica: Partition;
   readonly leader: PartitionLeader;
   readonly nowMs: number;
 }
 
 /** Tracks a follower's lag. Returns null if it has reached the log end offset recorded at an earlier check. */
-function noteLag(behind: Map<number, Behind>, { id, hosted, leader, nowMs }: Looked): Behind | null {
-  const end = hosted.log?.logEndOffset ?? 0;
+function trackLag(behind: Map<number, Behind>, { id, localReplica, leader, nowMs }: LagSample): Behind | null {
+  const end = localReplica.log?.logEndOffset ?? 0;
   const durable = leader.follower(id)?.durableOffset ?? -1;
   const known = behind.get(id);
   if (known !== undefined && durable < known.end) return known;

@@ -21,20 +21,20 @@ interface Seen {
   /** The number of the disk's failed syncs that have been processed. */
   failedSyncs: number;
   /** The syncs that failed at the current virtual time. The process may learn of them in a later event at the same time. */
-  readonly untold: { readonly path: string; readonly atMs: number }[];
+  readonly unreported: { readonly path: string; readonly atMs: number }[];
   readonly points: RecoveryPoints;
 }
 
-const lookEveryMs = 50;
+const checkIntervalMs = 50;
 
 export class StorageSafety implements Family {
   readonly #seen = new Map<LiveNode, Seen>();
   readonly #recovered = new WeakSet<PartitionLog>();
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
 
   onStarted(live: LiveNode): void {
     const { disk } = live.node;
-    this.#seen.set(live, { failedSyncs: disk.failedSyncs.length, untold: [], points: new RecoveryPoints(live.node) });
+    this.#seen.set(live, { failedSyncs: disk.failedSyncs.length, unreported: [], points: new RecoveryPoints(live.node) });
     if (disk.isNameDurable(markerPath)) fail('MarkerIsTaken', `${live.label} runs, and its last stop is marked as clean`);
   }
 
@@ -43,33 +43,34 @@ export class StorageSafety implements Family {
     if (seen === undefined) return;
     const { failedSyncs } = live.node.disk;
     const { nowMs } = live.cluster.world.loop;
-    while (seen.untold[0] !== undefined && seen.untold[0].atMs < nowMs) expectOffline(live, seen.untold.shift()?.path ?? '');
+    while (seen.unreported[0] !== undefined && seen.unreported[0].atMs < nowMs)
+      expectOffline(live, seen.unreported.shift()?.path ?? '');
     for (; seen.failedSyncs < failedSyncs.length; seen.failedSyncs++) {
-      seen.untold.push({ path: failedSyncs[seen.failedSyncs] ?? '', atMs: nowMs });
+      seen.unreported.push({ path: failedSyncs[seen.failedSyncs] ?? '', atMs: nowMs });
     }
     if (seen.points.refresh()) expectTrueRecoveryPoints(live, seen.points);
   }
 
   onTime(cluster: SimCluster): void {
     const { nowMs } = cluster.world.loop;
-    if (nowMs < this.#nextLookMs) return;
-    this.#nextLookMs = nowMs + lookEveryMs;
+    if (nowMs < this.#nextCheckMs) return;
+    this.#nextCheckMs = nowMs + checkIntervalMs;
     for (const [live, seen] of this.#seen) {
       // The last event may have lowered the recovery points.
       seen.points.refresh();
       expectTrueRecoveryPoints(live, seen.points);
-      this.#expectSoundLogs(live);
+      this.#expectValidLogs(live);
     }
   }
 
   /** Validates each log once after a restart. */
-  #expectSoundLogs({ cluster, node, services, label }: LiveNode): void {
+  #expectValidLogs({ cluster, node, services, label }: LiveNode): void {
     if (node.starts === 1 || cluster.damaged.has(node.id)) return;
     for (const log of services.logManager.logs()) {
       if (this.#recovered.has(log) || log.isOffline) continue;
       this.#recovered.add(log);
-      const unsound = whatIsUnsound(log, node.disk);
-      if (unsound !== null) fail('RecoveredIsSound', `${label}: ${log.name} holds ${unsound}`);
+      const defect = findDefect(log, node.disk);
+      if (defect !== null) fail('RecoveredIsSound', `${label}: ${log.name} holds ${defect}`);
     }
   }
 
@@ -101,7 +102,7 @@ function expectTrueRecoveryPoints({ cluster, node, services, label }: LiveNode, 
 /** The size of a batch header. */
 const headerBytes = 61;
 
-function whatIsUnsound(log: PartitionLog, disk: MemoryFs): string | null {
+function findDefect(log: PartitionLog, disk: MemoryFs): string | null {
   let epoch = -1;
   for (const segment of log.segmentBaseOffsets) {
     const bytes = disk.contentOf(segmentPath(log.directory, segment));

@@ -45,8 +45,8 @@ export class VisibleEnds implements Check {
   /** Whether any record is still hidden although it is due by its leader's clock. */
   hasOverdue(cluster: SimCluster): boolean {
     return [...this.#partitions].some(([partition, { waiting }]) => {
-      const led = leadershipOf(cluster, delayedTopic, partition);
-      return led === null || (waiting[0]?.dueMs ?? Infinity) <= wallMsOf(cluster.node(led.nodeId));
+      const leadership = leadershipOf(cluster, delayedTopic, partition);
+      return leadership === null || (waiting[0]?.dueMs ?? Infinity) <= wallMsOf(cluster.node(leadership.nodeId));
     });
   }
 
@@ -64,20 +64,21 @@ export class VisibleEnds implements Check {
   afterEvent(cluster: SimCluster): void {
     const node = nodeOfEvent(cluster);
     if (node === null) return;
-    for (const hosted of node.services?.replicas.ofTopic(delayedTopic) ?? []) {
-      const known = this.#known(hosted.partition);
-      if (hosted.leader !== null) this.#followLeader(known, node, hosted);
+    for (const replica of node.services?.replicas.ofTopic(delayedTopic) ?? []) {
+      const known = this.#known(replica.partition);
+      if (replica.leader !== null) this.#followLeader(known, node, replica);
       // Each broker applies the config independently, so skip a follower that has no delay configured yet.
-      if (hosted.leader !== null || (hosted.follower !== null && hosted.deliveryEnds !== null)) expectEnd(known, node, hosted);
+      if (replica.leader !== null || (replica.follower !== null && replica.deliveryEnds !== null))
+        expectEnd(known, node, replica);
     }
   }
 
-  #followLeader(known: KnownPartition, node: SimNode, hosted: Partition): void {
-    known.newestEpoch = Math.max(known.newestEpoch, hosted.leader?.leaderEpoch ?? -1);
-    for (const batch of known.committed.takeNew(node, hosted)) {
+  #followLeader(known: KnownPartition, node: SimNode, replica: Partition): void {
+    known.newestEpoch = Math.max(known.newestEpoch, replica.leader?.leaderEpoch ?? -1);
+    for (const batch of known.committed.takeNew(node, replica)) {
       known.waiting.push({ endOffset: batchLastOffset(batch, 0) + 1, dueMs: batchMaxTimestamp(batch, 0) + this.#delayMs });
     }
-    if (hosted.deliveryEnds === null) known.dueEnd = Math.max(known.dueEnd, hosted.log?.logEndOffset ?? 0);
+    if (replica.deliveryEnds === null) known.dueEnd = Math.max(known.dueEnd, replica.log?.logEndOffset ?? 0);
     const nowMs = wallMsOf(node);
     for (const { endOffset, dueMs } of known.waiting) {
       if (endOffset <= known.dueEnd) continue;
@@ -95,15 +96,15 @@ export class VisibleEnds implements Check {
   }
 }
 
-function expectEnd(known: KnownPartition, node: SimNode, hosted: Partition): void {
-  const { readableEnd: end, leader, name } = hosted;
+function expectEnd(known: KnownPartition, node: SimNode, replica: Partition): void {
+  const { readableEnd: end, leader, name } = replica;
   if (end === null) return;
   if (end > known.dueEnd) {
     fail('VisibleOnlyWhenDue', `node ${node.id} shows ${name} up to ${end}; it was due up to ${known.dueEnd} at most`);
   }
   // Without a delay the end is the high watermark, which a new leader does not expose immediately (A10).
-  const isTold = leader?.leaderEpoch === known.newestEpoch && (hosted.deliveryEnds !== null || leader.isHighWatermarkReady);
-  if (isTold && end < known.shownEnd) {
+  const isExposed = leader?.leaderEpoch === known.newestEpoch && (replica.deliveryEnds !== null || leader.isHighWatermarkReady);
+  if (isExposed && end < known.shownEnd) {
     const detail = `leads ${name} in epoch ${known.newestEpoch} and shows it up to ${end}; it was up to ${known.shownEnd}`;
     fail('VisibleEndNeverGoesBack', `node ${node.id} ${detail}`);
   }

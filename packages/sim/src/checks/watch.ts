@@ -36,24 +36,24 @@ export interface Family {
 }
 
 /** The interval between timing checks, in virtual ms. */
-const lookEveryMs = 10;
+const checkIntervalMs = 10;
 
 export class Watch implements Check {
   readonly name = 'AfterEvent';
   readonly #families: readonly Family[];
   readonly #live = new Map<Owner, LiveNode>();
   #dead: LiveNode[] = [];
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
 
   constructor(families: readonly Family[]) {
     this.#families = families;
   }
 
   afterEvent(cluster: SimCluster): void {
-    if (this.#dead.length > 0) this.#tellDeaths();
+    if (this.#dead.length > 0) this.#notifyDeaths();
     const { loop } = cluster.world;
-    if (loop.nowMs >= this.#nextLookMs) {
-      this.#nextLookMs = loop.nowMs + lookEveryMs;
+    if (loop.nowMs >= this.#nextCheckMs) {
+      this.#nextCheckMs = loop.nowMs + checkIntervalMs;
       for (const family of this.#families) family.onTime?.(cluster);
     }
     const owner = loop.current;
@@ -70,8 +70,8 @@ export class Watch implements Check {
   }
 
   /** Checks every running node, regardless of which one handled the last event. */
-  lookAtAll(cluster: SimCluster): void {
-    if (this.#dead.length > 0) this.#tellDeaths();
+  checkAllNodes(cluster: SimCluster): void {
+    if (this.#dead.length > 0) this.#notifyDeaths();
     for (const { process } of cluster.running) {
       if (process === null) continue;
       const live = this.#live.get(process) ?? this.#begin(cluster, process);
@@ -95,7 +95,7 @@ export class Watch implements Check {
     return null;
   }
 
-  #tellDeaths(): void {
+  #notifyDeaths(): void {
     const dead = this.#dead;
     this.#dead = [];
     for (const live of dead) for (const family of this.#families) family.onDied?.(live);

@@ -77,14 +77,14 @@ function replicaNotAtRest(cluster: SimCluster, key: { topicId: string; partition
   let end: number | null = null;
   const state = cluster.image?.topicsById.get(key.topicId)?.partitions.get(key.partition);
   for (const id of state?.replicas ?? []) {
-    const hosted = cluster.node(id).services?.replicas.getById(key.topicId, key.partition);
-    const log = hosted?.log ?? null;
-    if (hosted === undefined || log === null) return `node ${id} has no log`;
+    const replica = cluster.node(id).services?.replicas.getById(key.topicId, key.partition);
+    const log = replica?.log ?? null;
+    if (replica === undefined || log === null) return `node ${id} has no log`;
     end ??= log.logEndOffset;
     if (log.logEndOffset !== end) return `ends at ${end} and, on node ${id}, at ${log.logEndOffset}`;
-    const stable = log.lastStableOffset(hosted.highWatermark);
-    if (stable < end && hosted.highWatermark === end) return `a transaction is open from ${stable} on, on node ${id}`;
-    if (hosted.highWatermark !== end) return `the high watermark of node ${id} is ${hosted.highWatermark} of ${end}`;
+    const stable = log.lastStableOffset(replica.highWatermark);
+    if (stable < end && replica.highWatermark === end) return `a transaction is open from ${stable} on, on node ${id}`;
+    if (replica.highWatermark !== end) return `the high watermark of node ${id} is ${replica.highWatermark} of ${end}`;
   }
   return null;
 }

@@ -9,25 +9,25 @@ import { drawFaults } from '../faults/draw-faults.ts';
 import type { WorkloadPlan } from '../workload/plan.ts';
 import { rightClock, type ClockFault } from '../world/process.ts';
 import type { WorldKnobs } from '../world/world.ts';
-import { assignedSchemes } from './assigned-schemes.ts';
-import { compactionSchemes } from './compaction-schemes.ts';
-import { diskSchemes } from './disk-schemes.ts';
-import { duplicateSchemes } from './duplicate-schemes.ts';
+import { assignedScenarios } from './assigned-scenarios.ts';
+import { compactionScenarios } from './compaction-scenarios.ts';
+import { diskScenarios } from './disk-scenarios.ts';
+import { duplicateScenarios } from './duplicate-scenarios.ts';
 import { withLogins } from './draw-logins.ts';
 import { drawSettings } from './draw-settings.ts';
-import { epochSchemes } from './epoch-schemes.ts';
-import { lastSchemes, extraSchemes } from './extra-schemes.ts';
+import { epochScenarios } from './epoch-scenarios.ts';
+import { lastScenarios, extraScenarios } from './extra-scenarios.ts';
 import type { NodePlan, NodeRoles, RunPlan, TopicPlan } from './plan.ts';
-import { withIsrScheme } from './isr-schemes.ts';
-import { withQuorumScheme } from './quorum-schemes.ts';
-import { laterSchemes } from './later-schemes.ts';
-import { memberSchemes } from './member-schemes.ts';
-import { moveSchemes } from './move-schemes.ts';
-import { replicationSchemes } from './replication-schemes.ts';
-import { shareSchemes } from './share-schemes.ts';
-import { withScheme } from './schemes.ts';
-import { withStorageScheme } from './storage-schemes.ts';
-import { drawLateCalls, drawTransactions, transactionSchemes } from './transaction-schemes.ts';
+import { withIsrScenario } from './isr-scenarios.ts';
+import { withQuorumScenario } from './quorum-scenarios.ts';
+import { laterScenarios } from './later-scenarios.ts';
+import { memberScenarios } from './member-scenarios.ts';
+import { moveScenarios } from './move-scenarios.ts';
+import { replicationScenarios } from './replication-scenarios.ts';
+import { shareScenarios } from './share-scenarios.ts';
+import { withScenario } from './scenarios.ts';
+import { withStorageScenario } from './storage-scenarios.ts';
+import { drawLateCalls, drawTransactions, transactionScenarios } from './transaction-scenarios.ts';
 
 export function drawPlan(seed: number): RunPlan {
   const prng = new Prng(seed ^ 0x706c616e);
@@ -51,39 +51,39 @@ export function drawPlan(seed: number): RunPlan {
   const buggify = prng.chance(0.5) ? 0 : 0.1 + prng.float() * 0.4;
   const plan = { seed, knobs, nodes, voters: layout.voters, settings, topics, workload, faults, chaosMs, buggify };
   const ofLater = new Prng(seed ^ 0x64757489);
-  if (ofLater.chance(deliveredLaterChance) || seed >= firstLaterSeed) return withScheme(ofLater, plan, laterSchemes);
+  if (ofLater.chance(deliveredLaterChance) || seed >= firstLaterSeed) return withScenario(ofLater, plan, laterScenarios);
   const ofQuorum = new Prng(seed ^ 0x71756f72);
-  if (ofQuorum.chance(quorumSchemeChance)) return withQuorumScheme(ofQuorum, plan);
-  if (ofMoves.chance(moveSchemeChance)) return withScheme(ofMoves, plan, moveSchemes);
+  if (ofQuorum.chance(quorumScenarioChance)) return withQuorumScenario(ofQuorum, plan);
+  if (ofMoves.chance(moveScenarioChance)) return withScenario(ofMoves, plan, moveScenarios);
   const ofMembers = new Prng(seed ^ 0x6d656d62);
-  if (ofMembers.chance(memberSchemeChance)) return withScheme(ofMembers, plan, memberSchemes);
-  if (ofTransactions.chance(transactionSchemeChance)) return withScheme(ofTransactions, plan, transactionSchemes);
+  if (ofMembers.chance(memberScenarioChance)) return withScenario(ofMembers, plan, memberScenarios);
+  if (ofTransactions.chance(transactionScenarioChance)) return withScenario(ofTransactions, plan, transactionScenarios);
   const ofStorage = new Prng(seed ^ 0x73746f72);
-  if (ofStorage.chance(storageSchemeChance)) return withStorageScheme(ofStorage, plan);
+  if (ofStorage.chance(storageScenarioChance)) return withStorageScenario(ofStorage, plan);
   const ofCompaction = new Prng(seed ^ 0x636d7063);
-  if (ofCompaction.chance(compactionSchemeChance)) return withScheme(ofCompaction, plan, compactionSchemes);
+  if (ofCompaction.chance(compactionScenarioChance)) return withScenario(ofCompaction, plan, compactionScenarios);
   const ofIsr = new Prng(seed ^ 0x69737263);
-  if (ofIsr.chance(isrSchemeChance)) return withIsrScheme(ofIsr, plan);
-  if (prng.chance(schemeChance)) return withScheme(prng, plan);
+  if (ofIsr.chance(isrScenarioChance)) return withIsrScenario(ofIsr, plan);
+  if (prng.chance(scenarioChance)) return withScenario(prng, plan);
   const later = new Prng(seed ^ 0x6c736368);
-  if (later.chance(laterSchemeChance)) return withScheme(later, plan, extraSchemes);
+  if (later.chance(laterScenarioChance)) return withScenario(later, plan, extraScenarios);
   const ofReplicas = new Prng(seed ^ 0x7265706c);
-  if (ofReplicas.chance(replicationSchemeChance)) return withScheme(ofReplicas, plan, replicationSchemes);
+  if (ofReplicas.chance(replicationScenarioChance)) return withScenario(ofReplicas, plan, replicationScenarios);
   const ofDisks = new Prng(seed ^ 0x6469736b);
-  if (ofDisks.chance(diskSchemeChance)) return withScheme(ofDisks, plan, diskSchemes);
+  if (ofDisks.chance(diskScenarioChance)) return withScenario(ofDisks, plan, diskScenarios);
   const last = new Prng(seed ^ 0x6c617374);
-  if (last.chance(lastSchemeChance)) return withScheme(last, plan, lastSchemes);
+  if (last.chance(lastScenarioChance)) return withScenario(last, plan, lastScenarios);
   const ofEpochs = new Prng(seed ^ 0x65706f63);
-  if (ofEpochs.chance(epochSchemeChance)) return withScheme(ofEpochs, plan, epochSchemes);
+  if (ofEpochs.chance(epochScenarioChance)) return withScenario(ofEpochs, plan, epochScenarios);
   const ofDuplicates = new Prng(seed ^ 0x6475706c);
-  if (ofDuplicates.chance(duplicateSchemeChance)) return withScheme(ofDuplicates, plan, duplicateSchemes);
-  const withoutScheme = withLogins(new Prng(seed ^ 0x6c6f6769), plan);
+  if (ofDuplicates.chance(duplicateScenarioChance)) return withScenario(ofDuplicates, plan, duplicateScenarios);
+  const withoutScenario = withLogins(new Prng(seed ^ 0x6c6f6769), plan);
   const ofAssigned = new Prng(seed ^ 0x61736764);
-  if (withoutScheme !== plan) return withoutScheme;
+  if (withoutScenario !== plan) return withoutScenario;
   const ofShares = new Prng(seed ^ 0x73686172);
-  if (ofShares.chance(shareSchemeChance)) return withScheme(ofShares, plan, shareSchemes);
-  if (!ofAssigned.chance(assignedSchemeChance)) return plan;
-  return withScheme(ofAssigned, plan, assignedSchemes);
+  if (ofShares.chance(shareScenarioChance)) return withScenario(ofShares, plan, shareScenarios);
+  if (!ofAssigned.chance(assignedScenarioChance)) return plan;
+  return withScenario(ofAssigned, plan, assignedScenarios);
 }
 
 /** Seeds from this value on always run a delayed-delivery scenario, so that a batch can focus on those. */
@@ -91,45 +91,45 @@ export const firstLaterSeed = 4_000_000_000;
 /** The probability that any other seed runs a delayed-delivery scenario. */
 const deliveredLaterChance = 0.04;
 /** The probability of a scenario from the general list in scenarios.ts. */
-const schemeChance = 0.5;
+const scenarioChance = 0.5;
 /** The probability of a scenario for the quorum's log and elections. */
-const quorumSchemeChance = 0.04;
+const quorumScenarioChance = 0.04;
 /** The probability that consumers fetch from the replica in their rack. Each node is its own rack. */
 const racksChance = 0.08;
 const rackAware = { 'replica.selector.class': 'rack-aware' };
 /** The probability that the workload reassigns partitions. */
 const moverChance = 0.1;
 /** The probability of a reassignment scenario. */
-const moveSchemeChance = 0.04;
+const moveScenarioChance = 0.04;
 /** The probability of a scenario in which voters and brokers join and leave. */
-const memberSchemeChance = 0.05;
+const memberScenarioChance = 0.05;
 /** The probability that the workload includes transactions. */
 const transactionsChance = 0.12;
 /** The probability of a transaction scenario. */
-const transactionSchemeChance = 0.06;
+const transactionScenarioChance = 0.06;
 /** The probability that a run with no scenario so far gets one of `extraScenarios`. */
-const laterSchemeChance = 0.12;
+const laterScenarioChance = 0.12;
 /** The probability of a scenario for the disk state after a crash. */
-const storageSchemeChance = 0.03;
+const storageScenarioChance = 0.03;
 /** The probability of a compaction scenario. */
-const compactionSchemeChance = 0.03;
+const compactionScenarioChance = 0.03;
 /** The probability of an ISR change scenario. */
-const isrSchemeChance = 0.02;
+const isrScenarioChance = 0.02;
 /** The probability that a run with no scenario so far gets a replication scenario. */
-const replicationSchemeChance = 0.15;
+const replicationScenarioChance = 0.15;
 /** The probability that a run with no scenario so far gets one with a slow, failing or full disk. */
-const diskSchemeChance = 0.12;
+const diskScenarioChance = 0.12;
 
 /** The probability that a run with no scenario so far gets one of `lastScenarios`. */
-const lastSchemeChance = 0.2;
+const lastScenarioChance = 0.2;
 /** The probability that a run with no scenario so far gets one for uncheckpointed leader epochs. */
-const epochSchemeChance = 0.2;
+const epochScenarioChance = 0.2;
 /** The probability that a run with no scenario so far gets one with duplicate node ids. */
-const duplicateSchemeChance = 0.2;
+const duplicateScenarioChance = 0.2;
 /** The probability that a run with no scenario and no authentication gets a share group scenario. */
-const shareSchemeChance = 0.5;
+const shareScenarioChance = 0.5;
 /** The probability that any remaining run gets a KIP-848 consumer group scenario. */
-const assignedSchemeChance = 0.8;
+const assignedScenarioChance = 0.8;
 
 /** Returns a fault-free plan for tests, with three nodes, one topic and a light workload. */
 export function calmPlan(seed: number): RunPlan {

@@ -21,7 +21,7 @@ export class SimCluster {
   /** The nodes whose disk or identity was deliberately corrupted, so that data loss there is expected. */
   readonly damaged = new Set<number>();
   /** The nodes with an injected disk failure, which are allowed to exit. */
-  readonly ailing = new Set<number>();
+  readonly withDiskFaults = new Set<number>();
   /** The brokers that exited on their own. `isExpected` is true if an injected disk failure caused the exit. */
   readonly fatals: { readonly nodeId: number; readonly error: Error; readonly isExpected: boolean }[] = [];
 
@@ -45,7 +45,7 @@ export class SimCluster {
       clockFault: { ...clockFault },
       onFatal: (node, error) => {
         this.note(node.host, `the broker ended by itself: ${error.message}`);
-        const isExpected = (this.ailing.has(id) || this.damaged.has(id)) && isOfDisk(error);
+        const isExpected = (this.withDiskFaults.has(id) || this.damaged.has(id)) && isOfDisk(error);
         // A duplicate is expected to exit with this error.
         if (error.name !== 'NodeIdTakenError') this.fatals.push({ nodeId: id, error, isExpected });
       },

@@ -26,22 +26,22 @@ import {
   resetConnections,
   slowLink,
 } from './network-faults.ts';
-import { cutVoter, failInStop, halfTold, lateGrant, loneLeader } from './quorum-schemes.ts';
-import { clearElr, cutNewLeader, fencedRestart, lateIsrChange, relayTail } from './replication-schemes.ts';
-import { rotAlone, rotBehind, rotDown, rotEpoch, rotIndex, rotTwice } from './rot-schemes.ts';
+import { cutVoter, failInStop, halfReplicated, lateGrant, loneLeader } from './quorum-scenarios.ts';
+import { clearElr, cutNewLeader, fencedRestart, lateIsrChange, relayTail } from './replication-scenarios.ts';
+import { rotAlone, rotBehind, rotDown, rotEpoch, rotIndex, rotTwice } from './rot-scenarios.ts';
 import {
   blink,
   cutSnapshots,
   laggingLeader,
   promoteWiped,
-  rebirth,
+  recreateTopic,
   relay,
   slowReads,
   twoElections,
   unregisterAway,
-} from './schemes.ts';
-import { cutToPoint } from './point-schemes.ts';
-import { cutAndCrash, cutAndRoll, failInSync, stopWhileHung, trimAndFill, trimUnderWalk } from './storage-schemes.ts';
+} from './scenarios.ts';
+import { cutToPoint } from './point-scenarios.ts';
+import { cutAndCrash, cutAndRoll, failInSync, stopWhileHung, trimAndFill, trimUnderWalk } from './storage-scenarios.ts';
 import { cutAllPower, cutPower, kill, killAtEffect, pause, stop } from './process-faults.ts';
 
 const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
@@ -78,7 +78,7 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   'unregister-away': unregisterAway,
   relay,
   'lagging-leader': laggingLeader,
-  rebirth,
+  rebirth: recreateTopic,
   'two-elections': twoElections,
   'promote-wiped': promoteWiped,
   'cut-snapshots': cutSnapshots,
@@ -88,7 +88,7 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   'rot-alone': rotAlone,
   'rot-behind': rotBehind,
   'lone-leader': loneLeader,
-  'half-told': halfTold,
+  'half-told': halfReplicated,
   'late-grant': lateGrant,
   'cut-and-crash': cutAndCrash,
   'cut-and-roll': cutAndRoll,

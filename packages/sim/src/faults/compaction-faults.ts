@@ -5,7 +5,7 @@ import { dataDirectory, type SimNode } from '../node/sim-node.ts';
 import { compactedTopic } from '../workload/plan.ts';
 import type { FaultContext } from './context.ts';
 import { killWithin } from './process-faults.ts';
-import { when } from './scheme.ts';
+import { when } from './scenario.ts';
 
 const directory = `${dataDirectory}/${compactedTopic}-0`;
 /** Enough disk calls to cover finishing the compacted file and swapping it in. */

@@ -14,7 +14,7 @@ import { pick, type FaultContext } from './context.ts';
 
 /** The polling interval and the timeout, in virtual ms, when waiting for the corruption to be allowed. */
 const pollMs = 50;
-const patienceMs = 4_000;
+const timeoutMs = 4_000;
 
 /** A corruption to apply to a stopped node once `isAllowed` returns true. */
 export interface Damage {
@@ -106,19 +106,19 @@ export function damageWhenAllowed({ cluster, action, prng, book }: FaultContext,
   book.hold(node.id);
   cluster.note(node.host, `${action.kind}: is killed for it`);
   node.kill(prng.chance(0.5) ? 'killed' : 'power', 'random');
-  const deadlineMs = loop.nowMs + patienceMs;
-  const look = (): void => {
+  const deadlineMs = loop.nowMs + timeoutMs;
+  const poll = (): void => {
     // Inject no more faults once the cluster has been healed.
-    if (network.isHealed || loop.nowMs >= deadlineMs) book.letGo(node.id);
-    else if (!isAllowed()) loop.after(pollMs, { owner: null, label: 'may it be damaged?', callback: look });
+    if (network.isHealed || loop.nowMs >= deadlineMs) book.release(node.id);
+    else if (!isAllowed()) loop.after(pollMs, { owner: null, label: 'may it be damaged?', callback: poll });
     else {
       cluster.damaged.add(node.id);
       cluster.note(node.host, `${action.kind}: is done`);
       damage();
-      book.undoAfter(action.durationMs, () => book.letGo(node.id));
+      book.undoAfter(action.durationMs, () => book.release(node.id));
     }
   };
-  loop.after(prng.between(0, 300), { owner: null, label: 'may it be damaged?', callback: look });
+  loop.after(prng.between(0, 300), { owner: null, label: 'may it be damaged?', callback: poll });
 }
 
 export function wipeDisks(node: SimNode): void {

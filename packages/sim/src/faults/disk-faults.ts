@@ -31,7 +31,7 @@ export function fullDisk(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
   const { disk, process } = node;
-  cluster.ailing.add(node.id);
+  cluster.withDiskFaults.add(node.id);
   disk.capacityBytes = disk.usedBytes + (prng.chance(0.3) ? 0 : prng.below(prng.chance(0.5) ? 200 : 5_000));
   cluster.note(node.host, `its disk takes ${disk.capacityBytes - disk.usedBytes} bytes more for ${action.durationMs} ms`);
   book.undoAfter(action.durationMs, () => {
@@ -85,7 +85,7 @@ export function failingDatabase(context: FaultContext): void {
  */
 export function replaceAfterwards({ cluster, action, prng, book }: FaultContext, node: SimNode, repair: () => void): void {
   const { process } = node;
-  cluster.ailing.add(node.id);
+  cluster.withDiskFaults.add(node.id);
   book.hold(node.id);
   book.undoAfter(action.durationMs, () => {
     repair();
@@ -93,6 +93,6 @@ export function replaceAfterwards({ cluster, action, prng, book }: FaultContext,
       sometimes('fault: a broker ends itself when its disk fails');
       if (!node.isRunning) node.kill('power', prng.chance(0.5) ? 'random' : 'loseUnsynced');
     }
-    book.letGo(node.id);
+    book.release(node.id);
   });
 }

@@ -9,7 +9,7 @@ import { pickTarget, type FaultContext } from './context.ts';
 import { unregister } from './membership-faults.ts';
 
 const pollMs = 100;
-const patienceMs = 6_000;
+const timeoutMs = 6_000;
 
 /** The clusters with a drain in progress. Two concurrent drains would move replicas back and forth forever. */
 const busy = new WeakSet<SimCluster>();
@@ -27,7 +27,7 @@ export function drain(context: FaultContext): void {
     bootstrap: cluster.bootstrap,
     settings: { connectTimeoutMs: 500, requestTimeoutMs: 2_000, retryBackoffMs: 50, deadlineMs: 3_000 },
   });
-  const untilMs = cluster.world.loop.nowMs + patienceMs;
+  const untilMs = cluster.world.loop.nowMs + timeoutMs;
   const isOver = (): boolean => cluster.world.network.isHealed || cluster.world.loop.nowMs >= untilMs;
   const work = async (): Promise<void> => {
     const connection = await client.connect();
@@ -79,7 +79,7 @@ function replace(context: FaultContext, id: number): void {
   book.hold(id);
   if (node.broker === null) node.kill('killed', 'processOnly');
   else node.stop();
-  book.undoAfter(action.durationMs, () => book.letGo(id));
+  book.undoAfter(action.durationMs, () => book.release(id));
   cluster.world.loop.after(action.durationMs / 2, {
     owner: null,
     label: 'unregister',

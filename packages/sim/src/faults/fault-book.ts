@@ -47,7 +47,7 @@ export class FaultBook {
     this.#holds.set(id, (this.#holds.get(id) ?? 0) + 1);
   }
 
-  letGo(id: number): void {
+  release(id: number): void {
     const holds = (this.#holds.get(id) ?? 0) - 1;
     if (holds > 0) this.#holds.set(id, holds);
     else {
@@ -79,11 +79,11 @@ export class FaultBook {
 
   #supervise(): void {
     const { loop } = this.#cluster.world;
-    const look = (): void => {
+    const poll = (): void => {
       for (const { id } of this.#cluster.nodes) this.#maybeStart(id);
-      loop.after(supervisorMs, { owner: null, label: 'supervisor', callback: look });
+      loop.after(supervisorMs, { owner: null, label: 'supervisor', callback: poll });
     };
-    loop.after(supervisorMs, { owner: null, label: 'supervisor', callback: look });
+    loop.after(supervisorMs, { owner: null, label: 'supervisor', callback: poll });
   }
 }
 

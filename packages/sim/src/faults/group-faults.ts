@@ -8,17 +8,17 @@ import { coordinationOf } from '../workload/leaders.ts';
 import { assignedGroup } from '../workload/plan.ts';
 import { pick, type FaultContext } from './context.ts';
 import { holdDown } from './process-faults.ts';
-import { when } from './scheme.ts';
+import { when } from './scenario.ts';
 
 const steps = ['Assigning', 'Reconciling', 'Empty', 'other epoch'] as const;
-const closelyMs = 0.2;
+const fastPollMs = 0.2;
 
 export function killInRebalance(context: FaultContext): void {
   const { cluster, prng } = context;
   const step = pick(prng, steps);
   const epoch = viewOfGroup(cluster)?.generationId;
   when(context, {
-    pollMs: closelyMs,
+    pollMs: fastPollMs,
     isDue: () => {
       const group = viewOfGroup(cluster);
       // Fire as soon as the change is visible in memory, before it is in the log.

@@ -8,7 +8,7 @@ import { bookOf } from './fault-book.ts';
 export function heal(cluster: SimCluster): void {
   const book = bookOf(cluster);
   cluster.world.heal();
-  for (const node of cluster.nodes) node.spare();
+  for (const node of cluster.nodes) node.cancelKill();
   book.undoAll();
   for (const { id } of cluster.nodes) book.join(id);
 }

@@ -14,11 +14,11 @@ import { leadershipOf } from '../workload/leaders.ts';
 import { delayedTopic, laterTopics } from '../workload/plan.ts';
 import { pick, type FaultContext } from './context.ts';
 import { holdDown } from './process-faults.ts';
-import { isolated, when } from './scheme.ts';
+import { isolated, when } from './scenario.ts';
 
-interface Led {
+interface LeaderReplica {
   readonly node: SimNode;
-  readonly hosted: Partition;
+  readonly localReplica: Partition;
 }
 
 /** The last control record in a schedule partition, and the most recent round. */
@@ -29,7 +29,7 @@ interface Tail {
   readonly round: RoundNote | null;
 }
 
-const closelyMs = 0.25;
+const fastPollMs = 0.25;
 const releaseSteps = ['due', 'stored', 'shown'] as const;
 const roundSteps = ['written', 'round appended', 'round committed', 'at the target', 'settled', 'taking over'] as const;
 type RoundStep = (typeof roundSteps)[number];
@@ -39,17 +39,17 @@ export function failInRelease(context: FaultContext): void {
   const step = pick(prng, releaseSteps);
   const hitsLeader = prng.chance(0.8);
   const visible = new Map<Partition, number>();
-  const isThere = ({ hosted }: Led): boolean => {
-    const { dueOffset = 0, visibleOffset = 0 } = hosted.deliveryEnds ?? {};
-    const before = visible.get(hosted) ?? visibleOffset;
-    visible.set(hosted, visibleOffset);
+  const isThere = ({ localReplica }: LeaderReplica): boolean => {
+    const { dueOffset = 0, visibleOffset = 0 } = localReplica.deliveryEnds ?? {};
+    const before = visible.get(localReplica) ?? visibleOffset;
+    visible.set(localReplica, visibleOffset);
     if (step === 'shown') return visibleOffset > before;
-    return (step === 'due' ? dueOffset : hosted.storedDueOffset) > visibleOffset;
+    return (step === 'due' ? dueOffset : localReplica.storedDueOffset) > visibleOffset;
   };
-  let found: Led | undefined;
+  let found: LeaderReplica | undefined;
   when(context, {
-    pollMs: closelyMs,
-    isDue: () => (found = ledPartitions(cluster, [delayedTopic]).find(isThere)) !== undefined,
+    pollMs: fastPollMs,
+    isDue: () => (found = leaderReplicas(cluster, [delayedTopic]).find(isThere)) !== undefined,
     onDue: () => {
       sometimes('fault: a broker fails while a visible end moves');
       hit(context, hitsLeader && found !== undefined ? found.node : pick(prng, cluster.running));
@@ -59,38 +59,42 @@ export function failInRelease(context: FaultContext): void {
 
 export function failInRound(context: FaultContext): void {
   const { cluster, prng } = context;
-  const wanted = pick(prng, roundSteps);
+  const targetStep = pick(prng, roundSteps);
   const hitsTarget = prng.chance(0.35);
   const tails = new Map<Partition, Tail>();
-  const tailOf = (led: Led): Tail => {
-    const known = tails.get(led.hosted);
-    const tail = known !== undefined && known.logEndOffset === led.hosted.log?.logEndOffset ? known : readTail(led);
-    tails.set(led.hosted, tail);
+  const tailOf = (leader: LeaderReplica): Tail => {
+    const known = tails.get(leader.localReplica);
+    const tail = known !== undefined && known.logEndOffset === leader.localReplica.log?.logEndOffset ? known : readTail(leader);
+    tails.set(leader.localReplica, tail);
     return tail;
   };
   const strikeAt = (step: RoundStep): void => {
-    let found: Led | undefined;
-    const isThere = (led: Led): boolean => isAt(cluster, step, { led, tail: tailOf(led) });
+    let found: LeaderReplica | undefined;
+    const isThere = (leader: LeaderReplica): boolean => isAt(cluster, step, { led: leader, tail: tailOf(leader) });
     when(context, {
-      pollMs: closelyMs,
-      isDue: () => (found = ledPartitions(cluster, [laterTopics.schedules, laterTopics.retries]).find(isThere)) !== undefined,
+      pollMs: fastPollMs,
+      isDue: () => (found = leaderReplicas(cluster, [laterTopics.schedules, laterTopics.retries]).find(isThere)) !== undefined,
       onDue: () => {
         if (found === undefined) return;
-        const target = hitsTarget && step === wanted ? targetsOf(cluster, tailOf(found).round)[0] : undefined;
+        const target = hitsTarget && step === targetStep ? targetsOf(cluster, tailOf(found).round)[0] : undefined;
         if (target === undefined) sometimes('fault: the leader of a schedule fails in a round');
         else sometimes('fault: the leader of a target fails in a round');
-        cluster.note(found.hosted.name, `is at the step '${step}'`);
+        cluster.note(found.localReplica.name, `is at the step '${step}'`);
         hit(context, (target ?? found).node);
-        if (step !== wanted) strikeAt(wanted);
+        if (step !== targetStep) strikeAt(targetStep);
       },
     });
   };
   // A takeover happens only after a leader has failed, so cause a failure first.
-  strikeAt(wanted === 'taking over' ? 'at the target' : wanted);
+  strikeAt(targetStep === 'taking over' ? 'at the target' : targetStep);
 }
 
-function isAt(cluster: SimCluster, step: RoundStep, { led, tail }: { readonly led: Led; readonly tail: Tail }): boolean {
-  const isCommitted = tail.offset < led.hosted.highWatermark;
+function isAt(
+  cluster: SimCluster,
+  step: RoundStep,
+  { led: leader, tail }: { readonly led: LeaderReplica; readonly tail: Tail },
+): boolean {
+  const isCommitted = tail.offset < leader.localReplica.highWatermark;
   switch (step) {
     case 'written':
     case 'settled':
@@ -102,17 +106,17 @@ function isAt(cluster: SimCluster, step: RoundStep, { led, tail }: { readonly le
     case 'at the target':
       return tail.kind === 'round' && isCommitted && targetsOf(cluster, tail.round).some(isAppending);
     case 'taking over':
-      return led.hosted.leader?.isHighWatermarkReady === false;
+      return leader.localReplica.leader?.isHighWatermarkReady === false;
   }
 }
 
-function isAppending({ hosted }: Led): boolean {
-  return hosted.highWatermark < (hosted.log?.logEndOffset ?? 0);
+function isAppending({ localReplica }: LeaderReplica): boolean {
+  return localReplica.highWatermark < (localReplica.log?.logEndOffset ?? 0);
 }
 
-function readTail({ node, hosted }: Led): Tail {
-  const logEndOffset = hosted.log?.logEndOffset ?? 0;
-  const notes = batchesOnDisk(node, hosted, logEndOffset - 10).flatMap((batch) => {
+function readTail({ node, localReplica }: LeaderReplica): Tail {
+  const logEndOffset = localReplica.log?.logEndOffset ?? 0;
+  const notes = batchesOnDisk(node, localReplica, logEndOffset - 10).flatMap((batch) => {
     const note = isControlBatch(batch, 0) ? readNote(batch) : null;
     return note === null ? [] : [{ note, offset: batchBaseOffset(batch, 0) }];
   });
@@ -120,24 +124,25 @@ function readTail({ node, hosted }: Led): Tail {
   return { logEndOffset, offset: notes.at(-1)?.offset ?? -1, kind: notes.at(-1)?.note.kind ?? null, round };
 }
 
-function targetsOf(cluster: SimCluster, round: RoundNote | null): Led[] {
+function targetsOf(cluster: SimCluster, round: RoundNote | null): LeaderReplica[] {
   if (round === null) return [];
   return round.shipments.flatMap(({ partition }) => {
-    const led = leadershipOf(cluster, round.topic, partition);
-    const node = led === null ? null : cluster.node(led.nodeId);
-    const hosted = node?.services?.replicas.get(round.topic, partition);
-    return node === null || hosted === undefined ? [] : [{ node, hosted }];
+    const leader = leadershipOf(cluster, round.topic, partition);
+    const node = leader === null ? null : cluster.node(leader.nodeId);
+    const localReplica = node?.services?.replicas.get(round.topic, partition);
+    return node === null || localReplica === undefined ? [] : [{ node, localReplica }];
   });
 }
 
-function ledPartitions({ running }: SimCluster, topics: readonly string[]): Led[] {
-  const led: Led[] = [];
+function leaderReplicas({ running }: SimCluster, topics: readonly string[]): LeaderReplica[] {
+  const leader: LeaderReplica[] = [];
   for (const node of running) {
     for (const topic of topics) {
-      for (const hosted of node.services?.replicas.ofTopic(topic) ?? []) if (hosted.leader !== null) led.push({ node, hosted });
+      for (const localReplica of node.services?.replicas.ofTopic(topic) ?? [])
+        if (localReplica.leader !== null) leader.push({ node, localReplica });
     }
   }
-  return led;
+  return leader;
 }
 
 function hit(context: FaultContext, node: SimNode): void {

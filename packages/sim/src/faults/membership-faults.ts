@@ -26,20 +26,20 @@ export function decommission(context: FaultContext): void {
   cluster.note(node.host, 'is stopped to be decommissioned');
   if (node.broker === null) node.kill('killed', 'processOnly');
   else node.stop();
-  const deadlineMs = loop.nowMs + patienceMs;
-  const look = (): void => {
-    if (network.isHealed || loop.nowMs >= deadlineMs) book.letGo(node.id);
-    else if (!isDispensable(cluster, node.id)) loop.after(pollMs, { owner: null, label: 'decommission', callback: look });
+  const deadlineMs = loop.nowMs + timeoutMs;
+  const poll = (): void => {
+    if (network.isHealed || loop.nowMs >= deadlineMs) book.release(node.id);
+    else if (!isDispensable(cluster, node.id)) loop.after(pollMs, { owner: null, label: 'decommission', callback: poll });
     else {
       unregister(context, node, () => undefined);
-      book.undoAfter(action.durationMs, () => book.letGo(node.id));
+      book.undoAfter(action.durationMs, () => book.release(node.id));
     }
   };
-  loop.after(pollMs, { owner: null, label: 'decommission', callback: look });
+  loop.after(pollMs, { owner: null, label: 'decommission', callback: poll });
 }
 
 const pollMs = 50;
-const patienceMs = 4_000;
+const timeoutMs = 4_000;
 const unregisterBroker = { request: unregisterBrokerRequest, response: unregisterBrokerResponse };
 
 /** Sends UnregisterBroker, as an operator would for a broker that is presumed gone. */

@@ -4,7 +4,7 @@
 import { sometimes } from '@jackdaw/base';
 import { pick, pickTarget, type FaultContext } from './context.ts';
 
-type Way = readonly [from: string, to: string];
+type Link = readonly [from: string, to: string];
 
 /** Isolates one node from the other nodes, and sometimes from the clients too. */
 export function isolate(context: FaultContext): void {
@@ -12,7 +12,7 @@ export function isolate(context: FaultContext): void {
   if (node === null) return;
   if (node.id === context.cluster.controller?.id) sometimes('fault: the active controller is isolated');
   const others = othersOf(context, node.host, context.prng.chance(0.5));
-  shutFor(context, bothWays(others.map((other) => [node.host, other])));
+  blockForDuration(context, bothDirections(others.map((other) => [node.host, other])));
 }
 
 /** Partitions the nodes into two groups. Each client is in one group or can reach both. */
@@ -26,22 +26,22 @@ export function halves(context: FaultContext): void {
     const side = prng.below(3);
     if (side < 2) (side === 0 ? left : right).push(client);
   }
-  shutFor(context, bothWays(left.flatMap((a) => right.map((b): Way => [a, b]))));
+  blockForDuration(context, bothDirections(left.flatMap((a) => right.map((b): Link => [a, b]))));
 }
 
 /** Arranges the nodes in a ring where each can reach only its neighbors, so that no two see the same majority. */
 export function majorityRing(context: FaultContext): void {
   const ring = context.prng.shuffled(hosts(context));
   const size = ring.length;
-  const ways: Way[] = [];
+  const links: Link[] = [];
   for (let a = 0; a < size; a++) {
     for (let b = a + 1; b < size; b++) {
       const distance = Math.min(b - a, size - (b - a));
       // In a ring of three all nodes are neighbors, so block one link to get two different majorities.
-      if (distance > 1 || (size === 3 && a === 0 && b === 1)) ways.push([ring[a] as string, ring[b] as string]);
+      if (distance > 1 || (size === 3 && a === 0 && b === 1)) links.push([ring[a] as string, ring[b] as string]);
     }
   }
-  shutFor(context, bothWays(ways));
+  blockForDuration(context, bothDirections(links));
 }
 
 /** Partitions the nodes into two groups, connected only by one node that can reach both. */
@@ -50,7 +50,7 @@ export function bridge(context: FaultContext): void {
   const [, ...others] = prng.shuffled(hosts(context));
   const left = others.slice(0, others.length >> 1);
   const right = others.slice(others.length >> 1);
-  shutFor(context, bothWays(left.flatMap((a) => right.map((b): Way => [a, b]))));
+  blockForDuration(context, bothDirections(left.flatMap((a) => right.map((b): Link => [a, b]))));
 }
 
 /** Blocks all traffic to the target node. */
@@ -58,9 +58,9 @@ export function oneWayIn(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
   if (node.id === context.cluster.controller?.id) sometimes('fault: the active controller hears nobody');
-  shutFor(
+  blockForDuration(
     context,
-    othersOf(context, node.host, context.prng.chance(0.3)).map((other): Way => [other, node.host]),
+    othersOf(context, node.host, context.prng.chance(0.3)).map((other): Link => [other, node.host]),
   );
 }
 
@@ -69,9 +69,9 @@ export function oneWayOut(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
   if (node.id === context.cluster.controller?.id) sometimes('fault: nobody hears the active controller');
-  shutFor(
+  blockForDuration(
     context,
-    othersOf(context, node.host, context.prng.chance(0.3)).map((other): Way => [node.host, other]),
+    othersOf(context, node.host, context.prng.chance(0.3)).map((other): Link => [node.host, other]),
   );
 }
 
@@ -80,10 +80,10 @@ export function flap(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
   const node = pickTarget(context);
   if (node === null) return;
-  const ways = bothWays(othersOf(context, node.host, false).map((other) => [node.host, other]));
+  const links = bothDirections(othersOf(context, node.host, false).map((other) => [node.host, other]));
   for (let atMs = 0; atMs < action.durationMs; atMs += prng.between(20, 700)) {
     const shutMs = prng.between(10, 400);
-    cluster.world.loop.after(atMs, { owner: null, label: 'flap', callback: () => shutWays(context, ways, shutMs) });
+    cluster.world.loop.after(atMs, { owner: null, label: 'flap', callback: () => blockLinks(context, links, shutMs) });
   }
   // Only records the coverage point. Each blocked period undoes itself.
   book.undoAfter(action.durationMs, () => sometimes('fault: a node flaps'));
@@ -94,10 +94,10 @@ export function clog(context: FaultContext): void {
   const { cluster, action, prng } = context;
   const nodes = prng.shuffled(hosts(context)).slice(0, prng.between(1, hosts(context).length));
   for (const host of nodes) {
-    const ways = bothWays(othersOf(context, host, false).map((other) => [host, other]));
+    const links = bothDirections(othersOf(context, host, false).map((other) => [host, other]));
     const beginMs = prng.below(Math.max(1, action.durationMs >> 1));
     const shutMs = prng.between(1, Math.max(1, action.durationMs - beginMs));
-    cluster.world.loop.after(beginMs, { owner: null, label: 'clog', callback: () => shutWays(context, ways, shutMs) });
+    cluster.world.loop.after(beginMs, { owner: null, label: 'clog', callback: () => blockLinks(context, links, shutMs) });
   }
 }
 
@@ -106,11 +106,11 @@ export function slowLink(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
   const extraMs = prng.between(5, prng.chance(0.3) ? 2_000 : 100);
-  const ways = bothWays(othersOf(context, node.host, prng.chance(0.3)).map((other) => [node.host, other]));
+  const links = bothDirections(othersOf(context, node.host, prng.chance(0.3)).map((other) => [node.host, other]));
   cluster.note(node.host, `its links are ${extraMs} ms slower for ${action.durationMs} ms`);
-  for (const [from, to] of ways) cluster.world.network.slow(from, to, extraMs);
+  for (const [from, to] of links) cluster.world.network.slow(from, to, extraMs);
   book.undoAfter(action.durationMs, () => {
-    for (const [from, to] of ways) cluster.world.network.slow(from, to, 0);
+    for (const [from, to] of links) cluster.world.network.slow(from, to, 0);
   });
 }
 
@@ -132,9 +132,9 @@ export function cutClients(context: FaultContext): void {
   const { cluster, prng } = context;
   const clients = [...cluster.world.clientHosts].filter(() => prng.chance(0.6));
   const nodes = prng.chance(0.3) ? hosts(context) : [pick(prng, hosts(context))];
-  const ways = clients.flatMap((client) => nodes.map((node): Way => [client, node]));
-  if (prng.chance(0.7)) shutFor(context, bothWays(ways));
-  else shutFor(context, prng.chance(0.5) ? ways : ways.map(([from, to]): Way => [to, from]));
+  const links = clients.flatMap((client) => nodes.map((node): Link => [client, node]));
+  if (prng.chance(0.7)) blockForDuration(context, bothDirections(links));
+  else blockForDuration(context, prng.chance(0.5) ? links : links.map(([from, to]): Link => [to, from]));
 }
 
 function hosts({ cluster }: FaultContext): string[] {
@@ -146,24 +146,24 @@ function othersOf(context: FaultContext, host: string, withClients: boolean): st
   return [...hosts(context), ...clients].filter((other) => other !== host);
 }
 
-function bothWays(pairs: readonly Way[]): Way[] {
-  return pairs.flatMap(([a, b]): Way[] => [
+function bothDirections(pairs: readonly Link[]): Link[] {
+  return pairs.flatMap(([a, b]): Link[] => [
     [a, b],
     [b, a],
   ]);
 }
 
-function shutFor(context: FaultContext, ways: readonly Way[]): void {
+function blockForDuration(context: FaultContext, links: readonly Link[]): void {
   const { cluster, action } = context;
-  cluster.note('network', `${action.kind} for ${action.durationMs} ms: ${ways.map(([from, to]) => `${from}>${to}`).join(' ')}`);
-  shutWays(context, ways, action.durationMs);
+  cluster.note('network', `${action.kind} for ${action.durationMs} ms: ${links.map(([from, to]) => `${from}>${to}`).join(' ')}`);
+  blockLinks(context, links, action.durationMs);
 }
 
-function shutWays({ cluster, book }: FaultContext, ways: readonly Way[], durationMs: number): void {
+function blockLinks({ cluster, book }: FaultContext, links: readonly Link[], durationMs: number): void {
   const { network } = cluster.world;
   if (network.isHealed) return;
-  for (const [from, to] of ways) network.shut(from, to);
+  for (const [from, to] of links) network.block(from, to);
   book.undoAfter(durationMs, () => {
-    for (const [from, to] of ways) network.open(from, to);
+    for (const [from, to] of links) network.open(from, to);
   });
 }

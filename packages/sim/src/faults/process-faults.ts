@@ -9,7 +9,7 @@ import { pickTarget, type FaultContext } from './context.ts';
 export function kill(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
-  tellCircumstances(context.cluster, node);
+  recordCoverage(context.cluster, node);
   holdDown(context, node);
   node.kill('killed', 'processOnly');
   if (context.prng.chance(0.4)) killAgain(context, node);
@@ -23,7 +23,7 @@ function killAgain(context: FaultContext, node: SimNode): void {
     label: 'kill again',
     callback: () => {
       if (cluster.world.network.isHealed || !node.isRunning || node.services !== null) return;
-      tellCircumstances(cluster, node);
+      recordCoverage(cluster, node);
       holdDown(context, node);
       node.kill('killed', 'processOnly');
     },
@@ -48,14 +48,14 @@ export function killWithin(context: FaultContext, node: SimNode, calls: number):
   node.killAtEffect(prng.below(calls), kind, kind === 'power' ? 'random' : 'processOnly');
   book.undoAfter(action.durationMs + 200, () => {
     if (process?.isDead === true) sometimes('fault: a process dies between two effects');
-    else node.spare();
+    else node.cancelKill();
   });
 }
 
 export function cutPower(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
-  tellCircumstances(context.cluster, node);
+  recordCoverage(context.cluster, node);
   if (hasUnsynced(node)) sometimes('fault: power is cut while a write is not synced');
   holdDown(context, node);
   node.kill('power', 'random');
@@ -100,10 +100,10 @@ export function pause(context: FaultContext): void {
 export function holdDown({ cluster, action, book }: FaultContext, node: SimNode, durationMs = action.durationMs): void {
   book.hold(node.id);
   cluster.note(node.host, `${action.kind}, back in ${durationMs} ms`);
-  book.undoAfter(durationMs, () => book.letGo(node.id));
+  book.undoAfter(durationMs, () => book.release(node.id));
 }
 
-function tellCircumstances(cluster: SimCluster, node: SimNode): void {
+function recordCoverage(cluster: SimCluster, node: SimNode): void {
   const { services } = node;
   if (services === null) {
     sometimes('fault: a broker dies while it starts');

@@ -8,11 +8,11 @@ import { leadershipOf } from '../workload/leaders.ts';
 import { shareGroup } from '../workload/plan.ts';
 import { pick, type FaultContext } from './context.ts';
 import { holdDown } from './process-faults.ts';
-import { when } from './scheme.ts';
+import { when } from './scenario.ts';
 
 const steps = ['locked', 'acknowledged', 'loading'] as const;
 type Step = (typeof steps)[number];
-const closelyMs = 0.2;
+const fastPollMs = 0.2;
 const stateTopic = '__share_group_state';
 
 export function killInDelivery(context: FaultContext): void {
@@ -22,7 +22,7 @@ export function killInDelivery(context: FaultContext): void {
   const partition = prng.below(2);
   const isThere = (node: SimNode): boolean => isAt(node, step);
   when(context, {
-    pollMs: closelyMs,
+    pollMs: fastPollMs,
     isDue: () => cluster.running.some(isThere),
     onDue: () => {
       const coordinator = leadershipOf(cluster, stateTopic, partition);

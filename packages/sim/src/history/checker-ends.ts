@@ -7,7 +7,7 @@
  * offset reads back as the last acknowledged commit, or as a later commit whose outcome is unknown (D2).
  */
 import { commitsOf, isDoomed, type HistoryIndex, type Rule, type Send } from './checker-index.ts';
-import type { Committed, EndAnswered, Key } from './history.ts';
+import type { Committed, EndReturned, Key } from './history.ts';
 import { Leadership } from './leadership.ts';
 import type { Report } from './violation.ts';
 
@@ -15,7 +15,7 @@ import type { Report } from './violation.ts';
  * A response is attributed to a deposed leader if a later epoch appears within this many further requests. The allowance is
  * needed because a new leader first acknowledges old-epoch records, and its own epoch shows only with the next ones.
  */
-const questionsUntilSign = 3;
+const deposedLeaderLookahead = 3;
 
 export const endRules: readonly Rule[] = [expectEndsGrow, expectEndsCoverAcknowledged, expectCommitsLast];
 
@@ -37,15 +37,15 @@ function expectEndsGrow({ others }: HistoryIndex, report: Report): void {
 function expectEndsCoverAcknowledged(index: HistoryIndex, report: Report): void {
   const { others, sends } = index;
   const byEnd = [...sends.values()].filter((send) => send.outcome === 'ok').sort((a, b) => a.endedAt - b.endedAt);
-  const questions = others.filter(({ event }) => event.op === 'end' && event.type === 'invoke').map(({ at }) => at);
+  const requests = others.filter(({ event }) => event.op === 'end' && event.type === 'invoke').map(({ at }) => at);
   const leadership = new Leadership(index);
   const highest = new Map<Key, Send>();
   let ended = 0;
-  let asked = 0;
+  let requestCount = 0;
   for (const { at, event } of others) {
     if (event.op !== 'end') continue;
     if (event.type === 'invoke') {
-      asked++;
+      requestCount++;
       for (; ended < byEnd.length && (byEnd[ended] as Send).endedAt < at; ended++) {
         const send = byEnd[ended] as Send;
         if (send.offset > (highest.get(send.key)?.offset ?? -1)) highest.set(send.key, send);
@@ -55,7 +55,7 @@ function expectEndsCoverAcknowledged(index: HistoryIndex, report: Report): void 
     if (event.isReplaced === true || isDoomed(index, event.key)) continue;
     const send = highest.get(event.key);
     if (send === undefined || event.offset > send.offset) continue;
-    const soon = questions[asked - 1 + questionsUntilSign] ?? Infinity;
+    const soon = requests[requestCount - 1 + deposedLeaderLookahead] ?? Infinity;
     if (leadership.epochBefore(event.key, soon) > epochOf(event)) continue;
     report(
       'end-before-acknowledged',
@@ -65,7 +65,7 @@ function expectEndsCoverAcknowledged(index: HistoryIndex, report: Report): void 
 }
 
 /** Returns the response's leader epoch, or Infinity if it has none, so that it is compared against all epochs. */
-function epochOf({ leaderEpoch }: EndAnswered): number {
+function epochOf({ leaderEpoch }: EndReturned): number {
   return leaderEpoch === undefined || leaderEpoch < 0 ? Infinity : leaderEpoch;
 }
 

@@ -92,7 +92,7 @@ interface GroupState {
    */
   readonly commits: Map<string, { readonly floor: number; readonly isStale: boolean }>;
   /** The pending offset fetches by process and partition, each with the offsets that it may return. */
-  readonly questions: Map<string, { readonly key: Key; readonly allowed: Set<number> }>;
+  readonly fetches: Map<string, { readonly key: Key; readonly allowed: Set<number> }>;
 }
 
 function expectCommits({ others }: HistoryIndex, report: Report): void {
@@ -109,7 +109,7 @@ function expectCommits({ others }: HistoryIndex, report: Report): void {
 function stateOf(groups: Map<string, GroupState>, group: string): GroupState {
   let state = groups.get(group);
   if (state === undefined) {
-    state = { generation: -1, offsets: new Map(), commits: new Map(), questions: new Map() };
+    state = { generation: -1, offsets: new Map(), commits: new Map(), fetches: new Map() };
     groups.set(group, state);
   }
   return state;
@@ -132,7 +132,7 @@ function checkCommit(state: GroupState, event: GroupCommitted, report: Report): 
   if (type === 'invoke') {
     state.commits.set(line, { floor: Math.min(...offsets.possible), isStale: generation < state.generation });
     offsets.invoke(event);
-    for (const question of state.questions.values()) if (question.key === key) question.allowed.add(offset);
+    for (const fetch of state.fetches.values()) if (fetch.key === key) fetch.allowed.add(offset);
   } else if (type === 'fail') offsets.fail(event);
   else if (type === 'ok') {
     const begun = state.commits.get(line);
@@ -145,10 +145,10 @@ function checkCommit(state: GroupState, event: GroupCommitted, report: Report): 
 function checkRead(state: GroupState, { type, process, group, key, offset }: GroupRead, report: Report): void {
   const line = `${process} ${key}`;
   if (type === 'invoke') {
-    state.questions.set(line, { key, allowed: new Set(offsetsOf(state, key).possible) });
+    state.fetches.set(line, { key, allowed: new Set(offsetsOf(state, key).possible) });
     return;
   }
-  const allowed = state.questions.get(line)?.allowed;
+  const allowed = state.fetches.get(line)?.allowed;
   if (allowed === undefined || allowed.has(offset)) return;
   report('lost-commit', `${group}: ${process} read ${offset} for ${key}, expected ${[...allowed].join(' or ')}`);
 }

@@ -43,7 +43,7 @@ export interface KeyIndex {
 export interface Transaction {
   readonly name: string;
   /** The history index at which the commit was requested, or Infinity if it never was. */
-  askedAt: number;
+  commitRequestedAt: number;
   /** The outcome that the producer received. */
   outcome: 'unknown' | 'committed' | 'aborted';
   /** True if a `read_committed` consumer has read one of the transaction's records. */
@@ -62,7 +62,7 @@ export interface HistoryIndex {
   readonly sends: ReadonlyMap<string, Send>;
   readonly keys: ReadonlyMap<Key, KeyIndex>;
   /** Maps each value to the offsets at which it was read. */
-  readonly places: ReadonlyMap<string, ReadonlySet<number>>;
+  readonly offsetsByValue: ReadonlyMap<string, ReadonlySet<number>>;
   readonly transactions: ReadonlyMap<string, Transaction>;
   readonly readers: ReadonlyMap<string, readonly ReaderEvent[]>;
   /** The events that are not indexed separately, each with its history index. */
@@ -83,7 +83,7 @@ export interface Trim {
 class IndexBuilder implements HistoryIndex {
   readonly sends = new Map<string, Send>();
   readonly keys = new Map<Key, KeyIndex>();
-  readonly places = new Map<string, Set<number>>();
+  readonly offsetsByValue = new Map<string, Set<number>>();
   readonly transactions = new Map<string, Transaction>();
   readonly readers = new Map<string, ReaderEvent[]>();
   readonly others: { at: number; event: HistoryEvent }[] = [];
@@ -142,14 +142,14 @@ class IndexBuilder implements HistoryIndex {
 
   #addTransaction({ name, type }: TransactionEnded, at: number): void {
     const transaction = this.#transaction(name);
-    if (type === 'commit') transaction.askedAt = Math.min(transaction.askedAt, at);
+    if (type === 'commit') transaction.commitRequestedAt = Math.min(transaction.commitRequestedAt, at);
     else transaction.outcome = type;
   }
 
   #transaction(name: string): Transaction {
     let transaction = this.transactions.get(name);
     if (transaction === undefined) {
-      transaction = { name, askedAt: Infinity, outcome: 'unknown', isSeen: false };
+      transaction = { name, commitRequestedAt: Infinity, outcome: 'unknown', isSeen: false };
       this.transactions.set(name, transaction);
     }
     return transaction;
@@ -169,8 +169,8 @@ class IndexBuilder implements HistoryIndex {
       if (leaderEpoch !== undefined) index.epochs.set(offset, leaderEpoch);
       this.#learn(index, offset, value);
       index.readOffsets.push(offset);
-      const offsets = this.places.get(value);
-      if (offsets === undefined) this.places.set(value, new Set([offset]));
+      const offsets = this.offsetsByValue.get(value);
+      if (offsets === undefined) this.offsetsByValue.set(value, new Set([offset]));
       else offsets.add(offset);
       const transaction = poll.isCommitted === true ? this.sends.get(value)?.transaction : undefined;
       if (transaction !== undefined) this.#transaction(transaction).isSeen = true;

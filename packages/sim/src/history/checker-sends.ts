@@ -10,7 +10,7 @@ import type { Report } from './violation.ts';
 
 export const sendRules: readonly Rule[] = [
   expectReadsWereSent,
-  expectOnePlaceEach,
+  expectNoDuplicates,
   expectAcknowledgedAreRead,
   expectReadsLast,
   expectTrimmedAreGone,
@@ -31,7 +31,7 @@ function expectReadsWereSent({ keys, sends }: HistoryIndex, report: Report): voi
   }
 }
 
-function expectOnePlaceEach({ places, sends }: HistoryIndex, report: Report): void {
+function expectNoDuplicates({ offsetsByValue: places, sends }: HistoryIndex, report: Report): void {
   for (const [value, offsets] of places) {
     const send = sends.get(value);
     if (offsets.size > 1 && send?.isIdempotent === true) {
@@ -45,7 +45,7 @@ function expectAcknowledgedAreRead(index: HistoryIndex, report: Report): void {
   const readByKey = new Map([...index.keys].map(([key, { readOffsets }]) => [key, new Set(readOffsets)]));
   for (const send of index.sends.values()) {
     if (send.outcome !== 'ok' || isDoomed(index, send.key)) continue;
-    const offset = placeOf(index, send);
+    const offset = offsetOf(index, send);
     if (offset !== undefined && readByKey.get(send.key)?.has(offset) === true) continue;
     if (mayBeTrimmed(index, send)) continue;
     reportUnread(index, send, report);
@@ -85,14 +85,14 @@ function expectTrimmedAreGone(index: HistoryIndex, report: Report): void {
 }
 
 /** Returns the record's acknowledged offset or, if the acknowledgement had none, the first offset at which it was read. */
-function placeOf(index: HistoryIndex, send: Send): number | undefined {
+function offsetOf(index: HistoryIndex, send: Send): number | undefined {
   if (send.offset >= 0) return send.offset;
-  const offsets = index.places.get(send.value);
+  const offsets = index.offsetsByValue.get(send.value);
   return offsets === undefined ? undefined : Math.min(...offsets);
 }
 
 function reportUnread(index: HistoryIndex, send: Send, report: Report): void {
-  const elsewhere = index.places.get(send.value);
+  const elsewhere = index.offsetsByValue.get(send.value);
   const highest = index.keys.get(send.key)?.readOffsets.at(-1) ?? -1;
   const where = `${send.key} offset ${send.offset}: ${send.value}`;
   if (elsewhere !== undefined) report('moved', `${where} was acknowledged there and read at ${[...elsewhere].join(', ')}`);
@@ -106,7 +106,7 @@ function expectSendersOrder(index: HistoryIndex, report: Report): void {
   const last = new Map<string, { readonly offset: number; readonly value: string }>();
   // `sends` iterates in the order in which the sends started.
   for (const send of index.sends.values()) {
-    const offset = send.outcome === 'ok' && send.isIdempotent ? placeOf(index, send) : undefined;
+    const offset = send.outcome === 'ok' && send.isIdempotent ? offsetOf(index, send) : undefined;
     if (offset === undefined) continue;
     const line = `${send.process} ${send.key}`;
     const before = last.get(line);

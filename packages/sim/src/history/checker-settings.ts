@@ -3,7 +3,7 @@
  * the records, and there are no unexpected responses.
  */
 import type { HistoryIndex, Rule } from './checker-index.ts';
-import type { EpochEndAnswered, Key } from './history.ts';
+import type { EpochEndReturned, Key } from './history.ts';
 import { noValue, Register } from './register.ts';
 import type { Report } from './violation.ts';
 
@@ -56,23 +56,27 @@ function expectEpochsEndBehindRecords({ others, readers }: HistoryIndex, report:
     else {
       for (let next = polls[seen]; next !== undefined && next.at < at; next = polls[++seen]) {
         for (const [offset, , epoch] of next.poll?.records ?? [])
-          if (epoch !== undefined) note(highest, next.key, { offset, epoch });
+          if (epoch !== undefined) recordHighest(highest, next.key, { offset, epoch });
       }
     }
   }
 }
 
-function note(highest: Map<Key, Map<number, number>>, key: Key, { offset, epoch }: { offset: number; epoch: number }): void {
+function recordHighest(
+  highest: Map<Key, Map<number, number>>,
+  key: Key,
+  { offset, epoch }: { offset: number; epoch: number },
+): void {
   const byEpoch = highest.get(key) ?? new Map<number, number>();
   highest.set(key, byEpoch);
   byEpoch.set(epoch, Math.max(offset, byEpoch.get(epoch) ?? -1));
 }
 
-function expectBehind(byEpoch: ReadonlyMap<number, number> | undefined, answer: EpochEndAnswered, report: Report): void {
+function expectBehind(byEpoch: ReadonlyMap<number, number> | undefined, response: EpochEndReturned, report: Report): void {
   for (const [epoch, offset] of byEpoch ?? []) {
-    if (epoch > answer.epoch || offset < answer.endOffset) continue;
+    if (epoch > response.epoch || offset < response.endOffset) continue;
     const what = `offset ${offset} of epoch ${epoch} had been read`;
-    report('epoch-end', `${answer.key}: epoch ${answer.epoch} is said to end at ${answer.endOffset}, but ${what}`);
+    report('epoch-end', `${response.key}: epoch ${response.epoch} is said to end at ${response.endOffset}, but ${what}`);
   }
 }
 

@@ -17,7 +17,7 @@ function expectOnlyCommittedReads(index: HistoryIndex, report: Report): void {
       if (poll?.isCommitted !== true) continue;
       for (const [offset, value] of poll.records) {
         const transaction = index.transactions.get(index.sends.get(value)?.transaction ?? '');
-        if (transaction === undefined || (transaction.askedAt < at && transaction.outcome !== 'aborted')) continue;
+        if (transaction === undefined || (transaction.commitRequestedAt < at && transaction.outcome !== 'aborted')) continue;
         const why = transaction.outcome === 'aborted' ? 'was aborted' : 'had not been committed';
         report('uncommitted-read', `${process} read ${value} in ${key} at ${offset}; its transaction ${transaction.name} ${why}`);
       }
@@ -31,8 +31,8 @@ function expectWholeTransactions(index: HistoryIndex, report: Report): void {
     if (send.transaction === undefined || !isCommitted(index, send) || mayBeGone(index, send.key)) continue;
     const keyIndex = index.keys.get(send.key);
     for (const [reader, offsets] of keyIndex?.committedFinals ?? []) {
-      const places = [...(index.places.get(send.value) ?? [])];
-      if (places.some((offset) => offsets.has(offset))) continue;
+      const readAt = [...(index.offsetsByValue.get(send.value) ?? [])];
+      if (readAt.some((offset) => offsets.has(offset))) continue;
       report('torn-transaction', `${send.key}: ${reader} did not read ${send.value} of the committed ${send.transaction}`);
     }
   }

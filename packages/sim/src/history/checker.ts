@@ -52,7 +52,7 @@ export function checkHistory(history: History): Verdict {
   return { violations, counts: countsOf(index) };
 }
 
-function countsOf({ sends, places }: HistoryIndex): Counts {
+function countsOf({ sends, offsetsByValue: places }: HistoryIndex): Counts {
   const all = [...sends.values()];
   const isRepeated = (offsets: ReadonlySet<number>, value: string): boolean =>
     offsets.size > 1 && sends.get(value)?.isIdempotent === false;

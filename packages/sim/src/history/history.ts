@@ -106,12 +106,12 @@ export interface Doomed {
 }
 
 /** An observer requests a partition's end offset. Each observer has one request in flight at a time. */
-export interface EndAsked {
+export interface EndRequested {
   readonly op: 'end';
   readonly type: 'invoke';
   readonly process: string;
 }
-export interface EndAnswered {
+export interface EndReturned {
   readonly op: 'end';
   readonly type: 'ok';
   readonly process: string;
@@ -124,12 +124,12 @@ export interface EndAnswered {
 }
 
 /** A client sends an OffsetForLeaderEpoch request. */
-export interface EpochEndAsked {
+export interface EpochEndRequested {
   readonly op: 'epoch-end';
   readonly type: 'invoke';
   readonly process: string;
 }
-export interface EpochEndAnswered {
+export interface EpochEndReturned {
   readonly op: 'epoch-end';
   readonly type: 'ok';
   readonly process: string;
@@ -249,10 +249,10 @@ export type HistoryEvent =
   | ReadFailed
   | Trimmed
   | Doomed
-  | EndAsked
-  | EndAnswered
-  | EpochEndAsked
-  | EpochEndAnswered
+  | EndRequested
+  | EndReturned
+  | EpochEndRequested
+  | EpochEndReturned
   | Committed
   | Owned
   | GroupCommitted

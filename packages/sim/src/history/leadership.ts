@@ -7,7 +7,7 @@
 import type { HistoryIndex } from './checker-index.ts';
 import type { Key } from './history.ts';
 
-interface Sign {
+interface EpochEvidence {
   /** The history index of the evidence. */
   readonly at: number;
   readonly epoch: number;
@@ -15,11 +15,11 @@ interface Sign {
 
 export class Leadership {
   /** Each partition's first evidence of each epoch, in increasing order of both history index and epoch. */
-  readonly #signs = new Map<Key, Sign[]>();
+  readonly #signs = new Map<Key, EpochEvidence[]>();
 
   constructor(index: HistoryIndex) {
     for (const [key, signs] of signsOf(index)) {
-      const rising: Sign[] = [];
+      const rising: EpochEvidence[] = [];
       for (const sign of signs.sort((a, b) => a.at - b.at)) {
         if (sign.epoch > (rising.at(-1)?.epoch ?? -1)) rising.push(sign);
       }
@@ -33,8 +33,8 @@ export class Leadership {
   }
 }
 
-function signsOf({ sends, keys, readers, others }: HistoryIndex): Map<Key, Sign[]> {
-  const signs = new Map<Key, Sign[]>([...keys.keys()].map((key) => [key, []]));
+function signsOf({ sends, keys, readers, others }: HistoryIndex): Map<Key, EpochEvidence[]> {
+  const signs = new Map<Key, EpochEvidence[]>([...keys.keys()].map((key) => [key, []]));
   const add = (key: Key, at: number, epoch: number | undefined): void => {
     if (epoch !== undefined) signs.get(key)?.push({ at, epoch });
   };

@@ -18,7 +18,7 @@ export class Trace {
   }
 
   /** Whether tracing is on. Expensive details can be skipped if it is not. */
-  get isTold(): boolean {
+  get isTracing(): boolean {
     return this.#story !== null;
   }
 

@@ -22,7 +22,7 @@ export interface LateRequestsOptions {
 /** Produce, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn, TxnOffsetCommit. */
 const apiKeys: ReadonlySet<number> = new Set([0, 24, 25, 26, 28]);
 const maxDelayMs = 3_000;
-const answerMs = 1_000;
+const responseWaitMs = 1_000;
 const sizeBytes = 4;
 
 /** Wraps a socket so that some of its requests are sent later over another connection. */
@@ -60,7 +60,7 @@ function sendLater(frame: Buffer, { process, prng, connect }: LateRequestsOption
     connect().then(
       (socket) => {
         socket.write(frame);
-        process.after(answerMs, 'forget late request', () => socket.destroy());
+        process.after(responseWaitMs, 'forget late request', () => socket.destroy());
       },
       () => undefined,
     );

@@ -97,7 +97,7 @@ export class SimNode {
     const { world, settings, onFatal } = this.#options;
     this.starts++;
     this.#isStopping = false;
-    world.wires.setDark(this.host, false);
+    world.wires.setPoweredOff(this.host, false);
     const process = new SimProcess({
       name: `${this.host}.${this.starts}`,
       host: this.host,
@@ -126,7 +126,7 @@ export class SimNode {
     const { process } = this;
     const isRunning = process !== null && !process.isDead;
     if (!isRunning && kind === 'killed') return;
-    if (kind === 'power') this.#options.world.wires.setDark(this.host, true);
+    if (kind === 'power') this.#options.world.wires.setPoweredOff(this.host, true);
     process?.die(kind);
     this.#afterDeath(kind, mode);
   }
@@ -144,7 +144,7 @@ export class SimNode {
     const { process, fs } = this;
     if (process === null || fs === null || process.isDead) return;
     fs.dieAfter(calls, () => {
-      if (kind === 'power') this.#options.world.wires.setDark(this.host, true);
+      if (kind === 'power') this.#options.world.wires.setPoweredOff(this.host, true);
       process.die(kind);
       // Apply the crash to the disk only after the dead process's stack has unwound.
       this.#options.world.loop.after(0, { owner: null, label: 'crash', callback: () => this.#afterDeath(kind, mode) });
@@ -152,7 +152,7 @@ export class SimNode {
   }
 
   /** Cancels a pending {@link killAtEffect}. */
-  spare(): void {
+  cancelKill(): void {
     this.fs?.live();
   }
 
@@ -203,9 +203,9 @@ export class SimNode {
     if (!loaded.ok) throw new Error(loaded.errors.join('\n'));
     const logger = createLogger({
       nodeId: this.id,
-      level: world.isTold ? 'debug' : 'silent',
+      level: world.isTracing ? 'debug' : 'silent',
       format: 'json',
-      destination: { write: (line) => world.tellLog(process.name, line) },
+      destination: { write: (line) => world.traceLogLine(process.name, line) },
       isTerminal: false,
     });
     const broker = await startBroker(loaded.config, {

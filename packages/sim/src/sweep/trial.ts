@@ -47,7 +47,7 @@ function damageAndVerify(sweep: SweepCluster, stopped: StoppedCluster, flip: Fli
   const { cluster, victim } = sweep;
   for (const [i, disks] of stopped.disks.entries()) cluster.node(i + 1).copyDisksOf(disks);
   if (flip !== noFlip) victim.disk.flipBit(flip.path, flip.bit);
-  const wasRefused = start(sweep, flip);
+  const failedToStart = start(sweep, flip);
   const found = readEverything(sweep, stopped);
   const { logManager, replicas } = victim.services ?? {};
   const isCounted = (logManager?.damagedLogs ?? 0) + (logManager?.damagedFiles ?? 0) + (replicas?.corruptBatches ?? 0) > 0;
@@ -60,9 +60,9 @@ function damageAndVerify(sweep: SweepCluster, stopped: StoppedCluster, flip: Fli
     victim.kill('killed', 'processOnly');
     judge(stopped, flip, readEverything(sweep, stopped));
   }
-  const fatal = cluster.fatals[wasRefused ? 1 : 0];
+  const fatal = cluster.fatals[failedToStart ? 1 : 0];
   if (fatal !== undefined) throw new Error(`node ${fatal.nodeId} crashed: ${fatal.error.message}`);
-  return loss ?? (wasRefused ? 'refused to start' : isReported ? 'recovered' : 'harmless');
+  return loss ?? (failedToStart ? 'refused to start' : isReported ? 'recovered' : 'harmless');
 }
 
 /** Starts the cluster. Returns whether broker 1 failed to start until the flipped bit was corrected. */
@@ -73,9 +73,9 @@ function start(sweep: SweepCluster, { path, bit }: Flip): boolean {
   sweep.run(1_500);
   for (const node of cluster.nodes) if (node.starts === 0) node.start();
   sweep.until('broker 1 starts', () => victim.broker !== null || cluster.fatals.length > 0);
-  const refusal = cluster.fatals[0]?.error;
-  if (refusal !== undefined) {
-    if (basename(path) !== 'meta.properties') throw new Error(`broker 1 does not start: ${refusal.message}`);
+  const startupError = cluster.fatals[0]?.error;
+  if (startupError !== undefined) {
+    if (basename(path) !== 'meta.properties') throw new Error(`broker 1 does not start: ${startupError.message}`);
     victim.disk.flipBit(path, bit);
     victim.start();
   }
@@ -83,7 +83,7 @@ function start(sweep: SweepCluster, { path, bit }: Flip): boolean {
   sweep.run(1_000);
   sweep.until('broker 1 leads with all replicas in sync', () => sweep.isLedByVictim);
   sweep.run(600);
-  return refusal !== undefined;
+  return startupError !== undefined;
 }
 
 interface Found {
@@ -143,8 +143,8 @@ function judge(stopped: StoppedCluster, flip: Flip, found: Found): 'batch lost' 
   let loss: 'batch lost' | 'deletion undone' | null = null;
   for (const record of stopped.records) {
     const value = found.values.get(keyOf(record));
-    const isWanted = record.state === 'live' || record.state === 'replaced';
-    if (value === undefined ? record.state !== 'live' : isWanted && value === record.value) continue;
+    const isExpected = record.state === 'live' || record.state === 'replaced';
+    if (value === undefined ? record.state !== 'live' : isExpected && value === record.value) continue;
     const isGone = value === undefined || value === 'end';
     if (isOnlyCopy && isGone && isInDamagedBatch(record)) loss = 'batch lost';
     else if (isOnlyCopy && record.state === 'deleted' && flip.path.endsWith('log-start-offset-checkpoint'))

@@ -32,13 +32,13 @@ export class TakeOver implements Family {
   readonly #served = new WeakSet<Shard>();
 
   onEvent(live: LiveNode): void {
-    for (const hosted of live.services.replicas.partitions()) {
-      let seen = this.#seen.get(hosted);
+    for (const replica of live.services.replicas.partitions()) {
+      let seen = this.#seen.get(replica);
       if (seen === undefined) {
         seen = { log: null, role: null, highWatermark: 0, truncations: -1 };
-        this.#seen.set(hosted, seen);
+        this.#seen.set(replica, seen);
       }
-      look(live, hosted, seen);
+      checkReplica(live, replica, seen);
     }
     for (const shard of live.services.groups.shards()) {
       if (!shard.isActive || this.#served.has(shard)) continue;
@@ -48,8 +48,8 @@ export class TakeOver implements Family {
   }
 }
 
-function look(live: LiveNode, hosted: Partition, seen: Seen): void {
-  const { log, role } = hosted;
+function checkReplica(live: LiveNode, replica: Partition, seen: Seen): void {
+  const { log, role } = replica;
   const isNewLog = log !== seen.log;
   if (log !== null && !log.isOffline && (isNewLog || log.truncations !== seen.truncations)) {
     seen.truncations = log.truncations;
@@ -57,14 +57,14 @@ function look(live: LiveNode, hosted: Partition, seen: Seen): void {
   }
   if (role !== seen.role) {
     if (role.kind === 'leader') {
-      const who = `${live.label} begins to lead ${hosted.name} in epoch ${role.leader.leaderEpoch}`;
+      const who = `${live.label} begins to lead ${replica.name} in epoch ${role.leader.leaderEpoch}`;
       expectNobodyKnown(who, role.leader);
       if (!isNewLog) expectKnownHighWatermark(who, role.leader, seen.highWatermark);
     }
     seen.role = role;
   }
   seen.log = log;
-  seen.highWatermark = hosted.highWatermark;
+  seen.highWatermark = replica.highWatermark;
 }
 
 function expectSnapshotsInLog({ label, node }: LiveNode, log: PartitionLog): void {

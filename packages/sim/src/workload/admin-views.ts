@@ -23,68 +23,66 @@ const topicResource = 2;
 const setOperation = 0;
 
 /** Sends one randomly chosen describe request and records any inconsistency in the response. */
-export async function lookAround(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<void> {
+export async function checkRandomView(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<void> {
   const views = [expectSaneTopics, expectSaneBrokers, expectSaneQuorum, expectSaneGroups];
-  for (const complaint of await pick(client.prng, views)(context, cluster)) {
-    context.recorder.add({ op: 'unexpected', process: client.name, error: complaint });
+  for (const problem of await pick(client.prng, views)(context, cluster)) {
+    context.recorder.add({ op: 'unexpected', process: client.name, error: problem });
   }
 }
 
 async function expectSaneTopics(context: WorkloadContext, cluster: Cluster): Promise<string[]> {
   const names = context.topics.map(({ name }) => name);
   const described = await describeTopics(cluster, names);
-  const complaints = described.flatMap(({ topic }) => (topic === undefined ? [] : complaintsAbout(topic)));
+  const problems = described.flatMap(({ topic }) => (topic === undefined ? [] : problemsOf(topic)));
   for (const { name, partitions } of context.topics) {
     const count = described.find((one) => one.name === name)?.topic?.partitions.length;
-    if (count !== undefined && count !== partitions) complaints.push(`${name} has ${count} partitions and not ${partitions}`);
+    if (count !== undefined && count !== partitions) problems.push(`${name} has ${count} partitions and not ${partitions}`);
   }
-  return complaints;
+  return problems;
 }
 
-function complaintsAbout({ name, partitions }: TopicMetadata): string[] {
+function problemsOf({ name, partitions }: TopicMetadata): string[] {
   return partitions.flatMap(({ partition, leaderId, replicas, isr, elr }, i) => {
-    const complaints: string[] = [];
+    const problems: string[] = [];
     const sets = `replicas ${replicas.join()}, ISR ${isr.join()}, ELR ${elr?.join() ?? ''}`;
     const about = `${name}-${partition}: leader ${leaderId}, ${sets}`;
-    if (partition !== i) complaints.push(`${about} is number ${i} of its topic`);
-    if (new Set(replicas).size !== replicas.length || new Set(isr).size !== isr.length) complaints.push(`${about}: repeated`);
-    if (isr.some((id) => !replicas.includes(id))) complaints.push(`${about}: the ISR is not of the replicas`);
-    if (leaderId >= 0 && !isr.includes(leaderId)) complaints.push(`${about}: the leader is not in the ISR`);
-    if (elr?.some((id) => isr.includes(id) || !replicas.includes(id)) === true) complaints.push(`${about}: the ELR is wrong`);
-    return complaints;
+    if (partition !== i) problems.push(`${about} is number ${i} of its topic`);
+    if (new Set(replicas).size !== replicas.length || new Set(isr).size !== isr.length) problems.push(`${about}: repeated`);
+    if (isr.some((id) => !replicas.includes(id))) problems.push(`${about}: the ISR is not of the replicas`);
+    if (leaderId >= 0 && !isr.includes(leaderId)) problems.push(`${about}: the leader is not in the ISR`);
+    if (elr?.some((id) => isr.includes(id) || !replicas.includes(id)) === true) problems.push(`${about}: the ELR is wrong`);
+    return problems;
   });
 }
 
 async function expectSaneBrokers(context: WorkloadContext, cluster: Cluster): Promise<string[]> {
   const { brokers } = await describeCluster(cluster);
   const known = new Set(context.plan.nodes.map(({ id }) => id));
-  const strangers = brokers.filter(({ nodeId }) => !known.has(nodeId));
-  return strangers.map(({ nodeId }) => `broker ${nodeId} is said to be there`);
+  const unknownBrokers = brokers.filter(({ nodeId }) => !known.has(nodeId));
+  return unknownBrokers.map(({ nodeId }) => `broker ${nodeId} is said to be there`);
 }
 
 async function expectSaneQuorum(context: WorkloadContext, cluster: Cluster): Promise<string[]> {
   const { leaderId, voters } = await describeQuorum(cluster);
   const ids = voters.map(({ replicaId }) => replicaId);
-  const complaints = ids
-    .filter((id) => !context.plan.nodes.some((node) => node.id === id))
-    .map((id) => `a stranger votes: ${id}`);
-  if (leaderId >= 0 && !ids.includes(leaderId)) complaints.push(`node ${leaderId} leads a quorum of ${ids.join()}`);
-  return complaints;
+  const problems = ids.filter((id) => !context.plan.nodes.some((node) => node.id === id)).map((id) => `a stranger votes: ${id}`);
+  if (leaderId >= 0 && !ids.includes(leaderId)) problems.push(`node ${leaderId} leads a quorum of ${ids.join()}`);
+  return problems;
 }
 
 async function expectSaneGroups(context: WorkloadContext, cluster: Cluster): Promise<string[]> {
   const listed = await listGroups(cluster);
-  const complaints = listed
+  const problems = listed
     .filter(({ type }) => type !== 'classic')
     .map(({ groupId, type }) => `group ${groupId} is of type ${type}`);
-  if (context.plan.workload.groupMembers === 0) return complaints;
+  if (context.plan.workload.groupMembers === 0) return problems;
   const { group } = await describeGroup(cluster, groupName);
   const owned = (group?.members ?? []).flatMap(({ partitions }) =>
     partitions.map(({ topic, partition }) => `${topic}-${partition}`),
   );
   if (new Set(owned).size !== owned.length)
-    complaints.push(`${groupName} in state ${group?.state}: ${owned.join()} have one owner each`);
-  return complaints;
+    problems.push(`${groupName} in state ${group?.state}: ${owned.join()} have one owner each`);
+  return problems;
 }
 
 /** Sets a topic config with a single request, without retries. */
@@ -109,8 +107,8 @@ export async function setTopicConfig(
 export async function readSettings(cluster: Cluster, names: readonly string[]): Promise<Map<string, string>> {
   const metadata = await cluster.fetchMetadata(null);
   const topics = new Map(metadata.topics.filter(({ errorCode }) => errorCode === 0).map((topic) => [topic.name, topic]));
-  const asked = names.filter((name) => !name.startsWith('topic ')).map((name) => name.split(' of ')[1] as string);
-  const present = [...new Set(asked)].filter((name) => topics.has(name));
+  const requested = names.filter((name) => !name.startsWith('topic ')).map((name) => name.split(' of ')[1] as string);
+  const present = [...new Set(requested)].filter((name) => topics.has(name));
   const described = await describeConfigs(
     cluster,
     present.map((name) => ({ type: 'topic' as const, name })),

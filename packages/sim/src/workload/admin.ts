@@ -8,17 +8,17 @@ import { createPartitions, createTopics, deleteTopics, electLeaders, type Cluste
 import { ErrorCode } from '@jackdaw/protocol';
 import { noValue, unknownValue, Register } from '../history/register.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { lookAround, readSettings, setTopicConfig } from './admin-views.ts';
-import { patient, pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
+import { checkRandomView, readSettings, setTopicConfig } from './admin-views.ts';
+import { withRetries, pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
 import { uncleanPrefix } from './plan.ts';
 
 const meanPauseMs = 600;
 /** The maximum number of topics that the admin client has at a time. */
 const maxTopics = 3;
 const maxPartitions = 4;
-const finalLookPauseMs = 200;
+const finalReadBackoffMs = 200;
 /** How long brokers may lag behind the controller after the cluster has healed. */
-const finalLooksMs = 15_000;
+const finalReadTimeoutMs = 15_000;
 
 /** The storage configs that the admin client sets on its topics, with their possible values. */
 const configs: readonly (readonly [key: string, values: readonly string[]])[] = [
@@ -33,7 +33,7 @@ const configs: readonly (readonly [key: string, values: readonly string[]])[] = 
  * The errors that prove that nothing changed. "Already exists" and "unknown topic" do not, because the broker may have retried
  * a request that had succeeded.
  */
-const refusals: ReadonlySet<number> = new Set([ErrorCode.INVALID_REPLICATION_FACTOR, ErrorCode.INVALID_CONFIG]);
+const definiteErrors: ReadonlySet<number> = new Set([ErrorCode.INVALID_REPLICATION_FACTOR, ErrorCode.INVALID_CONFIG]);
 
 export function startAdmin(context: WorkloadContext): void {
   if (!context.plan.workload.hasAdmin) return;
@@ -54,7 +54,7 @@ class Admin {
   readonly #registers = new Map<string, Register>();
   readonly #topics: OwnTopic[] = [];
   #created = 0;
-  #finalLooksUntilMs: number | undefined;
+  #finalReadDeadlineMs: number | undefined;
 
   constructor(context: WorkloadContext, client: SimClient) {
     this.#context = context;
@@ -67,7 +67,7 @@ class Admin {
       await this.#client.sleep(pauseOf(this.#client.prng, meanPauseMs));
       await this.#attempt(cluster, () => this.#act(cluster));
     }
-    while (!(await this.#finalLook(cluster))) await this.#client.sleep(finalLookPauseMs);
+    while (!(await this.#finalRead(cluster))) await this.#client.sleep(finalReadBackoffMs);
     await cluster.close();
   }
 
@@ -75,7 +75,7 @@ class Admin {
     try {
       await work();
     } catch (error) {
-      this.#context.noteError(this.#client.name, error, 'administrate');
+      this.#context.recordError(this.#client.name, error, 'administrate');
       await cluster.fetchMetadata(null).catch(() => undefined);
     }
   }
@@ -89,31 +89,31 @@ class Admin {
       () => this.#extend(cluster, topic),
       () => this.#alter(cluster, topic),
       () => this.#elect(cluster, topic),
-      () => lookAround(this.#context, this.#client, cluster),
+      () => checkRandomView(this.#context, this.#client, cluster),
     ];
     return pick(prng, actions)();
   }
 
   /** Attempts one change and records it. The outcome may supply the actual value. Returns whether it succeeded. */
   async #change(name: string, value: string, work: () => Promise<ChangeOutcome>): Promise<boolean> {
-    this.#noteValue(name, value, 'invoke');
+    this.#recordValue(name, value, 'invoke');
     let outcome: ChangeOutcome;
     try {
       outcome = await work();
     } catch (error) {
-      this.#noteValue(name, value, 'info');
+      this.#recordValue(name, value, 'info');
       throw error;
     }
-    if (outcome.error === undefined) this.#noteValue(name, outcome.value ?? value, 'ok');
+    if (outcome.error === undefined) this.#recordValue(name, outcome.value ?? value, 'ok');
     else {
-      this.#noteValue(name, value, refusals.has(outcome.error.code) ? 'fail' : 'info');
-      this.#context.noteError(this.#client.name, outcome.error, name);
+      this.#recordValue(name, value, definiteErrors.has(outcome.error.code) ? 'fail' : 'info');
+      this.#context.recordError(this.#client.name, outcome.error, name);
     }
     return outcome.error === undefined;
   }
 
   /** Records an event in both the history and the local register. */
-  #noteValue(name: string, value: string, type: 'invoke' | 'ok' | 'fail' | 'info' | 'read'): void {
+  #recordValue(name: string, value: string, type: 'invoke' | 'ok' | 'fail' | 'info' | 'read'): void {
     this.#context.recorder.add({ op: 'setting', type, process: this.#client.name, name, value });
     const register = this.#registers.get(name) ?? new Register(noValue);
     this.#registers.set(name, register);
@@ -129,22 +129,22 @@ class Admin {
     this.#topics.push({ name, partitions });
     const isDone = await this.#change(`topic ${name}`, unknownValue, async () => {
       const [created] = await createTopics(cluster, [{ name, partitions, replicationFactor }], {
-        timeoutMs: patient.requestTimeoutMs,
+        timeoutMs: withRetries.requestTimeoutMs,
       });
       if (created === undefined) throw new RangeError(`the answer leaves out ${name}`);
       return { name, error: created.error, value: created.topicId };
     }).catch((error: unknown) => {
-      this.#noteValue(`partitions of ${name}`, String(partitions), 'invoke');
+      this.#recordValue(`partitions of ${name}`, String(partitions), 'invoke');
       throw error;
     });
-    this.#noteValue(`partitions of ${name}`, String(partitions), 'invoke');
-    if (isDone) this.#noteValue(`partitions of ${name}`, String(partitions), 'ok');
+    this.#recordValue(`partitions of ${name}`, String(partitions), 'invoke');
+    if (isDone) this.#recordValue(`partitions of ${name}`, String(partitions), 'ok');
   }
 
   async #delete(cluster: Cluster, topic: OwnTopic): Promise<void> {
     this.#topics.splice(this.#topics.indexOf(topic), 1);
     await this.#change(`topic ${topic.name}`, noValue, () =>
-      first(topic.name, deleteTopics(cluster, [topic.name], { timeoutMs: patient.requestTimeoutMs })),
+      first(topic.name, deleteTopics(cluster, [topic.name], { timeoutMs: withRetries.requestTimeoutMs })),
     );
   }
 
@@ -153,7 +153,7 @@ class Admin {
     const partitions = ++topic.partitions;
     const { name } = topic;
     await this.#change(`partitions of ${name}`, String(partitions), () =>
-      first(name, createPartitions(cluster, [{ name, partitions }], { timeoutMs: patient.requestTimeoutMs })),
+      first(name, createPartitions(cluster, [{ name, partitions }], { timeoutMs: withRetries.requestTimeoutMs })),
     );
   }
 
@@ -177,17 +177,17 @@ class Admin {
   /**
    * Reads all settings, and returns whether the result was recorded. A mismatch is retried until a deadline, and then recorded.
    */
-  async #finalLook(cluster: Cluster): Promise<boolean> {
+  async #finalRead(cluster: Cluster): Promise<boolean> {
     const { nowMs } = this.#context.cluster.world.loop;
-    this.#finalLooksUntilMs ??= nowMs + finalLooksMs;
+    this.#finalReadDeadlineMs ??= nowMs + finalReadTimeoutMs;
     let found: ReadonlyMap<string, string> | undefined;
     await this.#attempt(cluster, async () => {
       found = await readSettings(cluster, [...this.#registers.keys()]);
     });
     if (found === undefined) return false;
     const isRight = [...found].every(([name, value]) => this.#registers.get(name)?.allows(value) === true);
-    if (!isRight && nowMs < this.#finalLooksUntilMs) return false;
-    for (const [name, value] of found) this.#noteValue(name, value, 'read');
+    if (!isRight && nowMs < this.#finalReadDeadlineMs) return false;
+    for (const [name, value] of found) this.#recordValue(name, value, 'read');
     return true;
   }
 }

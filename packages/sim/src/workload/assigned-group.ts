@@ -6,13 +6,13 @@ import { createPartitions, createTopics, deleteTopics, type Cluster } from '@jac
 import type { SimClient } from '../node/sim-client.ts';
 import { AssignedMember, type AssignedGroup, type Subscription } from './assigned-member.ts';
 import { AssignedOwners, viewOfGroup } from './assigned-owners.ts';
-import { patient, pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
 import { readGroupOffsets } from './group-offsets.ts';
 import { assignedGroup } from './plan.ts';
 
 const meanChangeMs = 350;
 const meanTopicChangeMs = 500;
-const lookPauseMs = 100;
+const pollIntervalMs = 100;
 const topicPrefix = 'assigned-';
 const maxTopics = 3;
 
@@ -33,13 +33,13 @@ export function startAssignedGroup(context: WorkloadContext): void {
     const instanceId = conductor.prng.chance(0.4) ? `assigned-instance-${i + 1}` : null;
     return { instanceId, client: null, member: null, starts: 0 };
   });
-  const party = new Party(context, conductor, { group, slots });
-  context.run(conductor, 'lead the assigned group to its end', () => party.run());
+  const driver = new GroupDriver(context, conductor, { group, slots });
+  context.run(conductor, 'lead the assigned group to its end', () => driver.run());
   const owner = context.newClient('assigned-topics', singleAttempt);
   context.run(owner, 'change the topics of the assigned group', () => changeTopics(context, owner));
 }
 
-class Party {
+class GroupDriver {
   readonly #context: WorkloadContext;
   readonly #conductor: SimClient;
   readonly #group: AssignedGroup;
@@ -63,11 +63,12 @@ class Party {
       if (prng.chance(0.3)) await this.#readOffsets(cluster);
     }
     for (const slot of this.#slots) if (slot.member === null) this.#start(slot);
-    while (context.hasOpen('assigned-topics') || !this.#isSettled()) await this.#conductor.sleep(lookPauseMs);
+    while (context.hasOpen('assigned-topics') || !this.#isSettled()) await this.#conductor.sleep(pollIntervalMs);
     await this.#readOffsets(cluster);
     for (const { member } of this.#slots) member?.endSoon(true);
     // Crashed members and temporarily absent static members are removed when their sessions expire.
-    while (!['Empty', 'Dead', undefined].includes(viewOfGroup(context.cluster)?.state)) await this.#conductor.sleep(lookPauseMs);
+    while (!['Empty', 'Dead', undefined].includes(viewOfGroup(context.cluster)?.state))
+      await this.#conductor.sleep(pollIntervalMs);
     await cluster.close();
   }
 
@@ -115,12 +116,12 @@ class Party {
   #isSettled(): boolean {
     const { image } = this.#context.cluster;
     const subscriptions = this.#slots.flatMap(({ member }) => (member === null ? [] : [member.subscription]));
-    const isWanted = (topic: string): boolean =>
+    const isSubscribed = (topic: string): boolean =>
       subscriptions.some((one) => one.topicNames.includes(topic) || (one.topicPattern !== null && topic.startsWith(topicPrefix)));
-    const wanted = [...(image?.topicsById.values() ?? [])]
-      .filter(({ name }) => isWanted(name))
+    const expected = [...(image?.topicsById.values() ?? [])]
+      .filter(({ name }) => isSubscribed(name))
       .flatMap(({ id, partitions }) => [...partitions.keys()].map((partition) => `${id}/${partition}`));
-    return wanted.toSorted().join() === this.#group.owners.all().toSorted().join();
+    return expected.toSorted().join() === this.#group.owners.all().toSorted().join();
   }
 }
 
@@ -128,7 +129,7 @@ class Party {
 async function changeTopics(context: WorkloadContext, client: SimClient): Promise<void> {
   const { prng } = client;
   const cluster = await context.connect(client);
-  const options = { timeoutMs: patient.requestTimeoutMs };
+  const options = { timeoutMs: withRetries.requestTimeoutMs };
   while (!context.isDraining) {
     await client.sleep(pauseOf(prng, meanTopicChangeMs));
     const name = `${topicPrefix}${prng.between(1, maxTopics)}`;
@@ -143,7 +144,7 @@ async function changeTopics(context: WorkloadContext, client: SimClient): Promis
           await createTopics(cluster, [{ name, partitions: found.partitions.size, replicationFactor: 1 }], options);
       }
     } catch (error) {
-      context.noteError(client.name, error, `change ${name}`);
+      context.recordError(client.name, error, `change ${name}`);
       await cluster.fetchMetadata([]).catch(() => undefined);
     }
   }

@@ -42,12 +42,12 @@ export class AssignedMember {
   epoch = 0;
   #owned: Partitions = new Map();
   /** The latest assignment from the coordinator, or null if it has been applied. */
-  #wanted: Partitions | null = null;
+  #pendingAssignment: Partitions | null = null;
   /** The time at which the member will have applied the pending assignment. */
   #readyAtMs = 0;
   /** Whether the next heartbeat must have all fields: on joining, after a subscription change, or after an error. */
-  #tellsAll = true;
-  #tellsOwned = true;
+  #sendsAllFields = true;
+  #sendsOwned = true;
   /** The member epoch in which this member last acquired the shared partition. */
   #ownerSince = -1;
   /** The member epoch of an earlier ownership that the coordinator knows to have ended. */
@@ -69,7 +69,7 @@ export class AssignedMember {
 
   subscribe(subscription: Subscription): void {
     this.subscription = subscription;
-    this.#tellsAll = true;
+    this.#sendsAllFields = true;
   }
 
   /** Makes the member leave the group and exit. A static member may leave only temporarily. */
@@ -80,7 +80,7 @@ export class AssignedMember {
   async run(): Promise<void> {
     const cluster = await this.#context.connect(this.#client);
     while (this.#ending === null) {
-      const pauseMs = await this.#attempt(cluster, () => this.#beat(cluster));
+      const pauseMs = await this.#attempt(cluster, () => this.#heartbeat(cluster));
       await this.#client.sleep(pauseMs);
       this.#reconcile();
     }
@@ -96,19 +96,19 @@ export class AssignedMember {
       const pauseMs = await work();
       return typeof pauseMs === 'number' ? pauseMs : 0;
     } catch (error) {
-      this.#context.noteError(this.#client.name, error, 'be a member');
-      this.#tellsAll = true;
+      this.#context.recordError(this.#client.name, error, 'be a member');
+      this.#sendsAllFields = true;
       if (isRetriable(error)) {
         cluster.forgetCoordinator('group', assignedGroup);
         await cluster.fetchMetadata([]).catch(() => undefined);
-      } else if (error instanceof KafkaError && expelled.has(error.code)) this.#beginAnew();
+      } else if (error instanceof KafkaError && expelled.has(error.code)) this.#rejoin();
       return prng.between(1, 100);
     }
   }
 
-  #beginAnew(): void {
+  #rejoin(): void {
     this.epoch = 0;
-    this.#wanted = null;
+    this.#pendingAssignment = null;
     this.#own(new Map());
   }
 
@@ -118,30 +118,33 @@ export class AssignedMember {
   }
 
   /** Sends a heartbeat and returns the delay until the next one. */
-  async #beat(cluster: Cluster): Promise<number> {
-    const isWhole = this.#tellsAll || this.epoch === 0 || (this.#tellsOwned && this.#wanted !== null);
-    const fields = { ...this.#fields(), ...(isWhole || this.#tellsOwned ? {} : { topicPartitions: null }) };
+  async #heartbeat(cluster: Cluster): Promise<number> {
+    const isWhole = this.#sendsAllFields || this.epoch === 0 || (this.#sendsOwned && this.#pendingAssignment !== null);
+    const fields = { ...this.#fields(), ...(isWhole || this.#sendsOwned ? {} : { topicPartitions: null }) };
     // After reporting its partitions the member must not apply an older assignment. The response will contain the current one.
-    if (isWhole) this.#wanted = null;
-    this.#tellsAll = false;
-    this.#tellsOwned = false;
+    if (isWhole) this.#pendingAssignment = null;
+    this.#sendsAllFields = false;
+    this.#sendsOwned = false;
     const { topicNames, topicPattern } = this.subscription;
     const whole = { rebalanceTimeoutMs, subscribedTopicNames: topicNames, subscribedTopicRegex: topicPattern ?? '' };
-    const answer = await this.#send(cluster, { ...fields, ...(isWhole ? whole : {}) });
-    this.epoch = answer.memberEpoch;
-    if (answer.assignment !== null) {
-      this.#wanted = new Map(answer.assignment.topicPartitions.map((one) => [one.topicId, new Set(one.partitions)]));
+    const response = await this.#send(cluster, { ...fields, ...(isWhole ? whole : {}) });
+    this.epoch = response.memberEpoch;
+    if (response.assignment !== null) {
+      this.#pendingAssignment = new Map(response.assignment.topicPartitions.map((one) => [one.topicId, new Set(one.partitions)]));
       this.#readyAtMs = this.#nowMs + this.#drawWork();
     }
     await this.#commit(cluster, fields.topicPartitions !== null);
-    return Math.min(answer.heartbeatIntervalMs, this.#wanted === null ? Infinity : Math.max(1, this.#readyAtMs - this.#nowMs));
+    return Math.min(
+      response.heartbeatIntervalMs,
+      this.#pendingAssignment === null ? Infinity : Math.max(1, this.#readyAtMs - this.#nowMs),
+    );
   }
 
   async #send(cluster: Cluster, fields: Parameters<typeof heartbeatOf>[1]) {
     const nodeId = await cluster.coordinatorOf('group', assignedGroup);
-    const answer = await cluster.callNode(nodeId, apis.consumerGroupHeartbeat, heartbeatOf(this.#client.name, fields));
-    if (answer.errorCode !== ErrorCode.NONE) throw new KafkaError(answer.errorCode, answer.errorMessage);
-    return answer;
+    const response = await cluster.callNode(nodeId, apis.consumerGroupHeartbeat, heartbeatOf(this.#client.name, fields));
+    if (response.errorCode !== ErrorCode.NONE) throw new KafkaError(response.errorCode, response.errorMessage);
+    return response;
   }
 
   get #nowMs(): number {
@@ -157,18 +160,20 @@ export class AssignedMember {
 
   /** Applies the pending assignment once the revocation time has passed. */
   #reconcile(): void {
-    if (this.#wanted === null || this.#nowMs < this.#readyAtMs) return;
-    this.#own(this.#wanted);
-    this.#wanted = null;
-    this.#tellsOwned = true;
+    if (this.#pendingAssignment === null || this.#nowMs < this.#readyAtMs) return;
+    this.#own(this.#pendingAssignment);
+    this.#pendingAssignment = null;
+    this.#sendsOwned = true;
   }
 
   #own(owned: Partitions): void {
     const { owners, about } = this.#group;
     const hadIt = this.#hasIt();
     this.#owned = owned;
-    const places = Array.from(owned, ([topicId, partitions]) => [...partitions].map((partition) => `${topicId}/${partition}`));
-    owners.set(this.#client.name, new Set(places.flat()));
+    const partitionKeys = Array.from(owned, ([topicId, partitions]) =>
+      [...partitions].map((partition) => `${topicId}/${partition}`),
+    );
+    owners.set(this.#client.name, new Set(partitionKeys.flat()));
     if (hadIt || !this.#hasIt()) return;
     this.#ownerSince = this.epoch;
     const process = this.#client.name;
@@ -183,11 +188,11 @@ export class AssignedMember {
   }
 
   /** Occasionally commits an offset. `hasReported` means that the last heartbeat included the owned partitions. */
-  async #commit(cluster: Cluster, hasTold: boolean): Promise<void> {
+  async #commit(cluster: Cluster, hasReported: boolean): Promise<void> {
     const group = this.#group;
     const { prng, name } = this.#client;
     const isOwner = this.#hasIt();
-    const isGone = hasTold && !isOwner && (this.#wanted === null || !this.#hasIt(this.#wanted));
+    const isGone = hasReported && !isOwner && (this.#pendingAssignment === null || !this.#hasIt(this.#pendingAssignment));
     if (isGone && this.#ownerSince < this.epoch) this.#lostSince = this.#ownerSince;
     const isLate = (isGone || isOwner) && this.#lostSince >= 0 && prng.chance(lateCommitChance);
     if (group.isCommitting || !(isLate || (isOwner && prng.chance(commitChance)))) return;
@@ -211,7 +216,7 @@ const expelled: ReadonlySet<number> = new Set([
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]);
 
-interface Said {
+interface HeartbeatFields {
   readonly memberEpoch: number;
   readonly instanceId: string | null;
   readonly topicPartitions: readonly { readonly topicId: string; readonly partitions: readonly number[] }[] | null;
@@ -220,6 +225,6 @@ interface Said {
   readonly subscribedTopicRegex?: string;
 }
 
-function heartbeatOf(memberId: string, { topicPartitions, ...said }: Said) {
-  return { groupId: assignedGroup, memberId, ...said, topicPartitions: said.memberEpoch === 0 ? [] : topicPartitions };
+function heartbeatOf(memberId: string, { topicPartitions, ...fields }: HeartbeatFields) {
+  return { groupId: assignedGroup, memberId, ...fields, topicPartitions: fields.memberEpoch === 0 ? [] : topicPartitions };
 }

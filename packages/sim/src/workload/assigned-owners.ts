@@ -10,7 +10,7 @@ import { coordinationOf } from './leaders.ts';
 import { assignedGroup } from './plan.ts';
 
 /** A set of partitions, each written as `topicId/partition`. */
-export type Places = ReadonlySet<string>;
+export type PartitionKeys = ReadonlySet<string>;
 
 /** Returns the group's state on its coordinator, or undefined if there is no coordinator or no such group. */
 export function viewOfGroup(cluster: SimCluster) {
@@ -24,7 +24,7 @@ export function viewOfGroup(cluster: SimCluster) {
 
 export class AssignedOwners {
   readonly #context: WorkloadContext;
-  readonly #owned = new Map<string, Places>();
+  readonly #owned = new Map<string, PartitionKeys>();
 
   constructor(context: WorkloadContext) {
     this.#context = context;
@@ -41,19 +41,19 @@ export class AssignedOwners {
   }
 
   /** Replaces a member's owned partitions, and reports any that another member also owns. */
-  set(memberId: string, places: Places): void {
-    this.#owned.set(memberId, places);
+  set(memberId: string, partitions: PartitionKeys): void {
+    this.#owned.set(memberId, partitions);
     const members = viewOfGroup(this.#context.cluster)?.members;
     if (members?.has(memberId) !== true) return;
     for (const [other, theirs] of this.#owned) {
-      const place = other === memberId || !members.has(other) ? undefined : [...places].find((one) => theirs.has(one));
-      if (place === undefined) continue;
-      this.#context.recorder.add({ op: 'unexpected', process: memberId, error: `${other} works on ${place}, too` });
+      const partition = other === memberId || !members.has(other) ? undefined : [...partitions].find((one) => theirs.has(one));
+      if (partition === undefined) continue;
+      this.#context.recorder.add({ op: 'unexpected', process: memberId, error: `${other} works on ${partition}, too` });
     }
   }
 
   /** Returns the partitions owned by all members, with one entry per owner. */
   all(): string[] {
-    return [...this.#owned.values()].flatMap((places) => [...places]);
+    return [...this.#owned.values()].flatMap((partitions) => [...partitions]);
   }
 }

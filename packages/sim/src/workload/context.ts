@@ -26,7 +26,7 @@ export interface LogBounds {
 }
 
 /** The settings of clients that retry automatically. Times are in virtual ms. */
-export const patient = {
+export const withRetries = {
   connectTimeoutMs: 1_000,
   requestTimeoutMs: 2_000,
   retryBackoffMs: 50,
@@ -34,7 +34,7 @@ export const patient = {
   metadataMaxAgeMs: 10_000,
 } as const;
 /** Settings that disable retries, so that every attempt appears in the history. */
-export const singleAttempt = { ...patient, deadlineMs: 1 } as const;
+export const singleAttempt = { ...withRetries, deadlineMs: 1 } as const;
 
 const reconnectMs = 200;
 
@@ -70,7 +70,7 @@ export class WorkloadContext {
     this.#recordsLeft = cluster.plan.workload.maxRecords;
   }
 
-  newClient(name: string, settings: SimClientOptions['settings'] = patient, lateRequests = 0): SimClient {
+  newClient(name: string, settings: SimClientOptions['settings'] = withRetries, lateRequests = 0): SimClient {
     const { world, bootstrap } = this.cluster;
     const seed = this.prng.uint32();
     const client = new SimClient({ name, world, seed, bootstrap, lateRequests, settings: { ...settings, codecs: nodeCodecs } });
@@ -90,7 +90,7 @@ export class WorkloadContext {
       },
       (error) => {
         this.#open.delete(task);
-        this.noteError(client.name, error, what);
+        this.recordError(client.name, error, what);
       },
     );
   }
@@ -127,14 +127,14 @@ export class WorkloadContext {
       try {
         return await client.connect();
       } catch (error) {
-        this.noteError(client.name, error, 'connect');
+        this.recordError(client.name, error, 'connect');
         await client.sleep(reconnectMs);
       }
     }
   }
 
   /** Records an error in the history, unless injected faults can explain it. */
-  noteError(process: string, error: unknown, what: string): void {
+  recordError(process: string, error: unknown, what: string): void {
     if (isExplained(error)) return;
     const text = error instanceof Error ? `${error.name}: ${error.stack ?? error.message}` : String(error);
     this.recorder.add({ op: 'unexpected', process, error: `${what}: ${text}` });
@@ -146,7 +146,7 @@ export class WorkloadContext {
 }
 
 /** The error codes that indicate a bug in the broker or the client. */
-const mistakes: ReadonlySet<number> = new Set([
+const unexpectedErrors: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_SERVER_ERROR,
   ErrorCode.CORRUPT_MESSAGE,
   ErrorCode.INVALID_REQUEST,
@@ -161,7 +161,7 @@ const mistakes: ReadonlySet<number> = new Set([
 
 /** Whether an error is expected while brokers crash and the network is partitioned. */
 function isExplained(error: unknown): boolean {
-  if (error instanceof KafkaError) return !mistakes.has(error.code);
+  if (error instanceof KafkaError) return !unexpectedErrors.has(error.code);
   return error instanceof ConnectionError || error instanceof TimeoutError;
 }
 

@@ -7,7 +7,7 @@
 import { apis, Consumer, KafkaError, partitionKey, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import type { TransactionalProducer } from '@jackdaw/client';
 import type { SimClient } from '../node/sim-client.ts';
-import { patient, pauseOf, pick, type WatchedPartition, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, pick, type WatchedPartition, type WorkloadContext } from './context.ts';
 import { lateRequestsOf } from './plan.ts';
 import { senderPrefix } from './senders.ts';
 import { openProducer, Transactions } from './transactors.ts';
@@ -34,7 +34,7 @@ export function startCopiers(context: WorkloadContext): void {
   if (copiers === 0 || inputs.length === 0) return;
   const outputs = new Map(inputs.map(({ key }) => [key, pick(context.prng, context.partitions)]));
   for (let i = 1; i <= copiers; i++) {
-    const client = context.newClient(`${copierPrefix}${i}`, patient, lateRequestsOf(context.plan.workload));
+    const client = context.newClient(`${copierPrefix}${i}`, withRetries, lateRequestsOf(context.plan.workload));
     context.recorder.idempotent.add(client.name);
     context.run(client, 'copy', () => new Copier(context, client, { inputs, outputs }).run());
   }
@@ -49,7 +49,7 @@ function inputsOf({ topics, partitions, plan, prng }: WorkloadContext): WatchedP
 }
 
 /** Records the job's final committed offsets in the history, after all instances have stopped. */
-export async function noteCopied(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<void> {
+export async function recordCopied(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<void> {
   if ((context.plan.workload.copiers ?? 0) === 0) return;
   const offsets = await positionsOf(cluster, context.partitions);
   for (const [key, offset] of offsets) {
@@ -77,7 +77,7 @@ class Copier {
       try {
         await this.#live(cluster);
       } catch (error) {
-        context.noteError(this.#client.name, error, 'copy');
+        context.recordError(this.#client.name, error, 'copy');
       }
       await this.#client.sleep(pauseOf(this.#client.prng, restartPauseMs));
     }

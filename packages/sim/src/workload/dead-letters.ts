@@ -16,7 +16,7 @@ import type { ShareBook } from './share-book.ts';
 export const deadLetterTopic = 'dlq.the-share-group';
 const partitions = 2;
 const pollMs = 500;
-const lookPauseMs = 200;
+const pollIntervalMs = 200;
 
 /** The group config that enables the dead-letter topic. */
 export const deadLetterConfigs = { 'errors.deadletterqueue.topic.name': deadLetterTopic };
@@ -35,54 +35,58 @@ export async function expectDeadLetters(
   { connection, book }: { readonly connection: Cluster; readonly book: ShareBook },
 ): Promise<void> {
   for (;;) {
-    const letters = await lettersIn(context, connection, process);
-    const missing = book.dueLetters().filter((record) => !letters.has(record));
+    const deadLetters = await readDeadLetters(context, connection, process);
+    const missing = book.requiredDeadLetters().filter((record) => !deadLetters.has(record));
     if (missing.length === 0) {
-      for (const [record, count] of letters) {
-        const error = complaintOf(context, { record, count, book });
+      for (const [record, count] of deadLetters) {
+        const error = problemOf(context, { record, count, book });
         if (error !== null) context.recorder.add({ op: 'unexpected', process, error });
       }
       return;
     }
     if (context.cluster.world.network.isHealed) context.cluster.note(process, `dead letters missing: ${missing.join()}`);
-    await client.sleep(lookPauseMs);
+    await client.sleep(pollIntervalMs);
   }
 }
 
-function complaintOf(
+function problemOf(
   context: WorkloadContext,
   { record, count, book }: { readonly record: string; readonly count: number; readonly book: ShareBook },
 ): string | null {
-  if (!book.mayHaveLetter(record)) return `${record} has a dead letter, and nobody has given it up`;
+  if (!book.mayHaveDeadLetter(record)) return `${record} has a dead letter, and nobody has given it up`;
   const about = context.partitions.find(({ key }) => record.startsWith(`${key} `));
   const epoch = about === undefined ? -1 : (leadershipOf(context.cluster, about.topic, about.partition)?.epoch ?? -1);
   return count > 1 && epoch === 0 ? `${record} has ${count} dead letters, and always the same leader` : null;
 }
 
 /** Reads the dead-letter topic, and counts the dead-letter records for each source record. */
-async function lettersIn(context: WorkloadContext, connection: Cluster, process: string): Promise<ReadonlyMap<string, number>> {
-  const letters = new Map<string, number>();
+async function readDeadLetters(
+  context: WorkloadContext,
+  connection: Cluster,
+  process: string,
+): Promise<ReadonlyMap<string, number>> {
+  const deadLetters = new Map<string, number>();
   const consumer = new Consumer(connection, { autoOffsetReset: 'none', maxWaitMs: pollMs });
   try {
-    const places = Array.from({ length: partitions }, (_, partition) => ({ topic: deadLetterTopic, partition }));
+    const topicPartitions = Array.from({ length: partitions }, (_, partition) => ({ topic: deadLetterTopic, partition }));
     const ends = await listOffsets(
       connection,
-      places.map((place) => ({ ...place, at: 'latest' as const })),
+      topicPartitions.map((topicPartition) => ({ ...topicPartition, at: 'latest' as const })),
     );
-    consumer.assign(places.map((place) => ({ ...place, start: 'earliest' as const })));
+    consumer.assign(topicPartitions.map((topicPartition) => ({ ...topicPartition, start: 'earliest' as const })));
     while (ends.some(({ partition, offset }) => (consumer.position(deadLetterTopic, partition) ?? 0) < offset)) {
       for (const { headers } of await consumer.poll(pollMs)) {
         const of = (name: string): string => headerOf(headers, `__dlq.errors.${name}`);
         const record = `${partitionKey(of('topic'), Number(of('partition')))} ${of('offset')}`;
-        letters.set(record, (letters.get(record) ?? 0) + 1);
+        deadLetters.set(record, (deadLetters.get(record) ?? 0) + 1);
       }
     }
   } catch (error) {
-    context.noteError(process, error, 'read dead letters');
+    context.recordError(process, error, 'read dead letters');
   } finally {
     await consumer.close();
   }
-  return letters;
+  return deadLetters;
 }
 
 function headerOf(headers: ConsumedRecord['headers'], name: string): string {

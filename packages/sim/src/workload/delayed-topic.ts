@@ -8,7 +8,7 @@ import { textOf } from '../checks/deliveries.ts';
 import type { VisibleEnds } from '../checks/visible-ends.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import { pauseOf, singleAttempt, type WorkloadContext } from './context.ts';
-import { createOwnTopics, patientProducer } from './later-topics.ts';
+import { createOwnTopics, persistentProducer } from './later-topics.ts';
 import { delayedTopic as topic } from './plan.ts';
 
 const delayKey = 'jackdaw.delivery.delay.ms';
@@ -48,7 +48,7 @@ export class DelayedTopic {
 
   async #write(client: SimClient): Promise<void> {
     const connection = await this.#context.connect(client);
-    const producer = patientProducer(connection);
+    const producer = persistentProducer(connection);
     const sent: Promise<unknown>[] = [];
     while (!this.#context.isDraining) {
       const partition = client.prng.below(partitions.length);
@@ -74,13 +74,14 @@ export class DelayedTopic {
       try {
         for (const { partition, offset, value } of await consumer.poll(pollMs)) {
           const expected = this.#unread[partition]?.shift();
-          if (textOf(value) !== expected) this.#complain(client, `got ${textOf(value)} in the place of ${expected}`);
-          if (isSteady && offset >= this.#ends.dueEndOf(partition)) this.#complain(client, `got ${expected} before it was due`);
+          if (textOf(value) !== expected) this.#reportUnexpected(client, `got ${textOf(value)} in the place of ${expected}`);
+          if (isSteady && offset >= this.#ends.dueEndOf(partition))
+            this.#reportUnexpected(client, `got ${expected} before it was due`);
         }
       } catch (error) {
         const isReset = error instanceof KafkaError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE;
-        if (isReset) this.#complain(client, error.message);
-        else context.noteError(client.name, error, 'read delayed records');
+        if (isReset) this.#reportUnexpected(client, error.message);
+        else context.recordError(client.name, error, 'read delayed records');
         await client.sleep(pollMs);
       }
     }
@@ -92,21 +93,21 @@ export class DelayedTopic {
   async #askForEnds(client: SimClient): Promise<void> {
     const context = this.#context;
     const connection = await context.connect(client);
-    const told = partitions.map(() => ({ offset: 0, leaderEpoch: -1 }));
+    const lastEnds = partitions.map(() => ({ offset: 0, leaderEpoch: -1 }));
     while (!context.isDraining) {
       await client.sleep(pauseOf(client.prng, meanAskPauseMs));
       const partition = client.prng.below(partitions.length);
       try {
         const [end] = await listOffsets(connection, [{ topic, partition, at: 'latest' }]);
-        const before = told[partition];
+        const before = lastEnds[partition];
         if (end === undefined || before === undefined || end.leaderEpoch < before.leaderEpoch) continue;
         const hasGoneBack = end.offset < before.offset && context.plan.workload.changesDelay !== true;
         if (hasGoneBack || end.offset > this.#ends.dueEndOf(partition)) {
-          this.#complain(client, `${topic}-${partition} is said to end at ${end.offset}, after ${before.offset}`);
+          this.#reportUnexpected(client, `${topic}-${partition} is said to end at ${end.offset}, after ${before.offset}`);
         }
-        told[partition] = end;
+        lastEnds[partition] = end;
       } catch (error) {
-        context.noteError(client.name, error, 'ask for visible ends');
+        context.recordError(client.name, error, 'ask for visible ends');
       }
     }
     await connection.close();
@@ -121,13 +122,13 @@ export class DelayedTopic {
       try {
         await alterConfigs(connection, { type: 'topic', name: topic }, [{ key: delayKey, operation: 'set', value }]);
       } catch (error) {
-        context.noteError(client.name, error, 'change the delay');
+        context.recordError(client.name, error, 'change the delay');
       }
     }
     await connection.close();
   }
 
-  #complain({ name: process }: SimClient, error: string): void {
+  #reportUnexpected({ name: process }: SimClient, error: string): void {
     this.#context.recorder.add({ op: 'unexpected', process, error });
   }
 }

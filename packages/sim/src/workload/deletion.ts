@@ -9,7 +9,7 @@ import type { Partition } from '@jackdaw/broker';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 
 /** A fenced replica that a leader does not wait for. */
-interface Passed {
+interface SkippedReplica {
   readonly leaderId: number;
   readonly fencedId: number;
 }
@@ -19,28 +19,28 @@ export class Deletion {
   readonly #cluster: SimCluster;
   readonly #topic: string;
   readonly #partition: number;
-  readonly #passedBefore: readonly Passed[];
+  readonly #skippedBefore: readonly SkippedReplica[];
 
   constructor(cluster: SimCluster, topic: string, partition: number) {
     this.#cluster = cluster;
     this.#topic = topic;
     this.#partition = partition;
-    this.#passedBefore = this.#passedNow();
+    this.#skippedBefore = this.#skippedNow();
   }
 
   /** Whether records below `offset` may reappear. Call this when the response has arrived. */
   mayComeBack(offset: number): boolean {
     const state = this.#cluster.image?.topicByName(this.#topic)?.partitions.get(this.#partition);
     const candidates = new Set([...(state?.isr ?? []), ...(state?.elr ?? [])]);
-    const hasDeleted = (id: number): boolean => (this.#hostedBy(id)?.log?.durableStartOffset ?? 0) >= offset;
-    return [...this.#passedBefore, ...this.#passedNow()].some(
+    const hasDeleted = (id: number): boolean => (this.#replicaOn(id)?.log?.durableStartOffset ?? 0) >= offset;
+    return [...this.#skippedBefore, ...this.#skippedNow()].some(
       ({ leaderId, fencedId }) => candidates.has(fencedId) && hasDeleted(leaderId) && !hasDeleted(fencedId),
     );
   }
 
   /** Lists the fenced replicas of every node that believes it is the leader, since any of them may respond. */
-  #passedNow(): Passed[] {
-    const leaders = this.#cluster.running.filter(({ id }) => this.#hostedBy(id)?.role.kind === 'leader');
+  #skippedNow(): SkippedReplica[] {
+    const leaders = this.#cluster.running.filter(({ id }) => this.#replicaOn(id)?.role.kind === 'leader');
     return leaders.flatMap(({ id: leaderId, services }) =>
       [...(services?.image().brokers.values() ?? [])]
         .filter(({ fenced }) => fenced)
@@ -48,7 +48,7 @@ export class Deletion {
     );
   }
 
-  #hostedBy(id: number): Partition | undefined {
+  #replicaOn(id: number): Partition | undefined {
     return this.#cluster.node(id).services?.replicas.get(this.#topic, this.#partition);
   }
 }

@@ -19,7 +19,7 @@ export function startDiskOperator(context: WorkloadContext): void {
       try {
         await act(context, client, cluster);
       } catch (error) {
-        context.noteError(client.name, error, 'move replicas between disks');
+        context.recordError(client.name, error, 'move replicas between disks');
         await cluster.fetchMetadata([]).catch(() => undefined);
       }
       await client.sleep(pauseOf(client.prng, meanPauseMs));
@@ -31,9 +31,9 @@ export function startDiskOperator(context: WorkloadContext): void {
 async function act({ plan, partitions }: WorkloadContext, { prng }: SimClient, cluster: Cluster): Promise<void> {
   const directories = logDirectories(plan.settings);
   const brokers = plan.nodes.filter(({ roles }) => roles !== 'controller');
-  const places = Array.from({ length: prng.between(1, 2) }, () => {
+  const moves = Array.from({ length: prng.between(1, 2) }, () => {
     const { topic, partition } = pick(prng, partitions);
     return { topic, partition, path: pick(prng, directories) };
   });
-  await alterReplicaLogDirs(cluster, pick(prng, brokers).id, places);
+  await alterReplicaLogDirs(cluster, pick(prng, brokers).id, moves);
 }

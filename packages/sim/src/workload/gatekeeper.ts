@@ -6,7 +6,7 @@ import { createAcls, createTopics, deleteAcls, listAcls, type Acl, type Cluster 
 import type { Right } from '../history/history.ts';
 import { guestPrincipal } from '../node/logins.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { patient, pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
 import { leadershipOf } from './leaders.ts';
 import { guestTopic } from './plan.ts';
 
@@ -34,7 +34,7 @@ const entries: readonly Acl[] = [
 ];
 
 /** The possible final permissions of the guests. */
-const lastWords: readonly (readonly Right[])[] = [[], ['DESCRIBE'], ['READ', 'DESCRIBE'], ['WRITE', 'DESCRIBE']];
+const finalPermissions: readonly (readonly Right[])[] = [[], ['DESCRIBE'], ['READ', 'DESCRIBE'], ['WRITE', 'DESCRIBE']];
 
 export class Gatekeeper {
   readonly #context: WorkloadContext;
@@ -59,14 +59,14 @@ export class Gatekeeper {
     while (leadershipOf(this.#context.cluster, guestTopic, 0) === null) await this.#attempt(() => this.#createTopic(cluster));
     while (!this.#context.isDraining) await this.#attempt(() => this.#change(cluster));
     // Wait for the controller, which may stay paused after the cluster has healed.
-    for (let isAnswered = false; !isAnswered;) {
+    for (let hasResponded = false; !hasResponded;) {
       await this.#attempt(async () => {
         await deleteAcls(cluster, [{ resourceType: 'TOPIC' }]);
-        isAnswered = true;
+        hasResponded = true;
       });
     }
     await this.#client.sleep(lateChangeMs);
-    const rights = pick(prng, lastWords);
+    const rights = pick(prng, finalPermissions);
     while (!this.isDone) await this.#attempt(() => this.#settle(cluster, rights));
     await cluster.close();
   }
@@ -75,7 +75,7 @@ export class Gatekeeper {
     try {
       await work();
     } catch (error) {
-      this.#context.noteError(this.#client.name, error, 'change rights');
+      this.#context.recordError(this.#client.name, error, 'change rights');
     }
     await this.#client.sleep(pauseOf(this.#client.prng, meanPauseMs));
   }
@@ -83,7 +83,7 @@ export class Gatekeeper {
   async #createTopic(cluster: Cluster): Promise<void> {
     const replicationFactor = this.#context.topics[0]?.replicationFactor ?? 1;
     await createTopics(cluster, [{ name: guestTopic, partitions: 1, replicationFactor }], {
-      timeoutMs: patient.requestTimeoutMs,
+      timeoutMs: withRetries.requestTimeoutMs,
     });
   }
 

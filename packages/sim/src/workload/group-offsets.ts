@@ -21,7 +21,7 @@ export interface Commit {
 
 const lane = 'offsets';
 /** The errors that prove that nothing was committed. */
-const refusals: ReadonlySet<number> = new Set([
+const definiteErrors: ReadonlySet<number> = new Set([
   ErrorCode.ILLEGAL_GENERATION,
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.FENCED_INSTANCE_ID,
@@ -44,13 +44,13 @@ export async function commitOnce(context: WorkloadContext, commit: Commit): Prom
       offset,
     }) as const;
   for (const one of offsets) recorder.add({ ...lineOf(one), type: 'invoke' });
-  const codes = await askToCommit(context, commit);
+  const codes = await sendCommit(context, commit);
   let isDone = true;
   for (const one of offsets) {
     const code = codes?.get(partitionKey(one.topic, one.partition));
-    const type = code === 0 ? 'ok' : code !== undefined && refusals.has(code) ? 'fail' : 'info';
+    const type = code === 0 ? 'ok' : code !== undefined && definiteErrors.has(code) ? 'fail' : 'info';
     recorder.add({ ...lineOf(one), type });
-    if (code !== undefined && code !== 0) context.noteError(process, new KafkaError(code), `commit ${one.offset}`);
+    if (code !== undefined && code !== 0) context.recordError(process, new KafkaError(code), `commit ${one.offset}`);
     isDone &&= code === 0;
   }
   if (!isDone) cluster.forgetCoordinator('group', group);
@@ -58,7 +58,7 @@ export async function commitOnce(context: WorkloadContext, commit: Commit): Prom
 }
 
 /** Sends the commit request. Returns the error code per partition, or undefined if there was no response. */
-async function askToCommit(context: WorkloadContext, commit: Commit): Promise<Map<Key, number> | undefined> {
+async function sendCommit(context: WorkloadContext, commit: Commit): Promise<Map<Key, number> | undefined> {
   const { cluster, process, group, offsets, member } = commit;
   const draft = {
     groupId: group,
@@ -86,13 +86,13 @@ async function askToCommit(context: WorkloadContext, commit: Commit): Promise<Ma
       ),
     );
   } catch (error) {
-    context.noteError(process, error, 'commit offsets');
+    context.recordError(process, error, 'commit offsets');
     await cluster.fetchMetadata([]).catch(() => undefined);
     return undefined;
   }
 }
 
-export interface OffsetsQuestion {
+export interface OffsetsQuery {
   readonly cluster: Cluster;
   readonly process: string;
   readonly group: string;
@@ -100,31 +100,28 @@ export interface OffsetsQuestion {
 }
 
 /** Fetches a group's committed offsets, with −1 for none. Returns undefined if the request fails. */
-export async function readGroupOffsets(
-  context: WorkloadContext,
-  question: OffsetsQuestion,
-): Promise<Map<Key, number> | undefined> {
-  const { process, group, cluster, partitions } = question;
+export async function readGroupOffsets(context: WorkloadContext, query: OffsetsQuery): Promise<Map<Key, number> | undefined> {
+  const { process, group, cluster, partitions } = query;
   const { recorder } = context;
   const line = { op: 'group-read', process, group } as const;
   const before = coordinationOf(context.cluster, group);
   for (const { key } of partitions) recorder.add({ ...line, type: 'invoke', key, offset: -1 });
   try {
     const nodeId = await cluster.coordinatorOf('group', group);
-    const offsets = await askOffsets(context, question, nodeId);
+    const offsets = await sendOffsetFetch(context, query, nodeId);
     const isSure = before?.nodeId === nodeId && isSameLeadership(before, coordinationOf(context.cluster, group));
     if (isSure) for (const [key, offset] of offsets) recorder.add({ ...line, type: 'ok', key, offset });
     return offsets;
   } catch (error) {
-    context.noteError(process, error, 'ask for offsets');
+    context.recordError(process, error, 'ask for offsets');
     cluster.forgetCoordinator('group', group);
     await cluster.fetchMetadata([]).catch(() => undefined);
     return undefined;
   }
 }
 
-async function askOffsets(context: WorkloadContext, question: OffsetsQuestion, nodeId: number): Promise<Map<Key, number>> {
-  const { cluster, group: groupId, partitions, process } = question;
+async function sendOffsetFetch(context: WorkloadContext, query: OffsetsQuery, nodeId: number): Promise<Map<Key, number>> {
+  const { cluster, group: groupId, partitions, process } = query;
   const topics = topicsOf(partitions).map(([name, list]) => ({ name, partitionIndexes: list.map(({ partition }) => partition) }));
   const draft = { groupId, topics, groups: [{ groupId, topics }], requireStable: true };
   const body = await cluster.callNode(nodeId, apis.offsetFetch, draft, { maxVersion: 9, lane });

@@ -30,7 +30,7 @@ const rebalanceTimeoutMs = 3_000;
 /** The minimum session timeout that brokers allow by default. */
 const defaultSessionTimeoutMs = '6000';
 /** The interval at which the group's offsets are polled at the end of the run. */
-const lookPauseMs = 300;
+const pollIntervalMs = 300;
 interface Slot {
   readonly number: number;
   /** The slot's current client, or null while the slot is vacant. */
@@ -62,36 +62,36 @@ async function conduct(context: WorkloadContext, conductor: SimClient, slots: re
   const { prng } = conductor;
   const cluster = await context.connect(conductor);
   while (!context.isDraining) {
-    await conductor.sleep(groupChurnMs === 0 ? lookPauseMs : Math.min(2_000, pauseOf(prng, groupChurnMs)));
+    await conductor.sleep(groupChurnMs === 0 ? pollIntervalMs : Math.min(2_000, pauseOf(prng, groupChurnMs)));
     if (groupChurnMs > 0) change(context, pick(prng, slots), prng.chance(0.5));
     if (prng.chance(0.3)) await readOffsets(context, cluster, conductor.name);
   }
   for (const slot of slots) if (slot.client === null) startMember(context, slot);
-  while (!isAtEnds(context, await readOffsets(context, cluster, conductor.name))) await conductor.sleep(lookPauseMs);
+  while (!isAtEnds(context, await readOffsets(context, cluster, conductor.name))) await conductor.sleep(pollIntervalMs);
   for (const { member } of slots) member?.leaveSoon();
-  while (!(await isDeserted(context, cluster, conductor.name))) await conductor.sleep(lookPauseMs);
+  while (!(await isGroupEmpty(context, cluster, conductor.name))) await conductor.sleep(pollIntervalMs);
   await cluster.close();
 }
 
 /** Starts a member in a vacant slot, or makes the current member leave or crash. */
-function change(context: WorkloadContext, slot: Slot, isKind: boolean): void {
+function change(context: WorkloadContext, slot: Slot, isGraceful: boolean): void {
   const { client, member } = slot;
   if (client === null || member === null) startMember(context, slot);
   else {
     slot.client = null;
     slot.member = null;
-    if (isKind) member.leaveSoon();
+    if (isGraceful) member.leaveSoon();
     else client.process.die('killed');
   }
 }
 
 /** Whether the group is empty. Crashed and static members are removed only when their sessions expire. */
-async function isDeserted(context: WorkloadContext, cluster: Cluster, process: string): Promise<boolean> {
+async function isGroupEmpty(context: WorkloadContext, cluster: Cluster, process: string): Promise<boolean> {
   try {
     const { group } = await describeGroup(cluster, groupName);
     return group === undefined || group.state === 'Empty' || group.state === 'Dead';
   } catch (error) {
-    context.noteError(process, error, 'describe the group');
+    context.recordError(process, error, 'describe the group');
     return false;
   }
 }
@@ -143,7 +143,7 @@ class Member {
       try {
         await this.#consume(cluster, commits);
       } catch (error) {
-        context.noteError(this.#client.name, error, 'consume');
+        context.recordError(this.#client.name, error, 'consume');
         await this.#client.sleep(restartPauseMs);
       }
     }
@@ -223,10 +223,10 @@ class Member {
 
   async #commit(cluster: Cluster, { memberId, generationId }: GroupConsumer): Promise<void> {
     // At the end, recommit all positions, as auto-commit would. In page-cache mode a crash may have lost earlier commits.
-    const wanted = this.#context.isDraining ? this.#reached : this.#positions;
+    const toCommit = this.#context.isDraining ? this.#reached : this.#positions;
     // Do not commit without a generation, because an empty group would accept it as a standalone commit.
-    if (wanted.size === 0 || generationId < 0) return;
-    const offsets = [...wanted.values()];
+    if (toCommit.size === 0 || generationId < 0) return;
+    const offsets = [...toCommit.values()];
     this.#positions.clear();
     const member = { memberId, generationId, groupInstanceId: this.#instanceId };
     const process = this.#client.name;

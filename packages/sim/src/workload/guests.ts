@@ -22,7 +22,7 @@ const lanes = ['main', 'new'] as const;
 
 type Lane = (typeof lanes)[number];
 
-const refusals: ReadonlySet<number> = new Set([
+const authorizationErrors: ReadonlySet<number> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,
@@ -40,7 +40,7 @@ export function startGuests(context: WorkloadContext): void {
   }
 }
 
-interface Question {
+interface GuestRequest {
   readonly nodeId: number;
   readonly right: Right;
   readonly lane: Lane;
@@ -66,46 +66,46 @@ class Guest {
     while (!isSettled()) {
       const leader = leadershipOf(this.#context.cluster, guestTopic, partition)?.nodeId;
       const nodeId = leader !== undefined && prng.chance(0.5) ? leader : pick(prng, this.#nodeIds);
-      await this.#ask(cluster, { nodeId, right: pick(prng, rights), lane: pick(prng, lanes) });
+      await this.#send(cluster, { nodeId, right: pick(prng, rights), lane: pick(prng, lanes) });
     }
     for (const nodeId of this.#nodeIds) {
       for (const right of rights) {
-        for (const lane of lanes) while (!(await this.#ask(cluster, { nodeId, right, lane })));
+        for (const lane of lanes) while (!(await this.#send(cluster, { nodeId, right, lane })));
       }
     }
     await cluster.close();
   }
 
   /** Sends one request. Returns whether the broker made an authorization decision. */
-  async #ask(cluster: Cluster, question: Question): Promise<boolean> {
+  async #send(cluster: Cluster, request: GuestRequest): Promise<boolean> {
     const { recorder } = this.#context;
-    const { nodeId, right, lane } = question;
+    const { nodeId, right, lane } = request;
     const used = { op: 'right', process: this.#client.name, nodeId, right } as const;
     if (lane === 'new') cluster.closeLane(lane);
     recorder.add({ ...used, type: 'invoke' });
     let type: 'served' | 'refused' | 'info' = 'info';
     try {
-      const errorCode = await this.#use(cluster, question);
-      if (refusals.has(errorCode)) type = 'refused';
+      const errorCode = await this.#use(cluster, request);
+      if (authorizationErrors.has(errorCode)) type = 'refused';
       // NOT_LEADER_OR_FOLLOWER means that the request passed authorization.
       else if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) type = 'served';
       else throw new KafkaError(errorCode);
     } catch (error) {
-      this.#context.noteError(this.#client.name, error, `use ${right}`);
+      this.#context.recordError(this.#client.name, error, `use ${right}`);
     }
     recorder.add({ ...used, type });
     await this.#client.sleep(pauseOf(this.#client.prng, meanPauseMs));
     return type !== 'info';
   }
 
-  #use(cluster: Cluster, { nodeId, right, lane }: Question): Promise<number> {
+  #use(cluster: Cluster, { nodeId, right, lane }: GuestRequest): Promise<number> {
     if (right === 'DESCRIBE') return describe(cluster, nodeId, lane);
-    const place = { nodeId, lane, topicId: this.#context.cluster.image?.topicByName(guestTopic)?.id ?? zeroUuid };
-    return right === 'READ' ? read(cluster, place) : write(cluster, place, this.#context.cluster.world.wallMs);
+    const target = { nodeId, lane, topicId: this.#context.cluster.image?.topicByName(guestTopic)?.id ?? zeroUuid };
+    return right === 'READ' ? read(cluster, target) : write(cluster, target, this.#context.cluster.world.wallMs);
   }
 }
 
-interface Place {
+interface Target {
   readonly nodeId: number;
   readonly lane: Lane;
   readonly topicId: string;
@@ -116,14 +116,14 @@ async function describe(cluster: Cluster, nodeId: number, lane: Lane): Promise<n
   return topics[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
 }
 
-async function read(cluster: Cluster, { nodeId, lane, topicId }: Place): Promise<number> {
+async function read(cluster: Cluster, { nodeId, lane, topicId }: Target): Promise<number> {
   const partitions = [{ partition, fetchOffset: 0, partitionMaxBytes: 1_000 }];
   const draft = { maxWaitMs: 100, minBytes: 1, maxBytes: 1_000, isolationLevel: 0, topics: [{ topicId, partitions }] };
   const { errorCode, responses } = await cluster.callNode(nodeId, apis.fetch, draft, { lane });
   return errorCode === ErrorCode.NONE ? (responses[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR) : errorCode;
 }
 
-async function write(cluster: Cluster, { nodeId, lane, topicId }: Place, wallMs: number): Promise<number> {
+async function write(cluster: Cluster, { nodeId, lane, topicId }: Target, wallMs: number): Promise<number> {
   const records = encodeBatch({ records: [{ key: null, value: Buffer.from('guest'), timestamp: Math.floor(wallMs) }] });
   const topicData = [{ topicId, partitionData: [{ index: partition, records }] }];
   const { responses } = await cluster.callNode(nodeId, apis.produce, { acks: -1, timeoutMs: 1_000, topicData }, { lane });

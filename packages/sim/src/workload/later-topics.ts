@@ -10,16 +10,20 @@ import { createTopics, Producer, type Cluster } from '@jackdaw/client';
 import type { TopicPlan } from '../cluster/plan.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { patient, type WorkloadContext } from './context.ts';
+import { withRetries, type WorkloadContext } from './context.ts';
 
 type OwnTopic = Pick<TopicPlan, 'name' | 'partitions' | 'configs'>;
 
-export const lookPauseMs = 100;
+export const pollIntervalMs = 100;
 
 /** Creates the topics, and resolves once all nodes are running and know them. */
-export async function createOwnTopics(context: WorkloadContext, client: SimClient, wanted: readonly OwnTopic[]): Promise<void> {
+export async function createOwnTopics(
+  context: WorkloadContext,
+  client: SimClient,
+  requested: readonly OwnTopic[],
+): Promise<void> {
   const connection = await context.connect(client);
-  const topics = wanted.map((topic) => {
+  const topics = requested.map((topic) => {
     return { ...topic, replicationFactor: 3, configs: { 'min.insync.replicas': '2', 'retention.ms': '-1', ...topic.configs } };
   });
   const isKnown = ({ name }: OwnTopic): boolean => {
@@ -30,16 +34,20 @@ export async function createOwnTopics(context: WorkloadContext, client: SimClien
     try {
       await createTopics(connection, topics);
     } catch (error) {
-      context.noteError(client.name, error, 'create topics');
+      context.recordError(client.name, error, 'create topics');
     }
-    await client.sleep(lookPauseMs / 10);
+    await client.sleep(pollIntervalMs / 10);
   }
   await connection.close();
 }
 
 /** Returns an idempotent producer that retries for the whole run, so that every record's outcome is eventually known. */
-export function patientProducer(connection: Cluster): Producer {
-  return new Producer(connection, { idempotent: true, requestTimeoutMs: patient.requestTimeoutMs, deliveryTimeoutMs: 600_000 });
+export function persistentProducer(connection: Cluster): Producer {
+  return new Producer(connection, {
+    idempotent: true,
+    requestTimeoutMs: withRetries.requestTimeoutMs,
+    deliveryTimeoutMs: 600_000,
+  });
 }
 
 /** Tracks the largest forward offset that any node's wall clock has had. */

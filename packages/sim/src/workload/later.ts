@@ -8,7 +8,7 @@ import { VisibleEnds } from '../checks/visible-ends.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import type { WorkloadContext } from './context.ts';
 import { DelayedTopic } from './delayed-topic.ts';
-import { createOwnTopics, FastestClock, lookPauseMs } from './later-topics.ts';
+import { createOwnTopics, FastestClock, pollIntervalMs } from './later-topics.ts';
 import { paymentPartitions, Payments } from './payments.ts';
 import { laterTopics, narrowBytes, retryDelaysMs } from './plan.ts';
 import { Scheduler } from './schedulers.ts';
@@ -48,7 +48,7 @@ export class LaterWorkload {
     const context = this.#context;
     const { schedulers = 0, hasRetries = false } = context.plan.workload;
     await createOwnTopics(context, owner, [
-      letterTopic,
+      deadLetterTopic,
       ...(schedulers > 0 ? scheduleTopics : []),
       ...(hasRetries ? retryTopics : []),
     ]);
@@ -71,10 +71,10 @@ export class LaterWorkload {
     const until = async (what: string, open: () => readonly string[]): Promise<void> => {
       for (let left = open(); left.length > 0; left = open()) {
         cluster.note(client.name, `${what}: ${left.join()}`);
-        await client.sleep(lookPauseMs);
+        await client.sleep(pollIntervalMs);
       }
     };
-    while (!context.isDraining || context.hasOpen(writerPrefix)) await client.sleep(lookPauseMs);
+    while (!context.isDraining || context.hasOpen(writerPrefix)) await client.sleep(pollIntervalMs);
     await until('overdue', () =>
       [this.#ends, this.#deliveries].flatMap((one) => (one?.hasOverdue(cluster) === true ? one.name : [])),
     );
@@ -88,7 +88,7 @@ const { schedules, orders, narrow, retries, payments, letters } = laterTopics;
 /** A short retention, so that delivered records are deleted in runs with frequent retention checks. */
 const retention = { 'retention.ms': '300' };
 
-const letterTopic = { name: letters, partitions: 1, configs: { 'errors.deadletterqueue.group.enable': 'true' } };
+const deadLetterTopic = { name: letters, partitions: 1, configs: { 'errors.deadletterqueue.group.enable': 'true' } };
 const scheduleTopics = [
   { name: orders, partitions: 2, configs: {} },
   { name: narrow, partitions: 1, configs: { 'max.message.bytes': String(narrowBytes) } },

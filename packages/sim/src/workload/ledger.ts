@@ -8,7 +8,7 @@ import { Consumer, createTopics, listOffsets, partitionKey, Producer, type Clust
 import { ErrorCode } from '@jackdaw/protocol';
 import { mayLose } from '../cluster/plan.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { patient, pauseOf, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, type WorkloadContext } from './context.ts';
 import { compactedTopic } from './plan.ts';
 
 const topic = compactedTopic;
@@ -21,7 +21,7 @@ const meanPauseMs = 20;
 const maxBurst = 4;
 const pollMs = 500;
 /** Longer than any run, so that every record's outcome is eventually known. */
-const patienceMs = 600_000;
+const timeoutMs = 600_000;
 
 interface Entry {
   readonly offset: number;
@@ -51,15 +51,15 @@ class Ledger {
   async run(): Promise<void> {
     const cluster = await this.#context.connect(this.#client);
     await this.#create(cluster);
-    await this.#found(cluster);
+    await this.#seedKeys(cluster);
     const { prng } = this.#client;
-    const producer = this.#newProducer(cluster, patienceMs);
+    const producer = this.#newProducer(cluster, timeoutMs);
     const hasty = this.#newProducer(cluster, hastyMs);
     const sends: Promise<void>[] = [];
     while (!this.#context.isDraining) {
       for (let left = prng.between(1, maxBurst); left > 0; left--) sends.push(this.#write(producer));
       const rare = { topic, partition, key: `rare-${prng.below(rareKeys)}`, value: `${this.#sequence++}` };
-      if (prng.chance(0.5)) sends.push(hasty.send(rare).then(noted, noted));
+      if (prng.chance(0.5)) sends.push(hasty.send(rare).then(ignore, ignore));
       await this.#client.sleep(pauseOf(prng, meanPauseMs));
     }
     await Promise.all(sends);
@@ -73,18 +73,18 @@ class Ledger {
    * Writes each key once with a separate producer, so that compaction leaves only the batch headers for duplicate detection
    * (C1).
    */
-  async #found(cluster: Cluster): Promise<void> {
-    const founder = this.#newProducer(cluster, patienceMs);
-    await Promise.all(Array.from({ length: keys }, (_, key) => this.#write(founder, key)));
-    await founder.close();
+  async #seedKeys(cluster: Cluster): Promise<void> {
+    const producer = this.#newProducer(cluster, timeoutMs);
+    await Promise.all(Array.from({ length: keys }, (_, key) => this.#write(producer, key)));
+    await producer.close();
   }
 
   #newProducer(cluster: Cluster, deliveryTimeoutMs: number): Producer {
     const { prng } = this.#client;
     return new Producer(cluster, {
-      idempotent: deliveryTimeoutMs === patienceMs,
+      idempotent: deliveryTimeoutMs === timeoutMs,
       deliveryTimeoutMs,
-      requestTimeoutMs: Math.min(deliveryTimeoutMs, patient.requestTimeoutMs),
+      requestTimeoutMs: Math.min(deliveryTimeoutMs, withRetries.requestTimeoutMs),
       batchSizeBytes: prng.between(100, 500),
       compression: prng.chance(0.3) ? 'gzip' : 'none',
     });
@@ -110,7 +110,7 @@ class Ledger {
       if (offset > (this.#written.get(key)?.offset ?? -1)) this.#written.set(key, { offset, value });
     } catch (error) {
       this.#doubtful.add(key);
-      this.#context.noteError(this.#client.name, error, 'write');
+      this.#context.recordError(this.#client.name, error, 'write');
     }
   }
 
@@ -128,7 +128,7 @@ class Ledger {
           for (const record of await consumer.poll(pollMs)) found.set(textOf(record.key) ?? '', entryOf(record));
         return found;
       } catch (error) {
-        this.#context.noteError(this.#client.name, error, 'read');
+        this.#context.recordError(this.#client.name, error, 'read');
         await this.#client.sleep(pollMs);
       } finally {
         await consumer.close();
@@ -143,8 +143,8 @@ class Ledger {
       const isGone = entry === undefined && written.value === null;
       const isSame = entry?.offset === written.offset && entry.value === written.value;
       if (isGone || isSame || this.#doubtful.has(key)) continue;
-      const told = `${partitionKey(topic, partition)}: ${key} was written last as ${JSON.stringify(written)}`;
-      const error = `${told}, and is read as ${JSON.stringify(entry ?? null)}`;
+      const detail = `${partitionKey(topic, partition)}: ${key} was written last as ${JSON.stringify(written)}`;
+      const error = `${detail}, and is read as ${JSON.stringify(entry ?? null)}`;
       this.#context.recorder.add({ op: 'unexpected', process: this.#client.name, error });
     }
   }
@@ -158,4 +158,4 @@ function textOf(bytes: Uint8Array | null): string | null {
   return bytes === null ? null : Buffer.from(bytes).toString();
 }
 
-function noted(): void {}
+function ignore(): void {}

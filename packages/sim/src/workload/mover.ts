@@ -22,7 +22,7 @@ export function startMover(context: WorkloadContext): void {
       try {
         await act(context, client, cluster);
       } catch (error) {
-        context.noteError(client.name, error, 'move partitions');
+        context.recordError(client.name, error, 'move partitions');
         await cluster.fetchMetadata(null).catch(() => undefined);
       }
     }
@@ -56,7 +56,7 @@ async function drawMove(context: WorkloadContext, prng: Prng, cluster: Cluster):
   const brokers = context.cluster.nodes.filter(({ isBroker }) => isBroker).map(({ id }) => id);
   const least = Math.min(brokers.length, Math.max(1, planned.minInsyncReplicas));
   const factor = Math.min(3, replicas.length) + (prng.chance(0.25) ? prng.between(-1, 1) : 0);
-  const wanted = Math.min(brokers.length, Math.max(least, factor));
+  const replicaCount = Math.min(brokers.length, Math.max(least, factor));
   const shuffled = brokers.map((id) => ({ id, at: prng.float() })).sort((a, b) => a.at - b.at);
-  return { topic: topic.name, partition, replicas: shuffled.slice(0, wanted).map(({ id }) => id) };
+  return { topic: topic.name, partition, replicas: shuffled.slice(0, replicaCount).map(({ id }) => id) };
 }

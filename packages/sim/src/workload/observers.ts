@@ -6,7 +6,7 @@ import { commitOnce, readGroupOffsets } from './group-offsets.ts';
 import { leadershipOf } from './leaders.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import { pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
-import { probe, type Question } from './prober.ts';
+import { probe, type ProbeTarget } from './prober.ts';
 
 const meanPauseMs = 250;
 const committerGroup = 'committer-group';
@@ -24,16 +24,16 @@ export function startObservers(context: WorkloadContext): void {
 function repeat(
   context: WorkloadContext,
   name: string,
-  ask: (context: WorkloadContext, client: SimClient, question: Question) => Promise<void>,
+  send: (context: WorkloadContext, client: SimClient, query: ProbeTarget) => Promise<void>,
 ): void {
   const client = context.newClient(name, singleAttempt);
   context.run(client, 'ask', async () => {
     const cluster = await context.connect(client);
     while (!context.isDraining) {
       try {
-        await ask(context, client, { cluster, about: pick(client.prng, context.partitions) });
+        await send(context, client, { cluster, about: pick(client.prng, context.partitions) });
       } catch (error) {
-        context.noteError(name, error, 'ask');
+        context.recordError(name, error, 'ask');
         await cluster.fetchMetadata(context.topics.map((topic) => topic.name)).catch(() => undefined);
       }
       await client.sleep(pauseOf(client.prng, meanPauseMs));
@@ -42,7 +42,11 @@ function repeat(
   });
 }
 
-async function observeEnd(context: WorkloadContext, { name: process }: SimClient, { cluster, about }: Question): Promise<void> {
+async function observeEnd(
+  context: WorkloadContext,
+  { name: process }: SimClient,
+  { cluster, about }: ProbeTarget,
+): Promise<void> {
   const { key, topic, partition } = about;
   context.recorder.add({ op: 'end', type: 'invoke', process });
   const [found] = await listOffsets(cluster, [{ topic, partition, at: 'latest' }]);
@@ -59,11 +63,11 @@ function startCommitter(context: WorkloadContext): void {
   const member = { memberId: '', generationId: -1, groupInstanceId: null };
   context.run(client, 'commit', async () => {
     const cluster = await context.connect(client);
-    const question = { cluster, process: client.name, group: committerGroup, partitions: [about] };
+    const query = { cluster, process: client.name, group: committerGroup, partitions: [about] };
     for (let offset = 1; !context.isDraining; offset++) {
       const { topic, partition } = about;
-      await commitOnce(context, { ...question, offsets: [{ topic, partition, offset }], member });
-      if (offset % readEvery === 0) await readGroupOffsets(context, question);
+      await commitOnce(context, { ...query, offsets: [{ topic, partition, offset }], member });
+      if (offset % readEvery === 0) await readGroupOffsets(context, query);
       await client.sleep(pauseOf(client.prng, meanPauseMs));
     }
     await cluster.close();

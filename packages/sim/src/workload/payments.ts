@@ -10,7 +10,7 @@ import { attemptOf, textOf, ticketHeader, type Deliveries } from '../checks/deli
 import type { SimClient } from '../node/sim-client.ts';
 import { pauseOf, type WorkloadContext } from './context.ts';
 import { positionsOf } from './copier.ts';
-import { patientProducer } from './later-topics.ts';
+import { persistentProducer } from './later-topics.ts';
 import { laterTopics, retryDelaysMs } from './plan.ts';
 import { openProducer } from './transactors.ts';
 
@@ -35,7 +35,7 @@ export class Payments {
 
   async order(client: SimClient): Promise<void> {
     const connection = await this.#context.connect(client);
-    const producer = patientProducer(connection);
+    const producer = persistentProducer(connection);
     const sent: Promise<unknown>[] = [];
     while (!this.#context.isDraining) {
       const value = `payment-${sent.length}`;
@@ -50,12 +50,12 @@ export class Payments {
 
   /** Describes the payments whose number of deliveries or dead-letter records is not yet the expected one. */
   unsettled(): string[] {
-    const { paymentsSeen, lettersSeen } = this.#deliveries;
+    const { paymentsSeen, deadLettersSeen: lettersSeen } = this.#deliveries;
     return [...this.#failures].flatMap(([value, failures]) => {
-      const [tries, letters] = [paymentsSeen.get(value) ?? 0, lettersSeen.get(value) ?? 0];
+      const [tries, deadLetters] = [paymentsSeen.get(value) ?? 0, lettersSeen.get(value) ?? 0];
       const isSettled =
-        tries === 1 + Math.min(failures, retryDelaysMs.length) && letters === (failures > retryDelaysMs.length ? 1 : 0);
-      return isSettled ? [] : [`${value} (fails ${failures} times; ${tries} tries, ${letters} dead letters)`];
+        tries === 1 + Math.min(failures, retryDelaysMs.length) && deadLetters === (failures > retryDelaysMs.length ? 1 : 0);
+      return isSettled ? [] : [`${value} (fails ${failures} times; ${tries} tries, ${deadLetters} dead letters)`];
     });
   }
 
@@ -66,7 +66,7 @@ export class Payments {
       try {
         await this.#live(client, connection);
       } catch (error) {
-        context.noteError(client.name, error, 'bill');
+        context.recordError(client.name, error, 'bill');
         await client.sleep(restartPauseMs);
       }
     }
@@ -80,12 +80,17 @@ export class Payments {
   /** Processes payments from the group's committed offsets, until a transaction fails to commit. */
   async #live(client: SimClient, connection: Cluster): Promise<void> {
     const producer = await openProducer(client, connection, groupId);
-    const places = Array.from({ length: paymentPartitions }, (_, partition) => {
+    const topicPartitions = Array.from({ length: paymentPartitions }, (_, partition) => {
       return { key: partitionKey(topic, partition), topic, partition };
     });
-    const positions = await positionsOf(connection, places, groupId);
+    const positions = await positionsOf(connection, topicPartitions, groupId);
     const consumer = new Consumer(connection, { autoOffsetReset: 'none', maxWaitMs: pollMs });
-    consumer.assign(places.map((place) => ({ ...place, start: Math.max(0, positions.get(place.key) ?? 0) })));
+    consumer.assign(
+      topicPartitions.map((topicPartition) => ({
+        ...topicPartition,
+        start: Math.max(0, positions.get(topicPartition.key) ?? 0),
+      })),
+    );
     try {
       while (!this.#isOver) {
         const records = await consumer.poll(pollMs);

@@ -7,7 +7,7 @@ import type { HistoryEvent, Key } from '../history/history.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import { rackOf } from '../node/sim-node.ts';
 import { messageOf, pick, type LogBounds, type WorkloadContext } from './context.ts';
-import { noteCopied } from './copier.ts';
+import { recordCopied } from './copier.ts';
 import { hasTransactions } from './plan.ts';
 import { nameOf } from './values.ts';
 
@@ -19,7 +19,7 @@ export function startReaders(context: WorkloadContext): void {
     const client = context.newClient(`reader-${i}`);
     context.run(client, 'read to the ends', async () => {
       const cluster = await context.connect(client);
-      const options = { ...optionsOf(client), ...placeOf(context, client) };
+      const options = { ...optionsOf(client), ...rackOptionOf(context, client) };
       const reader = new Reader(context, { name: client.name, cluster, isFinal: false, ...options });
       while (!reader.isAtEnds) await reader.poll();
       await reader.close();
@@ -33,12 +33,12 @@ export function startFinalRead(context: WorkloadContext): void {
   context.run(client, 'read everything', async () => {
     const cluster = await context.connect(client);
     // Fetch the end offsets again, because the first response may have come from a deposed leader.
-    context.setEnds(await askForEnds(context, cluster));
+    context.setEnds(await fetchLogBounds(context, cluster));
     const reader = new Reader(context, { name: client.name, cluster, isFinal: true, maxWaitMs });
     while (!reader.isAtEnds) await reader.poll();
-    reader.noteAllRead();
+    reader.recordAllRead();
     if (hasTransactions(context.plan.workload)) {
-      await noteCopied(context, client, cluster);
+      await recordCopied(context, client, cluster);
       await readCommitted(context, cluster);
     }
     await reader.close();
@@ -50,11 +50,11 @@ async function readCommitted(context: WorkloadContext, cluster: Cluster): Promis
   const options = { name: 'final-committed-reader', isFinal: true, maxWaitMs, isolationLevel: 'read_committed' } as const;
   const reader = new Reader(context, { ...options, cluster });
   while (!reader.isAtEnds) await reader.poll();
-  reader.noteAllRead();
+  reader.recordAllRead();
 }
 
 /** Fetches every partition's start and end offsets. */
-export async function askForEnds({ partitions }: WorkloadContext, cluster: Cluster): Promise<LogBounds> {
+export async function fetchLogBounds({ partitions }: WorkloadContext, cluster: Cluster): Promise<LogBounds> {
   const where = partitions.map(({ topic, partition }) => ({ topic, partition }));
   const ends = await listOffsets(
     cluster,
@@ -78,7 +78,7 @@ function optionsOf({ prng }: SimClient): ConsumerOptions {
 }
 
 /** Puts the consumer in a random broker's rack, if the run uses racks. */
-function placeOf({ plan }: WorkloadContext, { prng }: SimClient): ConsumerOptions {
+function rackOptionOf({ plan }: WorkloadContext, { prng }: SimClient): ConsumerOptions {
   return plan.settings['replica.selector.class'] === undefined ? {} : { rack: rackOf(pick(prng, plan.nodes).id) };
 }
 
@@ -131,7 +131,7 @@ class Reader {
   }
 
   /** Records a final poll for every partition, so that empty partitions also count as fully read. */
-  noteAllRead(): void {
+  recordAllRead(): void {
     for (const { key } of this.#context.partitions) {
       const isCommitted = this.#isCommitted;
       this.#context.recorder.add({ op: 'poll', process: this.#name, key, records: [], isFinal: true, isCommitted });

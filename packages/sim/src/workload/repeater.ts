@@ -9,13 +9,13 @@ import { apis, KafkaError, type Cluster } from '@jackdaw/client';
 import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { mayLose } from '../cluster/plan.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { messageOf, patient, pauseOf, pick, singleAttempt, type WatchedPartition, type WorkloadContext } from './context.ts';
+import { messageOf, withRetries, pauseOf, pick, singleAttempt, type WatchedPartition, type WorkloadContext } from './context.ts';
 import { toValue } from './values.ts';
 
 const meanPauseMs = 60;
 const maxSequence = 0x7fff_ffff;
 /** The number of batches that a broker retains per producer. */
-const remembered = 5;
+const retainedBatches = 5;
 const maxBatches = 60;
 /** The last Produce version that uses topic names. */
 const maxVersion = 12;
@@ -27,7 +27,7 @@ interface Batch {
 }
 
 /** The leader's response for one partition. */
-interface Answer {
+interface ProduceResult {
   readonly errorCode: number;
   readonly baseOffset: number;
 }
@@ -67,7 +67,7 @@ class Repeater {
         else if (draw < 0.9) await this.#repeat(cluster);
         else await this.#leaveGap(cluster);
       } catch (error) {
-        this.#context.noteError(this.#client.name, error, 'repeat');
+        this.#context.recordError(this.#client.name, error, 'repeat');
       }
       await this.#client.sleep(pauseOf(prng, meanPauseMs));
     }
@@ -89,16 +89,16 @@ class Repeater {
     const { key } = this.#about;
     for (const value of batch.values) recorder.add({ op: 'send', type: 'invoke', process: this.#client.name, key, value });
     while (!this.#context.isDraining) {
-      const answer = await this.#produce(cluster, batch);
-      if (answer?.errorCode === 0) {
-        batch.baseOffset = answer.baseOffset;
-        batch.values.forEach((value, i) => recorder.add({ op: 'send', type: 'ok', value, offset: answer.baseOffset + i }));
+      const response = await this.#produce(cluster, batch);
+      if (response?.errorCode === 0) {
+        batch.baseOffset = response.baseOffset;
+        batch.values.forEach((value, i) => recorder.add({ op: 'send', type: 'ok', value, offset: response.baseOffset + i }));
         this.#nextSequence = sequenceAfter(batch.firstSequence, batch.values.length);
         this.#sent.push(batch);
-        if (this.#sent.length > remembered) this.#sent.shift();
+        if (this.#sent.length > retainedBatches) this.#sent.shift();
         return;
       }
-      if (answer !== null) this.#expectExplained(answer.errorCode, 'the next batch');
+      if (response !== null) this.#expectExplained(response.errorCode, 'the next batch');
       await this.#client.sleep(pauseOf(this.#client.prng, meanPauseMs));
     }
     for (const value of batch.values) recorder.add({ op: 'send', type: 'info', value, error: 'given up' });
@@ -106,19 +106,19 @@ class Repeater {
 
   async #repeat(cluster: Cluster): Promise<void> {
     const batch = pick(this.#client.prng, this.#sent);
-    const answer = await this.#produce(cluster, batch);
-    if (answer === null) return;
+    const response = await this.#produce(cluster, batch);
+    if (response === null) return;
     const which = `a repetition of ${batch.values.join(', ')}`;
-    if (answer.errorCode !== 0) this.#expectExplained(answer.errorCode, which);
-    else if (answer.baseOffset !== batch.baseOffset) {
-      this.#complain(`${which} at ${batch.baseOffset} was answered with ${answer.baseOffset}`);
+    if (response.errorCode !== 0) this.#expectExplained(response.errorCode, which);
+    else if (response.baseOffset !== batch.baseOffset) {
+      this.#reportUnexpected(`${which} at ${batch.baseOffset} was answered with ${response.baseOffset}`);
     }
   }
 
   async #leaveGap(cluster: Cluster): Promise<void> {
     const batch = this.#newBatch(sequenceAfter(this.#nextSequence, 3));
-    const answer = await this.#produce(cluster, batch);
-    if (answer?.errorCode === 0) this.#complain(`a batch behind a gap was taken, at ${answer.baseOffset}`);
+    const response = await this.#produce(cluster, batch);
+    if (response?.errorCode === 0) this.#reportUnexpected(`a batch behind a gap was taken, at ${response.baseOffset}`);
   }
 
   #newBatch(firstSequence: number): Batch {
@@ -127,7 +127,7 @@ class Repeater {
   }
 
   /** Sends one batch. Returns null if there was no response. */
-  async #produce(cluster: Cluster, { values, firstSequence }: Batch): Promise<Answer | null> {
+  async #produce(cluster: Cluster, { values, firstSequence }: Batch): Promise<ProduceResult | null> {
     const { topic, partition: index } = this.#about;
     const { plan, cluster: simulated } = this.#context;
     const timestamp = Math.floor(simulated.world.wallMs);
@@ -135,16 +135,16 @@ class Repeater {
     const records = values.map((value) => ({ key: null, value: Buffer.from(toValue(value, bytes)), timestamp }));
     const batch = encodeBatch({ records, producerId: this.#producerId, producerEpoch: 0, baseSequence: firstSequence });
     const topicData = [{ name: topic, partitionData: [{ index, records: batch }] }];
-    const draft = { acks: -1, timeoutMs: patient.requestTimeoutMs, topicData };
+    const draft = { acks: -1, timeoutMs: withRetries.requestTimeoutMs, topicData };
     try {
       const leader = await cluster.leaderOf(topic, index);
       const body = await cluster.callNode(leader, apis.produce, draft, { maxVersion });
-      const answer = body.responses[0]?.partitionResponses[0];
-      if (answer === undefined) throw new RangeError(`the answer about ${topic} has no partition`);
-      if (answer.errorCode !== 0) cluster.forgetTopic(topic);
-      return { errorCode: answer.errorCode, baseOffset: answer.baseOffset };
+      const response = body.responses[0]?.partitionResponses[0];
+      if (response === undefined) throw new RangeError(`the answer about ${topic} has no partition`);
+      if (response.errorCode !== 0) cluster.forgetTopic(topic);
+      return { errorCode: response.errorCode, baseOffset: response.baseOffset };
     } catch (error) {
-      this.#context.noteError(this.#client.name, error, 'produce');
+      this.#context.recordError(this.#client.name, error, 'produce');
       this.#context.cluster.note(this.#client.name, messageOf(error));
       cluster.forgetTopic(topic);
       return null;
@@ -153,11 +153,11 @@ class Repeater {
 
   #expectExplained(errorCode: number, what: string): void {
     if (errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
-      this.#complain(`${what} was refused: ${new KafkaError(errorCode).message}`);
+      this.#reportUnexpected(`${what} was refused: ${new KafkaError(errorCode).message}`);
     }
   }
 
-  #complain(error: string): void {
+  #reportUnexpected(error: string): void {
     const about = `producer ${this.#producerId}, ${this.#about.key}`;
     this.#context.recorder.add({ op: 'unexpected', process: this.#client.name, error: `${about}: ${error}` });
   }

@@ -13,12 +13,12 @@ import { commitOnce, readGroupOffsets } from './group-offsets.ts';
 
 const groupName = 'the-rough-group';
 /** A group that never has members. */
-const strangerGroup = 'nobodys-group';
+const unusedGroup = 'nobodys-group';
 /** Separate connections for requests that block on a rebalance and for those that must not wait behind them. */
 const waitingLane = 'waiting';
 const hastyLane = 'hasty';
 const pauseMs = 100;
-const extraPatienceMs = 1_500;
+const extraTimeoutMs = 1_500;
 const minSessionTimeoutMs = 600;
 const maxSessionTimeoutMs = 1_500;
 const minRebalanceTimeoutMs = 250;
@@ -49,7 +49,7 @@ export function startRoughMembers(context: WorkloadContext): void {
 
 async function observe(context: WorkloadContext, client: SimClient, { about }: Group): Promise<void> {
   const cluster = await context.connect(client);
-  while (!(context.isDraining && (await isDeserted(context, client, cluster)))) {
+  while (!(context.isDraining && (await isGroupEmpty(context, client, cluster)))) {
     await client.sleep(3 * pauseMs);
     if (!client.prng.chance(0.3)) continue;
     await readGroupOffsets(context, { cluster, process: client.name, group: groupName, partitions: [about] });
@@ -57,13 +57,13 @@ async function observe(context: WorkloadContext, client: SimClient, { about }: G
   await cluster.close();
 }
 
-async function isDeserted(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<boolean> {
+async function isGroupEmpty(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<boolean> {
   if (context.hasOpen('rough-') && [...context.openTasks].some((task) => task.includes('be a rough member'))) return false;
   try {
     const { group } = await describeGroup(cluster, groupName);
     return group === undefined || group.state === 'Empty' || group.state === 'Dead';
   } catch (error) {
-    context.noteError(client.name, error, 'describe the rough group');
+    context.recordError(client.name, error, 'describe the rough group');
     await cluster.fetchMetadata([]).catch(() => undefined);
     return false;
   }
@@ -97,7 +97,7 @@ class RoughMember {
       try {
         await this.#live(cluster);
       } catch (error) {
-        this.#context.noteError(this.#client.name, error, 'be a member');
+        this.#context.recordError(this.#client.name, error, 'be a member');
         cluster.forgetCoordinator('group', groupName);
         await cluster.fetchMetadata([]).catch(() => undefined);
       }
@@ -110,14 +110,14 @@ class RoughMember {
   /** Takes part in one generation, from JoinGroup until the next rebalance or until the member drops out. */
   async #live(cluster: Cluster): Promise<void> {
     const { prng } = this.#client;
-    if (prng.chance(0.05)) await this.#commit(cluster, { groupId: strangerGroup, generationId: 1 });
+    if (prng.chance(0.05)) await this.#commit(cluster, { groupId: unusedGroup, generationId: 1 });
     const joined = await this.#join(cluster);
     if (joined === null) return;
     const mood = prng.float();
     if (mood < 0.15) await this.#commit(cluster, {});
     else if (mood < 0.3) await this.#sync(cluster, joined, joined.generationId - 1);
     else if (mood < 0.4 && this.#instanceId !== null) return this.#forgetItself();
-    else if (mood < 0.55) return await this.#dawdle(cluster);
+    else if (mood < 0.55) return await this.#stall(cluster);
     await this.#client.sleep(prng.between(0, prng.chance(0.7) ? 10 : this.#rebalanceTimeoutMs));
     if (!(await this.#sync(cluster, joined, joined.generationId))) return;
     if (prng.chance(0.1)) await this.#sync(cluster, joined, joined.generationId);
@@ -140,19 +140,19 @@ class RoughMember {
       return false;
     }
     if (mood < 0.3) await this.#commit(cluster, {});
-    else if (mood < 0.38) await this.#beat(cluster, this.#generationId - 1);
-    const error = await this.#beat(cluster, this.#generationId);
+    else if (mood < 0.38) await this.#heartbeat(cluster, this.#generationId - 1);
+    const error = await this.#heartbeat(cluster, this.#generationId);
     if (error === ErrorCode.REBALANCE_IN_PROGRESS && prng.chance(this.#instanceId === null ? 0.4 : 0.6))
-      await this.#dawdle(cluster);
+      await this.#stall(cluster);
     return error === ErrorCode.NONE;
   }
 
   /** Keeps sending heartbeats, but neither rejoins nor syncs, until the rebalance timeout has passed. */
-  async #dawdle(cluster: Cluster): Promise<void> {
+  async #stall(cluster: Cluster): Promise<void> {
     const { loop } = this.#context.cluster.world;
     const endMs = loop.nowMs + this.#rebalanceTimeoutMs * (1 + this.#client.prng.float());
     while (loop.nowMs < endMs && !this.#context.isDraining) {
-      await this.#beat(cluster, this.#generationId);
+      await this.#heartbeat(cluster, this.#generationId);
       await this.#client.sleep(this.#sessionTimeoutMs / 4);
     }
   }
@@ -170,7 +170,7 @@ class RoughMember {
   async #join(cluster: Cluster): Promise<JoinGroupResponse | null> {
     const { prng } = this.#client;
     const isImpostor = this.#formerId !== '' && prng.chance(0.15);
-    const joining = this.#askToJoin(cluster, isImpostor ? this.#formerId : this.#memberId, waitingLane);
+    const joining = this.#sendJoin(cluster, isImpostor ? this.#formerId : this.#memberId, waitingLane);
     // The promise is awaited below. Until then, suppress an unhandled rejection.
     joining.catch(() => undefined);
     const isPatient = prng.chance(0.6);
@@ -179,13 +179,13 @@ class RoughMember {
     if (joined.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
       if (prng.chance(0.1)) return null;
       this.#memberId = joined.memberId;
-      return await this.#settle(this.#askToJoin(cluster, joined.memberId, waitingLane));
+      return await this.#settle(this.#sendJoin(cluster, joined.memberId, waitingLane));
     }
     return isImpostor && joined.errorCode !== ErrorCode.NONE ? null : await this.#settle(Promise.resolve(joined));
   }
 
-  async #settle(answer: Promise<JoinGroupResponse>): Promise<JoinGroupResponse | null> {
-    const joined = await answer;
+  async #settle(response: Promise<JoinGroupResponse>): Promise<JoinGroupResponse | null> {
+    const joined = await response;
     if (joined.errorCode !== ErrorCode.NONE) {
       if (joined.errorCode === ErrorCode.UNKNOWN_MEMBER_ID || joined.errorCode === ErrorCode.FENCED_INSTANCE_ID)
         this.#memberId = '';
@@ -201,11 +201,11 @@ class RoughMember {
     const { prng } = this.#client;
     await Promise.race([joining.catch(() => undefined), this.#client.sleep(prng.between(5, this.#rebalanceTimeoutMs))]);
     if (this.#memberId === '') return;
-    if (prng.chance(0.6)) await this.#askToJoin(cluster, this.#memberId, hastyLane);
+    if (prng.chance(0.6)) await this.#sendJoin(cluster, this.#memberId, hastyLane);
     else if (prng.chance(0.5)) await this.#leave(cluster);
   }
 
-  async #askToJoin(cluster: Cluster, memberId: string, lane: string): Promise<JoinGroupResponse> {
+  async #sendJoin(cluster: Cluster, memberId: string, lane: string): Promise<JoinGroupResponse> {
     const draft = {
       groupId: groupName,
       sessionTimeoutMs: this.#sessionTimeoutMs,
@@ -215,7 +215,7 @@ class RoughMember {
       protocolType: 'rough',
       protocols: [{ name: 'any', metadata: Buffer.from(this.#client.name) }],
     };
-    const timeoutMs = this.#rebalanceTimeoutMs + extraPatienceMs;
+    const timeoutMs = this.#rebalanceTimeoutMs + extraTimeoutMs;
     return await cluster.callNode(await this.#coordinator(cluster), apis.joinGroup, draft, { lane, timeoutMs });
   }
 
@@ -234,7 +234,7 @@ class RoughMember {
       protocolName: joined.protocolName,
       assignments,
     };
-    const timeoutMs = this.#rebalanceTimeoutMs + extraPatienceMs;
+    const timeoutMs = this.#rebalanceTimeoutMs + extraTimeoutMs;
     const body = await cluster.callNode(await this.#coordinator(cluster), apis.syncGroup, draft, {
       lane: waitingLane,
       timeoutMs,
@@ -246,7 +246,7 @@ class RoughMember {
     return true;
   }
 
-  async #beat(cluster: Cluster, generationId: number): Promise<number> {
+  async #heartbeat(cluster: Cluster, generationId: number): Promise<number> {
     const draft = { groupId: groupName, generationId, memberId: this.#memberId, groupInstanceId: this.#instanceId };
     const node = await this.#coordinator(cluster);
     return (await cluster.callNode(node, apis.heartbeat, draft, { lane: hastyLane })).errorCode;

@@ -7,7 +7,7 @@ import type { Cluster, ProducerRecord } from '@jackdaw/client';
 import { ticketHeader } from '../checks/deliveries.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import { pauseOf, pick, type WorkloadContext } from './context.ts';
-import { patientProducer } from './later-topics.ts';
+import { persistentProducer } from './later-topics.ts';
 import { laterTopics, narrowBytes } from './plan.ts';
 import { openProducer } from './transactors.ts';
 
@@ -32,7 +32,7 @@ export class Scheduler {
   async write(): Promise<void> {
     const { prng } = this.#client;
     const connection = await this.#context.connect(this.#client);
-    const producer = patientProducer(connection);
+    const producer = persistentProducer(connection);
     const sent: Promise<void>[] = [];
     while (!this.#context.isDraining) {
       // A burst shares one delay, so its records are often delivered in the same round.
@@ -52,7 +52,7 @@ export class Scheduler {
       try {
         await this.#transact(connection);
       } catch (error) {
-        context.noteError(this.#client.name, error, 'schedule in transactions');
+        context.recordError(this.#client.name, error, 'schedule in transactions');
         await this.#client.sleep(restartPauseMs);
       }
     }

@@ -15,7 +15,7 @@ const maxVersion = 12;
 /** The number of requests per session, after which a new session is started. */
 const maxRequests = 25;
 
-interface Place {
+interface SessionPartition {
   readonly about: WatchedPartition;
   readonly start: number;
   readonly end: number;
@@ -31,7 +31,7 @@ export function startSeeker(context: WorkloadContext): void {
       try {
         await new Session(context, client, cluster).run();
       } catch (error) {
-        context.noteError(client.name, error, 'seek');
+        context.recordError(client.name, error, 'seek');
         await cluster.fetchMetadata(context.topics.map(({ name }) => name)).catch(() => undefined);
       }
       await client.sleep(pauseOf(client.prng, meanPauseMs));
@@ -44,8 +44,8 @@ class Session {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
   readonly #cluster: Cluster;
-  readonly #places = new Map<string, Place>();
-  readonly #forgotten: Place[] = [];
+  readonly #partitions = new Map<string, SessionPartition>();
+  readonly #forgotten: SessionPartition[] = [];
   #id = 0;
   #epoch = 0;
 
@@ -62,9 +62,9 @@ class Session {
     for (const about of this.#context.partitions) {
       if ((await this.#cluster.leaderOf(about.topic, about.partition)) === leader) await this.#add(about);
     }
-    let changed: Place[] = [...this.#places.values()];
-    let dropped: Place[] = [];
-    for (let left = maxRequests; left > 0 && !this.#context.isDraining && this.#places.size > 0; left--) {
+    let changed: SessionPartition[] = [...this.#partitions.values()];
+    let dropped: SessionPartition[] = [];
+    for (let left = maxRequests; left > 0 && !this.#context.isDraining && this.#partitions.size > 0; left--) {
       if (!(await this.#fetch(leader, changed, dropped))) return;
       [changed, dropped] = this.#change();
       await this.#client.sleep(pauseOf(prng, meanPauseMs));
@@ -79,33 +79,33 @@ class Session {
     ]);
     const start = first?.offset ?? 0;
     const end = Math.max(start, last?.offset ?? 0);
-    this.#places.set(about.key, { about, start, end, position: this.#client.prng.between(start, end) });
+    this.#partitions.set(about.key, { about, start, end, position: this.#client.prng.between(start, end) });
   }
 
   /** Randomly changes the session. Returns the added or repositioned partitions, and the removed ones. */
-  #change(): [Place[], Place[]] {
+  #change(): [SessionPartition[], SessionPartition[]] {
     const { prng } = this.#client;
-    const dropped: Place[] = [];
-    const changed = new Set([...this.#places.values()].filter(() => prng.chance(0.5)));
-    for (const place of changed) place.position = prng.between(place.start, place.end);
-    if (this.#places.size > 1 && prng.chance(0.3)) {
-      const place = pick(prng, [...this.#places.values()]);
-      this.#places.delete(place.about.key);
-      changed.delete(place);
-      this.#forgotten.push(place);
-      dropped.push(place);
+    const dropped: SessionPartition[] = [];
+    const changed = new Set([...this.#partitions.values()].filter(() => prng.chance(0.5)));
+    for (const entry of changed) entry.position = prng.between(entry.start, entry.end);
+    if (this.#partitions.size > 1 && prng.chance(0.3)) {
+      const entry = pick(prng, [...this.#partitions.values()]);
+      this.#partitions.delete(entry.about.key);
+      changed.delete(entry);
+      this.#forgotten.push(entry);
+      dropped.push(entry);
     } else if (this.#forgotten.length > 0 && prng.chance(0.3)) {
-      const place = this.#forgotten.shift();
-      if (place !== undefined) {
-        this.#places.set(place.about.key, place);
-        changed.add(place);
+      const entry = this.#forgotten.shift();
+      if (entry !== undefined) {
+        this.#partitions.set(entry.about.key, entry);
+        changed.add(entry);
       }
     }
     return [[...changed], dropped];
   }
 
   /** Sends one fetch. Returns false if the broker has no session for it, or if a partition returns an error. */
-  async #fetch(leader: number, changed: readonly Place[], dropped: readonly Place[]): Promise<boolean> {
+  async #fetch(leader: number, changed: readonly SessionPartition[], dropped: readonly SessionPartition[]): Promise<boolean> {
     const draft = {
       ...{ maxWaitMs: 20, minBytes: 1, maxBytes: 1_048_576, isolationLevel: 0, sessionId: this.#id, sessionEpoch: this.#epoch },
       topics: changed.map(({ about: { topic, partition }, position }) => ({
@@ -118,9 +118,9 @@ class Session {
     if (body.errorCode !== 0) return false;
     for (const { topic, partitions } of body.responses) {
       for (const { partitionIndex, errorCode, records } of partitions) {
-        const place = this.#places.get(`${topic}/${partitionIndex}`);
-        if (place === undefined) this.#complain(`${topic}/${partitionIndex} is not in the session, and came`);
-        else if (errorCode === ErrorCode.NONE) this.#expectPosition(place, records ?? new Uint8Array(0));
+        const entry = this.#partitions.get(`${topic}/${partitionIndex}`);
+        if (entry === undefined) this.#reportUnexpected(`${topic}/${partitionIndex} is not in the session, and came`);
+        else if (errorCode === ErrorCode.NONE) this.#expectPosition(entry, records ?? new Uint8Array(0));
         else return false;
       }
     }
@@ -129,16 +129,16 @@ class Session {
     return this.#id !== 0;
   }
 
-  #expectPosition({ about: { key }, position }: Place, records: Uint8Array): void {
+  #expectPosition({ about: { key }, position }: SessionPartition, records: Uint8Array): void {
     for (const at of eachBatch(records)) {
       const { baseOffset, lastOffset } = readBatchHeader(records, at);
-      if (!isValidCrc(records, at)) this.#complain(`${key}: the batch at ${baseOffset} fails its checksum`);
+      if (!isValidCrc(records, at)) this.#reportUnexpected(`${key}: the batch at ${baseOffset} fails its checksum`);
       if (at > 0 || (baseOffset <= position && position <= lastOffset)) continue;
-      this.#complain(`${key}: asked for ${position}, and got the batch from ${baseOffset} to ${lastOffset}`);
+      this.#reportUnexpected(`${key}: asked for ${position}, and got the batch from ${baseOffset} to ${lastOffset}`);
     }
   }
 
-  #complain(error: string): void {
+  #reportUnexpected(error: string): void {
     this.#context.recorder.add({ op: 'unexpected', process: this.#client.name, error });
   }
 }

@@ -6,7 +6,7 @@
 import { KafkaError, partitionForKey, partitionKey, Producer, type CompressionName, type ProducerRecord } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { SimClient } from '../node/sim-client.ts';
-import { messageOf, patient, pauseOf, pick, type WorkloadContext } from './context.ts';
+import { messageOf, withRetries, pauseOf, pick, type WorkloadContext } from './context.ts';
 import { toValue } from './values.ts';
 
 interface SenderPlan {
@@ -17,7 +17,7 @@ interface SenderPlan {
 }
 
 /** Longer than any run, so that every record's outcome is eventually known. */
-const patienceMs = 600_000;
+const timeoutMs = 600_000;
 const hastyTimeoutMs = 1_500;
 /** The maximum number of unacknowledged records per producer. */
 const maxOutstanding = 50;
@@ -27,7 +27,7 @@ const keys = 16;
 const longPauseChance = 0.05;
 const longPauseFactor = 10;
 /** The errors that prove that the record was not written. */
-const refusals: ReadonlySet<number> = new Set([
+const definiteErrors: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.INVALID_RECORD,
   ErrorCode.INVALID_TOPIC_EXCEPTION,
@@ -49,8 +49,8 @@ function sendersOf({ plan }: WorkloadContext): SenderPlan[] {
   const many = (count: number, kind: string, fields: (i: number) => Omit<SenderPlan, 'name'>): SenderPlan[] =>
     Array.from({ length: count }, (_, i) => ({ name: `${senderPrefix}${kind}-${i + 1}`, ...fields(i) }));
   return [
-    ...many(idempotentSenders, 'idempotent', () => ({ isIdempotent: true, acks: -1, deliveryTimeoutMs: patienceMs })),
-    ...many(plainSenders, 'plain', () => ({ isIdempotent: false, acks: -1, deliveryTimeoutMs: patienceMs })),
+    ...many(idempotentSenders, 'idempotent', () => ({ isIdempotent: true, acks: -1, deliveryTimeoutMs: timeoutMs })),
+    ...many(plainSenders, 'plain', () => ({ isIdempotent: false, acks: -1, deliveryTimeoutMs: timeoutMs })),
     ...many(hastySenders, 'hasty', (i) => ({ isIdempotent: i % 2 === 0, acks: -1, deliveryTimeoutMs: hastyTimeoutMs })),
     ...many(weakSenders, 'weak', (i) => ({ isIdempotent: false, acks: i % 2 === 0 ? 1 : 0, deliveryTimeoutMs: hastyTimeoutMs })),
   ];
@@ -78,7 +78,7 @@ class Sender {
       acks: this.#plan.acks,
       idempotent: this.#plan.isIdempotent,
       deliveryTimeoutMs: this.#plan.deliveryTimeoutMs,
-      requestTimeoutMs: patient.requestTimeoutMs,
+      requestTimeoutMs: withRetries.requestTimeoutMs,
       lingerMs: prng.below(5),
       batchSizeBytes: prng.between(100, 2_000),
       compression: prng.chance(context.plan.workload.compression) ? pick(prng, codecs) : 'none',
@@ -108,9 +108,9 @@ class Sender {
       const { offset } = await producer.send(record);
       recorder.add({ op: 'send', type: 'ok', value, offset });
     } catch (error) {
-      const type = error instanceof KafkaError && refusals.has(error.code) ? 'fail' : 'info';
+      const type = error instanceof KafkaError && definiteErrors.has(error.code) ? 'fail' : 'info';
       recorder.add({ op: 'send', type, value, error: messageOf(error) });
-      this.#context.noteError(process, error, `send ${value}`);
+      this.#context.recordError(process, error, `send ${value}`);
     }
   }
 

@@ -53,7 +53,7 @@ interface Entry {
   readonly holders: Map<string, Holder>;
 }
 
-interface Doubt {
+interface SuspectedViolation {
   readonly error: string;
   readonly sinceMs: number;
   /** The sessions that must still prove to be alive before the violation is reported. */
@@ -61,9 +61,9 @@ interface Doubt {
 }
 
 /** The acknowledgement types of the share protocol. */
-export const word = { accept: 1, release: 2, reject: 3, renew: 4 } as const;
+export const acknowledgeType = { accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
-export interface Word {
+export interface Acknowledgement {
   readonly offset: number;
   readonly type: number;
 }
@@ -78,7 +78,7 @@ export class ShareBook {
   /** The number of fetches per partition that got no response. Each may have counted as a delivery. */
   readonly #lostFetches = new Map<string, number>();
   readonly #leaderEpochs = new Map<string, number>();
-  #doubts: Doubt[] = [];
+  #suspected: SuspectedViolation[] = [];
 
   constructor(context: WorkloadContext, deliveryCountLimit: number) {
     this.#context = context;
@@ -98,11 +98,11 @@ export class ShareBook {
     return newest?.nodeId === nodeId && ownEpoch(cluster, nodeId, { topic, partition }) === epoch ? epoch : -1;
   }
 
-  onAsked({ key }: WatchedPartition): void {
+  onFetchSent({ key }: WatchedPartition): void {
     this.#lostFetches.set(key, (this.#lostFetches.get(key) ?? 0) + 1);
   }
 
-  onAnswered({ key }: WatchedPartition): void {
+  onFetchResponse({ key }: WatchedPartition): void {
     this.#lostFetches.set(key, (this.#lostFetches.get(key) ?? 0) - 1);
   }
 
@@ -111,18 +111,19 @@ export class ShareBook {
     const { session, about, deliveryCount, sentMs, lockMs, leaderEpoch } = given;
     const { key } = about;
     const untilMs = sentMs + lockMs / drift;
-    if (deliveryCount > this.deliveryCountLimit) this.#complain(session, `${key} is handed out for the ${deliveryCount}th time`);
+    if (deliveryCount > this.deliveryCountLimit)
+      this.#reportUnexpected(session, `${key} is handed out for the ${deliveryCount}th time`);
     for (let offset = given.firstOffset; offset <= given.lastOffset; offset++) {
       const entry = this.#entryOf(key, offset);
       entry.deliveries++;
       entry.lastDelivery = { worker: session.worker, count: deliveryCount };
       if (leaderEpoch < 0 || untilMs <= this.#nowMs) continue;
       const name = `${key} ${offset} in epoch ${leaderEpoch}`;
-      if (entry.settledBy !== null) this.#doubt(`${session.worker} gets ${name}, which ${entry.settledBy} has done`, [session]);
+      if (entry.settledBy !== null) this.#suspect(`${session.worker} gets ${name}, which ${entry.settledBy} has done`, [session]);
       for (const other of entry.holders.values()) {
         if (other.untilMs <= this.#nowMs || other.leaderEpoch !== leaderEpoch) continue;
         const who = other.session === session ? 'itself' : other.session.worker;
-        this.#doubt(`${session.worker} gets ${name}, which ${who} has`, [session, other.session]);
+        this.#suspect(`${session.worker} gets ${name}, which ${who} has`, [session, other.session]);
       }
       entry.holders.set(session.worker, { session, leaderEpoch, untilMs });
     }
@@ -141,32 +142,32 @@ export class ShareBook {
   }
 
   /** Called before a worker sends an acknowledgement, after which others may acquire the record. */
-  onGivenUp(worker: string, { key }: WatchedPartition, { offset, type }: Word): void {
+  onGivenUp(worker: string, { key }: WatchedPartition, { offset, type }: Acknowledgement): void {
     const entry = this.#entryOf(key, offset);
     entry.holders.delete(worker);
-    entry.isDone ||= type !== word.release;
-    entry.mayBeAccepted ||= type === word.accept;
-    entry.mayBeRejected ||= type === word.reject;
+    entry.isDone ||= type !== acknowledgeType.release;
+    entry.mayBeAccepted ||= type === acknowledgeType.accept;
+    entry.mayBeRejected ||= type === acknowledgeType.reject;
   }
 
   /** Called when a worker's acknowledgement has succeeded. */
-  onSettled(worker: string, { key }: WatchedPartition, { offset, type }: Word): void {
+  onSettled(worker: string, { key }: WatchedPartition, { offset, type }: Acknowledgement): void {
     const entry = this.#entryOf(key, offset);
-    if (type !== word.release) entry.settledBy ??= worker;
+    if (type !== acknowledgeType.release) entry.settledBy ??= worker;
     const { lastDelivery } = entry;
     const isLastTime = lastDelivery?.worker === worker && lastDelivery.count >= this.deliveryCountLimit;
-    entry.isGivenUp ||= type === word.reject || (type === word.release && isLastTime);
+    entry.isGivenUp ||= type === acknowledgeType.reject || (type === acknowledgeType.release && isLastTime);
   }
 
   /** Records that a request sent at `sentMs` succeeded, which proves that the session was alive until then. */
-  onGoneOn(session: WorkerSession, sentMs: number): void {
-    for (const { sessions, sinceMs } of this.#doubts) if (sentMs > sinceMs) sessions.delete(session);
-    for (const { error, sessions } of this.#doubts) if (sessions.size === 0) this.#complain(session, error);
-    this.#doubts = this.#doubts.filter(({ sessions }) => sessions.size > 0);
+  onSessionAlive(session: WorkerSession, sentMs: number): void {
+    for (const { sessions, sinceMs } of this.#suspected) if (sentMs > sinceMs) sessions.delete(session);
+    for (const { error, sessions } of this.#suspected) if (sessions.size === 0) this.#reportUnexpected(session, error);
+    this.#suspected = this.#suspected.filter(({ sessions }) => sessions.size > 0);
   }
 
   onBroken(session: WorkerSession): void {
-    this.#doubts = this.#doubts.filter(({ sessions }) => !sessions.has(session));
+    this.#suspected = this.#suspected.filter(({ sessions }) => !sessions.has(session));
     for (const { holders } of this.#entries.values()) {
       if (holders.get(session.worker)?.session === session) holders.delete(session.worker);
     }
@@ -188,11 +189,11 @@ export class ShareBook {
   }
 
   /** Lists the records that must have a dead-letter record, because they were given up and no worker may have accepted them. */
-  dueLetters(): string[] {
+  requiredDeadLetters(): string[] {
     return [...this.#entries].filter(([, entry]) => entry.isGivenUp && !entry.mayBeAccepted).map(([record]) => record);
   }
 
-  mayHaveLetter(record: string): boolean {
+  mayHaveDeadLetter(record: string): boolean {
     const entry = this.#entries.get(record);
     const lost = this.#lostFetches.get(record.slice(0, record.lastIndexOf(' '))) ?? 0;
     return entry?.mayBeRejected === true || (entry?.deliveries ?? 0) + lost >= this.deliveryCountLimit;
@@ -211,11 +212,11 @@ export class ShareBook {
     return entry;
   }
 
-  #doubt(error: string, sessions: readonly WorkerSession[]): void {
-    this.#doubts.push({ error, sinceMs: this.#nowMs, sessions: new Set(sessions) });
+  #suspect(error: string, sessions: readonly WorkerSession[]): void {
+    this.#suspected.push({ error, sinceMs: this.#nowMs, sessions: new Set(sessions) });
   }
 
-  #complain({ worker }: WorkerSession, error: string): void {
+  #reportUnexpected({ worker }: WorkerSession, error: string): void {
     this.#context.recorder.add({ op: 'unexpected', process: worker, error });
   }
 }

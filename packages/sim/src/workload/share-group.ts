@@ -5,14 +5,14 @@
 import { alterConfigs, type Cluster } from '@jackdaw/client';
 import { configResourceTypes } from '@jackdaw/metadata';
 import type { SimClient } from '../node/sim-client.ts';
-import { patient, pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';
 import { shareGroup } from './plan.ts';
 import { createDeadLetterTopic, deadLetterConfigs, deadLetterTopic, expectDeadLetters } from './dead-letters.ts';
 import { ShareBook } from './share-book.ts';
 import { ShareWorker } from './share-worker.ts';
 
 const meanChangeMs = 500;
-const lookPauseMs = 100;
+const pollIntervalMs = 100;
 const workerPrefix = 'worker-';
 
 interface Slot {
@@ -24,12 +24,12 @@ interface Slot {
 export function startShareGroup(context: WorkloadContext): void {
   const { shareWorkers = 0, deliveryCountLimit = 5, hasDeadLetters = false } = context.plan.workload;
   if (shareWorkers === 0) return;
-  const foreman = context.newClient('foreman', patient);
+  const driver = context.newClient('foreman', withRetries);
   const book = new ShareBook(context, deliveryCountLimit);
   const slots = Array.from({ length: shareWorkers }, (): Slot => ({ client: null, worker: null, starts: 0 }));
-  context.run(foreman, 'lead the share group to its end', async () => {
-    const cluster = await context.connect(foreman);
-    await configure(context, foreman, { cluster, deliveryCountLimit });
+  context.run(driver, 'lead the share group to its end', async () => {
+    const cluster = await context.connect(driver);
+    await configure(context, driver, { cluster, deliveryCountLimit });
     const start = (slot: Slot): void => {
       const client = context.newClient(`${workerPrefix}${slots.indexOf(slot) + 1}.${++slot.starts}`, singleAttempt);
       const worker = new ShareWorker(context, client, book);
@@ -39,17 +39,17 @@ export function startShareGroup(context: WorkloadContext): void {
     };
     for (const slot of slots) start(slot);
     while (!context.isDraining) {
-      await foreman.sleep(pauseOf(foreman.prng, meanChangeMs));
-      change(foreman, pick(foreman.prng, slots), start);
+      await driver.sleep(pauseOf(driver.prng, meanChangeMs));
+      change(driver, pick(driver.prng, slots), start);
     }
     for (const slot of slots) if (slot.worker === null) start(slot);
     while (book.missing().length > 0) {
       if (context.cluster.world.network.isHealed) context.cluster.note('foreman', `missing: ${book.missing().join()}`);
-      await foreman.sleep(lookPauseMs);
+      await driver.sleep(pollIntervalMs);
     }
     for (const { worker } of slots) worker?.endSoon();
-    while (context.hasOpen(workerPrefix)) await foreman.sleep(lookPauseMs);
-    if (hasDeadLetters) await expectDeadLetters(context, foreman, { connection: cluster, book });
+    while (context.hasOpen(workerPrefix)) await driver.sleep(pollIntervalMs);
+    if (hasDeadLetters) await expectDeadLetters(context, driver, { connection: cluster, book });
     await cluster.close();
   });
 }
@@ -68,7 +68,7 @@ function change({ prng }: SimClient, slot: Slot, start: (slot: Slot) => void): v
  */
 async function configure(
   context: WorkloadContext,
-  foreman: SimClient,
+  driver: SimClient,
   { cluster, deliveryCountLimit }: { readonly cluster: Cluster; readonly deliveryCountLimit: number },
 ): Promise<void> {
   const { hasDeadLetters = false } = context.plan.workload;
@@ -88,8 +88,8 @@ async function configure(
       if (hasDeadLetters) await createDeadLetterTopic(context, cluster);
       await alterConfigs(cluster, { type: 'group', name: shareGroup }, changes);
     } catch (error) {
-      context.noteError(foreman.name, error, 'configure the share group');
+      context.recordError(driver.name, error, 'configure the share group');
     }
-    await foreman.sleep(lookPauseMs);
+    await driver.sleep(pollIntervalMs);
   }
 }

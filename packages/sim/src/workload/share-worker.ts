@@ -5,18 +5,18 @@
 import { apis, isRetriable, KafkaError, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { SimClient } from '../node/sim-client.ts';
-import { patient, pick, type WatchedPartition, type WorkloadContext } from './context.ts';
+import { withRetries, pick, type WatchedPartition, type WorkloadContext } from './context.ts';
 import { shareGroup } from './plan.ts';
-import { word, type ShareBook, type Word, type WorkerSession } from './share-book.ts';
+import { acknowledgeType, type ShareBook, type Acknowledgement, type WorkerSession } from './share-book.ts';
 
 const maxWaitMs = 150;
 /** An acknowledgement that takes longer than this may have arrived after the locks expired. */
-const longestAnswerMs = 400;
-const { accept, release, reject, renew } = word;
+const maxResponseMs = 400;
+const { accept, release, reject, renew } = acknowledgeType;
 const lane = 'share';
 
 /** The acknowledgements for consecutive records of one partition. */
-interface Words {
+interface AcknowledgementRange {
   readonly about: WatchedPartition;
   readonly firstOffset: number;
   readonly types: readonly number[];
@@ -27,7 +27,7 @@ interface Session extends WorkerSession {
   partitions: readonly WatchedPartition[];
 }
 
-type Places = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
+type Assignment = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
 
 export class ShareWorker {
   readonly #context: WorkloadContext;
@@ -56,10 +56,10 @@ export class ShareWorker {
     const cluster = await this.#context.connect(this.#client);
     while (!this.#isEnding) await this.#attempt(cluster, () => this.#round(cluster));
     for (const session of [...this.#sessions.values()]) {
-      await this.#attempt(cluster, () => this.#acknowledge(cluster, session, { words: [], epoch: -1 }));
+      await this.#attempt(cluster, () => this.#acknowledge(cluster, session, { acknowledgements: [], epoch: -1 }));
       this.#forget(session);
     }
-    await this.#attempt(cluster, () => this.#sendBeat(cluster, -1));
+    await this.#attempt(cluster, () => this.#sendHeartbeat(cluster, -1));
     await cluster.close();
   }
 
@@ -71,7 +71,7 @@ export class ShareWorker {
     try {
       await work();
     } catch (error) {
-      this.#context.noteError(this.#client.name, error, 'work');
+      this.#context.recordError(this.#client.name, error, 'work');
       if (isRetriable(error)) {
         cluster.forgetCoordinator('group', shareGroup);
         await cluster.fetchMetadata(this.#context.topics.map(({ name }) => name)).catch(() => undefined);
@@ -81,46 +81,46 @@ export class ShareWorker {
   }
 
   async #round(cluster: Cluster): Promise<void> {
-    if (this.#nowMs >= this.#nextBeatMs) await this.#beat(cluster);
+    if (this.#nowMs >= this.#nextBeatMs) await this.#heartbeat(cluster);
     if (this.#assigned.length === 0) return this.#client.sleep(50);
     const { topic, partition } = pick(this.#client.prng, this.#assigned);
     const nodeId = await cluster.leaderOf(topic, partition);
     const isThere = await Promise.all(
       this.#assigned.map(async (one) => (await cluster.leaderOf(one.topic, one.partition)) === nodeId),
     );
-    const wanted = this.#assigned.filter((_, at) => isThere[at]);
+    const requested = this.#assigned.filter((_, at) => isThere[at]);
     let session = this.#sessions.get(nodeId);
     if (session === undefined) {
       session = { worker: this.#client.name, nodeId, epoch: 0, partitions: [] };
       this.#sessions.set(nodeId, session);
     }
-    await this.#work(cluster, session, await this.#fetch(cluster, session, { wanted, words: [] }));
+    await this.#work(cluster, session, await this.#fetch(cluster, session, { requested, acknowledgements: [] }));
   }
 
   // Membership ------------------------------------------------------------------------------------------------------
 
-  async #beat(cluster: Cluster): Promise<void> {
-    const answer = await this.#sendBeat(cluster, this.#memberEpoch).catch((error: unknown) => {
+  async #heartbeat(cluster: Cluster): Promise<void> {
+    const response = await this.#sendHeartbeat(cluster, this.#memberEpoch).catch((error: unknown) => {
       if (error instanceof KafkaError && expelled.has(error.code)) this.#memberEpoch = 0;
       throw error;
     });
-    this.#memberEpoch = answer.memberEpoch;
-    this.#nextBeatMs = this.#nowMs + answer.heartbeatIntervalMs;
-    if (answer.assignment !== null) this.#assigned = this.#placesOf(answer.assignment.topicPartitions);
+    this.#memberEpoch = response.memberEpoch;
+    this.#nextBeatMs = this.#nowMs + response.heartbeatIntervalMs;
+    if (response.assignment !== null) this.#assigned = this.#partitionsOf(response.assignment.topicPartitions);
   }
 
-  async #sendBeat(cluster: Cluster, memberEpoch: number): Promise<HeartbeatAnswer> {
+  async #sendHeartbeat(cluster: Cluster, memberEpoch: number): Promise<HeartbeatResponse> {
     const nodeId = await cluster.coordinatorOf('group', shareGroup);
     const subscribedTopicNames = memberEpoch === 0 ? this.#context.topics.map(({ name }) => name) : null;
     const request = { groupId: shareGroup, memberId: this.#client.name, memberEpoch, subscribedTopicNames };
-    const answer = await cluster.callNode(nodeId, apis.shareGroupHeartbeat, request);
-    if (answer.errorCode !== ErrorCode.NONE) throw new KafkaError(answer.errorCode, answer.errorMessage);
-    return answer;
+    const response = await cluster.callNode(nodeId, apis.shareGroupHeartbeat, request);
+    if (response.errorCode !== ErrorCode.NONE) throw new KafkaError(response.errorCode, response.errorMessage);
+    return response;
   }
 
-  #placesOf(places: Places): WatchedPartition[] {
+  #partitionsOf(assignment: Assignment): WatchedPartition[] {
     const { cluster, partitions } = this.#context;
-    return places.flatMap(({ topicId, partitions: numbers }) => {
+    return assignment.flatMap(({ topicId, partitions: numbers }) => {
       const name = cluster.image?.topicsById.get(topicId)?.name;
       return partitions.filter(({ topic, partition }) => topic === name && numbers.includes(partition));
     });
@@ -131,40 +131,43 @@ export class ShareWorker {
   async #fetch(
     cluster: Cluster,
     session: Session,
-    { wanted, words }: { readonly wanted: readonly WatchedPartition[]; readonly words: readonly Words[] },
-  ): Promise<Words[]> {
+    {
+      requested,
+      acknowledgements,
+    }: { readonly requested: readonly WatchedPartition[]; readonly acknowledgements: readonly AcknowledgementRange[] },
+  ): Promise<AcknowledgementRange[]> {
     const { prng } = this.#client;
     const book = this.#book;
     const sentMs = this.#nowMs;
-    const epochs = new Map(wanted.map((about) => [about.key, book.servedEpoch(session.nodeId, about)]));
-    const added = wanted.filter((about) => !session.partitions.includes(about));
-    const forgotten = session.partitions.filter((about) => !wanted.includes(about));
-    for (const about of wanted) book.onAsked(about);
-    this.#giveUp(words);
+    const epochs = new Map(requested.map((about) => [about.key, book.servedEpoch(session.nodeId, about)]));
+    const added = requested.filter((about) => !session.partitions.includes(about));
+    const forgotten = session.partitions.filter((about) => !requested.includes(about));
+    for (const about of requested) book.onFetchSent(about);
+    this.#giveUp(acknowledgements);
     const limits = { maxWaitMs, minBytes: 1, maxBytes: 1 << 20, maxRecords: prng.between(1, 12), batchSize: prng.between(1, 12) };
-    const answer = await this.#ask(session, sentMs, () =>
+    const response = await this.#callInSession(session, sentMs, () =>
       cluster.callNode(
         session.nodeId,
         apis.shareFetch,
         {
           ...{ groupId: shareGroup, memberId: session.worker, shareSessionEpoch: session.epoch, ...limits },
           shareAcquireMode: prng.below(2),
-          topics: this.#topicsOf(added, words),
+          topics: this.#topicsOf(added, acknowledgements),
           forgottenTopicsData: forgotten.map(({ topic, partition }) => ({ topicId: this.#idOf(topic), partitions: [partition] })),
         },
-        { lane, timeoutMs: patient.requestTimeoutMs },
+        { lane, timeoutMs: withRetries.requestTimeoutMs },
       ),
     );
-    session.partitions = wanted;
-    for (const about of wanted) book.onAnswered(about);
-    const given: Words[] = [];
-    for (const { about, part } of this.#partsOf(answer.responses)) {
-      this.#settle(session, { about, errorCode: part.acknowledgeErrorCode, words, isSafe: false });
+    session.partitions = requested;
+    for (const about of requested) book.onFetchResponse(about);
+    const given: AcknowledgementRange[] = [];
+    for (const { about, part } of this.#partsOf(response.responses)) {
+      this.#settle(session, { about, errorCode: part.acknowledgeErrorCode, acknowledgements, isSafe: false });
       if (part.errorCode !== ErrorCode.NONE) cluster.forgetTopic(about.topic);
       const before = epochs.get(about.key) ?? -1;
       const leaderEpoch = before === book.servedEpoch(session.nodeId, about) ? before : -1;
       for (const range of part.acquiredRecords) {
-        book.onHandedOut({ session, about, ...range, sentMs, lockMs: answer.acquisitionLockTimeoutMs, leaderEpoch });
+        book.onHandedOut({ session, about, ...range, sentMs, lockMs: response.acquisitionLockTimeoutMs, leaderEpoch });
         const types = Array.from({ length: range.lastOffset - range.firstOffset + 1 }, () => this.#drawType());
         given.push({ about, firstOffset: range.firstOffset, types });
       }
@@ -173,17 +176,17 @@ export class ShareWorker {
   }
 
   /** Sends a request in a share session. If it fails, the session is discarded. */
-  async #ask<T extends { readonly errorCode: number; readonly errorMessage: string | null }>(
+  async #callInSession<T extends { readonly errorCode: number; readonly errorMessage: string | null }>(
     session: Session,
     sentMs: number,
     call: () => Promise<T>,
   ): Promise<T> {
     try {
-      const answer = await call();
-      if (answer.errorCode !== ErrorCode.NONE) throw new KafkaError(answer.errorCode, answer.errorMessage);
+      const response = await call();
+      if (response.errorCode !== ErrorCode.NONE) throw new KafkaError(response.errorCode, response.errorMessage);
       session.epoch++;
-      this.#book.onGoneOn(session, sentMs);
-      return answer;
+      this.#book.onSessionAlive(session, sentMs);
+      return response;
     } catch (error) {
       this.#forget(session);
       throw error;
@@ -201,7 +204,7 @@ export class ShareWorker {
     return prng.chance(0.6) ? release : reject;
   }
 
-  async #work(cluster: Cluster, session: Session, given: readonly Words[]): Promise<void> {
+  async #work(cluster: Cluster, session: Session, given: readonly AcknowledgementRange[]): Promise<void> {
     const { prng } = this.#client;
     if (given.length === 0) return;
     const mood = this.#context.isDraining ? 0 : prng.float();
@@ -209,83 +212,93 @@ export class ShareWorker {
     if (mood > 0.95) return;
     if (mood > 0.4) await this.#client.sleep(prng.between(1, mood > 0.88 ? 1_500 : 150));
     if (mood > 0.8 && prng.chance(0.5)) await this.#renew(cluster, session, given);
-    if (prng.chance(0.5)) await this.#acknowledge(cluster, session, { words: given, epoch: session.epoch });
+    if (prng.chance(0.5)) await this.#acknowledge(cluster, session, { acknowledgements: given, epoch: session.epoch });
     else {
-      const next = await this.#fetch(cluster, session, { wanted: session.partitions, words: given });
-      if (next.length > 0) await this.#acknowledge(cluster, session, { words: next, epoch: session.epoch });
+      const next = await this.#fetch(cluster, session, { requested: session.partitions, acknowledgements: given });
+      if (next.length > 0) await this.#acknowledge(cluster, session, { acknowledgements: next, epoch: session.epoch });
     }
   }
 
-  async #renew(cluster: Cluster, session: Session, given: readonly Words[]): Promise<void> {
+  async #renew(cluster: Cluster, session: Session, given: readonly AcknowledgementRange[]): Promise<void> {
     const sentMs = this.#nowMs;
-    const words = given.map((one) => ({ ...one, types: one.types.map(() => renew) }));
-    const answer = await this.#sendWords(cluster, session, { words, epoch: session.epoch });
-    for (const { about, part } of this.#partsOf(answer.responses)) {
+    const acknowledgements = given.map((one) => ({ ...one, types: one.types.map(() => renew) }));
+    const response = await this.#sendAcknowledgements(cluster, session, { acknowledgements, epoch: session.epoch });
+    for (const { about, part } of this.#partsOf(response.responses)) {
       if (part.errorCode !== ErrorCode.NONE) continue;
-      const untilMs = sentMs + answer.acquisitionLockTimeoutMs;
-      for (const { offset } of offsetsOf(words, about)) this.#book.onRenewed(session, about, { offset, untilMs });
+      const untilMs = sentMs + response.acquisitionLockTimeoutMs;
+      for (const { offset } of offsetsOf(acknowledgements, about)) this.#book.onRenewed(session, about, { offset, untilMs });
     }
   }
 
-  async #acknowledge(cluster: Cluster, session: Session, what: { words: readonly Words[]; epoch: number }): Promise<void> {
-    const { words } = what;
-    const epochs = this.#epochsOf(session, words);
-    const answeredByMs = this.#nowMs + longestAnswerMs;
-    this.#giveUp(words);
-    const answer = await this.#sendWords(cluster, session, what);
-    for (const { about, part } of this.#partsOf(answer.responses)) {
+  async #acknowledge(
+    cluster: Cluster,
+    session: Session,
+    what: { acknowledgements: readonly AcknowledgementRange[]; epoch: number },
+  ): Promise<void> {
+    const { acknowledgements } = what;
+    const epochs = this.#epochsOf(session, acknowledgements);
+    const responseDeadlineMs = this.#nowMs + maxResponseMs;
+    this.#giveUp(acknowledgements);
+    const response = await this.#sendAcknowledgements(cluster, session, what);
+    for (const { about, part } of this.#partsOf(response.responses)) {
       const epoch = epochs.get(about.key) ?? -1;
-      const isSafe = epoch >= 0 && epoch === this.#book.servedEpoch(session.nodeId, about) && this.#nowMs < answeredByMs;
-      this.#settle(session, { about, errorCode: part.errorCode, words, isSafe });
+      const isSafe = epoch >= 0 && epoch === this.#book.servedEpoch(session.nodeId, about) && this.#nowMs < responseDeadlineMs;
+      this.#settle(session, { about, errorCode: part.errorCode, acknowledgements, isSafe });
     }
   }
 
-  #sendWords(cluster: Cluster, session: Session, { words, epoch }: { words: readonly Words[]; epoch: number }) {
-    const isRenewAck = words.some(({ types }) => types.includes(renew));
+  #sendAcknowledgements(
+    cluster: Cluster,
+    session: Session,
+    { acknowledgements, epoch }: { acknowledgements: readonly AcknowledgementRange[]; epoch: number },
+  ) {
+    const isRenewAck = acknowledgements.some(({ types }) => types.includes(renew));
     const member = { groupId: shareGroup, memberId: session.worker, shareSessionEpoch: epoch, isRenewAck };
-    const request = { ...member, topics: this.#topicsOf([], words) };
-    return this.#ask(session, this.#nowMs, () => cluster.callNode(session.nodeId, apis.shareAcknowledge, request, { lane }));
+    const request = { ...member, topics: this.#topicsOf([], acknowledgements) };
+    return this.#callInSession(session, this.#nowMs, () =>
+      cluster.callNode(session.nodeId, apis.shareAcknowledge, request, { lane }),
+    );
   }
 
   /** Returns, per partition, the leader epoch in which the worker holds all these records for long enough, or −1. */
-  #epochsOf(session: Session, words: readonly Words[]): ReadonlyMap<string, number> {
-    const untilMs = this.#nowMs + longestAnswerMs;
+  #epochsOf(session: Session, acknowledgements: readonly AcknowledgementRange[]): ReadonlyMap<string, number> {
+    const untilMs = this.#nowMs + maxResponseMs;
     const epochs = new Map<string, number>();
-    for (const { about, firstOffset, types } of words) {
+    for (const { about, firstOffset, types } of acknowledgements) {
       const held = types.map((_, at) => this.#book.heldIn(session, about, { offset: firstOffset + at, untilMs }));
       epochs.set(about.key, Math.min(epochs.get(about.key) ?? Infinity, ...held));
     }
     return epochs;
   }
 
-  #giveUp(words: readonly Words[]): void {
-    for (const { about } of words) {
-      for (const said of offsetsOf(words, about)) this.#book.onGivenUp(this.#client.name, about, said);
+  #giveUp(acknowledgements: readonly AcknowledgementRange[]): void {
+    for (const { about } of acknowledgements) {
+      for (const acknowledged of offsetsOf(acknowledgements, about)) this.#book.onGivenUp(this.#client.name, about, acknowledged);
     }
   }
 
   #settle(
     session: Session,
-    options: { about: WatchedPartition; errorCode: number; words: readonly Words[]; isSafe: boolean },
+    options: { about: WatchedPartition; errorCode: number; acknowledgements: readonly AcknowledgementRange[]; isSafe: boolean },
   ): void {
-    const { about, errorCode, words, isSafe } = options;
-    const said = offsetsOf(words, about);
+    const { about, errorCode, acknowledgements, isSafe } = options;
+    const acknowledged = offsetsOf(acknowledgements, about);
     if (isSafe && errorCode === ErrorCode.INVALID_RECORD_STATE) {
-      const error = `${about.key}: ${said.map(({ offset }) => offset).join()} are refused, which it has`;
+      const error = `${about.key}: ${acknowledged.map(({ offset }) => offset).join()} are refused, which it has`;
       this.#context.recorder.add({ op: 'unexpected', process: session.worker, error });
     }
     if (errorCode !== ErrorCode.NONE) return;
-    for (const one of said) this.#book.onSettled(session.worker, about, one);
+    for (const one of acknowledged) this.#book.onSettled(session.worker, about, one);
   }
 
   #idOf(name: string): string {
     return this.#context.cluster.image?.topicByName(name)?.id ?? '';
   }
 
-  #topicsOf(added: readonly WatchedPartition[], words: readonly Words[]) {
-    const all = [...new Set([...added, ...words.map(({ about }) => about)])];
+  #topicsOf(added: readonly WatchedPartition[], acknowledgements: readonly AcknowledgementRange[]) {
+    const all = [...new Set([...added, ...acknowledgements.map(({ about }) => about)])];
     return all.map((about) => {
-      const batches = words
+      const batches = acknowledgements
         .filter((one) => one.about === about)
         .toSorted((a, b) => a.firstOffset - b.firstOffset)
         .map(({ firstOffset, types }) => ({
@@ -305,17 +318,17 @@ export class ShareWorker {
   ): { about: WatchedPartition; part: T }[] {
     return responses.flatMap(({ topicId, partitions }) =>
       partitions.flatMap((part) => {
-        const [about] = this.#placesOf([{ topicId, partitions: [part.partitionIndex] }]);
+        const [about] = this.#partitionsOf([{ topicId, partitions: [part.partitionIndex] }]);
         return about === undefined ? [] : [{ about, part }];
       }),
     );
   }
 }
 
-interface HeartbeatAnswer {
+interface HeartbeatResponse {
   readonly memberEpoch: number;
   readonly heartbeatIntervalMs: number;
-  readonly assignment: { readonly topicPartitions: Places } | null;
+  readonly assignment: { readonly topicPartitions: Assignment } | null;
 }
 
 const expelled: ReadonlySet<number> = new Set([
@@ -324,8 +337,8 @@ const expelled: ReadonlySet<number> = new Set([
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]);
 
-function offsetsOf(words: readonly Words[], about: WatchedPartition): Word[] {
-  return words
+function offsetsOf(acknowledgements: readonly AcknowledgementRange[], about: WatchedPartition): Acknowledgement[] {
+  return acknowledgements
     .filter((one) => one.about === about)
     .flatMap(({ firstOffset, types }) => types.map((type, at) => ({ offset: firstOffset + at, type })));
 }

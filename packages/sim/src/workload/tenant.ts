@@ -9,7 +9,7 @@ import { decodeRecords, eachBatch, encodeBatch, isValidCrc, readBatchHeader } fr
 import { nodeCodecs } from '@jackdaw/broker';
 import type { Key } from '../history/history.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { messageOf, patient, pauseOf, singleAttempt, type WorkloadContext } from './context.ts';
+import { messageOf, withRetries, pauseOf, singleAttempt, type WorkloadContext } from './context.ts';
 import { tenantTopic } from './plan.ts';
 import { nameOf, toValue } from './values.ts';
 
@@ -56,7 +56,7 @@ class Tenant {
       this.#before = incarnation;
       this.#context.recorder.add({ op: 'doomed', topic: incarnation.name });
       await this.#attempt(cluster, async () => {
-        await deleteTopics(cluster, [topic], { timeoutMs: patient.requestTimeoutMs });
+        await deleteTopics(cluster, [topic], { timeoutMs: withRetries.requestTimeoutMs });
       });
     }
     await cluster.close();
@@ -66,7 +66,7 @@ class Tenant {
     try {
       await work();
     } catch (error) {
-      this.#context.noteError(this.#client.name, error, 'live');
+      this.#context.recordError(this.#client.name, error, 'live');
       await cluster.fetchMetadata([topic]).catch(() => undefined);
     }
     await this.#client.sleep(pauseOf(this.#client.prng, meanPauseMs));
@@ -78,10 +78,10 @@ class Tenant {
     let topicId: string | null = null;
     await this.#attempt(cluster, async () => {
       const [created] = await createTopics(cluster, [{ name: topic, partitions: 1, replicationFactor }], {
-        timeoutMs: patient.requestTimeoutMs,
+        timeoutMs: withRetries.requestTimeoutMs,
       });
       if (created?.error === undefined) topicId = created?.topicId ?? null;
-      else await deleteTopics(cluster, [topic], { timeoutMs: patient.requestTimeoutMs });
+      else await deleteTopics(cluster, [topic], { timeoutMs: withRetries.requestTimeoutMs });
     });
     if (topicId === null) return null;
     const name = `${topic}#${++this.#lives}`;
@@ -114,12 +114,12 @@ class Tenant {
     }));
     const topicData = [{ topicId, partitionData: [{ index: partition, records: encodeBatch({ records }) }] }];
     try {
-      const draft = { acks: -1, timeoutMs: patient.requestTimeoutMs, topicData };
+      const draft = { acks: -1, timeoutMs: withRetries.requestTimeoutMs, topicData };
       const body = await cluster.callNode(await cluster.leaderOf(topic, partition), apis.produce, draft);
-      const answer = body.responses[0]?.partitionResponses[0];
-      if (answer === undefined) throw new RangeError(`the answer about ${key} has no partition`);
-      if (answer.errorCode !== 0) throw new KafkaError(answer.errorCode);
-      values.forEach((value, i) => recorder.add({ op: 'send', type: 'ok', value, offset: answer.baseOffset + i }));
+      const response = body.responses[0]?.partitionResponses[0];
+      if (response === undefined) throw new RangeError(`the answer about ${key} has no partition`);
+      if (response.errorCode !== 0) throw new KafkaError(response.errorCode);
+      values.forEach((value, i) => recorder.add({ op: 'send', type: 'ok', value, offset: response.baseOffset + i }));
     } catch (error) {
       for (const value of values) recorder.add({ op: 'send', type: 'info', value, error: messageOf(error) });
       throw error;

@@ -15,7 +15,7 @@ import {
 } from '@jackdaw/client';
 import { transactionNotAtRest } from '../cluster/at-rest.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { messageOf, patient, pauseOf, pick, type WorkloadContext } from './context.ts';
+import { messageOf, withRetries, pauseOf, pick, type WorkloadContext } from './context.ts';
 import { hasOwnEpochs, lateRequestsOf } from './plan.ts';
 import { senderPrefix } from './senders.ts';
 import { toValue } from './values.ts';
@@ -30,7 +30,7 @@ export function startTransactors(context: WorkloadContext): void {
   const { transactors = 0, raisesTransactionVersion = false } = context.plan.workload;
   if (raisesTransactionVersion) startUpgrade(context);
   for (let i = 1; i <= transactors; i++) {
-    const client = context.newClient(`${senderPrefix}txn-${i}`, patient, lateRequestsOf(context.plan.workload));
+    const client = context.newClient(`${senderPrefix}txn-${i}`, withRetries, lateRequestsOf(context.plan.workload));
     context.recorder.idempotent.add(client.name);
     const transactionalId = client.prng.chance(sharedIdChance) ? 'txn-shared' : `txn-${i}`;
     context.run(client, 'write transactions', () => new Transactor(context, client, transactionalId).run());
@@ -57,7 +57,7 @@ class Transactor {
       try {
         await this.#live(cluster);
       } catch (error) {
-        context.noteError(this.#client.name, error, 'write transactions');
+        context.recordError(this.#client.name, error, 'write transactions');
       }
       await this.#client.sleep(pauseOf(this.#client.prng, restartPauseMs));
     }
@@ -107,7 +107,7 @@ export async function closeLogs(context: WorkloadContext, client: SimClient, clu
   while (transactionNotAtRest(context.cluster) !== null) await client.sleep(100);
   const producer = new Producer(cluster, {
     idempotent: true,
-    requestTimeoutMs: patient.requestTimeoutMs,
+    requestTimeoutMs: withRetries.requestTimeoutMs,
     deliveryTimeoutMs: 600_000,
   });
   recorder.idempotent.add(client.name);
@@ -131,7 +131,7 @@ function startUpgrade(context: WorkloadContext): void {
         await updateFeatures(cluster, [{ name: 'transaction.version', level: 2 }]);
         isDone = true;
       } catch (error) {
-        context.noteError(client.name, error, 'raise transaction.version');
+        context.recordError(client.name, error, 'raise transaction.version');
         await client.sleep(restartPauseMs);
       }
     }
@@ -145,13 +145,13 @@ export function openProducer(client: SimClient, cluster: Cluster, transactionalI
     transactionalId,
     transactionTimeoutMs: prng.chance(0.3) ? prng.between(200, 1_000) : prng.between(2_000, 5_000),
     deliveryTimeoutMs,
-    requestTimeoutMs: patient.requestTimeoutMs,
+    requestTimeoutMs: withRetries.requestTimeoutMs,
     lingerMs: prng.below(3),
     batchSizeBytes: prng.between(100, 2_000),
   });
 }
 
-interface Place {
+interface TopicPartition {
   readonly topic: string;
   readonly partition: number;
 }
@@ -195,7 +195,7 @@ class RecordedTransaction {
   }
 
   /** Sends a record and resolves when the send completes. Never rejects. */
-  async send({ topic, partition }: Place, copyOf?: { readonly key: string; readonly offset: number }): Promise<void> {
+  async send({ topic, partition }: TopicPartition, copyOf?: { readonly key: string; readonly offset: number }): Promise<void> {
     const { context, client, producer, name: transaction, nextValue } = this.#options;
     const { recorder, plan } = context;
     const value = nextValue();
@@ -207,20 +207,20 @@ class RecordedTransaction {
       recorder.add({ op: 'send', type: 'ok', value, offset });
     } catch (error) {
       recorder.add({ op: 'send', type: 'info', value, error: messageOf(error) });
-      context.noteError(client.name, error, `send ${value}`);
+      context.recordError(client.name, error, `send ${value}`);
     }
   }
 
   async commit(): Promise<Outcome> {
     const { client, producer } = this.#options;
-    this.#tell('commit');
+    this.#record('commit');
     for (let attempt = 1; attempt <= commitAttempts; attempt++) {
       try {
         await producer.commit();
-        this.#tell('committed');
+        this.#record('committed');
         return 'committed';
       } catch (error) {
-        this.#note(error, 'commit');
+        this.#recordError(error, 'commit');
         if (error instanceof KafkaError || !(error instanceof TimeoutError)) break;
       }
       // After a commit timeout, sometimes try to abort instead. The response reveals the actual outcome.
@@ -234,22 +234,22 @@ class RecordedTransaction {
     try {
       await producer.abort();
       // Before version 2, a successful abort may have been a no-op after the commit went through.
-      if (hasOwnEpochs(context.plan.workload)) this.#tell('aborted');
+      if (hasOwnEpochs(context.plan.workload)) this.#record('aborted');
       return 'aborted';
     } catch (error) {
-      this.#note(error, 'abort');
+      this.#recordError(error, 'abort');
       return 'lost';
     }
   }
 
-  #tell(type: 'commit' | 'committed' | 'aborted'): void {
+  #record(type: 'commit' | 'committed' | 'aborted'): void {
     const { context, client, name } = this.#options;
     context.recorder.add({ op: 'transaction', type, process: client.name, name });
   }
 
-  #note(error: unknown, what: string): void {
+  #recordError(error: unknown, what: string): void {
     const { context, client, name } = this.#options;
-    context.noteError(client.name, error, `${what} ${name}`);
+    context.recordError(client.name, error, `${what} ${name}`);
     context.cluster.note(client.name, `${what} ${name}: ${messageOf(error)}`);
   }
 }

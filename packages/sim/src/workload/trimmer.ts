@@ -36,7 +36,7 @@ export function startTrimmer(context: WorkloadContext): void {
         const mayComeBack = deletion.mayComeBack(logStartOffset);
         recorder.add({ op: 'trim', type: 'ok', process, key, offset: logStartOffset, mayComeBack });
       } catch (error) {
-        context.noteError(process, error, 'delete records');
+        context.recordError(process, error, 'delete records');
         await cluster.fetchMetadata([topic]).catch(() => undefined);
       }
     }

@@ -43,16 +43,16 @@ export function startUninvited(context: WorkloadContext): void {
   context.run(client, 'ask without a login', async () => {
     const { prng } = client;
     while (!context.isDraining) {
-      const [api, ask] = pick(prng, requests);
+      const [api, send] = pick(prng, requests);
       const begin = pick(prng, beginnings);
       try {
         const connection = await client.connectWithoutLogin(pick(prng, context.cluster.bootstrap));
         await begin(connection);
-        await ask(connection);
+        await send(connection);
         context.recorder.add({ op: 'intruded', process: client.name, request: apiNameOf(api) });
         connection.close();
       } catch (error) {
-        context.noteError(client.name, error, 'ask without a login');
+        context.recordError(client.name, error, 'ask without a login');
       }
       await client.sleep(pauseOf(prng, meanPauseMs));
     }

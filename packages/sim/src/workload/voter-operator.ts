@@ -23,8 +23,8 @@ export function startVoterOperator(context: WorkloadContext): void {
         await act(context, client, cluster);
       } catch (error) {
         // INVALID_REQUEST is how the quorum rejects a change that would leave no majority.
-        const isRefusal = error instanceof KafkaError && error.code === ErrorCode.INVALID_REQUEST;
-        if (!isRefusal) context.noteError(client.name, error, 'change voters');
+        const isRejection = error instanceof KafkaError && error.code === ErrorCode.INVALID_REQUEST;
+        if (!isRejection) context.recordError(client.name, error, 'change voters');
       }
       await client.sleep(pauseOf(client.prng, meanPauseMs));
     }

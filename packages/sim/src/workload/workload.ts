@@ -14,7 +14,7 @@ import { startDiskOperator } from './disk-operator.ts';
 import { startGroup } from './group.ts';
 import { startGuests } from './guests.ts';
 import { startObservers } from './observers.ts';
-import { askForEnds, startFinalRead, startReaders } from './readers.ts';
+import { fetchLogBounds, startFinalRead, startReaders } from './readers.ts';
 import { LaterWorkload } from './later.ts';
 import { startLedger } from './ledger.ts';
 import { startMover } from './mover.ts';
@@ -48,7 +48,7 @@ export class SimWorkload {
       trace.text(event.op);
       if ('offset' in event) trace.number(event.offset ?? -1);
       if ('value' in event) trace.text(event.value);
-      if (trace.isTold) trace.note('process' in event ? event.process : event.op, `~ ${JSON.stringify(event)}`);
+      if (trace.isTracing) trace.note('process' in event ? event.process : event.op, `~ ${JSON.stringify(event)}`);
     };
   }
 
@@ -129,9 +129,9 @@ export class SimWorkload {
       if (hasTransactions(context.plan.workload)) await closeLogs(context, client, cluster);
       while (context.ends === null) {
         try {
-          context.setEnds(await askForEnds(context, cluster));
+          context.setEnds(await fetchLogBounds(context, cluster));
         } catch (error) {
-          context.noteError(client.name, error, 'ask for ends');
+          context.recordError(client.name, error, 'ask for ends');
           context.cluster.note(client.name, messageOf(error));
         }
       }

@@ -22,13 +22,13 @@ export class Network {
   readonly #prng: Prng;
   readonly #knobs: NetworkKnobs;
   /** The blocked links, keyed by `from>to`, each with its start time and the number of faults that block it. */
-  readonly #shut = new Map<string, { readonly sinceMs: number; holders: number }>();
+  readonly #blocked = new Map<string, { readonly sinceMs: number; holders: number }>();
   /** The extra latency of each slow link, in ms. */
   readonly #slow = new Map<string, number>();
   #isHealed = false;
   #hasStragglers = false;
   #openListeners: (() => void)[] = [];
-  #shutListeners: ((from: string, to: string) => void)[] = [];
+  #blockListeners: ((from: string, to: string) => void)[] = [];
 
   constructor(loop: EventLoop, prng: Prng, knobs: NetworkKnobs) {
     this.#loop = loop;
@@ -36,18 +36,18 @@ export class Network {
     this.#knobs = knobs;
   }
 
-  isShut(from: string, to: string): boolean {
-    return this.#shut.size > 0 && this.#shut.has(`${from}>${to}`);
+  isBlocked(from: string, to: string): boolean {
+    return this.#blocked.size > 0 && this.#blocked.has(`${from}>${to}`);
   }
 
   /** Whether either direction between two hosts is blocked, so that no response can arrive. */
   isSilent(a: string, b: string): boolean {
-    return this.isShut(a, b) || this.isShut(b, a);
+    return this.isBlocked(a, b) || this.isBlocked(b, a);
   }
 
   /** Returns the virtual time at which the link was blocked, or null if it is open. */
-  shutSinceMs(from: string, to: string): number | null {
-    return this.#shut.get(`${from}>${to}`)?.sinceMs ?? null;
+  blockedSinceMs(from: string, to: string): number | null {
+    return this.#blocked.get(`${from}>${to}`)?.sinceMs ?? null;
   }
 
   get isHealed(): boolean {
@@ -55,21 +55,21 @@ export class Network {
   }
 
   /** Blocks a link until a matching call to {@link open}. */
-  shut(from: string, to: string): void {
+  block(from: string, to: string): void {
     if (from === to) return;
-    const known = this.#shut.get(`${from}>${to}`);
+    const known = this.#blocked.get(`${from}>${to}`);
     if (known !== undefined) {
       known.holders++;
       return;
     }
-    this.#shut.set(`${from}>${to}`, { sinceMs: this.#loop.nowMs, holders: 1 });
-    for (const listener of this.#shutListeners) listener(from, to);
+    this.#blocked.set(`${from}>${to}`, { sinceMs: this.#loop.nowMs, holders: 1 });
+    for (const listener of this.#blockListeners) listener(from, to);
   }
 
   open(from: string, to: string): void {
-    const known = this.#shut.get(`${from}>${to}`);
+    const known = this.#blocked.get(`${from}>${to}`);
     if (known === undefined || --known.holders > 0) return;
-    this.#shut.delete(`${from}>${to}`);
+    this.#blocked.delete(`${from}>${to}`);
     this.#notifyOpen();
   }
 
@@ -81,7 +81,7 @@ export class Network {
   /** Reopens all links and makes them fast for the rest of the run. */
   heal(): void {
     this.#isHealed = true;
-    this.#shut.clear();
+    this.#blocked.clear();
     this.#slow.clear();
     this.#notifyOpen();
   }
@@ -111,8 +111,8 @@ export class Network {
     this.#openListeners.push(listener);
   }
 
-  onShut(listener: (from: string, to: string) => void): void {
-    this.#shutListeners.push(listener);
+  onBlocked(listener: (from: string, to: string) => void): void {
+    this.#blockListeners.push(listener);
   }
 
   #notifyOpen(): void {

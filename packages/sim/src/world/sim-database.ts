@@ -80,22 +80,22 @@ export class DatabaseDisk {
     const written = { keys, changes: 1 };
     this.written = written;
     return {
-      get: (key) => this.#answer(process, content.get(key)),
+      get: (key) => this.#resolveInProcess(process, content.get(key)),
       entries: (from, to) =>
-        this.#answer(
+        this.#resolveInProcess(
           process,
           [...content].filter(([key]) => key >= from && key < to).toSorted(([a], [b]) => (a < b ? -1 : 1)),
         ),
       write: async (operations, isSynced) => {
         const mine = copied(operations);
         await this.#write(process, { content, operations: mine, isSynced });
-        noteEntries(written, mine);
+        trackEntries(written, mine);
       },
-      close: () => this.#answer(process, undefined),
+      close: () => this.#resolveInProcess(process, undefined),
     };
   }
 
-  #answer<T>(process: SimProcess, value: T): Promise<T> {
+  #resolveInProcess<T>(process: SimProcess, value: T): Promise<T> {
     return new Promise((resolve) => void process.after(0, 'database', () => resolve(value)));
   }
 
@@ -137,7 +137,7 @@ export class DatabaseDisk {
   }
 }
 
-function noteEntries(written: { readonly keys: Set<string>; changes: number }, operations: readonly DatabaseOperation[]): void {
+function trackEntries(written: { readonly keys: Set<string>; changes: number }, operations: readonly DatabaseOperation[]): void {
   for (const { type, key } of operations) {
     if (!key.startsWith(entryPrefix)) continue;
     if (type === 'put') written.keys.add(key);

@@ -86,7 +86,7 @@ class SimChannel implements RpcChannel {
         keepaliveMs,
         events: stream.endEvents(),
         onConnected: () => stream.onConnected(),
-        onFailed: (reason, isRefused) => stream.tellEnd({ reason, isRefused }),
+        onFailed: (reason, isRefused) => stream.notifyEnd({ reason, isRefused }),
       }),
     );
     return stream;
@@ -210,23 +210,23 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
     if (!this.#isWritable) return;
     this.#isWritable = false;
     this.#wire?.end();
-    this.#tellLater('the stream was ended');
+    this.#notifyEndLater('the stream was ended');
   }
 
   cancel(error?: Error): void {
     if (this.#isOver) return;
     this.#isWritable = false;
     this.#wire?.reset(error?.message ?? 'cancelled');
-    this.#tellLater(error?.message ?? 'cancelled');
+    this.#notifyEndLater(error?.message ?? 'cancelled');
   }
 
-  #tellLater(reason: string): void {
+  #notifyEndLater(reason: string): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#options.process.after(0, 'stream end', () => this.events?.onEnd({ reason, isRefused: false }));
   }
 
-  tellEnd(end: RpcEnd): void {
+  notifyEnd(end: RpcEnd): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#isWritable = false;
@@ -250,7 +250,7 @@ class StreamEnd<Out, In> implements RpcStream<Out> {
           if (!this.#isOver) this.events?.onDrain?.();
         };
       },
-      onEnd: (reason) => this.tellEnd({ reason, isRefused: false }),
+      onEnd: (reason) => this.notifyEnd({ reason, isRefused: false }),
     };
   }
 
@@ -316,9 +316,9 @@ function serve(options: SimRpcOptions, address: string, handlers: RpcHandlers): 
     streams.add(stream);
     stream.events = {
       ...boundEvents(events),
-      onEnd: (told) => {
+      onEnd: (streamEnd) => {
         streams.delete(stream);
-        events.onEnd(told);
+        events.onEnd(streamEnd);
       },
     };
     if (stream.isWritable) stream.sendOpen();
@@ -340,7 +340,7 @@ function serve(options: SimRpcOptions, address: string, handlers: RpcHandlers): 
         return take(end, { method: rpcMethods.peerLink, headers, handler: handlers.peerLink });
       }
       if (path !== rpcMethods.controllerPing.path) return null;
-      return answerPing(end, handlers);
+      return handlePing(end, handlers);
     },
   });
   return Promise.resolve({
@@ -353,12 +353,12 @@ function serve(options: SimRpcOptions, address: string, handlers: RpcHandlers): 
   });
 }
 
-function answerPing(end: WireEnd, handlers: RpcHandlers): EndEvents {
+function handlePing(end: WireEnd, handlers: RpcHandlers): EndEvents {
   const { controllerPing } = rpcMethods;
   return {
     onPayload: (payload) => {
-      const answer = handlers.controllerPing(controllerPing.requestDeserialize(Buffer.from(payload)));
-      end.send(controllerPing.responseSerialize(answer));
+      const response = handlers.controllerPing(controllerPing.requestDeserialize(Buffer.from(payload)));
+      end.send(controllerPing.responseSerialize(response));
       end.end();
     },
     onTaken: () => null,

@@ -44,10 +44,10 @@ export class SimSocket implements ClientSocket, BrokerSocket {
   #wantsDrain = false;
   #queuedBytes = 0;
 
-  constructor(options: SimSocketOptions, place: { localAddress: string; remoteAddress: string }) {
+  constructor(options: SimSocketOptions, addresses: { localAddress: string; remoteAddress: string }) {
     this.#options = options;
-    this.localAddress = place.localAddress;
-    this.remoteAddress = place.remoteAddress;
+    this.localAddress = addresses.localAddress;
+    this.remoteAddress = addresses.remoteAddress;
     this.localPort = 9092;
     this.remotePort = 9092;
   }

@@ -66,7 +66,8 @@ export class WireEnd {
     if (this.peer.isEnded) this.#onSentToNobody();
     this.inFlightBytes += payload.length;
     this.#wires.loop.trace.bytes(payload);
-    if (this.#held.length > 0 || this.#wires.network.isShut(this.process.host, this.peer.process.host)) this.#held.push(payload);
+    if (this.#held.length > 0 || this.#wires.network.isBlocked(this.process.host, this.peer.process.host))
+      this.#held.push(payload);
     else this.#transmit(payload);
   }
 
@@ -83,7 +84,7 @@ export class WireEnd {
   /** Sends FIN after any held data, retrying like TCP while the link is blocked. */
   #sendFin(peer: WireEnd): void {
     const { loop, network } = this.#wires;
-    if (network.isShut(this.process.host, peer.process.host)) {
+    if (network.isBlocked(this.process.host, peer.process.host)) {
       loop.after(synRetryMs, { owner: null, label: 'fin', callback: () => this.#sendFin(peer) });
       return;
     }
@@ -95,7 +96,7 @@ export class WireEnd {
   #onSentToNobody(): void {
     const { network } = this.#wires;
     const host = this.peer?.process.host ?? '';
-    if (this.#wires.isDark(host) || network.isSilent(this.process.host, host)) return;
+    if (this.#wires.isPoweredOff(host) || network.isSilent(this.process.host, host)) return;
     this.process.after(2 * network.delayMs(this.process.host, host), 'rst', () => this.finish('connection reset by peer'));
   }
 
@@ -107,7 +108,7 @@ export class WireEnd {
     this.#held = [];
     const { peer } = this;
     if (peer === null) return;
-    if (this.#wires.network.isShut(this.process.host, peer.process.host)) {
+    if (this.#wires.network.isBlocked(this.process.host, peer.process.host)) {
       this.#wires.loseSilently(this);
       return;
     }
@@ -134,7 +135,7 @@ export class WireEnd {
   /** Sends the held payloads once the link has reopened. */
   release(): void {
     const { peer } = this;
-    if (this.#held.length === 0 || peer === null || this.#wires.network.isShut(this.process.host, peer.process.host)) return;
+    if (this.#held.length === 0 || peer === null || this.#wires.network.isBlocked(this.process.host, peer.process.host)) return;
     const held = this.#held;
     this.#held = [];
     for (const payload of held) this.#transmit(payload);
@@ -174,7 +175,7 @@ export class Wires {
   readonly #ends = new Set<WireEnd>();
   readonly #keepalives = new Map<WireEnd, number>();
   /** The machines that are powered off. */
-  readonly #dark = new Set<string>();
+  readonly #poweredOff = new Set<string>();
 
   constructor(loop: EventLoop, network: Network) {
     this.loop = loop;
@@ -182,7 +183,7 @@ export class Wires {
     network.onOpen(() => {
       for (const end of [...this.#ends]) end.release();
     });
-    network.onShut((from, to) => this.#watchKeepalives(from, to));
+    network.onBlocked((from, to) => this.#watchKeepalives(from, to));
   }
 
   /** Starts listening. Throws EADDRINUSE if a live process already listens on the address. */
@@ -208,18 +209,18 @@ export class Wires {
     const end = new WireEnd(this, options.process);
     end.events = options.events;
     this.#ends.add(end);
-    this.#knock(end, options, this.loop.nowMs + connectTimeoutMs);
+    this.#sendSyn(end, options, this.loop.nowMs + connectTimeoutMs);
     return end;
   }
 
   /** Marks a machine as powered off or on. A powered-off machine responds to nothing. */
-  setDark(host: string, isDark: boolean): void {
-    if (isDark) this.#dark.add(host);
-    else this.#dark.delete(host);
+  setPoweredOff(host: string, isPoweredOff: boolean): void {
+    if (isPoweredOff) this.#poweredOff.add(host);
+    else this.#poweredOff.delete(host);
   }
 
-  isDark(host: string): boolean {
-    return this.#dark.has(host);
+  isPoweredOff(host: string): boolean {
+    return this.#poweredOff.has(host);
   }
 
   /** Handles a paused process, which misses keepalives although its kernel still accepts data. */
@@ -264,7 +265,7 @@ export class Wires {
     this.#keepalives.delete(end);
   }
 
-  #knock(end: WireEnd, options: DialOptions, untilMs: number): void {
+  #sendSyn(end: WireEnd, options: DialOptions, untilMs: number): void {
     const { process } = options;
     const host = hostOf(options.address);
     if (end.isEnded || process.isDead) return;
@@ -274,8 +275,8 @@ export class Wires {
       options.onFailed('no answer', false);
       return;
     }
-    if (this.#dark.has(host) || this.network.isSilent(process.host, host)) {
-      process.after(synRetryMs, 'syn', () => this.#knock(end, options, untilMs));
+    if (this.#poweredOff.has(host) || this.network.isSilent(process.host, host)) {
+      process.after(synRetryMs, 'syn', () => this.#sendSyn(end, options, untilMs));
       return;
     }
     const thereMs = this.network.delayMs(process.host, host);
@@ -286,8 +287,8 @@ export class Wires {
     const host = hostOf(options.address);
     if (end.isEnded || options.process.isDead) return;
     // The machine may have lost power, or the link been blocked, while the SYN was in flight.
-    if (this.#dark.has(host) || this.network.isSilent(options.process.host, host)) {
-      this.#knock(end, options, untilMs);
+    if (this.#poweredOff.has(host) || this.network.isSilent(options.process.host, host)) {
+      this.#sendSyn(end, options, untilMs);
       return;
     }
     const backMs = this.network.delayMs(host, options.process.host);
@@ -339,13 +340,13 @@ export class Wires {
       const ownHost = end.process.host;
       const peerHost = end.peer?.process.host;
       if (!((ownHost === from && peerHost === to) || (ownHost === to && peerHost === from))) continue;
-      this.#endIfStillShut(end, keepaliveMs, { from, to });
+      this.#endIfStillBlocked(end, keepaliveMs, { from, to });
     }
   }
 
-  #endIfStillShut(end: WireEnd, keepaliveMs: number, way: { from: string; to: string }): void {
-    const sinceMs = this.network.shutSinceMs(way.from, way.to);
-    this.#breakOffLater(end, keepaliveMs, () => sinceMs !== null && this.network.shutSinceMs(way.from, way.to) === sinceMs);
+  #endIfStillBlocked(end: WireEnd, keepaliveMs: number, link: { from: string; to: string }): void {
+    const sinceMs = this.network.blockedSinceMs(link.from, link.to);
+    this.#breakOffLater(end, keepaliveMs, () => sinceMs !== null && this.network.blockedSinceMs(link.from, link.to) === sinceMs);
   }
 
   /**
@@ -362,7 +363,7 @@ export class Wires {
     const { host } = lost.process;
     const check = (): void => {
       if (peer.isEnded || peer.process.isDead) return;
-      const isSilent = this.#dark.has(host) || this.network.isSilent(host, peer.process.host);
+      const isSilent = this.#poweredOff.has(host) || this.network.isSilent(host, peer.process.host);
       if (isSilent || peer.inFlightBytes === 0) peer.process.after(synRetryMs, 'lost', check);
       else peer.finish('connection reset by peer');
     };

@@ -60,12 +60,12 @@ export class World {
     return epochMs + this.loop.nowMs;
   }
 
-  get isTold(): boolean {
-    return this.loop.trace.isTold;
+  get isTracing(): boolean {
+    return this.loop.trace.isTracing;
   }
 
-  tellLog(who: string, line: string): void {
-    this.loop.trace.note(who, storyOf(line));
+  traceLogLine(who: string, line: string): void {
+    this.loop.trace.note(who, traceLineOf(line));
   }
 
   /** Ends all environment faults: links reopen, no messages are lost, and disks are fast. Clocks stay skewed. */
@@ -89,7 +89,7 @@ export class World {
 }
 
 /** Formats a broker's JSON log line for the trace, without its time and node id. */
-function storyOf(line: string): string {
+function traceLineOf(line: string): string {
   const { level, time, nodeId, msg, ...fields } = JSON.parse(line) as Record<string, unknown>;
   void time;
   void nodeId;

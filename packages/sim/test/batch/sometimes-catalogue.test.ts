@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { rarestPlaces } from '../../src/batch/rarest-places.ts';
+import { rarestCoveragePoints } from '../../src/batch/rarest-coverage-points.ts';
 import { sometimesCatalogue } from '../../src/batch/sometimes-catalogue.ts';
 
 const packages = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -39,10 +39,10 @@ test('the catalogue lists exactly the coverage points in the sources', () => {
 
 test('the rarest coverage points are a small subset of the catalogue', () => {
   assert.deepEqual(
-    [...rarestPlaces].filter((name) => !sometimesCatalogue.includes(name)),
+    [...rarestCoveragePoints].filter((name) => !sometimesCatalogue.includes(name)),
     [],
   );
-  assert.ok(rarestPlaces.size < sometimesCatalogue.length / 8);
+  assert.ok(rarestCoveragePoints.size < sometimesCatalogue.length / 8);
 });
 
 test('each coverage point and buggify name is used only once in the sources', () => {

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeedQueue } from '../../src/batch/batch.ts';
-import { rarestPlaces } from '../../src/batch/rarest-places.ts';
+import { rarestCoveragePoints } from '../../src/batch/rarest-coverage-points.ts';
 import { failureLine, finalLines, isGood } from '../../src/batch/report.ts';
 import type { SeedOutcome } from '../../src/batch/seed-outcome.ts';
 import { Tally } from '../../src/batch/tally.ts';
@@ -48,10 +48,10 @@ test('a batch must reach all coverage points from 1,000 seeds on, and the rarest
   assert.equal(isGood(tally, ['a: b', 'c: d']), false);
   const lines = finalLines(tally, { elapsedMs: 1_000, catalogue: ['a: b', 'c: d'] });
   assert.ok(lines.includes('NEVER REACHED c: d'));
-  const rarest = [...rarestPlaces][0] ?? '';
+  const rarest = [...rarestCoveragePoints][0] ?? '';
   assert.equal(isGood(tally, ['a: b', rarest]), true);
-  const told = finalLines(tally, { elapsedMs: 1_000, catalogue: ['a: b', rarest] });
-  assert.ok(told.includes(`not reached by so few seeds: ${rarest}`));
+  const output = finalLines(tally, { elapsedMs: 1_000, catalogue: ['a: b', rarest] });
+  assert.ok(output.includes(`not reached by so few seeds: ${rarest}`));
   for (let seed = 1_000; seed < 5_000; seed++) tally.add(outcome(seed));
   assert.equal(isGood(tally, ['a: b', rarest]), false);
 });

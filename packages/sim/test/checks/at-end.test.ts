@@ -4,16 +4,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { segmentPath } from '../../src/checks/segment-path.ts';
-import { bites } from './fakes.ts';
-import { lie, withSmallCluster, type SmallCluster } from './small-cluster.ts';
+import { assertCheckFails } from './fakes.ts';
+import { stubProperty, withSmallCluster, type SmallCluster } from './small-cluster.ts';
 
-const bitten: readonly (readonly [title: string, check: string, harm: (small: SmallCluster) => void])[] = [
+const cases: readonly (readonly [title: string, check: string, harm: (small: SmallCluster) => void])[] = [
   [
     'two active controllers',
     'OneController',
     ({ cluster }) => {
       const follower = cluster.nodes.find((node) => node !== cluster.controller)?.services?.quorum;
-      if (follower !== undefined) lie(follower, 'softState', { ...follower.softState, role: 'leader' });
+      if (follower !== undefined) stubProperty(follower, 'softState', { ...follower.softState, role: 'leader' });
     },
   ],
   [
@@ -27,14 +27,14 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
   [
     'a high watermark below the log end',
     'FullyReplicated',
-    ({ replicas: [, { hosted, log }] }) => lie(hosted, 'highWatermark', log.logEndOffset - 1),
+    ({ replicas: [, { localReplica, log }] }) => stubProperty(localReplica, 'highWatermark', log.logEndOffset - 1),
   ],
   [
     'a replica that the metadata does not place there',
     'NoStrayReplicas',
-    ({ cluster, replicas: [{ node, hosted }] }) => {
-      const registration = cluster.image?.partition(hosted.topicId, hosted.partition);
-      if (registration !== null && registration !== undefined) lie(registration, 'replicas', [node.id]);
+    ({ cluster, replicas: [{ node, localReplica }] }) => {
+      const registration = cluster.image?.partition(localReplica.topicId, localReplica.partition);
+      if (registration !== null && registration !== undefined) stubProperty(registration, 'replicas', [node.id]);
     },
   ],
   [
@@ -48,18 +48,18 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
         counts: () => ({ pendingAppends: 0 }),
         groups: () => [{ groupId: 'g', state: 'PreparingRebalance' }],
       };
-      lie(groups, 'shards', () => [shard] as unknown as ReturnType<typeof groups.shards>);
+      stubProperty(groups, 'shards', () => [shard] as unknown as ReturnType<typeof groups.shards>);
     },
   ],
-  ['a partition below min.insync.replicas', 'FullyReplicated', ({ leader }) => lie(leader, 'isUnderMinIsr', true)],
-  ['a produce request that nobody has answered', 'NothingWaits', ({ leader }) => lie(leader, 'waitingProducers', 1)],
+  ['a partition below min.insync.replicas', 'FullyReplicated', ({ leader }) => stubProperty(leader, 'isUnderMinIsr', true)],
+  ['a produce request that nobody has answered', 'NothingWaits', ({ leader }) => stubProperty(leader, 'waitingProducers', 1)],
   [
     'a replica that does not know a producer (C1)',
     'ProducersEqual',
     ({ replicas: [, { log }] }) => {
       const known = log.activeProducers();
       assert.ok(known.length > 0, 'somebody has written with a sequence');
-      lie(log, 'activeProducers', () => known.slice(1));
+      stubProperty(log, 'activeProducers', () => known.slice(1));
     },
   ],
   [
@@ -71,10 +71,10 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
   ],
 ];
 
-for (const [title, check, harm] of bitten) {
+for (const [title, check, inject] of cases) {
   test(`${title}: detected by ${check}`, () =>
     withSmallCluster((cluster) => {
-      harm(cluster);
-      bites(check, () => cluster.atEnd());
+      inject(cluster);
+      assertCheckFails(check, () => cluster.atEnd());
     }));
 }

@@ -4,7 +4,7 @@
 import { test } from 'node:test';
 import { EpochStorage } from '../../src/checks/epoch-storage.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
-import { bites } from './fakes.ts';
+import { assertCheckFails } from './fakes.ts';
 
 const batchBytes = 70;
 const lengthAt = 8;
@@ -45,7 +45,7 @@ function brokerWith(epochLines: readonly string[]) {
 }
 
 test('B6: an epoch below the recovery point that is missing from the checkpoint is detected (EpochsAreFound)', () => {
-  bites('EpochsAreFound', brokerWith(['3 0']).look);
+  assertCheckFails('EpochsAreFound', brokerWith(['3 0']).look);
 });
 
 test('a leader epoch checkpoint that matches the log passes', () => {
@@ -58,7 +58,7 @@ test('B6: deleting a segment before its epoch is checkpointed is detected (Epoch
   broker.files.set(`${directory}/00000000000000000000.log.deleted`, segmentOfEpoch(4));
   Object.assign(broker.log, { segmentBaseOffsets: [10, 20], logStartOffset: 10, truncations: 1 });
   broker.mark('log: segments deleted by retention');
-  bites('EpochsOutliveRecords', broker.look);
+  assertCheckFails('EpochsOutliveRecords', broker.look);
 });
 
 test('a log that was fully truncated to match its leader needs no epochs in the checkpoint (seed 1323)', () => {

@@ -51,7 +51,7 @@ export function normalEntry(index: number, term: number, text = `${index}`): Ent
 }
 
 /** Asserts that `work` throws a failure of the named check. */
-export function bites(check: string, work: () => void): void {
+export function assertCheckFails(check: string, work: () => void): void {
   assert.throws(work, (error) => {
     if (!(error instanceof CheckFailure)) throw error;
     assert.equal(error.check, check, error.message);

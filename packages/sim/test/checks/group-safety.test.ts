@@ -6,7 +6,7 @@ import { consumerProtocolAssignment, encodeBody } from '@jackdaw/protocol';
 import { GhostPartition, GhostPartitions } from '../../src/checks/ghost-partition.ts';
 import { GroupSafety } from '../../src/checks/group-safety.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
-import { bites } from './fakes.ts';
+import { assertCheckFails } from './fakes.ts';
 
 interface FakeGroup {
   groupId: string;
@@ -27,7 +27,7 @@ function stable(generationId: number, owned: Readonly<Record<string, readonly nu
   return { groupId: 'g', state: 'Stable', generationId, protocolType: 'consumer', members: byId };
 }
 
-function ledBy(leader: number): GhostPartition['registration'] {
+function registrationWithLeader(leader: number): GhostPartition['registration'] {
   return { replicas: [1], isr: [1], elr: [], leader } as unknown as GhostPartition['registration'];
 }
 
@@ -36,14 +36,14 @@ class Coordinators {
   readonly #ghosts = new GhostPartitions();
   readonly #checks = new GroupSafety(this.#ghosts);
 
-  readonly #ghost = new GhostPartition({ topicName: '__consumer_offsets', partition: 0 }, ledBy(1), 1);
+  readonly #ghost = new GhostPartition({ topicName: '__consumer_offsets', partition: 0 }, registrationWithLeader(1), 1);
 
   constructor() {
     this.#ghosts.add('offsets', 0, this.#ghost);
   }
 
   on(id: number, { elected = id, leaderEpoch = id } = {}): (group: FakeGroup) => void {
-    this.#ghost.registration = ledBy(elected);
+    this.#ghost.registration = registrationWithLeader(elected);
     let groups: FakeGroup[] = [];
     const shard = { isActive: true, groups: () => groups };
     const service = { shards: () => [shard], partitionOf: () => 0, leaderOf: () => ({ leaderEpoch }) };
@@ -73,22 +73,22 @@ test('a deposed coordinator that is unaware of its replacement may load an older
 
 test('D5: a partition with two owners in one generation is detected (OneOwner)', () => {
   const coordinator = new Coordinators().on(1);
-  bites('OneOwner', () => coordinator(stable(1, { a: [0, 1], b: [1] })));
+  assertCheckFails('OneOwner', () => coordinator(stable(1, { a: [0, 1], b: [1] })));
 });
 
 test('a generation with two different assignments is detected (OneAssignment)', () => {
   const coordinators = new Coordinators();
   coordinators.on(1)(stable(3, { a: [0], b: [1] }));
-  bites('OneAssignment', () => coordinators.on(2)(stable(3, { a: [1], b: [0] })));
+  assertCheckFails('OneAssignment', () => coordinators.on(2)(stable(3, { a: [1], b: [0] })));
 });
 
 test('a decreasing generation is detected, on one node and across nodes (GenerationsGrow)', () => {
   const one = new Coordinators().on(1);
   one(stable(3, { a: [0] }));
-  bites('GenerationsGrow', () => one(stable(2, { a: [0] })));
+  assertCheckFails('GenerationsGrow', () => one(stable(2, { a: [0] })));
   const coordinators = new Coordinators();
   coordinators.on(1)(stable(3, { a: [0] }));
-  bites('GenerationsGrow', () => coordinators.on(2)(stable(2, { a: [0] })));
+  assertCheckFails('GenerationsGrow', () => coordinators.on(2)(stable(2, { a: [0] })));
 });
 
 test("a replaced coordinator may complete an old generation late, but not one of its successor's", () => {
@@ -97,6 +97,6 @@ test("a replaced coordinator may complete an old generation late, but not one of
   const next = coordinators.on(2);
   next(stable(9, { a: [0] }));
   former(stable(6, { a: [0] }));
-  bites('OneAssignment', () => former(stable(9, { b: [0] })));
-  bites('GenerationsGrow', () => coordinators.on(3)(stable(7, { a: [0] })));
+  assertCheckFails('OneAssignment', () => former(stable(9, { b: [0] })));
+  assertCheckFails('GenerationsGrow', () => coordinators.on(3)(stable(7, { a: [0] })));
 });

@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { IsrPace } from '../../src/checks/isr-pace.ts';
 import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
-import { bites } from './fakes.ts';
+import { assertCheckFails } from './fakes.ts';
 
 /** Runs the check once per second. `changes` gives the number of partition changes before each run. */
-function looksAt(changes: readonly number[]): void {
+function checkEachSecond(changes: readonly number[]): void {
   const registration = { partitionEpoch: 0, isr: [1, 2] };
   const topics = new Map([['id', { id: 'id', name: 'orders', partitions: new Map([[0, registration]]) }]]);
   const pace = new IsrPace(() => ({ topicsById: topics }) as unknown as MetadataImage);
@@ -19,9 +19,9 @@ function looksAt(changes: readonly number[]): void {
 }
 
 test('an ISR that changes 60 times in one second is detected (IsrIsSteady, A16)', () => {
-  bites('IsrIsSteady', () => looksAt([0, 2, 60]));
+  assertCheckFails('IsrIsSteady', () => checkEachSecond([0, 2, 60]));
 });
 
 test('a few changes per second pass, and a new partition may start at any epoch', () => {
-  looksAt([500, 10, 10, 10, 0, 10]);
+  checkEachSecond([500, 10, 10, 10, 0, 10]);
 });

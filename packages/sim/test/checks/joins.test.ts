@@ -7,7 +7,7 @@ import type { PartitionRegistration } from '@jackdaw/metadata';
 import type { PartitionLeader } from '@jackdaw/replication';
 import { GhostPartition } from '../../src/checks/ghost-partition.ts';
 import { expectJoins } from '../../src/checks/joins.ts';
-import { bites } from './fakes.ts';
+import { assertCheckFails } from './fakes.ts';
 
 /** Builds a partition whose ISR node 2 joined with broker epoch 7, after fetching with the broker epoch `reported`. */
 function joinedAfter(reported: number): GhostPartition {
@@ -19,7 +19,7 @@ function joinedAfter(reported: number): GhostPartition {
 }
 
 test('a replica that joins the ISR on progress from before its restart is detected (JoinsByOwnReport, A14)', () => {
-  bites('JoinsByOwnReport', () => expectJoins(joinedAfter(5)));
+  assertCheckFails('JoinsByOwnReport', () => expectJoins(joinedAfter(5)));
 });
 
 test('a join passes if the reported broker epoch is current, newer or unknown, and is checked only once', () => {

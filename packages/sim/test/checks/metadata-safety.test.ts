@@ -7,7 +7,7 @@ import { encodeRecordBatch, partitionChange, type MetadataRecord } from '@jackda
 import type { Entry } from '@jackdaw/raft';
 import { GhostPartitions, type GhostPartition } from '../../src/checks/ghost-partition.ts';
 import { MetadataSafety } from '../../src/checks/metadata-safety.ts';
-import { bites, fakeCluster, FakeNode } from './fakes.ts';
+import { assertCheckFails, fakeCluster, FakeNode } from './fakes.ts';
 
 const topicId = 'AAAAAAAAAAAAAAAAAAAAbA';
 
@@ -62,13 +62,15 @@ test('electing an ISR member passes, and the leader is recorded for its epoch', 
       [1, 2],
     ],
   );
-  assert.equal(steps.ghost.excuse, null);
+  assert.equal(steps.ghost.lossReason, null);
 });
 
 test('electing a replica outside the ISR and ELR is detected, even if marked unclean (CleanElection, A17)', () => {
   for (const leaderRecoveryState of [0, 1]) {
     const steps = new Steps();
-    bites('CleanElection', () => steps.take([partitionChange(topicId, 0, { isr: [3], leader: 3, leaderRecoveryState })]));
+    assertCheckFails('CleanElection', () =>
+      steps.take([partitionChange(topicId, 0, { isr: [3], leader: 3, leaderRecoveryState })]),
+    );
   }
 });
 
@@ -76,7 +78,7 @@ test('a permitted unclean election passes and exempts the partition from later c
   const steps = new Steps();
   steps.cluster.plan.settings['unclean.leader.election.enable'] = 'true';
   steps.take([partitionChange(topicId, 0, { isr: [3], leader: 3, leaderRecoveryState: 1 })]);
-  assert.match(steps.ghost.excuse ?? '', /node 3 was elected uncleanly/);
+  assert.match(steps.ghost.lossReason ?? '', /node 3 was elected uncleanly/);
 });
 
 test('the last known leader may be elected in the entry that re-registers the last ELR member after a crash (A17)', () => {
@@ -85,12 +87,12 @@ test('the last known leader may be elected in the entry that re-registers the la
   const steps = new Steps();
   steps.take([partitionChange(topicId, 0, noLeader)]);
   steps.take([partitionChange(topicId, 0, again), broker(2, 22)]);
-  assert.equal(steps.ghost.excuse, null);
+  assert.equal(steps.ghost.lossReason, null);
   // While broker 2 is still eligible, the controller must wait for it, even if another broker registers.
   for (const registered of [[], [broker(3, 33)], [broker(2)]]) {
-    const hasty = new Steps();
-    hasty.take([partitionChange(topicId, 0, noLeader)]);
-    bites('CleanElection', () => hasty.take([partitionChange(topicId, 0, again), ...registered]));
+    const premature = new Steps();
+    premature.take([partitionChange(topicId, 0, noLeader)]);
+    assertCheckFails('CleanElection', () => premature.take([partitionChange(topicId, 0, again), ...registered]));
   }
 });
 
@@ -100,7 +102,7 @@ test('a min.insync.replicas change that clears the ELR while the ISR is empty is
   const elr: MetadataRecord = { type: 'featureLevel', name: 'eligible.leader.replicas.version', featureLevel: 1 };
   const steps = new Steps();
   steps.take([elr, partitionChange(topicId, 0, { isr: [], eligibleLeaderReplicas: [1, 2], leader: -1 })]);
-  bites('EligibleAreRemembered', () => steps.take([another, cleared]));
+  assertCheckFails('EligibleAreRemembered', () => steps.take([another, cleared]));
   const served = new Steps();
   served.take([elr, partitionChange(topicId, 0, { isr: [1], eligibleLeaderReplicas: [2] })]);
   served.take([another, cleared]);
@@ -109,18 +111,18 @@ test('a min.insync.replicas change that clears the ELR while the ISR is empty is
 test('decreasing epochs are detected (EpochsGrow)', () => {
   const steps = new Steps();
   steps.take([partitionChange(topicId, 0, { isr: [2], leader: 2 })]);
-  bites('EpochsGrow', () => steps.take([partition()]));
+  assertCheckFails('EpochsGrow', () => steps.take([partition()]));
 });
 
 test('a leader change without a new leader epoch is detected (EpochsGrow)', () => {
   const steps = new Steps();
-  bites('EpochsGrow', () => steps.take([partition({ leader: 2, partitionEpoch: 1 })]));
+  assertCheckFails('EpochsGrow', () => steps.take([partition({ leader: 2, partitionEpoch: 1 })]));
 });
 
 test('a fenced broker that remains leader or in the ISR is detected (FencedLeadsNothing)', () => {
   for (const id of [1, 2]) {
     const steps = new Steps();
-    bites('FencedLeadsNothing', () => steps.take([{ type: 'fenceBroker', id, epoch: id }]));
+    assertCheckFails('FencedLeadsNothing', () => steps.take([{ type: 'fenceBroker', id, epoch: id }]));
   }
 });
 
@@ -128,5 +130,5 @@ test('a node with a different image at the same index is detected (StateMachineS
   const steps = new Steps();
   const other = new FakeNode(2, steps.cluster);
   other.image.applyEntry({ index: 1, term: 1, records: [broker(1), broker(2)] });
-  bites('StateMachineSafety', () => steps.checks.onEvent(other.live));
+  assertCheckFails('StateMachineSafety', () => steps.checks.onEvent(other.live));
 });

@@ -7,19 +7,19 @@ import { QuorumStore } from '../../src/checks/quorum-store.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
 import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
 import type { QuorumFrame, QuorumTap } from '../../src/world/quorum-tap.ts';
-import { bites, normalEntry } from './fakes.ts';
+import { assertCheckFails, normalEntry } from './fakes.ts';
 import { MemoryStorage } from '@jackdaw/raft';
 
 const electionMs = 1_000;
 
 /** Fakes node 1 of a three-voter quorum, with the check attached. */
 function voter(): {
-  readonly hears: (frame: Partial<QuorumFrame>) => void;
-  readonly says: (frame: Partial<QuorumFrame>) => void;
+  readonly receive: (frame: Partial<QuorumFrame>) => void;
+  readonly send: (frame: Partial<QuorumFrame>) => void;
   readonly state: { role: string; term: number; leaderId: number | null };
   readonly campaign: (term: number) => void;
   readonly wait: (ms: number) => void;
-  readonly look: () => void;
+  readonly runCheck: () => void;
 } {
   const state = { role: 'follower', term: 1, leaderId: 3 as number | null };
   let nowMs = 10_000;
@@ -39,56 +39,56 @@ function voter(): {
   const live = { node, process, services: node.services, label: 'node 1', cluster } as unknown as LiveNode;
   type Process = Parameters<QuorumTap['onSent']>[0];
   return {
-    hears: (frame) => world.quorumTap?.onDelivered(process as unknown as Process, { from: 2, to: 1, ...frame }),
-    says: (frame) => world.quorumTap?.onSent(process as unknown as Process, { from: 1, to: 2, ...frame }),
+    receive: (frame) => world.quorumTap?.onDelivered(process as unknown as Process, { from: 2, to: 1, ...frame }),
+    send: (frame) => world.quorumTap?.onSent(process as unknown as Process, { from: 1, to: 2, ...frame }),
     state,
     campaign: (term) => (softState = { role: 'candidate', term, leaderId: null }),
     wait: (ms) => (nowMs += ms),
-    look: () => check.onEvent(live),
+    runCheck: () => check.onEvent(live),
   };
 }
 
 test('a candidate that counts pre-votes from another term is detected (PreVotesOfThisTerm, E5, E10)', () => {
-  const { hears, campaign, look } = voter();
-  hears({ term: 2, preVoteReply: { isGranted: true } });
+  const { receive, campaign, runCheck } = voter();
+  receive({ term: 2, preVoteReply: { isGranted: true } });
   campaign(2);
-  look();
-  hears({ term: 2, preVoteReply: { isGranted: true } });
+  runCheck();
+  receive({ term: 2, preVoteReply: { isGranted: true } });
   campaign(3);
-  bites('PreVotesOfThisTerm', look);
+  assertCheckFails('PreVotesOfThisTerm', runCheck);
 });
 
 test('a candidate that received TimeoutNow needs no pre-votes', () => {
-  const { hears, campaign, look } = voter();
-  hears({ term: 1, timeoutNow: {} });
+  const { receive, campaign, runCheck } = voter();
+  receive({ term: 1, timeoutNow: {} });
   campaign(2);
-  look();
+  runCheck();
 });
 
 test("a pre-vote or vote granted during the leader's lease is detected (LeaseIsKept, E5)", () => {
-  for (const [request, answer] of [
+  for (const [request, response] of [
     [{ preVote: {} }, { preVoteReply: { isGranted: true } }],
     [{ vote: { isTransfer: false } }, { voteReply: { isGranted: true } }],
   ] as const) {
-    const { hears, says, look, wait } = voter();
-    hears({ from: 3, term: 1, heartbeat: {} });
+    const { receive, send, runCheck, wait } = voter();
+    receive({ from: 3, term: 1, heartbeat: {} });
     wait(electionMs / 2);
-    hears({ term: 2, ...request });
-    says({ term: 2, ...answer });
-    bites('LeaseIsKept', look);
+    receive({ term: 2, ...request });
+    send({ term: 2, ...response });
+    assertCheckFails('LeaseIsKept', runCheck);
   }
 });
 
 test('a pre-vote may be granted after the lease expires, and a leadership transfer vote immediately', () => {
-  const { hears, says, look, wait } = voter();
-  hears({ from: 3, term: 1, heartbeat: {} });
-  hears({ term: 2, vote: { isTransfer: true } });
-  says({ term: 2, voteReply: { isGranted: true } });
-  look();
+  const { receive, send, runCheck, wait } = voter();
+  receive({ from: 3, term: 1, heartbeat: {} });
+  receive({ term: 2, vote: { isTransfer: true } });
+  send({ term: 2, voteReply: { isGranted: true } });
+  runCheck();
   wait(electionMs);
-  hears({ term: 3, preVote: {} });
-  says({ term: 3, preVoteReply: { isGranted: true } });
-  look();
+  receive({ term: 3, preVote: {} });
+  send({ term: 3, preVoteReply: { isGranted: true } });
+  runCheck();
 });
 
 test('a database with entries past the log end, or with missing entries, is detected (StoreIsLog, E7)', () => {
@@ -98,6 +98,6 @@ test('a database with entries past the log end, or with missing entries, is dete
     const keys = new Set(Array.from({ length: stored }, (_, at) => `e${String(at + 1).padStart(16, '0')}`));
     const node = { database: { written: { keys, changes: 1 } } };
     const live = { node, services: { quorum: { storage } }, label: 'node 1' } as unknown as LiveNode;
-    bites('StoreIsLog', () => new QuorumStore().onEvent(live));
+    assertCheckFails('StoreIsLog', () => new QuorumStore().onEvent(live));
   }
 });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { Entry } from '@jackdaw/raft';
 import { expectReadmission } from '../../src/checks/raft-identities.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
-import { bites } from './fakes.ts';
+import { assertCheckFails } from './fakes.ts';
 
 /** Makes the leader of term 3 propose an identity for node 2. Its last committed entry is from `committedTerm`. */
 function propose(committedTerm: number): void {
@@ -17,6 +17,6 @@ function propose(committedTerm: number): void {
 }
 
 test('an identity change before the leader has committed an entry of its term is detected (ReadmittedInOwnTerm, E8)', () => {
-  bites('ReadmittedInOwnTerm', () => propose(2));
+  assertCheckFails('ReadmittedInOwnTerm', () => propose(2));
   propose(3);
 });

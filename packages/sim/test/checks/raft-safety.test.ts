@@ -3,13 +3,13 @@
  */
 import { test } from 'node:test';
 import { RaftSafety } from '../../src/checks/raft-safety.ts';
-import { bites, fakeCluster, FakeNode, normalEntry, type FakeCluster } from './fakes.ts';
+import { assertCheckFails, fakeCluster, FakeNode, normalEntry, type FakeCluster } from './fakes.ts';
 
 interface Quorum {
   readonly checks: RaftSafety;
   readonly cluster: FakeCluster;
   readonly nodes: readonly [FakeNode, FakeNode, FakeNode];
-  readonly look: () => void;
+  readonly runChecks: () => void;
 }
 
 /** Builds three voters that have elected node 1 in term 1 and hold one committed entry. */
@@ -17,7 +17,7 @@ function quorum(): Quorum {
   const cluster = fakeCluster();
   const nodes = [new FakeNode(1, cluster), new FakeNode(2, cluster), new FakeNode(3, cluster)] as const;
   const checks = new RaftSafety(() => undefined);
-  const look = (): void => {
+  const runChecks = (): void => {
     for (const { live } of nodes) checks.onEvent(live);
   };
   for (const node of nodes) {
@@ -25,83 +25,83 @@ function quorum(): Quorum {
     node.vote(1, 1);
     node.storage.append([normalEntry(1, 1)]);
   }
-  look();
+  runChecks();
   nodes[0].lead(1);
   nodes[0].applied = 1;
-  look();
-  return { checks, cluster, nodes, look };
+  runChecks();
+  return { checks, cluster, nodes, runChecks };
 }
 
 test('a correct quorum passes, and a second leader in the same term is detected (ElectionSafety)', () => {
-  const { nodes, look } = quorum();
+  const { nodes, runChecks } = quorum();
   nodes[1].lead(1);
-  bites('ElectionSafety', look);
+  assertCheckFails('ElectionSafety', runChecks);
 });
 
 test('a leader without durable votes from a majority is detected (ElectionSafety, E2)', () => {
-  const { nodes, look } = quorum();
+  const { nodes, runChecks } = quorum();
   nodes[1].vote(2, 2);
-  look();
+  runChecks();
   nodes[1].lead(2);
-  bites('ElectionSafety', look);
+  assertCheckFails('ElectionSafety', runChecks);
 });
 
 test('a leader that lacks a committed entry is detected (LeaderCompleteness)', () => {
-  const { nodes, look } = quorum();
+  const { nodes, runChecks } = quorum();
   nodes[2].storage.append([normalEntry(1, 2)]);
   nodes[1].vote(3, 3);
   nodes[2].vote(3, 3);
-  look();
+  runChecks();
   nodes[2].lead(3);
-  bites('LeaderCompleteness', look);
+  assertCheckFails('LeaderCompleteness', runChecks);
 });
 
 test('entries with the same index and term but different data are detected (LogMatching)', () => {
-  const { nodes, look } = quorum();
+  const { nodes, runChecks } = quorum();
   nodes[0].storage.append([normalEntry(2, 1, 'this')]);
   nodes[1].storage.append([normalEntry(2, 1, 'that')]);
-  bites('LogMatching', look);
+  assertCheckFails('LogMatching', runChecks);
 });
 
 test('matching entries with different predecessors are detected (LogMatching)', () => {
-  const { nodes, look } = quorum();
+  const { nodes, runChecks } = quorum();
   nodes[0].storage.append([normalEntry(2, 2)]);
-  look();
+  runChecks();
   nodes[1].storage.append([normalEntry(1, 2, 'other'), normalEntry(2, 2)]);
-  bites('LogMatching', look);
+  assertCheckFails('LogMatching', runChecks);
 });
 
 test('a node that applies a different entry is detected (StateMachineSafety)', () => {
-  const { nodes, look } = quorum();
+  const { nodes, runChecks } = quorum();
   nodes[2].storage.append([normalEntry(1, 2)]);
-  look();
+  runChecks();
   nodes[2].applied = 1;
-  bites('StateMachineSafety', look);
+  assertCheckFails('StateMachineSafety', runChecks);
 });
 
 test('a node that applies an entry that is in no log is detected (StateMachineSafety)', () => {
-  const { nodes, look } = quorum();
+  const { nodes, runChecks } = quorum();
   nodes[0].applied = 2;
-  bites('StateMachineSafety', look);
+  assertCheckFails('StateMachineSafety', runChecks);
 });
 
 test('an applied entry that is not durable on a majority is detected (MajorityIsDurable, E2)', () => {
-  const { nodes, look } = quorum();
+  const { nodes, runChecks } = quorum();
   nodes[0].storage.append([normalEntry(2, 1)]);
   nodes[0].applied = 2;
-  bites('MajorityIsDurable', look);
+  assertCheckFails('MajorityIsDurable', runChecks);
 });
 
 test('a second vote in one term is detected, even across a restart (VoteOncePerTerm)', () => {
-  const { nodes, look, cluster, checks } = quorum();
+  const { nodes, runChecks, cluster, checks } = quorum();
   nodes[1].vote(2, 2);
-  look();
+  runChecks();
   checks.onDied(nodes[1].live);
   const again = new FakeNode(2, cluster, 2);
   again.storage.append([normalEntry(1, 1)]);
   again.vote(2, 3);
   checks.onStarted(again.live);
-  bites('VoteOncePerTerm', () => checks.onEvent(again.live));
+  assertCheckFails('VoteOncePerTerm', () => checks.onEvent(again.live));
 });
 
 test('a term or entry lost from disk is detected on restart (PersistedSurvives)', () => {
@@ -114,17 +114,17 @@ test('a term or entry lost from disk is detected on restart (PersistedSurvives)'
     const again = new FakeNode(2, cluster, 2);
     if (hasEntry) again.storage.append([normalEntry(1, 1)]);
     again.vote(term, null);
-    bites('PersistedSurvives', () => checks.onStarted(again.live));
+    assertCheckFails('PersistedSurvives', () => checks.onStarted(again.live));
   }
 });
 
 test('a decreasing applied index or commit index is detected (MonotonicCommit)', () => {
   const applied = quorum();
   applied.nodes[0].applied = 0;
-  bites('MonotonicCommit', applied.look);
+  assertCheckFails('MonotonicCommit', applied.runChecks);
   const committed = quorum();
   committed.nodes[1].storage.setHardState({ term: 1, vote: 1, commitIndex: 1 });
-  committed.look();
+  committed.runChecks();
   committed.nodes[1].storage.setHardState({ term: 1, vote: 1, commitIndex: 0 });
-  bites('MonotonicCommit', committed.look);
+  assertCheckFails('MonotonicCommit', committed.runChecks);
 });

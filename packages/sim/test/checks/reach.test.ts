@@ -9,44 +9,44 @@ import { SimCluster } from '../../src/cluster/sim-cluster.ts';
 import { Trace } from '../../src/kernel/trace.ts';
 
 /** Runs each step, advances time by 100 ms, and then samples the cluster. */
-function looksAfter(...steps: readonly ((cluster: SimCluster) => void)[]): Reach {
+function sampleAfter(...steps: readonly ((cluster: SimCluster) => void)[]): Reach {
   const cluster = new SimCluster(calmPlan(1), new Trace());
   const { loop } = cluster.world;
   const reach = new Reach(cluster);
   for (const step of steps) {
     step(cluster);
     loop.run(loop.nowMs + 100, () => false);
-    reach.look();
+    reach.sample();
   }
   return reach;
 }
 
 /** Returns since when the link from node 3 to node 1 has been healthy, ignoring whether the processes are running. */
-function waySinceMs(reach: Reach): number {
+function linkHealthySinceMs(reach: Reach): number {
   reach.upSinceMs = () => 0;
-  return reach.wellSinceMs(3, 1);
+  return reach.healthySinceMs(3, 1);
 }
 
 test('a slow link counts as healthy only once its delayed messages have arrived (seed 400145)', () => {
-  const reach = looksAfter(
+  const reach = sampleAfter(
     ({ world }) => world.network.slow('node3', 'node1', 3_000),
     ({ world }) => world.heal(),
   );
-  assert.equal(waySinceMs(reach), 100 + 3_000);
+  assert.equal(linkHealthySinceMs(reach), 100 + 3_000);
 });
 
 test('blocking a slow link does not make it count as healthy sooner', () => {
-  const reach = looksAfter(
+  const reach = sampleAfter(
     ({ world }) => world.network.slow('node3', 'node1', 3_000),
-    ({ world }) => world.network.shut('node3', 'node1'),
+    ({ world }) => world.network.block('node3', 'node1'),
     ({ world }) => world.heal(),
-    ({ world }) => world.network.shut('node3', 'node1'),
+    ({ world }) => world.network.block('node3', 'node1'),
   );
-  assert.equal(waySinceMs(reach), 200 + 3_000);
+  assert.equal(linkHealthySinceMs(reach), 200 + 3_000);
 });
 
 test('a slow disk counts as healthy only once its delayed operations have completed (seed 412472)', () => {
-  const reach = looksAfter(
+  const reach = sampleAfter(
     ({ world }) => void world.slowDisks.set(2, 1_274),
     ({ world }) => world.heal(),
   );
@@ -63,8 +63,8 @@ test('a process killed just after resuming from a pause counts as silent only fr
     loop.run(loop.nowMs + 80, () => false);
     cluster.node(3).kill('killed', 'processOnly');
   };
-  const woken = looksAfter(began, paused, still, still, still, killed);
+  const woken = sampleAfter(began, paused, still, still, still, killed);
   assert.ok(woken.silentSinceMs(3, 1) >= 580, `it ran at 550 and is called silent since ${woken.silentSinceMs(3, 1)}`);
-  const asleep = looksAfter(began, paused, still, killed, still);
+  const asleep = sampleAfter(began, paused, still, killed, still);
   assert.ok(asleep.silentSinceMs(3, 1) <= 200, `it stood still at 100 and is called silent since ${asleep.silentSinceMs(3, 1)}`);
 });

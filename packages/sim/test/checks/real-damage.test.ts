@@ -4,7 +4,7 @@
 import { test } from 'node:test';
 import { realDamage } from '../../src/checks/real-damage.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
-import { bites, fakeCluster, FakeNode } from './fakes.ts';
+import { assertCheckFails, fakeCluster, FakeNode } from './fakes.ts';
 
 const found = 'broker: damaged batch found for a consumer';
 
@@ -15,7 +15,7 @@ function markOn(live: LiveNode, name: string): void {
 test('corruption reported on a machine with an intact disk is detected (DamageIsReal, B4)', () => {
   const cluster = fakeCluster();
   cluster.damaged.add(2);
-  bites('DamageIsReal', () => markOn(new FakeNode(1, cluster).live, found));
+  assertCheckFails('DamageIsReal', () => markOn(new FakeNode(1, cluster).live, found));
   markOn(new FakeNode(2, cluster).live, found);
   markOn(new FakeNode(1, cluster).live, 'broker: ISR grown');
 });

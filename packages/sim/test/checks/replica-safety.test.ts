@@ -8,30 +8,30 @@ import { encodeBatch, patchBaseOffset, patchLeaderEpoch } from '@jackdaw/protoco
 import { PartitionFollower, PartitionLeader } from '@jackdaw/replication';
 import { calmPlan } from '../../src/cluster/draw-plan.ts';
 import { segmentPath } from '../../src/checks/segment-path.ts';
-import { bites } from './fakes.ts';
-import { lie, withSmallCluster, type SmallCluster } from './small-cluster.ts';
+import { assertCheckFails } from './fakes.ts';
+import { stubProperty, withSmallCluster, type SmallCluster } from './small-cluster.ts';
 
 /** Each case gets its own cluster, because the injected state cannot be undone. */
-const bitten: readonly (readonly [title: string, check: string, harm: (small: SmallCluster) => void])[] = [
+const cases: readonly (readonly [title: string, check: string, harm: (small: SmallCluster) => void])[] = [
   [
     'a high watermark beyond the log end (A5)',
     'HighWatermarkInLog',
-    ({ replicas: [, follower] }) => lie(follower.hosted, 'highWatermark', follower.log.logEndOffset + 1),
+    ({ replicas: [, follower] }) => stubProperty(follower.localReplica, 'highWatermark', follower.log.logEndOffset + 1),
   ],
   [
     'a high watermark that goes back while the role lasts (A6)',
     'HighWatermarkGrows',
-    ({ replicas: [, follower] }) => lie(follower.hosted, 'highWatermark', follower.log.logEndOffset - 1),
+    ({ replicas: [, follower] }) => stubProperty(follower.localReplica, 'highWatermark', follower.log.logEndOffset - 1),
   ],
   [
     'records that are called durable and are not in the log',
     'DurableInLog',
-    ({ replicas: [, follower] }) => lie(follower.log, 'durableOffset', follower.log.logEndOffset + 1),
+    ({ replicas: [, follower] }) => stubProperty(follower.log, 'durableOffset', follower.log.logEndOffset + 1),
   ],
   [
     'a log that starts behind its high watermark (B14)',
     'LogStartInOrder',
-    ({ replicas: [, follower] }) => lie(follower.log, 'logStartOffset', follower.log.logEndOffset + 1),
+    ({ replicas: [, follower] }) => stubProperty(follower.log, 'logStartOffset', follower.log.logEndOffset + 1),
   ],
   [
     "a leader's log that was cut",
@@ -39,9 +39,9 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
     (cluster) => {
       const { log } = cluster.replicas[0];
       const end = log.logEndOffset;
-      lie(log, 'logEndOffset', end + 1);
-      cluster.lookAtAll();
-      lie(log, 'logEndOffset', end);
+      stubProperty(log, 'logEndOffset', end + 1);
+      cluster.checkAllNodes();
+      stubProperty(log, 'logEndOffset', end);
     },
   ],
   [
@@ -53,55 +53,55 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
     'a commit that a member of the ISR does not hold (A11, B1)',
     'HighWatermarkIsDurable',
     ({ replicas: [{ log }], leader }) => {
-      lie(log, 'logEndOffset', log.logEndOffset + 1);
-      lie(leader, 'highWatermark', log.logEndOffset);
+      stubProperty(log, 'logEndOffset', log.logEndOffset + 1);
+      stubProperty(leader, 'highWatermark', log.logEndOffset);
     },
   ],
   [
     'a commit below min.insync.replicas (A12)',
     'StrictMinIsr',
     ({ replicas: [{ log }], leader }) => {
-      lie(leader, 'isUnderMinIsr', true);
-      lie(log, 'logEndOffset', log.logEndOffset + 1);
-      lie(leader, 'highWatermark', log.logEndOffset);
+      stubProperty(leader, 'isUnderMinIsr', true);
+      stubProperty(log, 'logEndOffset', log.logEndOffset + 1);
+      stubProperty(leader, 'highWatermark', log.logEndOffset);
     },
   ],
   [
     'a leader that counts fewer than are registered (ReplicationQuorumSuperset)',
     'ReplicationQuorumSuperset',
-    ({ leader, replicas: [{ node }] }) => lie(leader, 'maximalIsr', new Set([node.id])),
+    ({ leader, replicas: [{ node }] }) => stubProperty(leader, 'maximalIsr', new Set([node.id])),
   ],
   [
     'two leaders in one epoch (A9)',
     'NeverTwoLeadersInSameEpoch',
-    ({ leader, replicas: [{ hosted, log, node }] }) => {
+    ({ leader, replicas: [{ localReplica, log, node }] }) => {
       const { leaderEpoch, partitionEpoch, replicas } = leader;
       const state = { leader: node.id, leaderEpoch, partitionEpoch, replicas, isr: [...leader.committedIsr] };
       const config = { minInsyncReplicas: () => 2, replicaLagTimeMaxMs: () => 1_000, broker: () => undefined };
       const second = new PartitionLeader({ nodeId: node.id, state, log, config, highWatermark: leader.highWatermark, nowMs: 0 });
-      hosted.changeRole({ kind: 'leader', leader: second });
+      localReplica.changeRole({ kind: 'leader', leader: second });
     },
   ],
   [
     'a leader that nobody elected (LeaderIsElected)',
     'LeaderIsElected',
-    ({ leader, replicas: [, { hosted, log, node }] }) => {
+    ({ leader, replicas: [, { localReplica, log, node }] }) => {
       const { partitionEpoch, replicas } = leader;
       const state = { leader: node.id, leaderEpoch: leader.leaderEpoch + 1, partitionEpoch, replicas, isr: [...replicas] };
       const config = { minInsyncReplicas: () => 2, replicaLagTimeMaxMs: () => 1_000, broker: () => undefined };
       const other = new PartitionLeader({ nodeId: node.id, state, log, config, highWatermark: leader.highWatermark, nowMs: 0 });
-      hosted.changeRole({ kind: 'leader', leader: other });
+      localReplica.changeRole({ kind: 'leader', leader: other });
     },
   ],
   [
     'a broker that follows in an older epoch than before (A2, A8)',
     'RolesGrow',
-    ({ leader, replicas: [, { hosted, log }] }) => {
+    ({ leader, replicas: [, { localReplica, log }] }) => {
       const { leaderEpoch, partitionEpoch, replicas } = leader;
       const state = { leader: replicas[0] ?? 0, leaderEpoch: leaderEpoch - 1, partitionEpoch, replicas, isr: [...replicas] };
-      hosted.changeRole({
+      localReplica.changeRole({
         kind: 'follower',
-        follower: new PartitionFollower({ state, log, highWatermark: hosted.highWatermark }),
+        follower: new PartitionFollower({ state, log, highWatermark: localReplica.highWatermark }),
       });
     },
   ],
@@ -130,10 +130,10 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
       const { leaderEpoch } = small.leader;
       const end = log.logEndOffset;
       log.appendAsFollower(batchAt(log, leaderEpoch + 1, 'gone'));
-      small.lookAtAll();
+      small.checkAllNodes();
       log.truncateTo(end);
-      lie(log, 'latestEpoch', () => leaderEpoch + 1);
-      lie(log, 'epochForOffset', (offset) => (offset < end ? leaderEpoch : leaderEpoch + 1));
+      stubProperty(log, 'latestEpoch', () => leaderEpoch + 1);
+      stubProperty(log, 'epochForOffset', (offset) => (offset < end ? leaderEpoch : leaderEpoch + 1));
     },
   ],
   [
@@ -144,8 +144,8 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
       const { leaderEpoch } = small.leader;
       one.log.appendAsFollower(batchAt(one.log, leaderEpoch + 1, 'this'));
       other.log.appendAsFollower(batchAt(other.log, leaderEpoch + 2, 'that'));
-      lie(leader.log, 'logEndOffset', one.log.logEndOffset);
-      for (const { log } of [leader, one, other]) lie(log, 'durableOffset', one.log.logEndOffset);
+      stubProperty(leader.log, 'logEndOffset', one.log.logEndOffset);
+      for (const { log } of [leader, one, other]) stubProperty(log, 'durableOffset', one.log.logEndOffset);
     },
   ],
   [
@@ -156,7 +156,7 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
       const next = leader.replicas.find((id) => id !== replicas[0].node.id);
       const victim = replicas.find(({ node }) => node.id === next);
       cluster.damaged.add(next ?? -1);
-      victim?.hosted.changeRole({ kind: 'none' });
+      victim?.localReplica.changeRole({ kind: 'none' });
       victim?.log.truncateFullyAndStartAt(0);
       replicas[0].node.kill('killed', 'processOnly');
     },
@@ -167,9 +167,9 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
     (small) => {
       const [{ node, log }, ...followers] = small.replicas;
       for (const follower of followers) small.cluster.damaged.add(follower.node.id);
-      lie(log, 'logEndOffset', log.logEndOffset + 1);
-      lie(small.leader, 'highWatermark', log.logEndOffset);
-      small.lookAtAll();
+      stubProperty(log, 'logEndOffset', log.logEndOffset + 1);
+      stubProperty(small.leader, 'highWatermark', log.logEndOffset);
+      small.checkAllNodes();
       node.kill('killed', 'processOnly');
     },
   ],
@@ -177,7 +177,7 @@ const bitten: readonly (readonly [title: string, check: string, harm: (small: Sm
     'more fetch sessions than are configured',
     'BoundedSessions',
     ({ replicas: [{ node }] }) => {
-      if (node.services !== null) lie(node.services.fetchSessions, 'size', 1_000_000);
+      if (node.services !== null) stubProperty(node.services.fetchSessions, 'size', 1_000_000);
     },
   ],
 ];
@@ -190,11 +190,11 @@ function batchAt(log: PartitionLog, leaderEpoch: number, text: string): Uint8Arr
   return batch;
 }
 
-for (const [title, check, harm] of bitten) {
+for (const [title, check, inject] of cases) {
   test(`${title}: detected by ${check}`, () =>
     withSmallCluster((cluster) => {
-      harm(cluster);
-      bites(check, () => cluster.run(10_000));
+      inject(cluster);
+      assertCheckFails(check, () => cluster.run(10_000));
     }));
 }
 
@@ -207,7 +207,7 @@ test('a durable record that is missing after a restart is detected (DurableSurvi
     node.disk.truncate(file, 0);
     node.disk.close(file);
     node.start();
-    bites('DurableSurvives', () => cluster.run(10_000));
+    assertCheckFails('DurableSurvives', () => cluster.run(10_000));
   }));
 
 /** Settings that limit each segment to two batches. */
@@ -219,9 +219,9 @@ test('records past the truncation offset may be lost if the disk fails during tr
       const [, { node, log }] = small.replicas;
       const end = log.logEndOffset;
       for (const text of ['this', 'that', 'more', 'and more']) log.appendAsFollower(batchAt(log, small.leader.leaderEpoch, text));
-      small.lookAtAll();
+      small.checkAllNodes();
       assert.equal(log.durableOffset, end + 4);
-      small.cluster.ailing.add(node.id);
+      small.cluster.withDiskFaults.add(node.id);
       node.disk.failReadAfter = 0;
       assert.throws(() => log.truncateTo(end + 1), StorageError);
       small.run(20_000, () => !node.isRunning);
@@ -235,12 +235,12 @@ test('records past the truncation offset may be lost if the disk fails during tr
 test('an unexpected fatal error in a broker is detected (UnexpectedEnd)', () =>
   withSmallCluster((cluster) => {
     cluster.cluster.fatals.push({ nodeId: 1, error: new Error('a bug'), isExpected: false });
-    bites('UnexpectedEnd', () => cluster.run(500));
+    assertCheckFails('UnexpectedEnd', () => cluster.run(500));
   }));
 
 test('a settled cluster passes all checks', () =>
   withSmallCluster((cluster) => {
     assert.ok(cluster.replicas[0].log.logEndOffset > 0, 'there are records');
-    cluster.lookAtAll();
+    cluster.checkAllNodes();
     cluster.atEnd();
   }));

@@ -13,7 +13,7 @@ import type { Right } from '../../src/history/history.ts';
 const nobody = {} as SimCluster;
 const process = 'guest-1';
 
-class Story {
+class Timeline {
   readonly #rights = new Rights();
   #appliedIndex = 0;
 
@@ -33,33 +33,33 @@ class Story {
     return this;
   }
 
-  tells(type: 'invoke' | 'served' | 'refused' | 'info', right: Right = 'READ'): this {
+  records(type: 'invoke' | 'served' | 'refused' | 'info', right: Right = 'READ'): this {
     this.#rights.onHistory(nobody, { op: 'right', type, process, nodeId: 1, right });
     return this;
   }
 }
 
-function failsWith(check: string, tell: () => void): void {
-  assert.throws(tell, (error) => error instanceof CheckFailure && error.check === check);
+function failsWith(check: string, work: () => void): void {
+  assert.throws(work, (error) => error instanceof CheckFailure && error.check === check);
 }
 
 test('F16: an authorized request must have been allowed at some point while it was in flight', () => {
-  new Story().applies('+READ').tells('invoke').tells('served');
-  new Story().applies('+READ').tells('invoke').applies().tells('served');
-  new Story().applies().tells('invoke').applies('+READ').tells('served');
-  failsWith('ServedByRight', () => new Story().applies('+READ').applies().tells('invoke').tells('served'));
-  failsWith('ServedByRight', () => new Story().applies('+READ', '-READ').tells('invoke').tells('served'));
+  new Timeline().applies('+READ').records('invoke').records('served');
+  new Timeline().applies('+READ').records('invoke').applies().records('served');
+  new Timeline().applies().records('invoke').applies('+READ').records('served');
+  failsWith('ServedByRight', () => new Timeline().applies('+READ').applies().records('invoke').records('served'));
+  failsWith('ServedByRight', () => new Timeline().applies('+READ', '-READ').records('invoke').records('served'));
 });
 
 test('F16: a denied request must have been forbidden at some point while it was in flight', () => {
-  new Story().applies('+READ').tells('invoke').applies().applies('+READ').tells('refused');
-  new Story().applies('+READ').tells('invoke', 'WRITE').tells('refused', 'WRITE');
-  failsWith('RefusedByRight', () => new Story().applies('+READ').tells('invoke').tells('refused'));
+  new Timeline().applies('+READ').records('invoke').applies().applies('+READ').records('refused');
+  new Timeline().applies('+READ').records('invoke', 'WRITE').records('refused', 'WRITE');
+  failsWith('RefusedByRight', () => new Timeline().applies('+READ').records('invoke').records('refused'));
 });
 
 test('F16: permission to read or write a topic implies permission to describe it, even if reading is denied', () => {
-  new Story().applies('+WRITE', '-READ').tells('invoke', 'DESCRIBE').tells('served', 'DESCRIBE');
-  failsWith('RefusedByRight', () => new Story().applies('+READ').tells('invoke', 'DESCRIBE').tells('refused', 'DESCRIBE'));
+  new Timeline().applies('+WRITE', '-READ').records('invoke', 'DESCRIBE').records('served', 'DESCRIBE');
+  failsWith('RefusedByRight', () => new Timeline().applies('+READ').records('invoke', 'DESCRIBE').records('refused', 'DESCRIBE'));
 });
 
 test('F17: a response to an unauthenticated request fails the check immediately', () => {

@@ -8,9 +8,9 @@ import type { Reach } from '../../src/checks/reach.ts';
 import { SessionBounds } from '../../src/checks/session-bounds.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
 import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
-import { bites } from './fakes.ts';
+import { assertCheckFails } from './fakes.ts';
 
-interface Circumstances {
+interface Conditions {
   /** The virtual time in ms since which the leader's disk has been healthy. */
   readonly diskSinceMs?: number;
   /** The virtual time in ms since which the leader has been connected to the controller. */
@@ -19,7 +19,7 @@ interface Circumstances {
 }
 
 /** Simulates follower 2 staying in the ISR without progress until `untilMs`. Node 3 is the leader and node 1 the controller. */
-function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, wellSinceMs = 0, stragglerMs = 0 }: Circumstances = {}): void {
+function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, wellSinceMs = 0, stragglerMs = 0 }: Conditions = {}): void {
   const loop = { nowMs: 0 };
   const network = { meanDelayMs: 0.5, stragglers: stragglerMs > 0 ? 0.1 : 0, stragglerMs };
   const knobs = { network, disk: { meanSyncMs: 0.5, stalls: 0, stallMs: 0 } };
@@ -34,7 +34,7 @@ function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, wellSinceMs = 0,
     diskSinceMs: () => diskSinceMs,
   };
   const leader = { committedIsr: [2, 3], follower: () => ({ durableOffset: 0 }) };
-  const hosted = { role: { kind: 'leader', leader }, log: { logEndOffset: 32 }, topicName: 't1', partition: 0 };
+  const localReplica = { role: { kind: 'leader', leader }, log: { logEndOffset: 32 }, topicName: 't1', partition: 0 };
   const live = (id: number, role: string, partitions: readonly object[]): LiveNode => {
     const quorum = { softState: { role, term: 1 } };
     const config = { view: { number: () => 300 } };
@@ -43,25 +43,25 @@ function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, wellSinceMs = 0,
   };
   const bounds = new SessionBounds(reach as unknown as Reach, { image: { brokers: new Map() } } as unknown as MetadataSafety);
   bounds.onEvent(live(1, 'leader', []));
-  bounds.onEvent(live(3, 'observer', [hosted]));
+  bounds.onEvent(live(3, 'observer', [localReplica]));
   for (; loop.nowMs <= untilMs; loop.nowMs += 50) bounds.onTime(cluster);
 }
 
 test('a stuck follower that stays in the ISR too long is detected (StuckFollowerLeavesIsr, A16)', () => {
   keepsStuckFollower(2_000);
-  bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(2_600));
+  assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(2_600));
 });
 
 test('a possibly deposed leader gets time to receive and persist the new metadata (seeds 400145, 412472)', () => {
   keepsStuckFollower(4_900, { wellSinceMs: 4_000 });
-  bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { wellSinceMs: 4_000 }));
+  assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { wellSinceMs: 4_000 }));
   keepsStuckFollower(4_900, { diskSinceMs: 4_000 });
-  bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { diskSinceMs: 4_000 }));
+  assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { diskSinceMs: 4_000 }));
 });
 
 test("the deadline after a link recovers allows for the run's longest message delay", () => {
   keepsStuckFollower(9_900, { wellSinceMs: 4_000, stragglerMs: 5_000 });
-  bites('StuckFollowerLeavesIsr', () => keepsStuckFollower(10_100, { wellSinceMs: 4_000, stragglerMs: 5_000 }));
+  assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(10_100, { wellSinceMs: 4_000, stragglerMs: 5_000 }));
 });
 
 /** Simulates the controller, node 1, fencing a broker at 10,000 ms. `times` says since when the brokers were up and connected. */
@@ -82,12 +82,12 @@ function endsSession(times: { readonly upSinceMs: number; readonly wellSinceMs?:
 }
 
 test('a session that expires although all brokers were connected is detected (LivelyBrokerIsNotFenced, B19)', () => {
-  bites('LivelyBrokerIsNotFenced', () => endsSession({ upSinceMs: 0, wellSinceMs: 7_000 }));
+  assertCheckFails('LivelyBrokerIsNotFenced', () => endsSession({ upSinceMs: 0, wellSinceMs: 7_000 }));
   endsSession({ upSinceMs: 0, wellSinceMs: 7_001 });
 });
 
 test("fencing the controller's own broker is detected, unless the process was paused (seed 702736)", () => {
-  bites('LivelyBrokerIsNotFenced', () => endsSession({ upSinceMs: 7_000 }));
+  assertCheckFails('LivelyBrokerIsNotFenced', () => endsSession({ upSinceMs: 7_000 }));
   endsSession({ upSinceMs: 7_001 });
   endsSession({ upSinceMs: Infinity });
 });

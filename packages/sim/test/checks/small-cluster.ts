@@ -17,7 +17,7 @@ import type { SimNode } from '../../src/node/sim-node.ts';
 
 export interface Replica {
   readonly node: SimNode;
-  readonly hosted: Partition;
+  readonly localReplica: Partition;
   readonly log: PartitionLog;
 }
 
@@ -55,7 +55,7 @@ export class SmallCluster {
   }
 
   /** Runs long enough for every node to handle at least one event, so that all nodes are checked. */
-  lookAtAll(): void {
+  checkAllNodes(): void {
     this.run(500);
   }
 
@@ -66,16 +66,16 @@ export class SmallCluster {
   /** The replicas of partition t1-0, leader first. */
   get replicas(): readonly [Replica, Replica, Replica] {
     const all = [...this.cluster.replicas()].flatMap(({ node, partition }): Replica[] => {
-      return partition.name === 't1-0' && partition.log !== null ? [{ node, hosted: partition, log: partition.log }] : [];
+      return partition.name === 't1-0' && partition.log !== null ? [{ node, localReplica: partition, log: partition.log }] : [];
     });
-    all.sort((a, b) => Number(b.hosted.leader !== null) - Number(a.hosted.leader !== null));
+    all.sort((a, b) => Number(b.localReplica.leader !== null) - Number(a.localReplica.leader !== null));
     const [first, second, third] = all;
     if (first === undefined || second === undefined || third === undefined) throw new RangeError('t1-0 has three replicas');
     return [first, second, third];
   }
 
   get leader(): PartitionLeader {
-    const { leader } = this.replicas[0].hosted;
+    const { leader } = this.replicas[0].localReplica;
     if (leader === null) throw new RangeError('t1-0 has a leader');
     return leader;
   }
@@ -107,6 +107,6 @@ export function withSmallCluster(work: (small: SmallCluster) => void, plan: RunP
 }
 
 /** Overrides a property so that it always returns `value`. */
-export function lie<T extends object, K extends keyof T & string>(about: T, name: K, value: T[K]): void {
-  Object.defineProperty(about, name, { configurable: true, get: () => value });
+export function stubProperty<T extends object, K extends keyof T & string>(target: T, name: K, value: T[K]): void {
+  Object.defineProperty(target, name, { configurable: true, get: () => value });
 }

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { StorageSafety } from '../../src/checks/storage-safety.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
 import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
-import { bites } from './fakes.ts';
+import { assertCheckFails } from './fakes.ts';
 
 const batchBytes = 70;
 const lengthAt = 8;
@@ -26,7 +26,7 @@ function afterRestart(logEndOffset: number): () => void {
 }
 
 test('B2: a batch with an invalid CRC that survived recovery is detected (RecoveredIsSound)', () => {
-  bites('RecoveredIsSound', afterRestart(1));
+  assertCheckFails('RecoveredIsSound', afterRestart(1));
 });
 
 test('bytes past the log end offset are not checked', () => {

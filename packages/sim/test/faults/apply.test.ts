@@ -50,12 +50,12 @@ test('a machine counts as powered off after a power cut, but not after a process
   simulate(({ cluster, run }) => {
     const node = cluster.node(1);
     node.kill('killed', 'processOnly');
-    assert.equal(cluster.world.wires.isDark(node.host), false);
+    assert.equal(cluster.world.wires.isPoweredOff(node.host), false);
     node.kill('power', 'random');
-    assert.equal(cluster.world.wires.isDark(node.host), true);
+    assert.equal(cluster.world.wires.isPoweredOff(node.host), true);
     run(100);
     node.start();
-    assert.equal(cluster.world.wires.isDark(node.host), false);
+    assert.equal(cluster.world.wires.isPoweredOff(node.host), false);
   }));
 
 test('B1: the cluster recovers after all machines lose power', () =>
@@ -105,7 +105,7 @@ test('an isolated machine is cut off in both directions until the fault expires'
     const { network } = cluster.world;
     applyFault(cluster, fault('isolate', 'controller', 1_000));
     run(999);
-    assert.ok(others.every(({ host }) => network.isShut(host, victim.host) && network.isShut(victim.host, host)));
+    assert.ok(others.every(({ host }) => network.isBlocked(host, victim.host) && network.isBlocked(victim.host, host)));
     run(2);
     assert.ok(others.every(({ host }) => !network.isSilent(host, victim.host)));
   }));
@@ -113,12 +113,12 @@ test('an isolated machine is cut off in both directions until the fault expires'
 test('a link blocked by two faults reopens only when both have ended', () =>
   simulate(({ cluster }) => {
     const { network } = cluster.world;
-    network.shut('node1', 'node2');
-    network.shut('node1', 'node2');
+    network.block('node1', 'node2');
+    network.block('node1', 'node2');
     network.open('node1', 'node2');
-    assert.equal(network.isShut('node1', 'node2'), true);
+    assert.equal(network.isBlocked('node1', 'node2'), true);
     network.open('node1', 'node2');
-    assert.equal(network.isShut('node1', 'node2'), false);
+    assert.equal(network.isBlocked('node1', 'node2'), false);
   }));
 
 for (const kind of ['failing-sync', 'failing-write', 'failing-database'] satisfies FaultKind[]) {

@@ -18,7 +18,7 @@ const twoDisks: Partial<RunPlan> = {
   topics: [{ name: 't1', partitions: 6, replicationFactor: 3, minInsyncReplicas: 2, configs: {} }],
 };
 
-function hosted({ services }: SimNode): Partition[] {
+function replicasOn({ services }: SimNode): Partition[] {
   return [...(services?.replicas.partitions() ?? [])].filter(({ topicName }) => topicName === 't1');
 }
 
@@ -30,7 +30,7 @@ function isOn(directory: string, { log }: Partition): boolean {
 function produce(cluster: SimCluster, partition: number): { error: number | null } {
   const outcome: { error: number | null } = { error: null };
   for (const node of cluster.running) {
-    const found = hosted(node).find((one) => one.partition === partition && one.leader !== null);
+    const found = replicasOn(node).find((one) => one.partition === partition && one.leader !== null);
     const leader = found?.leader ?? null;
     if (found === undefined || leader === null) continue;
     const records = [{ key: null, value: Buffer.from('one'), timestamp: 0 }];
@@ -57,10 +57,10 @@ function empty(disk: MemoryFs, directory: string): void {
 /** Fails the second disk of a broker that leads a partition on it, and waits for the broker to detect the failure. */
 function killDisk({ cluster, until }: Parameters<Parameters<typeof simulate>[0]>[0]): SimNode {
   until('all is at rest', () => whatIsNotAtRest(cluster) === null);
-  const leads = (one: SimNode): boolean => hosted(one).some((replica) => isOn('/more', replica) && replica.leader !== null);
+  const leads = (one: SimNode): boolean => replicasOn(one).some((replica) => isOn('/more', replica) && replica.leader !== null);
   const victim = cluster.running.find(leads);
   assert.ok(victim !== undefined, 'somebody leads from the second disk');
-  cluster.ailing.add(victim.id);
+  cluster.withDiskFaults.add(victim.id);
   victim.disk.deadPaths.add('/more');
   for (let partition = 0; partition < 6; partition++) produce(cluster, partition);
   until('it has noticed', () => victim.services?.logManager.failed.length === 1);
@@ -73,20 +73,20 @@ test('KIP-112: a failed disk takes only its own replicas offline, and the broker
   simulate((simulation) => {
     const { cluster, until } = simulation;
     const victim = killDisk(simulation);
-    const lost = hosted(victim).filter((replica) => isOn('/more', replica));
+    const lost = replicasOn(victim).filter((replica) => isOn('/more', replica));
     const isOut = ({ topicId, partition }: Partition): boolean => {
       const state = cluster.image?.partition(topicId, partition);
       return state?.isr.includes(victim.id) === false && state.leader >= 0 && state.leader !== victim.id;
     };
     until('others lead what was on it', () => lost.length > 0 && lost.every(isOut), 2_000);
-    const isLed = (partition: number): boolean =>
-      cluster.running.some((node) => hosted(node).some((one) => one.partition === partition && one.leader !== null));
-    until('they know it', () => all.every(isLed), 1_000);
+    const hasLeader = (partition: number): boolean =>
+      cluster.running.some((node) => replicasOn(node).some((one) => one.partition === partition && one.leader !== null));
+    until('they know it', () => all.every(hasLeader), 1_000);
     const outcomes = all.map((partition) => produce(cluster, partition));
     // This timeout is much shorter than the replica lag time, after which leaders would shrink the ISR anyway.
     until('all partitions take records', () => outcomes.every(({ error }) => error === ErrorCode.NONE), 3_000);
     assert.ok(victim.isRunning);
-    const kept = hosted(victim).filter((replica) => isOn('/data', replica));
+    const kept = replicasOn(victim).filter((replica) => isOn('/data', replica));
     assert.ok(kept.length > 0 && kept.every(({ storageFailure }) => storageFailure === null));
     for (const { topicId, partition } of kept) {
       assert.ok(cluster.image?.partition(topicId, partition)?.isr.includes(victim.id), `${partition} on the sound disk`);
@@ -98,7 +98,7 @@ test('KIP-858: replicas on a failed disk are not recreated on other disks, and c
   simulate((simulation) => {
     const { cluster, until, run } = simulation;
     const victim = killDisk(simulation);
-    const lost = hosted(victim)
+    const lost = replicasOn(victim)
       .filter((replica) => isOn('/more', replica))
       .map(({ partition }) => partition);
     victim.stop();
@@ -107,7 +107,7 @@ test('KIP-858: replicas on a failed disk are not recreated on other disks, and c
     const isUp = (): boolean => cluster.image?.brokers.get(victim.id)?.fenced === false && victim.broker !== null;
     until('it is back without the disk', isUp);
     run(1_000);
-    const offline = hosted(victim).filter(({ storageFailure }) => storageFailure !== null);
+    const offline = replicasOn(victim).filter(({ storageFailure }) => storageFailure !== null);
     assert.deepEqual(new Set(offline.map(({ partition }) => partition)), new Set(lost));
     assert.ok(!victim.disk.files().some(({ path }) => lost.some((partition) => path.startsWith(`/data/t1-${partition}/`))));
     victim.stop();
@@ -117,7 +117,7 @@ test('KIP-858: replicas on a failed disk are not recreated on other disks, and c
     victim.start();
     until('every replica is in sync again', () => whatIsNotAtRest(cluster) === null);
     assert.ok(
-      hosted(victim).some((replica) => isOn('/more', replica)),
+      replicasOn(victim).some((replica) => isOn('/more', replica)),
       'the new disk has the fewest partitions',
     );
   }, twoDisks));

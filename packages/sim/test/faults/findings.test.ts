@@ -32,15 +32,15 @@ test('A18: a broker stopped before it could register still remembers its previou
     node.kill('killed', 'processOnly');
     const { network } = cluster.world;
     for (const { host } of cluster.nodes) {
-      network.shut(host, node.host);
-      network.shut(node.host, host);
+      network.block(host, node.host);
+      network.block(node.host, host);
     }
     node.start();
     until('it tries to register', () => node.broker !== null);
     node.stop();
     until('it has stopped', () => !node.isRunning);
-    const noted = readSmallFile(node.disk, '/data/last-registration.json');
-    const { incarnationIds } = JSON.parse(Buffer.from(noted ?? []).toString()) as { incarnationIds: string[] };
+    const stored = readSmallFile(node.disk, '/data/last-registration.json');
+    const { incarnationIds } = JSON.parse(Buffer.from(stored ?? []).toString()) as { incarnationIds: string[] };
     assert.ok(
       incarnationIds.includes(registered.incarnationId),
       `${registered.incarnationId} is not among ${incarnationIds.join(', ')}`,
@@ -78,23 +78,23 @@ test('A2, A8: a restarted broker does not start following based on possibly stal
     const { controller } = cluster;
     assert.ok(leader !== undefined && victim !== undefined && controller !== null);
     victim.kill('killed', 'processOnly');
-    network.shut(victim.host, controller.host);
-    network.shut(controller.host, victim.host);
+    network.block(victim.host, controller.host);
+    network.block(controller.host, victim.host);
     victim.start();
-    until('its logs are open', () => hostedBy(victim).some(({ log }) => log !== null));
+    until('its logs are open', () => replicasOn(victim).some(({ log }) => log !== null));
     const log = leaderLog(leader);
     assert.ok(log !== undefined);
     const end = log.logEndOffset;
     appendOne(log);
     run(1_000);
-    assert.deepEqual(new Set(hostedBy(victim).map(({ role }) => role.kind)), new Set(['none']));
-    const ofVictim = hostedBy(victim).find((one) => one.name === log.name)?.log;
+    assert.deepEqual(new Set(replicasOn(victim).map(({ role }) => role.kind)), new Set(['none']));
+    const ofVictim = replicasOn(victim).find((one) => one.name === log.name)?.log;
     assert.equal(ofVictim?.logEndOffset, end);
     network.heal();
     until('it follows again', () => ofVictim.logEndOffset === end + 1);
   }));
 
-function hostedBy({ services }: SimNode): Partition[] {
+function replicasOn({ services }: SimNode): Partition[] {
   return [...(services?.replicas.partitions() ?? [])];
 }
 
@@ -104,10 +104,10 @@ function settingOf({ services }: SimNode, name: string): number {
 
 /** Returns the log of a partition of t1 that the node leads. */
 function leaderLog({ services }: SimNode): PartitionLog | undefined {
-  const hosted = [...(services?.replicas.partitions() ?? [])].find(
+  const localReplica = [...(services?.replicas.partitions() ?? [])].find(
     ({ role, topicName }) => role.kind === 'leader' && topicName === 't1',
   );
-  return hosted?.log ?? undefined;
+  return localReplica?.log ?? undefined;
 }
 
 function appendOne(log: PartitionLog): void {

@@ -6,27 +6,27 @@ import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { runInTurn } from '../../src/batch/in-turn.ts';
 import { calmPlan } from '../../src/cluster/draw-plan.ts';
-import { compactionSchemes } from '../../src/cluster/compaction-schemes.ts';
-import { diskSchemes } from '../../src/cluster/disk-schemes.ts';
-import { lastSchemes, extraSchemes } from '../../src/cluster/extra-schemes.ts';
-import { withQuorumScheme } from '../../src/cluster/quorum-schemes.ts';
-import { replicationSchemes } from '../../src/cluster/replication-schemes.ts';
-import { withScheme } from '../../src/cluster/schemes.ts';
+import { compactionScenarios } from '../../src/cluster/compaction-scenarios.ts';
+import { diskScenarios } from '../../src/cluster/disk-scenarios.ts';
+import { lastScenarios, extraScenarios } from '../../src/cluster/extra-scenarios.ts';
+import { withQuorumScenario } from '../../src/cluster/quorum-scenarios.ts';
+import { replicationScenarios } from '../../src/cluster/replication-scenarios.ts';
+import { withScenario } from '../../src/cluster/scenarios.ts';
 
 /** Runs up to 16 plans that contain a fault of this kind. Returns whether any of them reaches the coverage point. */
-async function reached(kind: string, place: string, draw = withScheme): Promise<boolean> {
+async function reached(kind: string, coveragePoint: string, draw = withScenario): Promise<boolean> {
   for (let seed = 1, left = 16; left > 0; seed++) {
     const plan = draw(new Prng(seed), calmPlan(seed));
     if (!plan.faults.some((fault) => fault.kind === kind)) continue;
     left--;
     const { failure, sometimes } = await runInTurn(plan);
     assert.equal(failure, null, `seed ${seed}: ${failure?.check ?? ''}: ${failure?.detail ?? ''}`);
-    if (sometimes.has(place)) return true;
+    if (sometimes.has(coveragePoint)) return true;
   }
   return false;
 }
 
-const schemes = [
+const scenarios = [
   ['relay', 'fault: two replicas led in turns without each other'],
   ['unregister-away', 'broker: registers anew because its registration is old'],
   ['blink', 'controller: duplicate registration refused'],
@@ -38,31 +38,31 @@ const schemes = [
   ['rot-behind', 'fault: records are damaged before a follower has them'],
 ] as const;
 
-for (const [kind, place] of schemes) {
+for (const [kind, coveragePoint] of scenarios) {
   test(`the ${kind} scenario reaches its coverage point and passes all checks`, async () => {
-    assert.ok(await reached(kind, place), place);
+    assert.ok(await reached(kind, coveragePoint), coveragePoint);
   });
 }
 
-const ofReplicas = [
+const replicationCases = [
   ['relay-tail', 'fault: a leader is back with records that nobody else has'],
   ['clear-elr', 'fault: the minimum of a partition without a leader is set'],
   ['fenced-restart', 'fault: a broker serves again before its leader hears of its restart'],
   ['late-isr-change', 'fault: a member of the ISR is fenced while a change of it is under way'],
 ] as const;
 
-for (const [kind, place] of ofReplicas) {
+for (const [kind, coveragePoint] of replicationCases) {
   test(`the ${kind} replication scenario reaches its coverage point and passes all checks`, async () => {
-    assert.ok(await reached(kind, place, (prng, plan) => withScheme(prng, plan, replicationSchemes)), place);
+    assert.ok(await reached(kind, coveragePoint, (prng, plan) => withScenario(prng, plan, replicationScenarios)), coveragePoint);
   });
 }
 
 test('brokers that crash during compaction finish it after restarting and pass all checks (B15)', async () => {
-  const draw: typeof withScheme = (prng, plan) => withScheme(prng, plan, compactionSchemes);
+  const draw: typeof withScenario = (prng, plan) => withScenario(prng, plan, compactionScenarios);
   assert.ok(await reached('cut-compaction', 'log: interrupted compaction finished', draw));
 });
 
-const ofDisks = [
+const diskCases = [
   ['cut-and-roll', 'fault: a log is cut and rolls while its recovery point is written'],
   ['fail-in-sync', 'fault: a disk fails while files of a log are synced'],
   ['stop-while-hung', 'log: given up while it was being closed'],
@@ -70,47 +70,47 @@ const ofDisks = [
   ['rot-twice', 'fault: a broker dies between a cut of damage and its registration'],
 ] as const;
 
-for (const [kind, place] of ofDisks) {
+for (const [kind, coveragePoint] of diskCases) {
   test(`the ${kind} disk scenario reaches its coverage point and passes all checks`, async () => {
-    assert.ok(await reached(kind, place, (prng, plan) => withScheme(prng, plan, diskSchemes)), place);
+    assert.ok(await reached(kind, coveragePoint, (prng, plan) => withScenario(prng, plan, diskScenarios)), coveragePoint);
   });
 }
 
-const last = [
+const lastCases = [
   ['power-cut-all', 'log: retention waits for the snapshot of the producers'],
   ['rot-down', 'fault: records are damaged in a broker that is down for a moment'],
   ['cut-voter', 'fault: a voter loses its power when it has granted its vote'],
   ['fail-in-stop', 'fault: the database of the controller fails while it is stopped'],
 ] as const;
 
-for (const [kind, place] of last) {
+for (const [kind, coveragePoint] of lastCases) {
   test(`the ${kind} scenario of lastScenarios reaches its coverage point and passes all checks`, async () => {
-    assert.ok(await reached(kind, place, (prng, plan) => withScheme(prng, plan, lastSchemes)), place);
+    assert.ok(await reached(kind, coveragePoint, (prng, plan) => withScenario(prng, plan, lastScenarios)), coveragePoint);
   });
 }
 
-const quorumSchemes = [
+const quorumScenarios = [
   ['lone-leader', 'fault: a leader that was alone has the longer log'],
   ['lone-leader', 'fault: a leader of the quorum that was alone leads again'],
   ['half-told', 'raft: entry of an old term not committed by counting'],
   ['late-grant', 'fault: a pre-vote is on its way when its term has begun'],
 ] as const;
 
-for (const [kind, place] of quorumSchemes) {
-  test(`the ${kind} quorum scenario reaches "${place}" and passes all checks`, async () => {
-    assert.ok(await reached(kind, place, withQuorumScheme), place);
+for (const [kind, coveragePoint] of quorumScenarios) {
+  test(`the ${kind} quorum scenario reaches "${coveragePoint}" and passes all checks`, async () => {
+    assert.ok(await reached(kind, coveragePoint, withQuorumScenario), coveragePoint);
   });
 }
 
-const later = [
+const extraCases = [
   ['bridge', 'raft: pre-vote ignored because the leader is fresh'],
   ['clock-jump', 'fault: a wall clock jumps back'],
   ['isolate', 'log: segments deleted by retention'],
   ['rebirth', 'fault: a topic is created again while one of its brokers is away'],
 ] as const;
 
-for (const [kind, place] of later) {
+for (const [kind, coveragePoint] of extraCases) {
   test(`the ${kind} scenario of extraScenarios reaches its coverage point and passes all checks`, async () => {
-    assert.ok(await reached(kind, place, (prng, plan) => withScheme(prng, plan, extraSchemes)), place);
+    assert.ok(await reached(kind, coveragePoint, (prng, plan) => withScenario(prng, plan, extraScenarios)), coveragePoint);
   });
 }

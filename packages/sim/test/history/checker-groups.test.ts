@@ -79,8 +79,8 @@ test('D2: an offset fetch must return the last acknowledged commit or one in fli
   assert.deepEqual(kindsOf([own('m', 1), ...committed(5, 1), ...read(-1)]), ['lost-commit']);
   assert.deepEqual(kindsOf([own('m', 1), ...committed(2, 1), ...committed(5, 1), ...read(2)]), ['lost-commit']);
   assert.deepEqual(kindsOf([own('m', 1), ...committed(5, 1), commit('invoke', 9, 1), ...read(9)]), []);
-  const [asked, answered] = read(9) as [HistoryEvent, HistoryEvent];
-  assert.deepEqual(kindsOf([own('m', 1), asked, ...committed(9, 1), answered]), []);
+  const [request, response] = read(9) as [HistoryEvent, HistoryEvent];
+  assert.deepEqual(kindsOf([own('m', 1), request, ...committed(9, 1), response]), []);
 });
 
 test('D2: a new owner that starts past the committed offset has skipped records', () => {

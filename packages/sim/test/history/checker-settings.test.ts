@@ -58,16 +58,16 @@ test("A4: an epoch's end offset must be past every record already read from that
     ],
     isFinal: false,
   };
-  const ask: HistoryEvent = { op: 'epoch-end', type: 'invoke', process: 'x' };
-  const answer = (epoch: number, endOffset: number): HistoryEvent => {
+  const request: HistoryEvent = { op: 'epoch-end', type: 'invoke', process: 'x' };
+  const response = (epoch: number, endOffset: number): HistoryEvent => {
     return { op: 'epoch-end', type: 'ok', process: 'x', key, epoch, endOffset };
   };
-  assert.deepEqual(kindsOf([...sent, poll, ask, answer(1, 1), ask, answer(2, 1), ask, answer(3, 2)]), []);
-  assert.deepEqual(kindsOf([...sent, poll, ask, answer(2, 0)]), ['epoch-end']);
-  assert.deepEqual(kindsOf([...sent, poll, ask, answer(3, 1)]), ['epoch-end']);
-  const repaired = { idempotent: new Set<string>(), hasRepairedEpochs: true, events: [...sent, poll, ask, answer(2, 0)] };
+  assert.deepEqual(kindsOf([...sent, poll, request, response(1, 1), request, response(2, 1), request, response(3, 2)]), []);
+  assert.deepEqual(kindsOf([...sent, poll, request, response(2, 0)]), ['epoch-end']);
+  assert.deepEqual(kindsOf([...sent, poll, request, response(3, 1)]), ['epoch-end']);
+  const repaired = { idempotent: new Set<string>(), hasRepairedEpochs: true, events: [...sent, poll, request, response(2, 0)] };
   assert.deepEqual(checkHistory(repaired).violations, [], 'records may have got another epoch (seed 9558)');
-  assert.deepEqual(kindsOf([...sent, ask, poll, answer(3, 1)]), []);
+  assert.deepEqual(kindsOf([...sent, request, poll, response(3, 1)]), []);
 });
 
 test('a response that no fault explains is a violation', () => {
@@ -80,7 +80,7 @@ test('A19: an end offset from a deposed leader may be below records acknowledged
     { op: 'send', type: 'ok', value: 'p-3', offset: 3 },
     { op: 'end', type: 'invoke', process: 'w' },
   ];
-  const answer = { op: 'end', type: 'ok', process: 'w', key, offset: 3, leaderEpoch: 1 } as const;
-  assert.deepEqual(kindsOf([...events, answer]), ['end-before-acknowledged']);
-  assert.deepEqual(kindsOf([...events, { ...answer, isReplaced: true }]), []);
+  const response = { op: 'end', type: 'ok', process: 'w', key, offset: 3, leaderEpoch: 1 } as const;
+  assert.deepEqual(kindsOf([...events, response]), ['end-before-acknowledged']);
+  assert.deepEqual(kindsOf([...events, { ...response, isReplaced: true }]), []);
 });

@@ -255,29 +255,31 @@ test('A20: an out-of-range consumer position is a violation', () => {
 });
 
 test('A19: an end offset that decreases or hides an acknowledged record is a violation', () => {
-  const ask: HistoryEvent = { op: 'end', type: 'invoke', process: 'w' };
-  const answer = (offset: number): HistoryEvent => ({ op: 'end', type: 'ok', process: 'w', key, offset });
-  assert.deepEqual(kindsOf([ask, answer(5), ask, answer(4)]), ['nonmonotonic-end']);
-  assert.deepEqual(kindsOf([...acknowledged('p', [3]), ask, answer(3)]), ['end-before-acknowledged']);
-  assert.deepEqual(kindsOf([ask, ...acknowledged('p', [3]), answer(3)]), []);
+  const request: HistoryEvent = { op: 'end', type: 'invoke', process: 'w' };
+  const response = (offset: number): HistoryEvent => ({ op: 'end', type: 'ok', process: 'w', key, offset });
+  assert.deepEqual(kindsOf([request, response(5), request, response(4)]), ['nonmonotonic-end']);
+  assert.deepEqual(kindsOf([...acknowledged('p', [3]), request, response(3)]), ['end-before-acknowledged']);
+  assert.deepEqual(kindsOf([request, ...acknowledged('p', [3]), response(3)]), []);
 });
 
 test('A19: a deposed leader may return the end offset of its own epoch, but that offset must not decrease', () => {
-  const ask: HistoryEvent = { op: 'end', type: 'invoke', process: 'w' };
-  const answer = (offset: number, leaderEpoch: number): HistoryEvent => {
+  const request: HistoryEvent = { op: 'end', type: 'invoke', process: 'w' };
+  const response = (offset: number, leaderEpoch: number): HistoryEvent => {
     return { op: 'end', type: 'ok', process: 'w', key, offset, leaderEpoch };
   };
   const readIn = (leaderEpoch: number): HistoryEvent => {
     return { op: 'poll', process: 'r', key, records: [[0, 'p-0', leaderEpoch]], isFinal: false };
   };
   const sent = acknowledged('p', [0]);
-  assert.deepEqual(kindsOf([...sent, readIn(2), ask, answer(0, 1)]), []);
-  assert.deepEqual(kindsOf([...sent, ask, answer(0, 1), readIn(2)]), [], 'the new epoch shows soon after');
-  assert.deepEqual(kindsOf([...sent, readIn(2), ask, answer(0, 2)]), ['end-before-acknowledged']);
-  assert.deepEqual(kindsOf([...sent, readIn(1), ask, answer(0, 2)]), ['end-before-acknowledged']);
-  const later = [ask, answer(1, 1), ask, answer(1, 1), ask, answer(1, 1), ask, answer(1, 2)];
-  assert.deepEqual(kindsOf([...sent, readIn(1), ask, answer(0, 1), ...later]), ['end-before-acknowledged']);
-  assert.deepEqual(kindsOf([...sent, readIn(1), ask, answer(4, 1), ask, answer(9, 2), ask, answer(3, 1)]), ['nonmonotonic-end']);
+  assert.deepEqual(kindsOf([...sent, readIn(2), request, response(0, 1)]), []);
+  assert.deepEqual(kindsOf([...sent, request, response(0, 1), readIn(2)]), [], 'the new epoch shows soon after');
+  assert.deepEqual(kindsOf([...sent, readIn(2), request, response(0, 2)]), ['end-before-acknowledged']);
+  assert.deepEqual(kindsOf([...sent, readIn(1), request, response(0, 2)]), ['end-before-acknowledged']);
+  const later = [request, response(1, 1), request, response(1, 1), request, response(1, 1), request, response(1, 2)];
+  assert.deepEqual(kindsOf([...sent, readIn(1), request, response(0, 1), ...later]), ['end-before-acknowledged']);
+  assert.deepEqual(kindsOf([...sent, readIn(1), request, response(4, 1), request, response(9, 2), request, response(3, 1)]), [
+    'nonmonotonic-end',
+  ]);
 });
 
 test('D2: fetching an offset older than the last acknowledged commit is a lost commit', () => {

@@ -17,19 +17,19 @@ const plan: RunPlan = { ...calmPlan(1), topics: [topic] };
 function isolate({ cluster }: SmallCluster, { node: { id, host } }: Replica): void {
   for (const other of cluster.nodes) {
     if (other.id === id) continue;
-    cluster.world.network.shut(host, other.host);
-    cluster.world.network.shut(other.host, host);
+    cluster.world.network.block(host, other.host);
+    cluster.world.network.block(other.host, host);
   }
 }
 
-function deleteOn({ log, hosted }: Replica, offset: number): void {
-  if (hosted.leader === null) log.advanceLogStartOffset(offset, hosted.highWatermark);
-  else hosted.deleteBefore(hosted.leader, offset);
+function deleteOn({ log, localReplica }: Replica, offset: number): void {
+  if (localReplica.leader === null) log.advanceLogStartOffset(offset, localReplica.highWatermark);
+  else localReplica.deleteBefore(localReplica.leader, offset);
 }
 
-function until(small: SmallCluster, what: string, isSo: () => boolean): void {
-  small.run(30_000, isSo);
-  assert.ok(isSo(), what);
+function until(small: SmallCluster, what: string, condition: () => boolean): void {
+  small.run(30_000, condition);
+  assert.ok(condition(), what);
 }
 
 test('B14: deleted records may reappear from a fenced ELR member that still has them, but not from a live replica', () =>
@@ -59,7 +59,7 @@ test('B14: a deposed leader that is unaware of its replacement must wait for the
     isolate(small, leader);
     const deletion = new Deletion(cluster, 't1', 0);
     until(small, 'another one leads', () => leadershipOf(cluster, 't1', 0)?.nodeId !== leader.node.id);
-    assert.equal(leader.hosted.role.kind, 'leader');
+    assert.equal(leader.localReplica.role.kind, 'leader');
     deleteOn(leader, 1);
     assert.equal(deletion.mayComeBack(1), false);
   }, plan));

@@ -80,14 +80,14 @@ async function buildDriver(
   const what = modules[0];
   const sources = [source, ...others].map((file) => `go/${file}`);
   const name = `go/${source.replace('.go', '')}-${version}-${fingerprint(...sources)}`;
-  const directory = await cached(name, async (place) => {
-    writeFileSync(join(place, 'go.mod'), 'module driver\n\ngo 1.21\n');
-    for (const file of others) copyFileSync(join(driverSources, 'go', file), join(place, file));
+  const directory = await cached(name, async (buildDirectory) => {
+    writeFileSync(join(buildDirectory, 'go.mod'), 'module driver\n\ngo 1.21\n');
+    for (const file of others) copyFileSync(join(driverSources, 'go', file), join(buildDirectory, file));
     const text = readFileSync(join(driverSources, 'go', source), 'utf8');
-    writeFileSync(join(place, 'main.go'), text.replace('github.com/IBM/sarama', saramaModule(version)));
-    await install(what, ['go', 'get', ...modules], place);
-    await install(what, ['go', 'mod', 'tidy'], place);
-    await build(`the driver for ${what}`, ['go', 'build', '-o', 'driver', '.'], place);
+    writeFileSync(join(buildDirectory, 'main.go'), text.replace('github.com/IBM/sarama', saramaModule(version)));
+    await install(what, ['go', 'get', ...modules], buildDirectory);
+    await install(what, ['go', 'mod', 'tidy'], buildDirectory);
+    await build(`the driver for ${what}`, ['go', 'build', '-o', 'driver', '.'], buildDirectory);
   });
   const runtime = /go([\d.]+\d)/.exec(await outputOf('go', ['version']))?.[1] ?? '';
   return { file: join(directory, 'driver'), args: [], runtime: `Go ${runtime}` };

@@ -47,9 +47,19 @@ export function installConfluentRegistry(version: string): Promise<Command> {
   return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/confluent-registry.js');
 }
 
-async function installPackages(wanted: string, driver: string, extras: readonly string[] = []): Promise<Command> {
-  const directory = await cached(`node/${wanted.replace('/', '-')}`, (place) =>
-    install(wanted, ['npm', 'install', '--prefix', place, '--no-audit', '--no-fund', '--legacy-peer-deps', wanted, ...extras]),
+async function installPackages(packageSpec: string, driver: string, extras: readonly string[] = []): Promise<Command> {
+  const directory = await cached(`node/${packageSpec.replace('/', '-')}`, (prefix) =>
+    install(packageSpec, [
+      'npm',
+      'install',
+      '--prefix',
+      prefix,
+      '--no-audit',
+      '--no-fund',
+      '--legacy-peer-deps',
+      packageSpec,
+      ...extras,
+    ]),
   );
   const program = fileURLToPath(new URL(driver, import.meta.url));
   return { file: process.execPath, args: [program], cwd: directory, runtime: `Node.js ${process.versions.node.split('.')[0]}` };

@@ -78,16 +78,16 @@ function kafkaPythonFor(version: string): string[] {
   return version === '0.7.2' ? ['kafka-python==2.0.2'] : [];
 }
 
-interface Wanted {
+interface PackageSpec {
   readonly name: string;
   readonly version: string;
   readonly driver: string;
   readonly extras?: readonly string[];
 }
 
-async function installPackages({ name, version, driver, extras = [] }: Wanted): Promise<Command> {
-  const wanted = pythonsOf.get(`${name} ${version}`) ?? newPythons;
-  const { python, series } = findPython(wanted);
+async function installPackages({ name, version, driver, extras = [] }: PackageSpec): Promise<Command> {
+  const pythonVersions = pythonsOf.get(`${name} ${version}`) ?? newPythons;
+  const { python, series } = findPython(pythonVersions);
   const what = `${name} ${version}`;
   const packages = await cached(`python/${name}-${version}-on-${series}`, (directory) =>
     install(what, [python, '-m', 'pip', 'install', '--quiet', '--target', directory, `${name}==${version}`, ...extras]),
@@ -96,12 +96,12 @@ async function installPackages({ name, version, driver, extras = [] }: Wanted): 
   return { file: python, args: ['-W', 'ignore', join(driverSources, driver)], env, runtime: `Python ${series}` };
 }
 
-function findPython(wanted: readonly string[]): { python: string; series: string } {
-  for (const series of wanted) {
+function findPython(pythonVersions: readonly string[]): { python: string; series: string } {
+  for (const series of pythonVersions) {
     const python = [`python${series}`, ...fromPyenv(series)].find(isRunning);
     if (python !== undefined) return { python, series };
   }
-  throw new MissingProgramError(`no Python ${wanted.join(' or ')}`, 'have one in PATH, or install one with pyenv');
+  throw new MissingProgramError(`no Python ${pythonVersions.join(' or ')}`, 'have one in PATH, or install one with pyenv');
 }
 
 /** Checks the exit code, because a pyenv shim exists even if its Python version is not selected. */

@@ -15,12 +15,12 @@ export const rdkafka: Client = {
 };
 
 async function installCrate(version: string): Promise<Command> {
-  const directory = await cached(`rust/rdkafka-${version}-${fingerprint('rust/main.rs')}`, async (place) => {
-    mkdirSync(join(place, 'src'));
-    copyFileSync(join(driverSources, 'rust/main.rs'), join(place, 'src/main.rs'));
-    writeFileSync(join(place, 'Cargo.toml'), manifestOf(version));
-    await install(`rdkafka ${version}`, ['cargo', 'fetch'], place);
-    await build(`the driver for rdkafka ${version}`, ['cargo', 'build', '--quiet'], place);
+  const directory = await cached(`rust/rdkafka-${version}-${fingerprint('rust/main.rs')}`, async (buildDirectory) => {
+    mkdirSync(join(buildDirectory, 'src'));
+    copyFileSync(join(driverSources, 'rust/main.rs'), join(buildDirectory, 'src/main.rs'));
+    writeFileSync(join(buildDirectory, 'Cargo.toml'), manifestOf(version));
+    await install(`rdkafka ${version}`, ['cargo', 'fetch'], buildDirectory);
+    await build(`the driver for rdkafka ${version}`, ['cargo', 'build', '--quiet'], buildDirectory);
   });
   const runtime = /\d+\.\d+/.exec(await outputOf('rustc', ['--version']))?.[0] ?? '';
   return { file: join(directory, 'target/debug/driver'), args: [], runtime: `Rust ${runtime}` };

@@ -1,6 +1,6 @@
 /** Writes and reads orders with Confluent's serializers for Node.js. The commands are described in schema-clients.test.ts. */
 import { evolvingSchemas, readWithNewSchema } from '../../evolving-schemas.ts';
-import { requireClient } from './trying.ts';
+import { requireClient } from './driver-support.ts';
 
 interface Order {
   readonly id: number | string;

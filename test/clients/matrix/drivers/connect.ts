@@ -4,8 +4,8 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 import { Cluster, Consumer } from '@jackdaw/client';
 import { freePorts } from '@jackdaw/testing';
-import { bootstrap, prefix, tryFeatures, until as untilWithin } from './trying.ts';
-import { Worker, workPlace } from './worker.ts';
+import { bootstrap, prefix, tryFeatures, until as untilWithin } from './driver-support.ts';
+import { Worker, workDirectory } from './worker.ts';
 
 const [port] = await freePorts(1);
 const address = `http://127.0.0.1:${port}`;
@@ -13,8 +13,8 @@ const converter = 'org.apache.kafka.connect.storage.StringConverter';
 let worker = newWorker(prefix, {});
 /** The number of lines that each worker copies before it is killed. */
 const linesEach = 50;
-const source = join(workPlace, 'source.txt');
-const sink = join(workPlace, 'sink.txt');
+const source = join(workDirectory, 'source.txt');
+const sink = join(workDirectory, 'sink.txt');
 const topic = `${prefix}-lines`;
 
 await tryFeatures({
@@ -79,7 +79,7 @@ async function copyExactlyOnce(): Promise<void> {
   });
   worker.start();
   await untilServing();
-  const file = join(workPlace, 'exact.txt');
+  const file = join(workDirectory, 'exact.txt');
   const exactTopic = `${prefix}-exact`;
   let written = 0;
   const writing = setInterval(() => appendFileSync(file, `${written++}\n`), 5);
@@ -128,15 +128,19 @@ function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<
 async function untilServing(): Promise<void> {
   await until('the worker to serve', async () => {
     worker.expectRunning();
-    const answer = await fetch(`${address}/connectors`).catch(() => null);
-    return answer?.ok === true;
+    const response = await fetch(`${address}/connectors`).catch(() => null);
+    return response?.ok === true;
   });
 }
 
 async function create(name: string, config: Readonly<Record<string, string>>): Promise<void> {
   const body = JSON.stringify({ name, config });
-  const answer = await fetch(`${address}/connectors`, { method: 'POST', body, headers: { 'content-type': 'application/json' } });
-  if (!answer.ok) throw new Error(`creating the ${name}: ${answer.status} ${await answer.text()}`);
+  const response = await fetch(`${address}/connectors`, {
+    method: 'POST',
+    body,
+    headers: { 'content-type': 'application/json' },
+  });
+  if (!response.ok) throw new Error(`creating the ${name}: ${response.status} ${await response.text()}`);
   await until(`the ${name} to run`, async () => {
     const status = (await (await fetch(`${address}/connectors/${name}/status`)).json()) as {
       tasks?: { state: string; trace?: string }[];
@@ -153,8 +157,8 @@ async function create(name: string, config: Readonly<Record<string, string>>): P
  */
 async function untilCommitted(name: string): Promise<void> {
   await until(`the offsets of the ${name}`, async () => {
-    const answer = await fetch(`${address}/connectors/${name}/offsets`);
-    return answer.status === 404 || ((await answer.json()) as { offsets: unknown[] }).offsets.length > 0;
+    const response = await fetch(`${address}/connectors/${name}/offsets`);
+    return response.status === 404 || ((await response.json()) as { offsets: unknown[] }).offsets.length > 0;
   });
 }
 

@@ -3,7 +3,7 @@ import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { nodeCodecs } from '@jackdaw/broker';
 import { codecLz4, codecZstd } from '@jackdaw/protocol';
 import type * as kafkajs from 'kafkajs';
-import { AbsentError, bootstrap, login, requireClient, tryFeatures, until } from './trying.ts';
+import { AbsentError, bootstrap, login, requireClient, tryFeatures, until } from './driver-support.ts';
 
 const { CompressionTypes, CompressionCodecs, ConfigResourceTypes, Kafka, logLevel } = requireClient('kafkajs') as typeof kafkajs;
 const maxInflatedBytes = 64 << 20;

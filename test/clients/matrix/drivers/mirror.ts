@@ -7,7 +7,7 @@ import { nodeCodecs } from '@jackdaw/broker';
 import { Cluster, commitOffsets, Consumer, createTopics, fetchOffsets, KafkaError, Producer } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
 import { blocksOf, pages } from '../../../docs/manual.ts';
-import { bootstrap, prefix, tryFeatures, until as untilWithin } from './trying.ts';
+import { bootstrap, prefix, tryFeatures, until as untilWithin } from './driver-support.ts';
 import { Worker } from './worker.ts';
 
 const target = await startCluster({ brokers: 3 });

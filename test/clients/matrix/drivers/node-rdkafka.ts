@@ -1,6 +1,6 @@
 /** The matrix driver for node-rdkafka. The part of its callback API that the driver uses is declared here. */
 import { deepEqual, equal, rejects } from 'node:assert/strict';
-import { AbsentError, bootstrap, prefix, requireClient, tryFeatures, until } from './trying.ts';
+import { AbsentError, bootstrap, prefix, requireClient, tryFeatures, until } from './driver-support.ts';
 
 type Callback<T = void> = (error: Error | null, result: T) => void;
 type Settings = Readonly<Record<string, unknown>>;
@@ -175,8 +175,8 @@ async function times(topic: string): Promise<void> {
   await create(topic, 1);
   for (const ms of [0, 1_000, 2_000]) await produce(topic, [{ value: 'x', timestamp: firstMs + ms }]);
   const consumer = await newConsumer(topic);
-  const wanted = [{ topic, partition: 0, offset: firstMs + 500 }];
-  const found = await called<TopicPartition[]>((done) => consumer.offsetsForTimes(wanted, timeoutMs, done));
+  const queries = [{ topic, partition: 0, offset: firstMs + 500 }];
+  const found = await called<TopicPartition[]>((done) => consumer.offsetsForTimes(queries, timeoutMs, done));
   equal(found[0]?.offset, 1);
   const ends = await called<{ lowOffset: number; highOffset: number }>((done) =>
     consumer.queryWatermarkOffsets(topic, 0, timeoutMs, done),

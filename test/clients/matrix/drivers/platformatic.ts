@@ -1,7 +1,7 @@
 /** The matrix driver for @platformatic/kafka. */
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type * as platformatic from '@platformatic/kafka';
-import { AbsentError, bootstrap, requireClient, tryFeatures, until } from './trying.ts';
+import { AbsentError, bootstrap, requireClient, tryFeatures, until } from './driver-support.ts';
 
 const client = requireClient('@platformatic/kafka') as typeof platformatic;
 const { Admin, Consumer, ConfigResourceTypes, IncrementalAlterConfigOperationTypes, ListOffsetTimestamps } = client;

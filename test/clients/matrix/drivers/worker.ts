@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** The driver's temporary directory, which the runner creates and removes. */
-export const workPlace = tmpdir();
+export const workDirectory = tmpdir();
 
 export class Worker {
   readonly #className: string;
@@ -21,8 +21,8 @@ export class Worker {
   constructor(className: string, properties: Readonly<Record<string, string>>) {
     const name = className.split('.').at(-1);
     this.#className = className;
-    this.#properties = join(workPlace, `${name}.properties`);
-    this.#log = join(workPlace, `${name}.log`);
+    this.#properties = join(workDirectory, `${name}.properties`);
+    this.#log = join(workDirectory, `${name}.log`);
     const lines = Object.entries(properties).map(([key, value]) => `${key}=${value}\n`);
     writeFileSync(this.#properties, lines.join(''));
   }

@@ -32,8 +32,8 @@ const withoutEpochs: QuestionOptions = { ...atCoordinator, without: ['memberEpoc
 const withPattern: QuestionOptions = { ...withoutEpochs, versions: [1, 99] };
 const untilIn = (topics: number): QuestionOptions => ({
   ...withPattern,
-  until: (answer) => {
-    const { errorCode, assignment } = answer as Body<typeof consumerGroupHeartbeatResponse>;
+  until: (response) => {
+    const { errorCode, assignment } = response as Body<typeof consumerGroupHeartbeatResponse>;
     return errorCode !== ErrorCode.NONE || assignment?.topicPartitions.length === topics;
   },
 });

@@ -75,8 +75,8 @@ const read = ({
   sessionEpoch = -1,
 }: Read) => {
   return (side: Side) => {
-    const wanted = { partition, currentLeaderEpoch, fetchOffset, lastFetchedEpoch, partitionMaxBytes: 1_048_576 };
-    const topics = [{ topic, ...topicRef(side, topic), partitions: [wanted] }];
+    const fetchPartition = { partition, currentLeaderEpoch, fetchOffset, lastFetchedEpoch, partitionMaxBytes: 1_048_576 };
+    const topics = [{ topic, ...topicRef(side, topic), partitions: [fetchPartition] }];
     return { maxWaitMs: 0, minBytes: 0, sessionId: sessionEpoch > 0 ? 5 : 0, sessionEpoch, topics };
   };
 };

@@ -66,14 +66,17 @@ const memberQuestions = [
   described('the same group twice', queue, queue),
 ];
 
-type Words = ShareAcknowledgeRequestDraft['topics'][number]['partitions'][number]['acknowledgementBatches'];
-interface Place {
+type AcknowledgementBatches = ShareAcknowledgeRequestDraft['topics'][number]['partitions'][number]['acknowledgementBatches'];
+interface PartitionOptions {
   readonly topic?: string;
   readonly partition?: number;
-  readonly words?: Words;
+  readonly acknowledgements?: AcknowledgementBatches;
 }
 
-function places(side: Side, { topic = 'led', partition = 0, words = [] }: Place): ShareAcknowledgeRequestDraft['topics'] {
+function places(
+  side: Side,
+  { topic = 'led', partition = 0, acknowledgements: words = [] }: PartitionOptions,
+): ShareAcknowledgeRequestDraft['topics'] {
   const topicId = topic === 'nosuch' ? unknownId : side.topicId(topic);
   return [{ topicId, partitions: [{ partitionIndex: partition, acknowledgementBatches: words }] }];
 }
@@ -88,46 +91,65 @@ const untilAcquired: QuestionOptions = {
 };
 
 /** Builds a ShareFetch request. The default session epoch of 0 opens a new session. */
-function fetch(label: string, fields: Partial<ShareFetchRequestDraft> & Place, options = newest): Question {
-  const { topic, partition, words, ...rest } = fields;
+function fetch(label: string, fields: Partial<ShareFetchRequestDraft> & PartitionOptions, options = newest): Question {
+  const { topic, partition, acknowledgements: words, ...rest } = fields;
   const limits = { maxWaitMs: 200, minBytes: 1, maxBytes: 1 << 20, maxRecords: 2, batchSize: 2, shareAcquireMode: 1 };
-  const place = { ...(topic && { topic }), ...(partition !== undefined && { partition }), ...(words && { words }) };
+  const partitionOptions = {
+    ...(topic && { topic }),
+    ...(partition !== undefined && { partition }),
+    ...(words && { acknowledgements: words }),
+  };
   const body = (side: Side): ShareFetchRequestDraft => ({
     ...{ groupId: queue, memberId: 'one', shareSessionEpoch: 0, ...limits, isRenewAck: false },
-    ...{ topics: places(side, place), forgottenTopicsData: [], ...rest },
+    ...{ topics: places(side, partitionOptions), forgottenTopicsData: [], ...rest },
   });
   return question(shareFetchRequest, [label, body], options);
 }
 
-function acknowledge(label: string, fields: Partial<ShareAcknowledgeRequestDraft> & Place, options = newest): Question {
-  const { topic, partition, words, ...rest } = fields;
-  const place = { ...(topic && { topic }), ...(partition !== undefined && { partition }), ...(words && { words }) };
+function acknowledge(
+  label: string,
+  fields: Partial<ShareAcknowledgeRequestDraft> & PartitionOptions,
+  options = newest,
+): Question {
+  const { topic, partition, acknowledgements: words, ...rest } = fields;
+  const partitionOptions = {
+    ...(topic && { topic }),
+    ...(partition !== undefined && { partition }),
+    ...(words && { acknowledgements: words }),
+  };
   const body = (side: Side): ShareAcknowledgeRequestDraft => {
-    return { groupId: queue, memberId: 'one', shareSessionEpoch: 1, isRenewAck: false, topics: places(side, place), ...rest };
+    return {
+      groupId: queue,
+      memberId: 'one',
+      shareSessionEpoch: 1,
+      isRenewAck: false,
+      topics: places(side, partitionOptions),
+      ...rest,
+    };
   };
   return question(shareAcknowledgeRequest, [label, body], options);
 }
 
-const say = (firstOffset: number, lastOffset: number, ...acknowledgeTypes: number[]): Words => [
+const say = (firstOffset: number, lastOffset: number, ...acknowledgeTypes: number[]): AcknowledgementBatches => [
   { firstOffset, lastOffset, acknowledgeTypes },
 ];
 
 const recordQuestions = [
   fetch('the first records', {}, untilAcquired),
-  acknowledge('accepts one', { shareSessionEpoch: 1, words: say(0, 0, 1) }),
-  acknowledge('the same again', { shareSessionEpoch: 2, words: say(0, 0, 1) }),
-  acknowledge('releases one', { shareSessionEpoch: 3, words: say(1, 1, 2) }),
-  acknowledge('what it does not have', { shareSessionEpoch: 4, words: say(1, 1, 1) }),
-  acknowledge('beyond the end', { shareSessionEpoch: 5, words: say(100, 100, 1) }),
-  acknowledge('an unknown type', { shareSessionEpoch: 6, words: say(1, 1, 9) }),
-  acknowledge('too many types', { shareSessionEpoch: 7, words: say(1, 1, 1, 1) }),
-  acknowledge('no types', { shareSessionEpoch: 8, words: say(1, 1) }),
-  acknowledge('the last before the first', { shareSessionEpoch: 9, words: say(2, 1, 1) }),
-  acknowledge('ranges that overlap', { shareSessionEpoch: 10, words: [...say(1, 2, 1), ...say(2, 3, 1)] }),
-  acknowledge('renews without saying so', { shareSessionEpoch: 11, words: say(1, 1, 4) }),
-  acknowledge('an unknown topic', { shareSessionEpoch: 12, topic: 'nosuch', words: say(1, 1, 1) }),
-  acknowledge('an unknown partition', { shareSessionEpoch: 13, partition: 9, words: say(1, 1, 1) }),
-  acknowledge('a partition that is led elsewhere', { shareSessionEpoch: 14, topic: 'elsewhere', words: say(1, 1, 1) }),
+  acknowledge('accepts one', { shareSessionEpoch: 1, acknowledgements: say(0, 0, 1) }),
+  acknowledge('the same again', { shareSessionEpoch: 2, acknowledgements: say(0, 0, 1) }),
+  acknowledge('releases one', { shareSessionEpoch: 3, acknowledgements: say(1, 1, 2) }),
+  acknowledge('what it does not have', { shareSessionEpoch: 4, acknowledgements: say(1, 1, 1) }),
+  acknowledge('beyond the end', { shareSessionEpoch: 5, acknowledgements: say(100, 100, 1) }),
+  acknowledge('an unknown type', { shareSessionEpoch: 6, acknowledgements: say(1, 1, 9) }),
+  acknowledge('too many types', { shareSessionEpoch: 7, acknowledgements: say(1, 1, 1, 1) }),
+  acknowledge('no types', { shareSessionEpoch: 8, acknowledgements: say(1, 1) }),
+  acknowledge('the last before the first', { shareSessionEpoch: 9, acknowledgements: say(2, 1, 1) }),
+  acknowledge('ranges that overlap', { shareSessionEpoch: 10, acknowledgements: [...say(1, 2, 1), ...say(2, 3, 1)] }),
+  acknowledge('renews without saying so', { shareSessionEpoch: 11, acknowledgements: say(1, 1, 4) }),
+  acknowledge('an unknown topic', { shareSessionEpoch: 12, topic: 'nosuch', acknowledgements: say(1, 1, 1) }),
+  acknowledge('an unknown partition', { shareSessionEpoch: 13, partition: 9, acknowledgements: say(1, 1, 1) }),
+  acknowledge('a partition that is led elsewhere', { shareSessionEpoch: 14, topic: 'elsewhere', acknowledgements: say(1, 1, 1) }),
   acknowledge('an epoch before', { shareSessionEpoch: 3 }),
   acknowledge('the epoch of a new session', { shareSessionEpoch: 0 }),
   acknowledge('no session', { memberId: 'nobody' }),
@@ -135,18 +157,18 @@ const recordQuestions = [
   acknowledge('no member id', { memberId: null }),
   acknowledge('an empty member id', { memberId: '' }),
   fetch('the released one, and one more', { shareSessionEpoch: 15 }),
-  fetch('renews in a fetch', { shareSessionEpoch: 16, isRenewAck: true, words: say(1, 2, 4) }),
+  fetch('renews in a fetch', { shareSessionEpoch: 16, isRenewAck: true, acknowledgements: say(1, 2, 4) }),
   fetch('renews and fetches nothing', {
-    ...{ shareSessionEpoch: 17, isRenewAck: true, words: say(1, 2, 4) },
+    ...{ shareSessionEpoch: 17, isRenewAck: true, acknowledgements: say(1, 2, 4) },
     ...{ maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 },
   }),
-  fetch('accepts and gets more', { shareSessionEpoch: 18, words: say(1, 2, 1, 3) }),
+  fetch('accepts and gets more', { shareSessionEpoch: 18, acknowledgements: say(1, 2, 1, 3) }),
   fetch('an unknown topic', { shareSessionEpoch: 19, topic: 'nosuch' }),
   fetch('an unknown partition', { shareSessionEpoch: 20, partition: 9 }),
   fetch('a partition that is led elsewhere', { shareSessionEpoch: 21, topic: 'elsewhere' }),
   fetch('an epoch before', { shareSessionEpoch: 3 }),
   fetch('no session', { memberId: 'nobody', shareSessionEpoch: 4 }),
-  fetch('words before there is a session', { memberId: 'two', words: say(0, 0, 1) }),
+  fetch('words before there is a session', { memberId: 'two', acknowledgements: say(0, 0, 1) }),
   fetch('no group id', { groupId: null }),
   fetch('no member id', { memberId: null }),
   fetch('an empty group id', { groupId: '' }),
@@ -157,18 +179,18 @@ const recordQuestions = [
   acknowledge('a session that is closed', { shareSessionEpoch: -1, topics: [] }),
 ];
 
-type Wanted = Readonly<Record<string, number[]>>;
-const topicsOf = (wanted: Wanted): { topicName: string; partitions: number[] }[] =>
+type PartitionsByTopic = Readonly<Record<string, number[]>>;
+const topicsOf = (wanted: PartitionsByTopic): { topicName: string; partitions: number[] }[] =>
   Object.entries(wanted).map(([topicName, partitions]) => ({ topicName, partitions }));
 
-const offsetsOf = (label: string, groupId: string, wanted: Wanted | null): Question => {
+const offsetsOf = (label: string, groupId: string, wanted: PartitionsByTopic | null): Question => {
   const topics = wanted === null ? null : topicsOf(wanted);
   return question(describeShareGroupOffsetsRequest, [label, { groups: [{ groupId, topics }] }], {
     ...atCoordinator,
     without: ['leaderEpoch'],
   });
 };
-const moved = (label: string, groupId: string, wanted: Wanted): Question => {
+const moved = (label: string, groupId: string, wanted: PartitionsByTopic): Question => {
   const topics = topicsOf(wanted).map(({ topicName, partitions }) => {
     return { topicName, partitions: partitions.map((partitionIndex) => ({ partitionIndex, startOffset: 1 })) };
   });

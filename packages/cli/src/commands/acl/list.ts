@@ -2,9 +2,9 @@
  * `jackdaw acl list`: lists ACLs, optionally filtered by user or resource.
  */
 import { listAcls, type AclFilter } from '@jackdaw/client';
-import { allAcls, whereWithoutEffect } from '../../access/authorizer-settings.ts';
+import { allAcls, fetchEnforcementWarning } from '../../access/authorizer-settings.ts';
 import { aclListing } from '../../access/acl-listing.ts';
-import { principalOf, resourcesOf, withResources } from '../../access/acl-words.ts';
+import { principalOf, resourcesOf, withResources } from '../../access/acl-args.ts';
 import { defineCommand } from '../../command.ts';
 
 export const command = defineCommand({
@@ -22,13 +22,13 @@ export const command = defineCommand({
     const lists = await Promise.all(
       (filters.length === 0 ? [principal] : filters).map((filter) => listAcls(cluster, filter, allAcls)),
     );
-    const remark = await whereWithoutEffect(cluster);
-    const isFiltered = filters.length > 0 || args.user !== undefined || remark !== null;
+    const warning = await fetchEnforcementWarning(cluster);
+    const isFiltered = filters.length > 0 || args.user !== undefined || warning !== null;
     const whenEmpty = isFiltered
       ? 'no matching ACLs'
       : 'no ACLs: only super.users have access, unless allow.everyone.if.no.acl.found=true';
     const unique = new Map(lists.flat().map((acl) => [JSON.stringify(acl), acl]));
     await context.out.listing(aclListing([...unique.values()], whenEmpty));
-    if (remark !== null) context.out.warn(remark);
+    if (warning !== null) context.out.warn(warning);
   },
 });

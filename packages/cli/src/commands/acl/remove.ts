@@ -4,10 +4,10 @@
 import { deleteAcls, listAcls, type AclFilter } from '@jackdaw/client';
 import { allAcls } from '../../access/authorizer-settings.ts';
 import { aclListing } from '../../access/acl-listing.ts';
-import { operationsOf, principalOf, resourcesOf, withResources } from '../../access/acl-words.ts';
+import { operationsOf, principalOf, resourcesOf, withResources } from '../../access/acl-args.ts';
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
-import { confirm, placeOf } from '../../input/confirm.ts';
+import { confirm, describeTarget } from '../../input/confirm.ts';
 import { repeated, text } from '../../input/options.ts';
 
 export const command = defineCommand({
@@ -22,10 +22,10 @@ export const command = defineCommand({
     if (permission !== undefined && permission !== 'ALLOW' && permission !== 'DENY')
       throw new UsageError(`--permission: "${args.permission}" is neither allow nor deny`);
     const resources = resourcesOf(args);
-    const words = args.operations ?? [];
+    const operationNames = args.operations ?? [];
     if (args.user === undefined && resources.length === 0)
       throw new UsageError('no ACLs specified: name a user or a resource', 'see `jackdaw acl list`');
-    if (words.length > 0 && resources.length === 0)
+    if (operationNames.length > 0 && resources.length === 0)
       throw new UsageError('operations require a resource', 'for example --topic NAME');
     const base: AclFilter = {
       ...(args.user !== undefined && { principal: principalOf(args.user) }),
@@ -33,14 +33,15 @@ export const command = defineCommand({
     };
     const hosts = args.host?.map((host) => ({ host })) ?? [{}];
     const filters = (resources.length === 0 ? [{}] : resources).flatMap((resource): AclFilter[] => {
-      const operations = words.length === 0 || !('resourceType' in resource) ? [] : operationsOf(words, resource.resourceType);
+      const operations =
+        operationNames.length === 0 || !('resourceType' in resource) ? [] : operationsOf(operationNames, resource.resourceType);
       const parts = operations.length === 0 ? [{}] : operations.map((operation) => ({ operation }));
       return parts.flatMap((part) => hosts.map((host) => ({ ...base, ...resource, ...part, ...host })));
     });
     const cluster = await context.connect();
     const found = (await Promise.all(filters.map((filter) => listAcls(cluster, filter, allAcls)))).flat();
     if (found.length > 0) {
-      const warning = `${found.length} ACL(s) at ${placeOf(context, cluster)} will be deleted`;
+      const warning = `${found.length} ACL(s) at ${describeTarget(context, cluster)} will be deleted`;
       await confirm(context, { warning, answer: 'yes', withoutTerminal: 'goOn' });
     }
     const gone = found.length === 0 ? [] : await deleteAcls(cluster, filters, allAcls);

@@ -14,10 +14,10 @@ import {
   principalOf,
   resourceText,
   withResources,
-  wordOf,
+  toKebabCase,
   type Resource,
-} from '../../access/acl-words.ts';
-import { allAcls, authorizers, commonSettings, withoutEffect } from '../../access/authorizer-settings.ts';
+} from '../../access/acl-args.ts';
+import { allAcls, authorizers, commonSettings, enforcementWarning } from '../../access/authorizer-settings.ts';
 import { defineCommand } from '../../command.ts';
 import { exitCodes, UsageError } from '../../failure.ts';
 import { text } from '../../input/options.ts';
@@ -36,8 +36,9 @@ export const command = defineCommand({
       .positional('operations', { type: 'string', array: true, describe: 'produce, consume, read, write, …' })
       .option('host', text('host', "The client's IP address; default 127.0.0.1")),
   run: async (args, context) => {
-    const words = args.operations ?? [];
-    if (words.length === 0) throw new UsageError('no operation specified', 'for example produce, consume, read or write');
+    const operationNames = args.operations ?? [];
+    if (operationNames.length === 0)
+      throw new UsageError('no operation specified', 'for example produce, consume, read or write');
     const principal = principalOf(args.user);
     const resources = expectResources(args);
     for (const resource of resources) expectOneName(resource);
@@ -47,11 +48,11 @@ export const command = defineCommand({
     const authorizer = new Authorizer(commonSettings(found) ?? withoutSuperUsers);
     for (const [i, acl] of acls.entries()) authorizer.update(String(i), entryOf(acl, String(i)));
     const verdicts = resources.flatMap((resource) =>
-      operationsOf(words, resource.resourceType).map((operation): Verdict => {
+      operationsOf(operationNames, resource.resourceType).map((operation): Verdict => {
         const action = { operation: AclOperation[operation], resourceType: AclResource[resource.resourceType] };
         const decision = authorizer.decide({ principal, host: clientHost(host) }, action, resource.resourceName);
         const acl = decision.acl === null ? null : (acls[Number(decision.acl.id)] ?? null);
-        const question = `${principal} ${wordOf(operation)} ${resourceText(resource)} from ${host}`;
+        const question = `${principal} ${toKebabCase(operation)} ${resourceText(resource)} from ${host}`;
         return { allowed: decision.isAllowed, question, reason: reasonOf(decision, acl), acl };
       }),
     );
@@ -68,8 +69,8 @@ export const command = defineCommand({
       ],
       name: ({ allowed }) => (allowed ? 'allowed' : 'refused'),
     });
-    const remark = withoutEffect(found);
-    if (remark !== null) context.out.warn(`${remark}. This is what an authorizer would decide`);
+    const warning = enforcementWarning(found);
+    if (warning !== null) context.out.warn(`${warning}. This is what an authorizer would decide`);
     return verdicts.every(({ allowed }) => allowed) ? exitCodes.done : exitCodes.failed;
   },
 });
@@ -79,7 +80,7 @@ const withoutSuperUsers: AuthorizerSettings = { superUsers: new Set(), allowsWit
 
 function expectOneName({ resourceType, resourceName, patternType }: Resource): void {
   if (patternType === 'LITERAL' && resourceName !== '*') return;
-  throw new UsageError(`only a specific ${wordOf(resourceType)} can be tested, not a pattern`, 'specify a full name');
+  throw new UsageError(`only a specific ${toKebabCase(resourceType)} can be tested, not a pattern`, 'specify a full name');
 }
 
 function entryOf({ permission, ...acl }: Acl, id: string): AclEntry {
@@ -94,8 +95,10 @@ function entryOf({ permission, ...acl }: Acl, id: string): AclEntry {
 }
 
 function reasonOf({ because }: Decision, acl: Acl | null): string {
-  if (acl !== null)
-    return `${wordOf(acl.permission)} ${wordOf(acl.operation)} ${resourceText(acl)} for ${acl.principal} from ${acl.host}`;
+  if (acl !== null) {
+    const action = `${toKebabCase(acl.permission)} ${toKebabCase(acl.operation)}`;
+    return `${action} ${resourceText(acl)} for ${acl.principal} from ${acl.host}`;
+  }
   if (because === 'superUser') return 'in super.users';
   if (because === 'noAclOfResource') return 'the resource has no ACLs (allow.everyone.if.no.acl.found)';
   return 'no ACL allows it';

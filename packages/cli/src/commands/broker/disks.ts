@@ -31,9 +31,9 @@ export const command = defineCommand({
     const cluster = await context.connect();
     const ids = await brokerIds(cluster, args.id === undefined ? null : parseInteger(args.id, 'id', { min: 0 }));
     const silent = new SilentBrokers();
-    const told = await storageFanOut(cluster).ask(ids, silent.onSilent);
-    if (told.size === 0) throw new CommandError('BROKER_NOT_AVAILABLE', `${brokersText(ids)}: no response`);
-    const disks = [...told].flatMap(([id, { directories }]) => disksOf(id, directories));
+    const storage = await storageFanOut(cluster).ask(ids, silent.onSilent);
+    if (storage.size === 0) throw new CommandError('BROKER_NOT_AVAILABLE', `${brokersText(ids)}: no response`);
+    const disks = [...storage].flatMap(([id, { directories }]) => disksOf(id, directories));
     await context.out.listing({
       rows: disks,
       columns: [
@@ -48,7 +48,7 @@ export const command = defineCommand({
       ],
       name: (disk) => `${disk.broker}:${disk.path}`,
     });
-    return silent.tell(context.out, 'their log directories');
+    return silent.report(context.out, 'their log directories');
   },
 });
 
@@ -56,12 +56,12 @@ function bytes(count: number): string {
   return count < 0 ? '-' : formatBytes(count);
 }
 
-async function brokerIds(cluster: Cluster, wanted: number | null): Promise<number[]> {
+async function brokerIds(cluster: Cluster, requestedId: number | null): Promise<number[]> {
   const { brokers } = await describeCluster(cluster);
   const known = brokers.map(({ nodeId }) => nodeId);
-  if (wanted === null) return brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
-  if (known.includes(wanted)) return [wanted];
-  throw new CommandError('BROKER_NOT_AVAILABLE', `broker ${wanted} does not exist`, {
+  if (requestedId === null) return brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId);
+  if (known.includes(requestedId)) return [requestedId];
+  throw new CommandError('BROKER_NOT_AVAILABLE', `broker ${requestedId} does not exist`, {
     hint: `the brokers are ${known.join(', ')}`,
   });
 }

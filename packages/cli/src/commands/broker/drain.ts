@@ -4,7 +4,7 @@
 import { alterReassignments, listReassignments, type Cluster } from '@jackdaw/client';
 import { beginDrain, changeBalance, followDrain, isLeaving } from '../../balance/drain.ts';
 import { expectKnown, planDrain, type DrainPlan } from '../../balance/drain-plan.ts';
-import { balanceKeys, expectBalancer, readBalance, type BalanceSituation } from '../../balance/situation.ts';
+import { balanceKeys, expectBalancer, readBalance, type BalanceState } from '../../balance/balance-state.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { duration, expectNames, flag } from '../../input/options.ts';
@@ -51,7 +51,7 @@ export const command = defineCommand({
 });
 
 async function show({ out }: Context, { moves, lostRacks }: DrainPlan, status: string): Promise<void> {
-  if (moves.length > 0 || !out.isForPeople) await out.listing(planListing(moves, () => status));
+  if (moves.length > 0 || !out.isHumanReadable) await out.listing(planListing(moves, () => status));
   for (const rack of lostRacks) {
     out.warn(`rack ${rack} has no other broker that accepts replicas, so some partitions may get two replicas in one rack`);
   }
@@ -59,7 +59,7 @@ async function show({ out }: Context, { moves, lostRacks }: DrainPlan, status: s
 
 interface Cancelled {
   readonly cluster: Cluster;
-  readonly situation: BalanceSituation;
+  readonly situation: BalanceState;
   readonly ids: readonly number[];
 }
 

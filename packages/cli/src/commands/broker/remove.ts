@@ -27,7 +27,7 @@ export const command = defineCommand({
     expectKnown({ brokers }, id);
     await expectEmpty(cluster, id);
     const quorum = await describeQuorum(cluster);
-    if (brokers.some(({ nodeId, isFenced }) => nodeId === id && !isFenced)) throw running(quorum, id);
+    if (brokers.some(({ nodeId, isFenced }) => nodeId === id && !isFenced)) throw brokerRunningError(quorum, id);
     if (quorum.voters.some(({ replicaId }) => replicaId === id)) {
       await confirmRemoval(context, cluster, id);
       const left = await dropVoter(cluster, id);
@@ -51,7 +51,7 @@ async function expectEmpty(cluster: Cluster, id: number): Promise<void> {
  * Builds the error for a broker that is still running. If stopping it would cost the quorum its majority, the hint says to
  * remove it from the quorum first.
  */
-function running({ voters, leaderId }: QuorumDescription, id: number): CommandError {
+function brokerRunningError({ voters, leaderId }: QuorumDescription, id: number): CommandError {
   const message = `broker ${id} is running, and would register again immediately`;
   const isUp = ({ replicaId, lastFetchTimestamp }: QuorumDescription['voters'][number]): boolean =>
     replicaId === leaderId || Date.now() - lastFetchTimestamp < silentAfterMs;

@@ -8,7 +8,7 @@
 import { storageFanOut, type Cluster } from '@jackdaw/client';
 import { changeBalance } from '../../balance/drain.ts';
 import { overviewOf, overviewSheet } from '../../balance/overview.ts';
-import { balanceKeys, expectBalancer, readBalance, type BalanceSituation } from '../../balance/situation.ts';
+import { balanceKeys, expectBalancer, readBalance, type BalanceState } from '../../balance/balance-state.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { duration, flag } from '../../input/options.ts';
@@ -43,8 +43,8 @@ export const command = defineCommand({
   },
 });
 
-function sheetOf({ out }: Context, situation: BalanceSituation): Sheet {
-  return overviewSheet(overviewOf(situation), (text) => out.typeable(text));
+function sheetOf({ out }: Context, situation: BalanceState): Sheet {
+  return overviewSheet(overviewOf(situation), (text) => out.expandCommands(text));
 }
 
 async function setPaused({ out }: Context, cluster: Cluster, isPaused: boolean): Promise<void> {
@@ -54,13 +54,13 @@ async function setPaused({ out }: Context, cluster: Cluster, isPaused: boolean):
   );
 }
 
-async function showMoves({ out }: Context, situation: BalanceSituation): Promise<void> {
+async function showMoves({ out }: Context, situation: BalanceState): Promise<void> {
   const { moves } = overviewOf(situation);
   await out.listing({ ...planListing(moves, () => 'would move'), whenEmpty: 'nothing to move: the cluster is balanced' });
   if (moves.length > 0) out.note('nothing was changed; run `jackdaw cluster balance --now` to apply this plan');
 }
 
-async function fillAll({ out }: Context, cluster: Cluster, { brokers, drain, isPaused }: BalanceSituation): Promise<void> {
+async function fillAll({ out }: Context, cluster: Cluster, { brokers, drain, isPaused }: BalanceState): Promise<void> {
   const ids = brokers.filter(({ nodeId, isFenced }) => !isFenced && !drain.has(nodeId)).map(({ nodeId }) => nodeId);
   await changeBalance(cluster, [{ key: balanceKeys.fill, operation: 'append', value: ids.join(',') }]);
   out.note(`rebalancing brokers ${ids.join(', ')}; see \`jackdaw cluster balance --watch\``);
@@ -69,13 +69,13 @@ async function fillAll({ out }: Context, cluster: Cluster, { brokers, drain, isP
 
 async function follow(context: Context, cluster: Cluster, intervalMs: number): Promise<void> {
   const meter = new ProgressMeter(cluster);
-  const questions = storageFanOut(cluster);
-  const { format, isForPeople } = context.out;
+  const fanOut = storageFanOut(cluster);
+  const { format, isHumanReadable: isForPeople } = context.out;
   await watch(context, intervalMs, async (paint) => {
-    const situation = await readBalance(cluster, questions);
+    const situation = await readBalance(cluster, fanOut);
     const lines = await sheetLines(sheetOf(context, situation), format, paint);
     if (!isForPeople || situation.ongoing.length === 0) return lines;
-    const moves = meter.measure(situation.ongoing, situation.told);
+    const moves = meter.measure(situation.ongoing, situation.storageReports);
     return [...lines, '', summary(moves), '', ...(await listingLines(progressListing(moves), format, paint))];
   });
 }

@@ -7,7 +7,7 @@ import { CommandError, UsageError } from '../../failure.ts';
 import { flag, repeated } from '../../input/options.ts';
 import { metadataVersionName } from './metadata-versions.ts';
 
-const ofJackdaw = 'jackdaw.version';
+const jackdawFeature = 'jackdaw.version';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -38,10 +38,11 @@ async function list(context: Context): Promise<void> {
   if (features.some(isBehind)) context.out.note('all brokers support higher levels: run `jackdaw cluster features upgrade`');
 }
 
-async function upgrade(context: Context, wanted: readonly string[], isDryRun: boolean): Promise<void> {
+async function upgrade(context: Context, requested: readonly string[], isDryRun: boolean): Promise<void> {
   const cluster = await context.connect();
   const { features } = await describeFeatures(cluster);
-  const chosen = wanted.length === 0 ? features.filter(isBehind).map(atNewest) : wanted.map((text) => parseLevel(text, features));
+  const chosen =
+    requested.length === 0 ? features.filter(isBehind).map(atNewest) : requested.map((text) => parseLevel(text, features));
   const old = [...new Set(features.flatMap(({ heldBackBy }) => heldBackBy))];
   if (chosen.length === 0 && old.length > 0) {
     const who = old.length === 1 ? `broker ${old[0]} runs` : `brokers ${old.join(', ')} run`;
@@ -80,7 +81,7 @@ function parseLevel(text: string, features: readonly FeatureDescription[]): { na
 
 function meaning({ name, level }: FeatureDescription): string {
   if (name === 'metadata.version') return `Kafka ${metadataVersionName(level)}`;
-  if (name === ofJackdaw && level === 0) return 'Jackdaw 0.1.0 brokers can join';
+  if (name === jackdawFeature && level === 0) return 'Jackdaw 0.1.0 brokers can join';
   return '';
 }
 

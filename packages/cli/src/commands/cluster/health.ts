@@ -10,7 +10,7 @@ import { settingsOfBrokers } from '../../broker-settings.ts';
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
 import { duration, flag } from '../../input/options.ts';
-import { arrivalsOf, missingReplicas } from '../../moves/arrivals.ts';
+import { addingReplicasOf, missingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import { sheetLines, type Sheet } from '../../output/output.ts';
 import { renderFacts } from '../../output/table.ts';
@@ -29,14 +29,14 @@ interface Health {
   readonly underReplicated: readonly string[];
   readonly underMinIsr: readonly string[];
   /** Enabled settings that relax security and are meant only for the duration of a migration. */
-  readonly openDoors: readonly OpenDoor[];
+  readonly openDoors: readonly PermissiveSetting[];
   /** The metadata quorum's voters. Empty if the user is not authorized to describe the quorum. */
   readonly voters: readonly number[];
   /** Risks that cause no harm now but would after the next failure. */
   readonly warnings: readonly string[];
 }
 
-interface OpenDoor {
+interface PermissiveSetting {
   readonly setting: string;
   /** The brokers on which the setting is enabled. */
   readonly brokers: readonly number[];
@@ -68,7 +68,7 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     cluster,
     topics.map((topic) => topic.name),
   );
-  const arriving = arrivalsOf(ongoing);
+  const arriving = addingReplicasOf(ongoing);
   const partitions = topics.flatMap((topic) =>
     topic.partitions.map((one) => ({
       ...one,
@@ -96,7 +96,7 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     leaderless,
     underReplicated,
     underMinIsr,
-    openDoors: await findOpenDoors(cluster),
+    openDoors: await findPermissiveSettings(cluster),
     voters,
     warnings: risk === null ? [] : [risk],
   };
@@ -108,7 +108,7 @@ async function votersOf(cluster: Cluster): Promise<number[]> {
 }
 
 /** The settings that relax security, each with a description of what it permits. */
-const doors: ReadonlyMap<string, string> = new Map([
+const permissiveSettings: ReadonlyMap<string, string> = new Map([
   ['jackdaw.plaintext.brokers.allowed', 'anyone who can reach the controller port can join as a broker'],
   ['allow.everyone.if.no.acl.found', 'any user can access resources that have no ACLs'],
   ['jackdaw.ignored.guards', 'the listed security configs are not enforced'],
@@ -120,20 +120,22 @@ function isOn(value = ''): boolean {
 }
 
 /** Finds the enabled settings that relax security. Returns none if the user is not authorized to describe configs. */
-async function findOpenDoors(cluster: Cluster): Promise<OpenDoor[]> {
-  const told = await settingsOfBrokers(cluster, [...doors.keys()]).catch(() => new Map<number, ReadonlyMap<string, string>>());
-  return [...doors.keys()].flatMap((setting) => {
-    const brokers = [...told].filter(([, values]) => isOn(values.get(setting))).map(([id]) => id);
+async function findPermissiveSettings(cluster: Cluster): Promise<PermissiveSetting[]> {
+  const byBroker = await settingsOfBrokers(cluster, [...permissiveSettings.keys()]).catch(
+    () => new Map<number, ReadonlyMap<string, string>>(),
+  );
+  return [...permissiveSettings.keys()].flatMap((setting) => {
+    const brokers = [...byBroker].filter(([, values]) => isOn(values.get(setting))).map(([id]) => id);
     return brokers.length === 0 ? [] : [{ setting, brokers }];
   });
 }
 
 /** Returns the failed log directories. Skips unresponsive brokers, and returns none if the request fails. */
 async function failedDisksOn(cluster: Cluster, brokers: readonly number[]): Promise<string[]> {
-  const told = await storageFanOut(cluster)
+  const byBroker = await storageFanOut(cluster)
     .ask(brokers, () => undefined)
     .catch(() => new Map<number, BrokerStorage>());
-  return [...told].flatMap(([id, { directories }]) =>
+  return [...byBroker].flatMap(([id, { directories }]) =>
     directories.filter(({ error }) => error !== undefined).map(({ path }) => `${id}:${path}`),
   );
 }
@@ -170,7 +172,7 @@ function toSheet(health: Health): Sheet {
       ),
       ...health.openDoors.map(({ setting, brokers }) => {
         const where = `broker${brokers.length > 1 ? 's' : ''} ${brokers.join(', ')}`;
-        return `${paint('warn', 'warning:')} ${setting} is set on ${where}: ${doors.get(setting) ?? ''}`;
+        return `${paint('warn', 'warning:')} ${setting} is set on ${where}: ${permissiveSettings.get(setting) ?? ''}`;
       }),
     ],
   };

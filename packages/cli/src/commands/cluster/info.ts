@@ -51,6 +51,6 @@ export const command = defineCommand({
         ),
       kafka: () => [`Cluster ID: ${data.clusterId}`],
     });
-    silent.tell(context.out, 'their group counts');
+    silent.report(context.out, 'their group counts');
   },
 });

@@ -11,7 +11,7 @@ import { defineCommand } from '../../command.ts';
 import { exitCodes, UsageError } from '../../failure.ts';
 import { duration } from '../../input/options.ts';
 import { parseInteger } from '../../input/quantities.ts';
-import { arrivalsOf, missingReplicas } from '../../moves/arrivals.ts';
+import { addingReplicasOf, missingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 import { minIsrByTopic } from '../topic/list.ts';
 
@@ -27,7 +27,7 @@ interface Verdict {
   readonly quorum: string | null;
 }
 
-const pauseMs = 500;
+const pollIntervalMs = 500;
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -41,10 +41,10 @@ export const command = defineCommand({
     const broker = args.id === undefined ? null : parseInteger(args.id, 'id', { min: 0 });
     const cluster = await context.connect();
     const endMs = Date.now() + Number(args.wait ?? 0);
-    let verdict = await judge(cluster, broker);
+    let verdict = await checkRestart(cluster, broker);
     while (!verdict.safe && Date.now() < endMs) {
-      await sleep(Math.min(pauseMs, endMs - Date.now()));
-      verdict = await judge(cluster, broker);
+      await sleep(Math.min(pollIntervalMs, endMs - Date.now()));
+      verdict = await checkRestart(cluster, broker);
     }
     await context.out.sheet({
       data: verdict,
@@ -55,7 +55,7 @@ export const command = defineCommand({
   },
 });
 
-async function judge(cluster: Cluster, broker: number | null): Promise<Verdict> {
+async function checkRestart(cluster: Cluster, broker: number | null): Promise<Verdict> {
   const { brokers } = await describeCluster(cluster);
   if (broker !== null && !brokers.some(({ nodeId }) => nodeId === broker)) {
     throw new UsageError(`broker ${broker} does not exist; the brokers are ${brokers.map(({ nodeId }) => nodeId).join(', ')}`);
@@ -74,7 +74,7 @@ async function syncedPartitions(cluster: Cluster): Promise<(SyncedPartition & { 
   const { topics, ongoing } = await readMovingTopics(cluster);
   const names = topics.map(({ name }) => name);
   const minima = await minIsrByTopic(cluster, names);
-  const arriving = arrivalsOf(ongoing);
+  const arriving = addingReplicasOf(ongoing);
   return topics.flatMap(({ name, partitions }) =>
     partitions.map((one) => {
       // Count all replicas except those that a reassignment is still adding.

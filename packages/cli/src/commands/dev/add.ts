@@ -1,15 +1,23 @@
 /**
  * `jackdaw dev add [N]`: adds brokers to a running development cluster and waits until they serve clients.
  */
-import { expectBalancer } from '../../balance/situation.ts';
+import { expectBalancer } from '../../balance/balance-state.ts';
 import { defineCommand, type Context } from '../../command.ts';
-import { surroundingsOf } from '../../dev/broker-environment.ts';
+import { spawnOptionsOf } from '../../dev/broker-environment.ts';
 import { spawnBroker, stopBroker } from '../../dev/broker-process.ts';
 import { withCluster } from '../../dev/connection.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';
 import { nextPorts } from '../../dev/ports.ts';
 import { waitUntilServing } from '../../dev/readiness.ts';
-import { expectBroker, expectState, forgetBroker, placesOf, updateBroker, writeState, type DevBroker } from '../../dev/state.ts';
+import {
+  expectBroker,
+  expectState,
+  forgetBroker,
+  brokerPaths,
+  updateBroker,
+  writeState,
+  type DevBroker,
+} from '../../dev/state.ts';
 import { expectQuorum } from '../../dev/voters.ts';
 import { UsageError } from '../../failure.ts';
 import { text } from '../../input/options.ts';
@@ -36,7 +44,7 @@ export const command = defineCommand({
     await withCluster(before, context, expectBalancer);
     const ports = await nextPorts(count, before.brokers);
     const firstId = Math.max(...before.brokers.map(({ id }) => id)) + 1;
-    const added = ports.map((one, i) => ({ id: firstId + i, ...one, ...placesOf(directory, firstId + i), process: null }));
+    const added = ports.map((one, i) => ({ id: firstId + i, ...one, ...brokerPaths(directory, firstId + i), process: null }));
     const state = { ...before, hasChanged: true, brokers: [...before.brokers, ...added] };
     writeState(directory, state);
     try {
@@ -54,7 +62,7 @@ export const command = defineCommand({
 });
 
 async function start(context: Context, directory: string, added: readonly DevBroker[]): Promise<void> {
-  const surroundings = await surroundingsOf(context);
+  const surroundings = await spawnOptionsOf(context);
   for (const broker of added) {
     updateBroker(directory, broker.id, { process: spawnBroker(expectState(directory), broker, surroundings) });
   }

@@ -2,7 +2,7 @@
  * `jackdaw dev down`: stops every broker. With --clean, also deletes their data.
  */
 import { join } from 'node:path';
-import { insist, removeFile, removeTree } from '@jackdaw/log/system-files';
+import { retryIfDenied, removeFile, removeTree } from '@jackdaw/log/system-files';
 import { defineCommand, type Context } from '../../command.ts';
 import { stopBroker } from '../../dev/broker-process.ts';
 import { contentsOf } from '../../dev/contents.ts';
@@ -38,12 +38,12 @@ export const command = defineCommand({
     if (args.clean) {
       // Delete only what `dev up` created, in case the directory contains other files.
       for (const broker of state.brokers) {
-        insist(() => removeTree(broker.dataDir));
-        insist(() => removeFile(broker.logFile));
+        retryIfDenied(() => removeTree(broker.dataDir));
+        retryIfDenied(() => removeFile(broker.logFile));
       }
       const left = removeSecurity(directory);
       if (left !== null) context.out.note(`kept unrelated files in ${left}`);
-      insist(() => removeFile(join(directory, 'dev.json')));
+      retryIfDenied(() => removeFile(join(directory, 'dev.json')));
     }
     context.out.note(`${live.length} broker(s) stopped${args.clean ? ', data removed' : ''}`);
   },

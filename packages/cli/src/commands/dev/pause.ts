@@ -3,7 +3,7 @@
  */
 import { defineCommand } from '../../command.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';
-import { expectPauses, signalProcess } from '../../dev/process-identity.ts';
+import { expectPauseSupport, signalProcess } from '../../dev/process-identity.ts';
 import { expectBroker, expectState } from '../../dev/state.ts';
 import { CommandError } from '../../failure.ts';
 import { text } from '../../input/options.ts';
@@ -15,7 +15,7 @@ export const command = defineCommand({
       .positional('id', { type: 'string', demandOption: true, describe: 'The broker id, starting at 1' })
       .option('data-dir', text('data-dir', "The cluster's data directory")),
   run: async (args, context) => {
-    expectPauses();
+    expectPauseSupport();
     const directory = clusterDirectory(args['data-dir'], context);
     const broker = expectBroker(expectState(directory), parseInteger(args.id, 'id', { min: 1 }));
     if (!signalProcess(broker.process, 'SIGSTOP')) {

@@ -6,7 +6,7 @@
 import { describeCluster, describeQuorum, quorumRisk, unregisterBroker, type Cluster } from '@jackdaw/client';
 import { beginDrain, waitForDrain } from '../../balance/drain.ts';
 import { planDrain } from '../../balance/drain-plan.ts';
-import { expectBalancer, readBalance } from '../../balance/situation.ts';
+import { expectBalancer, readBalance } from '../../balance/balance-state.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { stopBroker } from '../../dev/broker-process.ts';
 import { withCluster } from '../../dev/connection.ts';

@@ -3,7 +3,7 @@
  * reports which other brokers must be started first.
  */
 import { defineCommand, type Context } from '../../command.ts';
-import { surroundingsOf } from '../../dev/broker-environment.ts';
+import { spawnOptionsOf } from '../../dev/broker-environment.ts';
 import { spawnBroker } from '../../dev/broker-process.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';
 import { expectFree } from '../../dev/ports.ts';
@@ -29,7 +29,7 @@ export const command = defineCommand({
     const chosen = stoppedBrokers(before, args.id);
     await expectNoCopyRunning(directory, before);
     for (const { port } of chosen) await expectFree(port, 'Kafka', 'stop the process that is using it');
-    const surroundings = await surroundingsOf(context);
+    const surroundings = await spawnOptionsOf(context);
     let state = expectState(directory);
     writeState(directory, state);
     for (const broker of chosen)

@@ -4,24 +4,24 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { closedTo } from '@jackdaw/client/security';
+import { authorizerEntries } from '@jackdaw/client/security';
 import { firstStepsLines } from '../../access/first-steps.ts';
-import { shellWord } from '../../call.ts';
+import { shellQuote } from '../../invocation.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { isLoginValid } from '../../dev/connection.ts';
 import { adminAddress, registryAddress } from '../../dev/console-address.ts';
-import { surroundingsOf } from '../../dev/broker-environment.ts';
-import { spawnBroker, stopBroker, type Surroundings } from '../../dev/broker-process.ts';
+import { spawnOptionsOf } from '../../dev/broker-environment.ts';
+import { spawnBroker, stopBroker, type SpawnOptions } from '../../dev/broker-process.ts';
 import { choosePorts, expectFree, withRegistryPorts } from '../../dev/ports.ts';
 import { signalProcess, stateOf } from '../../dev/process-identity.ts';
 import { waitUntilServing } from '../../dev/readiness.ts';
-import { administrator, isClosed, prepareSecurity, securityFile } from '../../dev/security.ts';
+import { administrator, hasAuthorizer, prepareSecurity, securityFile } from '../../dev/security.ts';
 import {
   bootstrapOf,
   devDirectory,
   expectState,
   originalOf,
-  placesOf,
+  brokerPaths,
   readState,
   updateBroker,
   writeState,
@@ -72,7 +72,7 @@ export const command = defineCommand({
     });
     const state = secured(directory, prepared, args.secure);
     const running = startAll(directory, state, await surroundings(context));
-    const forceEnd = (): void => endAll(directory);
+    const forceEnd = (): void => killAll(directory);
     process.on('exit', forceEnd);
     try {
       await withProgress(context.out, `starting ${running.brokers.length} broker(s)`, () =>
@@ -80,7 +80,7 @@ export const command = defineCommand({
       );
       if (context.signal.aborted) return await stopAll(context, directory);
       writeState(directory, { ...expectState(directory), formerPorts: [] });
-      await noteOldPassword(context, directory, running);
+      await warnIfPasswordIsStale(context, directory, running);
       if (args.detach) {
         process.off('exit', forceEnd);
         await context.out.sheet(statusSheet(directory, running));
@@ -98,7 +98,7 @@ export const command = defineCommand({
   },
 });
 
-async function noteOldPassword(context: Context, directory: string, state: DevState): Promise<void> {
+async function warnIfPasswordIsStale(context: Context, directory: string, state: DevState): Promise<void> {
   if (state.isSecure !== true || (await isLoginValid(state, directory, context))) return;
   const file = securityFile(directory, 'client.properties');
   context.out.warn(`the credentials in ${file} are no longer valid; update the password there`);
@@ -115,7 +115,7 @@ function adminPortIn(sets: readonly string[]): number | undefined {
   return Number.isInteger(first) && first > 0 ? first : undefined;
 }
 
-interface Wanted {
+interface ClusterParams {
   readonly count: number | undefined;
   readonly kafkaPort: number | undefined;
   readonly grpcPort: number | undefined;
@@ -125,25 +125,25 @@ interface Wanted {
 }
 
 /** Returns the state of the stopped cluster in the directory, or a new state if there is none. */
-async function prepare(directory: string, wanted: Wanted): Promise<DevState> {
+async function prepare(directory: string, params: ClusterParams): Promise<DevState> {
   const existing = readState(directory);
-  if (existing === undefined) return createState(directory, { ...wanted, count: wanted.count ?? defaultBrokers });
+  if (existing === undefined) return createState(directory, { ...params, count: params.count ?? defaultBrokers });
   if (existing.brokers.some((broker) => stateOf(broker.process) !== 'stopped')) {
     throw new CommandError('ALREADY_RUNNING', `a cluster is already running from ${directory}`, {
       hint: 'stop it with `jackdaw dev down`, or use another --data-dir',
     });
   }
-  if (wanted.count !== undefined && wanted.count !== existing.brokers.length) {
+  if (params.count !== undefined && params.count !== existing.brokers.length) {
     throw new UsageError(
-      `${directory} holds a cluster of ${existing.brokers.length} broker(s), not ${wanted.count}`,
+      `${directory} holds a cluster of ${existing.brokers.length} broker(s), not ${params.count}`,
       'omit -n to start the existing cluster, use another --data-dir, or delete it with `jackdaw dev down --clean`',
     );
   }
-  expectOwnData(directory, existing, wanted.sets);
+  expectOwnData(directory, existing, params.sets);
   await expectNoCopyRunning(directory, existing);
-  const { grpcPort, adminPort, registryPort } = wanted;
-  const samePorts = [wanted.kafkaPort, grpcPort, adminPort].every((port) => port === undefined);
-  const sets = wanted.sets.length > 0 ? wanted.sets : existing.sets;
+  const { grpcPort, adminPort, registryPort } = params;
+  const samePorts = [params.kafkaPort, grpcPort, adminPort].every((port) => port === undefined);
+  const sets = params.sets.length > 0 ? params.sets : existing.sets;
   if (samePorts) {
     for (const broker of existing.brokers)
       await expectFree(broker.port, 'Kafka', 'stop the process that is using it, or set --port');
@@ -151,7 +151,7 @@ async function prepare(directory: string, wanted: Wanted): Promise<DevState> {
     const taken = new Set(existing.brokers.flatMap(({ port, grpcPort, adminPort }) => [port, grpcPort, adminPort]));
     return { ...existing, sets, brokers: await withRegistryPorts(existing.brokers, { taken, explicit: registryPort }) };
   }
-  const kafkaPort = wanted.kafkaPort ?? existing.brokers[0]?.port ?? 9092;
+  const kafkaPort = params.kafkaPort ?? existing.brokers[0]?.port ?? 9092;
   const ports = await choosePorts({ count: existing.brokers.length, kafkaPort, grpcPort, adminPort, registryPort });
   const formerPorts = [...(existing.formerPorts ?? []), ...existing.brokers.map((broker) => broker.port)];
   return { ...existing, sets, formerPorts, brokers: existing.brokers.map((broker, i) => ({ ...broker, ...ports[i] })) };
@@ -171,36 +171,36 @@ function expectOwnData(directory: string, state: DevState, newSets: readonly str
   );
 }
 
-async function createState(directory: string, wanted: Wanted & { readonly count: number }): Promise<DevState> {
-  const { count, kafkaPort = 9092, grpcPort, adminPort, registryPort } = wanted;
+async function createState(directory: string, params: ClusterParams & { readonly count: number }): Promise<DevState> {
+  const { count, kafkaPort = 9092, grpcPort, adminPort, registryPort } = params;
   const ports = await choosePorts({ count, kafkaPort, grpcPort, adminPort, registryPort });
   return {
     version: 1,
     clusterId: `dev-${randomBytes(9).toString('base64url')}`,
-    sets: wanted.sets,
+    sets: params.sets,
     brokers: ports.map((one, i) => ({
       id: i + 1,
       ...one,
-      ...placesOf(directory, i + 1),
+      ...brokerPaths(directory, i + 1),
       process: null,
     })),
   };
 }
 
 /** Enables security if requested. A secured cluster stays secured, because its data may be sensitive. */
-function secured(directory: string, state: DevState, isWanted: boolean): DevState {
-  if (!isWanted && state.isSecure !== true) return state;
+function secured(directory: string, state: DevState, isRequested: boolean): DevState {
+  if (!isRequested && state.isSecure !== true) return state;
   prepareSecurity(directory, state);
   return { ...state, isSecure: true };
 }
 
-async function surroundings(context: Context): Promise<Surroundings> {
-  const { ofKafka, ...around } = await surroundingsOf(context);
+async function surroundings(context: Context): Promise<SpawnOptions> {
+  const { kafkaVariables: ofKafka, ...around } = await spawnOptionsOf(context);
   if (ofKafka.length > 0) context.out.note(`using these environment variables: ${ofKafka.join(', ')}`);
   return around;
 }
 
-function startAll(directory: string, state: DevState, around: Surroundings): DevState {
+function startAll(directory: string, state: DevState, around: SpawnOptions): DevState {
   writeState(directory, state);
   let running = state;
   for (const broker of state.brokers)
@@ -239,17 +239,17 @@ async function stopAll(context: Context, directory: string): Promise<void> {
 }
 
 /** Kills all brokers synchronously. Used on process exit, when there is no time for a graceful shutdown. */
-function endAll(directory: string): void {
+function killAll(directory: string): void {
   for (const broker of readState(directory)?.brokers ?? []) signalProcess(broker.process, 'SIGKILL');
 }
 
 /**
  * Returns the banner lines about authorization. Clusters created by 0.2.0 allow every user everything, and are left unchanged.
  */
-function rightsLines(state: DevState, directory: string, { options, command }: Hints): string[] {
-  if (isClosed(directory, state)) return firstStepsLines(administrator, options, command);
-  const closing = closedTo([administrator]).map(([key, value]) => `${key}=${value}`);
-  const sets = [...state.sets, ...closing].map((set) => ` --set ${shellWord(set)}`);
+function authorizationLines(state: DevState, directory: string, { options, command }: Hints): string[] {
+  if (hasAuthorizer(directory, state)) return firstStepsLines(administrator, options, command);
+  const closing = authorizerEntries([administrator]).map(([key, value]) => `${key}=${value}`);
+  const sets = [...state.sets, ...closing].map((set) => ` --set ${shellQuote(set)}`);
   return [`all users have full access. To enable ACLs, stop the cluster and run: ${command(`dev up${sets.join('')}`)}`];
 }
 
@@ -267,7 +267,7 @@ function banner({ out, bootstrap: asked }: Context, directory: string, state: De
   const console = address?.console ?? null;
   const second = state.brokers.length > 1 ? 2 : 1;
   const port = first?.port === 9092 && asked === 'localhost:9092' ? '' : ` -b 127.0.0.1:${first?.port ?? 9092}`;
-  const b = state.isSecure === true ? ` --command-config ${shellWord(securityFile(directory, 'client.properties'))}` : port;
+  const b = state.isSecure === true ? ` --command-config ${shellQuote(securityFile(directory, 'client.properties'))}` : port;
   return [
     '',
     `${state.brokers.length} broker(s) serve on ${bootstrap}`,
@@ -280,7 +280,7 @@ function banner({ out, bootstrap: asked }: Context, directory: string, state: De
     `data and logs: ${directory}`,
     '',
     'next, in another terminal:',
-    ...(out.call.directory === null ? [] : [`  cd ${shellWord(out.call.directory)}`]),
+    ...(out.call.directory === null ? [] : [`  cd ${shellQuote(out.call.directory)}`]),
     `  ${out.command(`topic create orders -p 3 -r ${Math.min(3, state.brokers.length)}${b}`)}`,
     `  echo hello | ${out.command(`produce orders${b}`)}`,
     `  ${out.command(`consume orders --from-beginning${b}`)}`,
@@ -288,7 +288,7 @@ function banner({ out, bootstrap: asked }: Context, directory: string, state: De
     `  ${out.command(`dev kill ${second}`)}`,
     `  ${out.command(`dev start ${second}`)}`,
     ...(state.isSecure === true
-      ? ['', ...rightsLines(state, directory, { options: b, command: (words) => out.command(words) })]
+      ? ['', ...authorizationLines(state, directory, { options: b, command: (words) => out.command(words) })]
       : []),
     '',
     'Ctrl-C stops the cluster and keeps its data.',

@@ -3,7 +3,7 @@
  * not exist yet.
  */
 import { defineCommand } from '../../command.ts';
-import { carryOutConfig } from '../../config-entries.ts';
+import { runConfigCommand } from '../../config-entries.ts';
 import { flag } from '../../input/options.ts';
 
 export const command = defineCommand({
@@ -14,5 +14,5 @@ export const command = defineCommand({
       .positional('entries', { type: 'string', array: true, describe: 'Config keys, or key=value pairs for set' })
       .option('all', { ...flag('With get: include defaults'), alias: 'a' }),
   run: ({ action, group, entries = [], all }, context) =>
-    carryOutConfig(context, { type: 'group', name: group, expect: async () => {} }, { action, entries, withDefaults: all }),
+    runConfigCommand(context, { type: 'group', name: group, expect: async () => {} }, { action, entries, withDefaults: all }),
 });

@@ -3,7 +3,7 @@
  */
 import { deleteGroups, describeShareGroup, fetchGroupPositions, type Cluster } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
-import { confirm, placeOf } from '../../input/confirm.ts';
+import { confirm, describeTarget } from '../../input/confirm.ts';
 import { expectNames, repeated } from '../../input/options.ts';
 import { printOutcomes } from '../../outcomes.ts';
 
@@ -19,7 +19,7 @@ export const command = defineCommand({
     const isKafka = context.out.format === 'kafka';
     const shared = isKafka ? await Promise.all(names.map((name) => describeShareGroup(cluster, name))) : [];
     const kind = shared.length > 0 && shared.every((group) => group !== null) ? 'share' : 'consumer';
-    context.out.note(`deleting ${names.length} group(s) at ${placeOf(context, cluster)}`);
+    context.out.note(`deleting ${names.length} group(s) at ${describeTarget(context, cluster)}`);
     const outcomes = await deleteGroups(cluster, names);
     const done = outcomes.filter(({ error }) => error === undefined).map(({ name }) => `'${name}'`);
     const code = await printOutcomes(context.out, outcomes, {
@@ -38,6 +38,6 @@ async function confirmGroup(context: Context, cluster: Cluster, name: string): P
   const committed = await fetchGroupPositions(cluster, name).catch(() => []);
   if (committed.length === 0) return;
   const amount = `committed offsets for ${committed.length} partition(s)`;
-  const warning = `group "${name}" at ${placeOf(context, cluster)} has ${amount}, which will be permanently deleted`;
+  const warning = `group "${name}" at ${describeTarget(context, cluster)} has ${amount}, which will be permanently deleted`;
   await confirm(context, { warning, answer: name, withoutTerminal: 'goOn' });
 }

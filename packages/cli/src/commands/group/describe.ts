@@ -43,7 +43,7 @@ export const command = defineCommand({
     const whenEmpty = hadRows ? 'no partition has lag' : 'no committed offsets or assigned partitions';
     if (views.length > 0) await printViews(context, views, { aspect, whenEmpty });
     const code = exitCodeOf(failures, names.length);
-    return code === exitCodes.done ? silent.tell(context.out, 'the groups that they coordinate') : code;
+    return code === exitCodes.done ? silent.report(context.out, 'the groups that they coordinate') : code;
   },
 });
 
@@ -80,7 +80,7 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
   }
   if (aspect === 'offsets') {
     await out.listing({ ...offsetsListing(views), whenEmpty });
-    for (const view of views) noteUncommitted(context, view);
+    for (const view of views) reportUncommitted(context, view);
     return;
   }
   if (aspect === 'state') return out.listing(stateListing(views));
@@ -88,16 +88,16 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
 }
 
 /** The maximum number of partitions named in one message. */
-const mostNamed = 10;
+const maxNamedPartitions = 10;
 
-function noteUncommitted({ out }: Context, { group, rows }: GroupView): void {
+function reportUncommitted({ out }: Context, { group, rows }: GroupView): void {
   if (group.type === 'share') return;
   const names = rows
     .filter(({ currentOffset, lag }) => currentOffset === null && lag !== 0)
     .map(({ topic, partition }) => `${topic}-${partition}`);
   if (names.length === 0) return;
-  const more = names.length > mostNamed ? `, and ${names.length - mostNamed} more` : '';
-  const named = `${names.slice(0, mostNamed).join(', ')}${more}`;
+  const more = names.length > maxNamedPartitions ? `, and ${names.length - maxNamedPartitions} more` : '';
+  const named = `${names.slice(0, maxNamedPartitions).join(', ')}${more}`;
   out.note(
     `${group.groupId} has no committed offset for ${named}, so all ${names.length === 1 ? 'its' : 'their'} records ` +
       'count as lag',

@@ -34,6 +34,6 @@ export const command = defineCommand({
         }),
       whenEmpty: args.state === undefined && args.type === undefined ? 'no groups' : 'no groups match that state and type',
     });
-    return silent.tell(context.out, 'the groups that they coordinate');
+    return silent.report(context.out, 'the groups that they coordinate');
   },
 });

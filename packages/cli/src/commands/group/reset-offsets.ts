@@ -16,7 +16,7 @@ import {
 import { defineCommand } from '../../command.ts';
 import { CommandError, exitCodes, MissingName, UsageError } from '../../failure.ts';
 import { flag, integer, repeated, text } from '../../input/options.ts';
-import { tellFailures } from '../../outcomes.ts';
+import { reportFailures } from '../../outcomes.ts';
 import { planOffsets, readPlanFile, type ResetTarget } from '../../offset-plan.ts';
 import { parseIsoDuration, parseTimestamp } from '../../input/quantities.ts';
 
@@ -81,7 +81,7 @@ export const command = defineCommand({
       ? commitOffsets(cluster, group, { offsets })
       : alterShareOffsets(cluster, group, offsets));
     const failed = outcomes.filter(({ error }) => error !== undefined);
-    tellFailures(context.out, failed);
+    reportFailures(context.out, failed);
     if (failed.length === 0) context.out.note(`reset ${outcomes.length} partition(s) of group ${group}`);
     return failed.length === 0 ? exitCodes.done : failed.length === outcomes.length ? exitCodes.failed : exitCodes.partial;
   },
@@ -144,8 +144,9 @@ async function partitionsOf(
   for (const given of args.topic) {
     const [name, numbers] = given.split(':') as [string, string | undefined];
     const all = await allPartitions(cluster, name);
-    const wanted = numbers === undefined ? all : numbers.split(',').map((number) => ({ topic: name, partition: Number(number) }));
-    for (const one of wanted) {
+    const requested =
+      numbers === undefined ? all : numbers.split(',').map((number) => ({ topic: name, partition: Number(number) }));
+    for (const one of requested) {
       if (!all.some((candidate) => candidate.partition === one.partition))
         throw new UsageError(`--topic: ${name} has no partition ${String(one.partition)}`);
       found.set(partitionKey(one.topic, one.partition), one);

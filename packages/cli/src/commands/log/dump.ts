@@ -41,7 +41,7 @@ export const command = defineCommand({
     let problems = 0;
     for (const file of files) {
       if (context.out.format === 'kafka') context.out.line(`Dumping ${file}`);
-      else if (files.length > 1 && context.out.isForPeople) context.out.line(context.out.paint('bold', file));
+      else if (files.length > 1 && context.out.isHumanReadable) context.out.line(context.out.paint('bold', file));
       problems += await dumpFile(context, file, { codecs, maxBytes: args['max-bytes'] ?? Infinity });
     }
     if (problems > 0 && args.verify) throw new CommandError('CORRUPT', `${problems} problem(s) found`);
@@ -117,7 +117,7 @@ function dumpLog(out: Output, file: string, options: DumpOptions & { readonly ba
 function printBatch(out: Output, batch: SegmentBatch, codecs: Codecs | undefined): void {
   const records = codecs === undefined || !batch.hasValidCrc ? [] : decodeRecords(batch.bytes, codecs, { maxDecompressedBytes });
   if (out.format === 'table' || out.format === 'wide') {
-    out.line(peopleLine(batch));
+    out.line(humanLine(batch));
     for (const record of records)
       out.line(`    ${record.offset}  ${quoted(record.key)} = ${quoted(record.value)}${headersText(record)}`);
   } else if (out.format === 'kafka') {
@@ -130,7 +130,7 @@ function printBatch(out: Output, batch: SegmentBatch, codecs: Codecs | undefined
   }
 }
 
-function peopleLine({ header, hasValidCrc, position }: SegmentBatch): string {
+function humanLine({ header, hasValidCrc, position }: SegmentBatch): string {
   const flags = [
     header.isTransactional ? 'transactional' : '',
     header.isControl ? 'control' : '',

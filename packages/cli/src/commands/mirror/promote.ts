@@ -39,7 +39,7 @@ export const command = defineCommand({
     else await expectRunning(cluster, args.name);
     const outcomes = await Promise.all(topics.map(({ topic }) => end(cluster, topic, args.now ? 'promoting' : 'finishing')));
     const begun = outcomes.filter(({ error }) => error === undefined).map(({ name }) => name);
-    await whenOpen(context, cluster, { mirror: args.name, topics: begun });
+    await waitUntilPromoted(context, cluster, { mirror: args.name, topics: begun });
     return printOutcomes(context.out, outcomes, { done: 'open to clients' });
   },
 });
@@ -80,18 +80,18 @@ async function end(cluster: Cluster, topic: string, state: 'promoting' | 'finish
  * Waits until the topics are promoted. Reports the remaining lag periodically, so that the user notices producers still writing
  * to the source.
  */
-async function whenOpen(
+async function waitUntilPromoted(
   context: Context,
   cluster: Cluster,
   { mirror, topics }: { readonly mirror: string; readonly topics: readonly string[] },
 ): Promise<void> {
-  let toldMs = performance.now();
+  let reportedMs = performance.now();
   for (;;) {
     const left = await mirroredTopics(cluster, mirror, topics);
     if (left.length === 0) return;
-    if (performance.now() - toldMs > remindMs) {
-      toldMs = performance.now();
-      for (const topic of left) context.out.note(`${topic.topic}: ${problemOf(topic) ?? whatIsMissing(topic)}`);
+    if (performance.now() - reportedMs > remindMs) {
+      reportedMs = performance.now();
+      for (const topic of left) context.out.note(`${topic.topic}: ${problemOf(topic) ?? describeLag(topic)}`);
     }
     await sleep(intervalMs, undefined, { signal: context.signal }).catch(() => {
       throw new CommandError('CANCELLED', 'the promotion continues in the background; see `jackdaw mirror status`', {
@@ -101,7 +101,7 @@ async function whenOpen(
   }
 }
 
-function whatIsMissing(topic: MirroredTopic): string {
+function describeLag(topic: MirroredTopic): string {
   const records = mirrorLag(topic);
   // If syncing the group offsets takes long, the broker logs give the reason.
   if (records === 0) return 'all records are copied; copying the final group offsets';

@@ -18,15 +18,15 @@ export const command = defineCommand({
       .option('watch', { ...flag('Refresh every second'), alias: 'w' }),
   run: async (args, context) => {
     const cluster = await context.connect();
-    const look = (): Promise<MirroredTopic[]> => mirroredTopics(cluster, args.name ?? null);
-    let before = await look();
-    let lookedMs = performance.now();
+    const poll = (): Promise<MirroredTopic[]> => mirroredTopics(cluster, args.name ?? null);
+    let before = await poll();
+    let polledMs = performance.now();
     const next = async () => {
-      const now = await look();
+      const now = await poll();
       const nowMs = performance.now();
-      const rows = withRates(now, before, nowMs - lookedMs);
+      const rows = withRates(now, before, nowMs - polledMs);
       before = now;
-      lookedMs = nowMs;
+      polledMs = nowMs;
       return rows;
     };
     if (args.watch) {

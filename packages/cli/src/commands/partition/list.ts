@@ -7,18 +7,18 @@ import { defineCommand, type Context } from '../../command.ts';
 import { exitCodes, type ExitCode } from '../../failure.ts';
 import { duration, flag, text } from '../../input/options.ts';
 import { formatBytes } from '../../input/quantities.ts';
-import { callOff, currentLimits } from '../../moves/carry-out.ts';
-import { clearLimits, limitedOf, setLimit } from '../../moves/limit.ts';
+import { cancelMoves, currentLimits } from '../../moves/execute.ts';
+import { clearThrottles, toThrottledMove, setThrottle } from '../../moves/throttle.ts';
 import { progressListing, summary, whenNoneMoves } from '../../moves/listing.ts';
 import { throttleOf } from '../../moves/move-options.ts';
 import { obstacleLines } from '../../moves/obstacles.ts';
 import { parseSelection, type Selection } from '../../moves/plan.ts';
-import { MovesWatch, type MovesLook } from '../../moves/watch-moves.ts';
+import { MovesWatch, type MovesSnapshot } from '../../moves/watch-moves.ts';
 import { listingLines } from '../../output/output.ts';
 import { watch } from '../../output/watch.ts';
 
 /** The interval between the two samples from which the copy rate is computed. */
-const lookMs = 1_000;
+const sampleIntervalMs = 1_000;
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -32,24 +32,25 @@ export const command = defineCommand({
     const selections = (args.partitions ?? []).map(parseSelection);
     const cluster = await context.connect();
     const isMeant = (one: OngoingReassignment): boolean => isSelected(one, selections);
-    if (args.cancel) return callOff(context, selections.length === 0 ? null : (await listReassignments(cluster)).filter(isMeant));
-    await changeLimit(context, cluster, throttleOf(args));
+    if (args.cancel)
+      return cancelMoves(context, selections.length === 0 ? null : (await listReassignments(cluster)).filter(isMeant));
+    await changeThrottle(context, cluster, throttleOf(args));
     const watched = new MovesWatch(cluster, isMeant);
     if (args.watch) {
-      await watch(context, Number(args.interval ?? lookMs), async (paint) => {
-        const { moves, obstacles } = await watched.look();
+      await watch(context, Number(args.interval ?? sampleIntervalMs), async (paint) => {
+        const { moves, obstacles } = await watched.poll();
         if (moves.length === 0) return [whenNoneMoves];
         const lines = await listingLines(progressListing(moves), context.out.format, paint);
-        return [...lines, '', summary(moves), ...obstacleLines(obstacles, paint).map((line) => context.out.typeable(line))];
+        return [...lines, '', summary(moves), ...obstacleLines(obstacles, paint).map((line) => context.out.expandCommands(line))];
       });
       return exitCodes.done;
     }
-    const { moves, obstacles } = await twoLooks(watched);
+    const { moves, obstacles } = await sampleTwice(watched);
     await context.out.listing(progressListing(moves));
-    if (!context.out.isForPeople) return exitCodes.done;
+    if (!context.out.isHumanReadable) return exitCodes.done;
     if (moves.length > 1) context.out.note(summary(moves));
     for (const line of obstacleLines(obstacles, context.out.paintErr)) context.out.note(line);
-    if (moves.length === 0) await tellLimit(context, cluster);
+    if (moves.length === 0) await reportLeftoverThrottle(context, cluster);
     return exitCodes.done;
   },
 });
@@ -59,26 +60,26 @@ function isSelected({ topic, partition }: OngoingReassignment, selections: reado
   return selections.some((one) => one.topic === topic && (one.partitions?.includes(partition) ?? true));
 }
 
-async function twoLooks(watched: MovesWatch): Promise<MovesLook> {
-  const first = await watched.look();
+async function sampleTwice(watched: MovesWatch): Promise<MovesSnapshot> {
+  const first = await watched.poll();
   if (first.moves.length === 0) return first;
-  await sleep(lookMs);
-  return watched.look();
+  await sleep(sampleIntervalMs);
+  return watched.poll();
 }
 
-async function changeLimit(context: Context, cluster: Cluster, throttle: number | null | undefined): Promise<void> {
+async function changeThrottle(context: Context, cluster: Cluster, throttle: number | null | undefined): Promise<void> {
   if (throttle === undefined) return;
   if (throttle === null) {
-    await clearLimits(cluster, await currentLimits(cluster));
+    await clearThrottles(cluster, await currentLimits(cluster));
     context.out.note('removed the reassignment throttle');
     return;
   }
-  await setLimit(cluster, (await listReassignments(cluster)).map(limitedOf), throttle);
+  await setThrottle(cluster, (await listReassignments(cluster)).map(toThrottledMove), throttle);
   context.out.note(`reassignments are now throttled to ${formatBytes(throttle)}/s per broker`);
 }
 
 /** Reports a replication throttle that is still set, because its configs outlive the reassignments. */
-async function tellLimit(context: Context, cluster: Cluster): Promise<void> {
+async function reportLeftoverThrottle(context: Context, cluster: Cluster): Promise<void> {
   const { brokers } = await currentLimits(cluster);
   if (brokers.size === 0) return;
   const rate = formatBytes(Math.min(...brokers.values()));

@@ -4,7 +4,7 @@
 import { defineCommand, type Context } from '../../command.ts';
 import { UsageError, type ExitCode } from '../../failure.ts';
 import { text } from '../../input/options.ts';
-import { callOff, carryOut, readSituation } from '../../moves/carry-out.ts';
+import { cancelMoves, executeMoves, readSituation } from '../../moves/execute.ts';
 import { withMoveOptions } from '../../moves/move-options.ts';
 import {
   moveTo,
@@ -13,7 +13,7 @@ import {
   replaceBrokers,
   select,
   type Selection,
-  type Situation,
+  type ClusterState,
 } from '../../moves/plan.ts';
 
 export const command = defineCommand({
@@ -41,11 +41,11 @@ export const command = defineCommand({
     if (both !== undefined) throw new UsageError(`broker ${both} is in both --from and --to`);
     const situation = await readSituation(await context.connect());
     const chosen = select(selections.length === 0 ? allTopics(situation) : selections, situation);
-    return carryOut(context, from === null ? moveTo(chosen, to) : replaceBrokers(chosen, { from, to }), args);
+    return executeMoves(context, from === null ? moveTo(chosen, to) : replaceBrokers(chosen, { from, to }), args);
   },
 });
 
-function allTopics({ topics }: Situation): Selection[] {
+function allTopics({ topics }: ClusterState): Selection[] {
   return [...topics.keys()].map((topic) => ({ topic, partitions: null }));
 }
 
@@ -55,5 +55,5 @@ async function cancel(context: Context, selections: readonly Selection[]): Promi
       'no reassignments specified to cancel',
       'specify the partitions, or use `jackdaw partition list --cancel`',
     );
-  return callOff(context, select(selections, await readSituation(await context.connect())));
+  return cancelMoves(context, select(selections, await readSituation(await context.connect())));
 }

@@ -7,7 +7,7 @@ import { defineCommand, type Context } from '../../command.ts';
 import { UsageError, type ExitCode } from '../../failure.ts';
 import { readTextFile } from '../../input/encoding.ts';
 import { text } from '../../input/options.ts';
-import { callOff, carryOut, readSituation } from '../../moves/carry-out.ts';
+import { cancelMoves, executeMoves, readSituation } from '../../moves/execute.ts';
 import { withMoveOptions } from '../../moves/move-options.ts';
 import { select } from '../../moves/plan.ts';
 import { parsePlan, planText } from '../../moves/plan-file.ts';
@@ -25,7 +25,7 @@ export const command = defineCommand({
   run: async (args, context): Promise<ExitCode> => {
     if (args.file === undefined) throw new UsageError('which plan?', 'specify the plan file with -f plan.json');
     const plan = parsePlan(await readPlan(context, args.file));
-    if (args.cancel) return callOff(context, plan);
+    if (args.cancel) return cancelMoves(context, plan);
     const situation = await readSituation(await context.connect());
     const moves = plan.flatMap(({ topic, partition, replicas }) =>
       select([{ topic, partitions: [partition] }], situation).map((one) => ({ ...one, to: replicas })),
@@ -34,7 +34,7 @@ export const command = defineCommand({
       writeFileSync(args.save, `${planText(moves.map(({ from, ...move }) => ({ ...move, replicas: from })))}\n`);
       context.out.note(`saved the rollback plan to ${args.save}`);
     }
-    return carryOut(context, moves, args);
+    return executeMoves(context, moves, args);
   },
 });
 

@@ -3,7 +3,7 @@
  */
 import { listQuotas } from '@jackdaw/client';
 import { quotaListing } from '../../access/quota-listing.ts';
-import { entityOf, withEntity } from '../../access/quota-words.ts';
+import { entityOf, withEntity } from '../../access/quota-args.ts';
 import { defineCommand } from '../../command.ts';
 
 export const command = defineCommand({

@@ -3,7 +3,7 @@
  */
 import { listQuotas } from '@jackdaw/client';
 import { changeQuotas } from '../../access/alter-quotas.ts';
-import { expectEntity, quotaWordOf, withEntity } from '../../access/quota-words.ts';
+import { expectEntity, parseQuotaType, withEntity } from '../../access/quota-args.ts';
 import { defineCommand } from '../../command.ts';
 import { CommandError } from '../../failure.ts';
 
@@ -16,7 +16,7 @@ export const command = defineCommand({
     }),
   run: async (args, context) => {
     const entity = expectEntity(args);
-    const named = (args.limits ?? []).map((word) => quotaWordOf(word).key);
+    const named = (args.limits ?? []).map((word) => parseQuotaType(word).key);
     const quotas = await listQuotas(await context.connect(), entity);
     const own = quotas.find((one) => Object.keys(one.entity).length === Object.keys(entity).length);
     const keys = Object.keys(own?.values ?? {}).filter((key) => named.length === 0 || named.includes(key));

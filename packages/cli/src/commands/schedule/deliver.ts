@@ -5,12 +5,12 @@ import { alterScheduledRecords } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { expectTopic } from '../../find-topic.ts';
 import { printOutcomes } from '../../outcomes.ts';
-import { waitingRecords, withRecords } from '../../schedule/records.ts';
+import { parseRecordArgs, withRecords } from '../../schedule/records.ts';
 
 export const command = defineCommand({
   build: withRecords,
-  run: async ({ topic, records: words }, context) => {
-    const records = waitingRecords(words);
+  run: async ({ topic, records: recordArgs }, context) => {
+    const records = parseRecordArgs(recordArgs);
     const cluster = await context.connect();
     await expectTopic(cluster, topic);
     const outcomes = await alterScheduledRecords(cluster, { action: 'deliver', topic, records });

@@ -4,17 +4,17 @@
 import { alterScheduledRecords } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { expectTopic } from '../../find-topic.ts';
-import { confirm, placeOf } from '../../input/confirm.ts';
+import { confirm, describeTarget } from '../../input/confirm.ts';
 import { printOutcomes } from '../../outcomes.ts';
-import { waitingRecords, withRecords } from '../../schedule/records.ts';
+import { parseRecordArgs, withRecords } from '../../schedule/records.ts';
 
 export const command = defineCommand({
   build: withRecords,
-  run: async ({ topic, records: words }, context) => {
-    const records = waitingRecords(words);
+  run: async ({ topic, records: recordArgs }, context) => {
+    const records = parseRecordArgs(recordArgs);
     const cluster = await context.connect();
     await expectTopic(cluster, topic);
-    const warning = `${records.length} record(s) of "${topic}" at ${placeOf(context, cluster)} will never be delivered`;
+    const warning = `${records.length} record(s) of "${topic}" at ${describeTarget(context, cluster)} will never be delivered`;
     await confirm(context, { warning, answer: topic, withoutTerminal: 'refuse' });
     const outcomes = await alterScheduledRecords(cluster, { action: 'drop', topic, records });
     return printOutcomes(context.out, outcomes, { done: 'dropped' });

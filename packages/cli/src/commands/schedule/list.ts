@@ -20,8 +20,8 @@ export const command = defineCommand({
     const cluster = await context.connect();
     if (topic !== undefined) await expectTopic(cluster, topic);
     const silent = new SilentBrokers();
-    const wanted = { limit, onSilent: silent.onSilent, ...(topic !== undefined && { topic }) };
-    const rows = await listScheduledRecords(cluster, wanted);
+    const params = { limit, onSilent: silent.onSilent, ...(topic !== undefined && { topic }) };
+    const rows = await listScheduledRecords(cluster, params);
     await context.out.listing({
       rows,
       columns: [
@@ -37,6 +37,6 @@ export const command = defineCommand({
       whenEmpty: topic === undefined ? 'no pending records' : `no pending records in ${topic}`,
     });
     if (rows.length === limit) context.out.note(`showing the first ${limit}; use --limit to see more`);
-    return silent.tell(context.out, 'the pending records of the partitions that they lead');
+    return silent.report(context.out, 'the pending records of the partitions that they lead');
   },
 });

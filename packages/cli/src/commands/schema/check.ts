@@ -3,7 +3,7 @@
  */
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
-import { registryOf, RegistryRefusal, type RegistryClient } from '../../schema/registry-client.ts';
+import { registryOf, RegistryError, type RegistryClient } from '../../schema/registry-client.ts';
 import { readSchema, withSchema, type SentSchema, type SubjectSchemaArguments } from '../../schema/schema-file.ts';
 
 interface Verdict {
@@ -16,7 +16,7 @@ export const command = defineCommand({
   run: async (args, context) => {
     const sent = await readSchema(args, context);
     const registry = await registryOf(context, args['schema-registry']);
-    const { is_compatible: isCompatible, messages = [] } = await verdictOn(registry, sent, args);
+    const { is_compatible: isCompatible, messages = [] } = await checkCompatibility(registry, sent, args);
     await context.out.sheet({
       data: { subject: args.subject, isCompatible, messages },
       name: String(isCompatible),
@@ -30,7 +30,7 @@ export const command = defineCommand({
 });
 
 /** Runs the compatibility check. A subject without versions accepts any schema, but older registries report it as not found. */
-async function verdictOn(
+async function checkCompatibility(
   registry: RegistryClient,
   sent: SentSchema,
   { subject, normalize }: SubjectSchemaArguments,
@@ -38,9 +38,9 @@ async function verdictOn(
   const query = normalize === true ? 'verbose=true&normalize=true' : 'verbose=true';
   const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions?${query}`;
   try {
-    return await registry.ask<Verdict>(path, { method: 'POST', body: sent });
+    return await registry.request<Verdict>(path, { method: 'POST', body: sent });
   } catch (error) {
-    if (error instanceof RegistryRefusal && error.registryCode === 40401) return { is_compatible: true };
+    if (error instanceof RegistryError && error.registryCode === 40401) return { is_compatible: true };
     throw error;
   }
 }

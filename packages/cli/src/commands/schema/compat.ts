@@ -24,12 +24,13 @@ export const command = defineCommand({
     // A single argument that names a level, as in `schema compat full`, sets the global default.
     const isForAll = args.level === undefined && levelNamed(args.subject ?? '') !== undefined;
     const subject = isForAll ? undefined : args.subject;
-    const wanted = isForAll ? args.subject : args.level;
+    const requested = isForAll ? args.subject : args.level;
     const registry = await registryOf(context, args['schema-registry']);
     const path = subject === undefined ? '/config' : `/config/${encodeURIComponent(subject)}`;
-    if (args.unset) await registry.ask(path, { method: 'DELETE' });
-    else if (wanted !== undefined) await registry.ask(path, { method: 'PUT', body: { compatibility: expectLevel(wanted) } });
-    const found = await registry.ask<{ compatibilityLevel: string }>(`${path}?defaultToGlobal=true`);
+    if (args.unset) await registry.request(path, { method: 'DELETE' });
+    else if (requested !== undefined)
+      await registry.request(path, { method: 'PUT', body: { compatibility: expectLevel(requested) } });
+    const found = await registry.request<{ compatibilityLevel: string }>(`${path}?defaultToGlobal=true`);
     const level = found.compatibilityLevel.toLowerCase();
     await context.out.sheet({
       data: { subject: subject ?? null, compatibility: found.compatibilityLevel },
@@ -39,17 +40,17 @@ export const command = defineCommand({
   },
 });
 
-function levelNamed(word: string): string | undefined {
-  const name = word.toLowerCase().replaceAll('-', '_');
+function levelNamed(text: string): string | undefined {
+  const name = text.toLowerCase().replaceAll('-', '_');
   return levels.find((level) => level === name)?.toUpperCase();
 }
 
-function expectLevel(word: string): string {
-  const level = levelNamed(word);
+function expectLevel(text: string): string {
+  const level = levelNamed(text);
   if (level !== undefined) return level;
-  const nearest = nearestName(word.toLowerCase(), levels);
+  const nearest = nearestName(text.toLowerCase(), levels);
   throw new UsageError(
-    `"${word}" is not a compatibility level`,
+    `"${text}" is not a compatibility level`,
     nearest === undefined ? `one of ${levels.join(', ')}` : `did you mean ${nearest}?`,
   );
 }

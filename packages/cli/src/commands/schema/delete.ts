@@ -24,8 +24,10 @@ export const command = defineCommand({
         'decoded';
       await confirm(context, { warning, answer: subject, withoutTerminal: 'refuse' });
     }
-    const place = version === undefined ? pathOf(subject) : `${pathOf(subject)}/versions/${encodeURIComponent(version)}`;
-    const deleted = await registry.ask<number | number[]>(`${place}${permanent ? '?permanent=true' : ''}`, { method: 'DELETE' });
+    const path = version === undefined ? pathOf(subject) : `${pathOf(subject)}/versions/${encodeURIComponent(version)}`;
+    const deleted = await registry.request<number | number[]>(`${path}${permanent ? '?permanent=true' : ''}`, {
+      method: 'DELETE',
+    });
     await context.out.listing({
       rows: [deleted].flat().map((one) => ({ subject, version: one })),
       columns: [

@@ -32,11 +32,11 @@ export const command = defineCommand({
 });
 
 function ofSubject(registry: RegistryClient, subject: string, version: string): Promise<FoundSchema> {
-  return registry.ask(`${pathOf(subject)}/versions/${encodeURIComponent(version)}`);
+  return registry.request(`${pathOf(subject)}/versions/${encodeURIComponent(version)}`);
 }
 
 async function withId(registry: RegistryClient, id: number): Promise<FoundSchema> {
-  return { id, ...(await registry.ask<Omit<FoundSchema, 'id'>>(`/schemas/ids/${id}`)) };
+  return { id, ...(await registry.request<Omit<FoundSchema, 'id'>>(`/schemas/ids/${id}`)) };
 }
 
 /** Pretty-prints Avro and JSON schemas, which registries store on a single line. */

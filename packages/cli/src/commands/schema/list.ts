@@ -25,7 +25,7 @@ export const command = defineCommand({
 async function allOf(registry: RegistryClient, query: string): Promise<DescribedSchema[]> {
   const all: DescribedSchema[] = [];
   for (;;) {
-    const page = await registry.ask<DescribedSchema[]>(`/schemas?${query}&offset=${all.length}&limit=${pageSize}`);
+    const page = await registry.request<DescribedSchema[]>(`/schemas?${query}&offset=${all.length}&limit=${pageSize}`);
     all.push(...page);
     if (page.length < pageSize) return all;
   }

@@ -12,9 +12,12 @@ export const command = defineCommand({
     const sent = await readSchema(args, context);
     const registry = await registryOf(context, args['schema-registry']);
     const query = args.normalize === true ? '?normalize=true' : '';
-    const { id } = await registry.ask<{ id: number }>(`${pathOf(args.subject)}/versions${query}`, { method: 'POST', body: sent });
+    const { id } = await registry.request<{ id: number }>(`${pathOf(args.subject)}/versions${query}`, {
+      method: 'POST',
+      body: sent,
+    });
     // Look up the version separately, because other registries return only the id.
-    const described = await registry.ask<DescribedSchema>(`${pathOf(args.subject)}${query}`, { method: 'POST', body: sent });
+    const described = await registry.request<DescribedSchema>(`${pathOf(args.subject)}${query}`, { method: 'POST', body: sent });
     await context.out.listing(versionListing([{ ...described, id }], ''));
   },
 });

@@ -15,9 +15,9 @@ export const command = defineCommand({
   run: async ({ subject, deleted, 'schema-registry': url }, context) => {
     const registry = await registryOf(context, url);
     const path = `${pathOf(subject)}/versions`;
-    const versions = await registry.ask<number[]>(`${path}?deleted=${deleted}`);
+    const versions = await registry.request<number[]>(`${path}?deleted=${deleted}`);
     const described: DescribedSchema[] = [];
-    for (const version of versions) described.push(await registry.ask(`${path}/${version}?deleted=${deleted}`));
+    for (const version of versions) described.push(await registry.request(`${path}/${version}?deleted=${deleted}`));
     await context.out.listing(versionListing(described, 'no versions'));
   },
 });

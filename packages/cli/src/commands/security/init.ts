@@ -6,14 +6,14 @@ import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { randomClusterId } from '../../cluster-id.ts';
 import { firstStepsLines } from '../../access/first-steps.ts';
-import { shellWord } from '../../call.ts';
+import { shellQuote } from '../../invocation.ts';
 import { defineCommand } from '../../command.ts';
 import { UsageError } from '../../failure.ts';
 import { repeated, text } from '../../input/options.ts';
 import {
   brokerSecurity,
   clientProperties,
-  closedTo,
+  authorizerEntries,
   newAuthority,
   newCertificate,
   newLogin,
@@ -54,15 +54,16 @@ export const command = defineCommand({
     ]);
     for (const [i, host] of hosts.entries()) {
       const own = newCertificate(authority, { name: host, hosts: [host, 'localhost', '127.0.0.1', '::1'], nowMs: Date.now() });
-      const security = [...brokerSecurity(authority.certificate, own, login), ...closedTo([login.username])];
-      const entries = [...brokerPlace(hosts, i, clusterId), ...security];
+      const security = [...brokerSecurity(authority.certificate, own, login), ...authorizerEntries([login.username])];
+      const entries = [...brokerClusterSettings(hosts, i, clusterId), ...security];
       files.set(`broker-${i + 1}.properties`, propertiesText([`Broker ${i + 1}, on ${host}.`], entries));
     }
     writeSecretFiles(directory, files);
     await context.out.sheet({
       data: { directory, files: [...files.keys()], user: login.username, bootstrapServers: bootstrap },
       name: directory,
-      lines: () => linesFor({ directory, hosts, user: login.username, command: (words) => context.out.command(words) }),
+      lines: () =>
+        linesFor({ directory, hosts, user: login.username, command: (commandArgs) => context.out.command(commandArgs) }),
     });
   },
 });
@@ -71,12 +72,12 @@ interface Written {
   readonly directory: string;
   readonly hosts: readonly string[];
   readonly user: string;
-  readonly command: (words: string) => string;
+  readonly command: (commandArgs: string) => string;
 }
 
 function linesFor({ directory, hosts, user, command }: Written): string[] {
-  const login = ` --command-config ${shellWord(join(directory, 'client.properties'))}`;
-  const configOf = (i: number): string => shellWord(join(directory, `broker-${i + 1}.properties`));
+  const login = ` --command-config ${shellQuote(join(directory, 'client.properties'))}`;
+  const configOf = (i: number): string => shellQuote(join(directory, `broker-${i + 1}.properties`));
   return [
     `wrote ${directory}; only you can read it`,
     '',
@@ -114,7 +115,7 @@ function expectHosts(hosts: readonly string[]): void {
   );
 }
 
-function brokerPlace(hosts: readonly string[], index: number, clusterId: string): SecurityEntries {
+function brokerClusterSettings(hosts: readonly string[], index: number, clusterId: string): SecurityEntries {
   const host = hosts[index] ?? '';
   const voters = voterCounts.find((count) => count <= hosts.length) ?? 1;
   const factor = String(Math.min(3, hosts.length));

@@ -34,7 +34,7 @@ export class CrashLoop {
   }
 
   /** Throws if the broker has reached the limit of consecutive fast crashes. */
-  expectEnded(): void {
+  expectBelowLimit(): void {
     const { count, lastError } = readCrashes(this.#path);
     if (count < maxFastCrashes) return;
     throw new CommandError(

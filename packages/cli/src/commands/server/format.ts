@@ -67,7 +67,7 @@ export const command = defineCommand({
       expectSame(existing, { dir, clusterId, nodeId: config.nodeId, mayExist: args['ignore-formatted'] });
     }
     for (const { dir, existing } of directories) {
-      const directoryId = dir === placeOfVote(config) ? ownDirectoryId(config, voters) : null;
+      const directoryId = dir === voterDirectory(config) ? ownDirectoryId(config, voters) : null;
       if (existing === undefined) writeMeta(dir, { clusterId, nodeId: config.nodeId, directoryId });
       context.out.line(existing === undefined ? `formatted ${dir} for cluster ${clusterId}` : `${dir} is already formatted`);
     }
@@ -93,7 +93,7 @@ async function idOfVoters(config: Config, voters: readonly FirstVoter[] | null):
 }
 
 /** Returns the directory whose id identifies this voter in Kafka's tools. */
-function placeOfVote({ logDirs, metadataLogDir }: Config): string | undefined {
+function voterDirectory({ logDirs, metadataLogDir }: Config): string | undefined {
   return logDirs.includes(metadataLogDir) ? metadataLogDir : logDirs[0];
 }
 

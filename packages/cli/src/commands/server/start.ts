@@ -10,7 +10,7 @@ import { fromBroker } from '../../broker-package.ts';
 import { defineCommand, type Command } from '../../command.ts';
 import { CommandError, exitCodes } from '../../failure.ts';
 import { text } from '../../input/options.ts';
-import { tendHeap } from '../../heap/tend-heap.ts';
+import { tuneHeap } from '../../heap/tune-heap.ts';
 import { CrashLoop } from './crash-loop.ts';
 import { loadServerConfig, serverOptions } from '../../server-config.ts';
 
@@ -27,9 +27,9 @@ export const command: Command = defineCommand({
     ),
   run: async (args, context) => {
     const loaded = await loadServerConfig(args, context);
-    await tendHeap();
+    await tuneHeap();
     const crashLoop = new CrashLoop(loaded.config.logDirs[0] ?? loaded.config.metadataLogDir, () => performance.now());
-    crashLoop.expectEnded();
+    crashLoop.expectBelowLimit();
     process.on('uncaughtExceptionMonitor', (error) => crashLoop.onCrash(error));
     const startBroker = await fromBroker('startBroker');
     const fatal = new AbortController();

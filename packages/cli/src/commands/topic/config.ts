@@ -2,7 +2,7 @@
  * `jackdaw topic config get|set|unset TOPIC …`: reads or changes topic configs and shows each value's source.
  */
 import { defineCommand } from '../../command.ts';
-import { carryOutConfig } from '../../config-entries.ts';
+import { runConfigCommand } from '../../config-entries.ts';
 import { expectTopic } from '../../find-topic.ts';
 import { flag } from '../../input/options.ts';
 
@@ -14,7 +14,7 @@ export const command = defineCommand({
       .positional('entries', { type: 'string', array: true, describe: 'Config keys, or key=value pairs for set' })
       .option('all', { ...flag('With get: include defaults'), alias: 'a' }),
   run: ({ action, topic, entries = [], all }, context) =>
-    carryOutConfig(
+    runConfigCommand(
       context,
       { type: 'topic', name: topic, expect: (cluster) => expectTopic(cluster, topic) },
       { action, entries, withDefaults: all },

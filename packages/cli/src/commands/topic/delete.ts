@@ -3,7 +3,7 @@
  */
 import { deleteTopics, describeTopics, listOffsets, type Cluster, type DescribedTopic } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
-import { confirm, placeOf } from '../../input/confirm.ts';
+import { confirm, describeTarget } from '../../input/confirm.ts';
 import { expectNames, flag, repeated } from '../../input/options.ts';
 import { printOutcomes } from '../../outcomes.ts';
 
@@ -20,7 +20,7 @@ export const command = defineCommand({
     if (!context.globals.yes) for (const topic of described) await confirmTopic(context, cluster, topic);
     const missing = described.filter(({ error }) => error?.codeName === 'UNKNOWN_TOPIC_OR_PARTITION');
     const present = names.filter((name) => !missing.some((topic) => topic.name === name));
-    if (present.length > 0) context.out.note(`deleting ${present.length} topic(s) at ${placeOf(context, cluster)}`);
+    if (present.length > 0) context.out.note(`deleting ${present.length} topic(s) at ${describeTarget(context, cluster)}`);
     const deleted = present.length === 0 ? [] : await deleteTopics(cluster, present);
     const absent = missing.map(({ name, error }) => ({ name, error: args['if-exists'] ? undefined : error }));
     return printOutcomes(context.out, [...deleted, ...absent], {
@@ -40,13 +40,14 @@ async function confirmTopic(context: Context, cluster: Cluster, described: Descr
   if (records + leaderless === 0) return;
   const unknown = leaderless === 0 ? '' : ` and ${leaderless} offline partition(s)`;
   const amount = `about ${records} record(s)${unknown}`;
-  const warning = `topic "${described.name}" at ${placeOf(context, cluster)} holds ${amount}, which will be permanently deleted`;
+  const target = describeTarget(context, cluster);
+  const warning = `topic "${described.name}" at ${target} holds ${amount}, which will be permanently deleted`;
   await confirm(context, { warning, answer: described.name, withoutTerminal: 'refuse' });
 }
 
 async function countRecords(cluster: Cluster, { topic }: DescribedTopic): Promise<number> {
-  const led = (topic?.partitions ?? []).filter((partition) => partition.leaderId >= 0);
-  const queries = led.flatMap(({ partition }) => [
+  const withLeader = (topic?.partitions ?? []).filter((partition) => partition.leaderId >= 0);
+  const queries = withLeader.flatMap(({ partition }) => [
     { topic: topic?.name ?? '', partition, at: 'earliest' as const },
     { topic: topic?.name ?? '', partition, at: 'latest' as const },
   ]);

@@ -15,9 +15,9 @@ import {
 import { defineCommand, type Context } from '../../command.ts';
 import { exitCodes, type ExitCode } from '../../failure.ts';
 import { duration, flag, namesFrom, repeated } from '../../input/options.ts';
-import { arrivalsOf, missingReplicas, replicationFactor, type Arrivals } from '../../moves/arrivals.ts';
+import { addingReplicasOf, missingReplicas, replicationFactor, type AddingReplicas } from '../../moves/adding-replicas.ts';
 import { whileMoving } from '../../moves/moving-topics.ts';
-import { sumUp, tellFailures } from '../../outcomes.ts';
+import { exitCodeOfOutcomes, reportFailures } from '../../outcomes.ts';
 import { noTopics } from './list.ts';
 import { renderTable, type Column } from '../../output/table.ts';
 import type { Paint } from '../../output/style.ts';
@@ -66,13 +66,13 @@ export const command = defineCommand({
     if (args.watch) {
       await watch(context, Number(args.interval ?? 1000), async (paint) => {
         const { lines } = await describeLines(cluster, view, { context, paint });
-        return lines.length === 0 ? [context.out.typeable(whenEmpty(view))] : lines;
+        return lines.length === 0 ? [context.out.expandCommands(whenEmpty(view))] : lines;
       });
       return exitCodes.done;
     }
     const { lines, code } = await describeLines(cluster, view, { context, paint: context.out.paint });
     for (const line of lines) context.out.line(line);
-    if (lines.length === 0 && context.out.isForPeople && code === exitCodes.done) context.out.note(whenEmpty(view));
+    if (lines.length === 0 && context.out.isHumanReadable && code === exitCodes.done) context.out.note(whenEmpty(view));
     return code;
   },
 });
@@ -129,7 +129,7 @@ async function describeLines(
     cluster,
     found.map((topic) => ({ type: 'topic' as const, name: topic.name })),
   );
-  const arriving = arrivalsOf(ongoing);
+  const arriving = addingReplicasOf(ongoing);
   const topics = found
     .map((topic, i) => ({
       topic,
@@ -140,23 +140,24 @@ async function describeLines(
     .filter((item) => !view.onlyOverridden || item.configs.some((entry) => entry.source === 'topic'))
     .filter((item) => !view.filters.hasPartitionFilter || item.partitions.length > 0);
   const { out } = to.context;
-  tellFailures(out, described);
+  reportFailures(out, described);
   const sheet = {
     data: topics.map((item) => toData(item, view)),
     name: topics.map((item) => item.topic.name).join('\n'),
     lines: (paint: Paint, isWide: boolean) =>
-      topics.flatMap((item, i) => [...(i === 0 ? [] : ['']), ...peopleLines(item, view, { paint, isWide })]),
+      topics.flatMap((item, i) => [...(i === 0 ? [] : ['']), ...humanLines(item, view, { paint, isWide })]),
     kafka: () => topics.flatMap((item) => kafkaLines(item, view)),
   };
-  if (out.format === 'ndjson') return { lines: sheet.data.map((item) => JSON.stringify(item)), code: sumUp(described) };
+  if (out.format === 'ndjson')
+    return { lines: sheet.data.map((item) => JSON.stringify(item)), code: exitCodeOfOutcomes(described) };
   const lines =
     topics.length === 0 && (out.format === 'name' || out.format === 'kafka') ? [] : await sheetLines(sheet, out.format, to.paint);
-  return { lines, code: sumUp(described) };
+  return { lines, code: exitCodeOfOutcomes(described) };
 }
 
 function keptPartitions(
   topic: TopicMetadata,
-  { configs, view, arriving }: { configs: readonly ConfigEntry[]; view: View; arriving: Arrivals },
+  { configs, view, arriving }: { configs: readonly ConfigEntry[]; view: View; arriving: AddingReplicas },
 ): DescribedPartition[] {
   const minIsr = Number(configs.find((entry) => entry.name === 'min.insync.replicas')?.value ?? 1);
   return topic.partitions
@@ -191,7 +192,7 @@ function shownConfigs(configs: readonly ConfigEntry[], view: View): ConfigEntry[
   return configs.filter((entry) => view.withDefaults || !entry.isDefault);
 }
 
-function peopleLines(item: DescribedTopic, view: View, { paint, isWide }: { paint: Paint; isWide: boolean }): string[] {
+function humanLines(item: DescribedTopic, view: View, { paint, isWide }: { paint: Paint; isWide: boolean }): string[] {
   const { topic, replicationFactor: factor } = item;
   const lines = [
     `${paint('bold', topic.name)}  ${topic.partitions.length} partition(s), ${factor} replica(s)` +

@@ -5,7 +5,7 @@ import { describeConfigs, type Cluster, type TopicMetadata } from '@jackdaw/clie
 import { defineCommand } from '../../command.ts';
 import { flag, text } from '../../input/options.ts';
 import { parsePattern } from '../../input/quantities.ts';
-import { arrivalsOf, missingReplicas, replicationFactor, type Arrivals } from '../../moves/arrivals.ts';
+import { addingReplicasOf, missingReplicas, replicationFactor, type AddingReplicas } from '../../moves/adding-replicas.ts';
 import { readMovingTopics } from '../../moves/moving-topics.ts';
 
 export const command = defineCommand({
@@ -22,7 +22,7 @@ export const command = defineCommand({
     const pattern = parsePattern(args.regex ?? args.topic ?? '.*', '--regex');
     const cluster = await context.connect();
     const { ongoing, topics: all } = await readMovingTopics(cluster);
-    const arriving = arrivalsOf(ongoing);
+    const arriving = addingReplicasOf(ongoing);
     let topics = all;
     // kafka-topics includes internal topics by default, so `-o kafka` does too.
     const withInternal = args.internal || (context.out.format === 'kafka' && !args['exclude-internal']);
@@ -64,7 +64,7 @@ export const command = defineCommand({
 
 export const noTopics = 'no topics; create one with `jackdaw topic create NAME`';
 
-function countUnderReplicated({ name, partitions }: TopicMetadata, arriving: Arrivals): number {
+function countUnderReplicated({ name, partitions }: TopicMetadata, arriving: AddingReplicas): number {
   return partitions.filter((partition) => missingReplicas(name, partition, arriving).length > 0).length;
 }
 
@@ -72,7 +72,7 @@ function countLeaderless(topic: TopicMetadata): number {
   return topic.partitions.filter((partition) => partition.leaderId < 0).length;
 }
 
-function healthText(topic: TopicMetadata, arriving: Arrivals): string {
+function healthText(topic: TopicMetadata, arriving: AddingReplicas): string {
   const leaderless = countLeaderless(topic);
   if (leaderless > 0) return `${leaderless} without leader`;
   const under = countUnderReplicated(topic, arriving);

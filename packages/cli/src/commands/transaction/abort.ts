@@ -11,10 +11,10 @@ import {
 } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
-import { confirm, placeOf } from '../../input/confirm.ts';
+import { confirm, describeTarget } from '../../input/confirm.ts';
 import { integer, text } from '../../input/options.ts';
 
-interface Place {
+interface TransactionStart {
   readonly topic: string;
   readonly partition: number;
   readonly startOffset: number;
@@ -38,14 +38,14 @@ export const command = defineCommand({
     }
     const cluster = await context.connect();
     if (id !== undefined) return await abortOf(context, cluster, id);
-    await abortAt(context, cluster, { topic, partition, startOffset } as Place);
+    await abortAt(context, cluster, { topic, partition, startOffset } as TransactionStart);
   },
 });
 
 async function abortOf(context: Context, cluster: Cluster, id: string): Promise<void> {
   // Check that the id exists first, because fencing an unknown id would create it.
   const { state, timeoutMs } = await describeTransaction(cluster, id);
-  const warning = `the producer of "${id}" at ${placeOf(context, cluster)} will be fenced, and must be restarted`;
+  const warning = `the producer of "${id}" at ${describeTarget(context, cluster)} will be fenced, and must be restarted`;
   await confirm(context, { warning, answer: id, withoutTerminal: 'goOn' });
   await fenceProducer(cluster, id, timeoutMs);
   context.out.note(
@@ -53,7 +53,7 @@ async function abortOf(context: Context, cluster: Cluster, id: string): Promise<
   );
 }
 
-async function abortAt(context: Context, cluster: Cluster, { topic, partition, startOffset }: Place): Promise<void> {
+async function abortAt(context: Context, cluster: Cluster, { topic, partition, startOffset }: TransactionStart): Promise<void> {
   const hanging = await findHangingTransactions(cluster, { topics: [topic], olderThanMs: 0 });
   const found = hanging.find((one) => one.partition === partition && one.transactionStart === startOffset);
   if (found === undefined) {

@@ -37,7 +37,7 @@ export const command = defineCommand({
     });
     const [first] = rows;
     if (first === undefined) return;
-    const place = `--topic ${first.topic} --partition ${first.partition} --start-offset ${first.transactionStart}`;
-    context.out.note(`to abort the first one: \`jackdaw transaction abort ${place}\``);
+    const abortOptions = `--topic ${first.topic} --partition ${first.partition} --start-offset ${first.transactionStart}`;
+    context.out.note(`to abort the first one: \`jackdaw transaction abort ${abortOptions}\``);
   },
 });

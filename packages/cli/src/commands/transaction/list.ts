@@ -28,6 +28,6 @@ export const command = defineCommand({
       name: (row) => row.transactionalId,
       whenEmpty: states.length === 0 && age === undefined ? 'no transactional ids' : 'no matching transactional ids',
     });
-    return silent.tell(context.out, 'the transactions that they coordinate');
+    return silent.report(context.out, 'the transactions that they coordinate');
   },
 });

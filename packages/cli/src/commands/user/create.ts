@@ -2,7 +2,7 @@
  * `jackdaw user create`: creates a SCRAM user, by default with credentials for every SCRAM mechanism.
  */
 import { listUsers, scramMechanismNames, setPassword } from '@jackdaw/client';
-import { rightsOfNewUser } from '../../access/first-steps.ts';
+import { describeNewUserAccess } from '../../access/first-steps.ts';
 import { defaultIterations, mechanismsOf, withMechanisms } from '../../access/user-options.ts';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
@@ -33,8 +33,8 @@ export const command = defineCommand({
       done: 'created',
       kafkaDone: () => `Completed updating config for user ${name}.`,
     });
-    const rights = await rightsOfNewUser(cluster, name);
-    if (rights !== null) context.out.note(rights);
+    const access = await describeNewUserAccess(cluster, name);
+    if (access !== null) context.out.note(access);
     return code;
   },
 });

@@ -22,13 +22,13 @@ export const command = defineCommand({
       done: 'deleted',
       kafkaDone: (name) => `Completed updating config for user ${name}.`,
     });
-    for (const { name, error } of outcomes) if (error === undefined) await noteAcls(context, cluster, name);
+    for (const { name, error } of outcomes) if (error === undefined) await reportRemainingAcls(context, cluster, name);
     return code;
   },
 });
 
 /** Reports the user's remaining ACLs, which a future user with the same name would inherit. */
-async function noteAcls(context: Context, cluster: Cluster, name: string): Promise<void> {
+async function reportRemainingAcls(context: Context, cluster: Cluster, name: string): Promise<void> {
   const left = await listAcls(cluster, { principal: `User:${name}` }, allAcls).catch(() => []);
   if (left.length > 0)
     context.out.note(`${left.length} ACL(s) still refer to User:${name}; remove them with \`jackdaw acl remove ${name}\``);

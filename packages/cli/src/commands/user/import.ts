@@ -8,7 +8,7 @@ import { readKafkaUsers } from '../../access/kafka-users.ts';
 import { defineCommand } from '../../command.ts';
 import { CommandError } from '../../failure.ts';
 import { flag, namesFrom, repeated } from '../../input/options.ts';
-import { printDone, sumUp } from '../../outcomes.ts';
+import { printDone, exitCodeOfOutcomes } from '../../outcomes.ts';
 import type { Listing } from '../../output/output.ts';
 
 export const command = defineCommand({
@@ -46,7 +46,7 @@ export const command = defineCommand({
     context.out.note(`read ${source}`);
     const kept = results.filter(({ outcome }) => outcome === 'kept').length;
     if (kept > 0) context.out.note(`${kept} existing user(s) kept their passwords; use --replace to overwrite them with Kafka's`);
-    return sumUp(results);
+    return exitCodeOfOutcomes(results);
   },
 });
 

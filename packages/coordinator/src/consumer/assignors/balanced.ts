@@ -13,7 +13,7 @@ import { keepUnchanged } from './unchanged.ts';
 
 /** Each pass over the topics roughly halves the imbalance. */
 const maxPasses = 16;
-const nobody = -1;
+const noOwner = -1;
 
 interface SubscribedTopic {
   readonly topicId: string;
@@ -41,7 +41,7 @@ export function assignBalanced(
 function subscribedTopics(entries: readonly MemberEntry[], topics: ReadonlyMap<string, AssignorTopic>): SubscribedTopic[] {
   return topicsById(subscribersByTopic(entries.map(([, member]) => member)))
     .map(([topicId, subscribers]) => {
-      const owners = new Int32Array(topics.get(topicId)?.partitions ?? 0).fill(nobody);
+      const owners = new Int32Array(topics.get(topicId)?.partitions ?? 0).fill(noOwner);
       return { topicId, subscribers, owners, share: owners.length / subscribers.length };
     })
     .toSorted((one, other) => other.share - one.share || one.subscribers.length - other.subscribers.length);
@@ -59,7 +59,7 @@ function keepSubscribed(entries: readonly MemberEntry[], { loads, subscribed }: 
       const owners = topicIds.has(topicId) ? ownersOf.get(topicId) : undefined;
       if (owners === undefined) continue;
       for (const partition of partitions) {
-        if (owners[partition] !== nobody) continue;
+        if (owners[partition] !== noOwner) continue;
         owners[partition] = member;
         (loads[member] as number) += 1;
       }
@@ -69,7 +69,7 @@ function keepSubscribed(entries: readonly MemberEntry[], { loads, subscribed }: 
 
 function assignUnowned({ subscribers, owners }: SubscribedTopic, loads: Loads): void {
   let order: LoadOrder | null = null;
-  for (let partition = owners.indexOf(nobody); partition !== -1; partition = owners.indexOf(nobody, partition + 1)) {
+  for (let partition = owners.indexOf(noOwner); partition !== -1; partition = owners.indexOf(noOwner, partition + 1)) {
     order ??= new LoadOrder(subscribers, loads);
     const member = order.receiver();
     owners[partition] = member;

@@ -53,11 +53,11 @@ export class LoadOrder {
     for (;;) {
       if (this.#nextGiver < this.#giversStart) this.#widenGivers();
       if (this.#nextGiver < 0) return null;
-      const place = this.#nextGiver--;
-      const member = this.#order[place] as number;
+      const position = this.#nextGiver--;
+      const member = this.#order[position] as number;
       if (canGive(member)) return member;
       this.#giversEnd -= 1;
-      this.#order[place] = this.#order[this.#giversEnd] as number;
+      this.#order[position] = this.#order[this.#giversEnd] as number;
       this.#order[this.#giversEnd] = member;
     }
   }
@@ -69,8 +69,8 @@ export class LoadOrder {
     this.#nextGiver = this.#giversEnd - 1;
   }
 
-  #loadAt(place: number): number {
-    return this.#loads[this.#order[place] as number] as number;
+  #loadAt(position: number): number {
+    return this.#loads[this.#order[position] as number] as number;
   }
 }
 

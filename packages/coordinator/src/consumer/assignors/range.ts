@@ -17,9 +17,9 @@ export function assignRanges(input: AssignorInput): ReadonlyMap<string, Partitio
     const partitions = input.topics.get(topicId)?.partitions ?? 0;
     const least = Math.floor(partitions / subscribers.length);
     const withOneMore = partitions % subscribers.length;
-    for (let place = 0, next = 0; next < partitions; place++) {
-      const end = next + least + (place < withOneMore ? 1 : 0);
-      assigned[subscribers[place] as number]?.set(topicId, rangeOf(next, end));
+    for (let position = 0, next = 0; next < partitions; position++) {
+      const end = next + least + (position < withOneMore ? 1 : 0);
+      assigned[subscribers[position] as number]?.set(topicId, rangeOf(next, end));
       next = end;
     }
   }

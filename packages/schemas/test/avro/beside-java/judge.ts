@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 export const avroVersion = '1.12.1';
 const fetchTimeoutMs = 300_000;
 const judgeTimeoutMs = 600_000;
-const maxAnswersBytes = 2 ** 30;
+const maxOutputBytes = 2 ** 30;
 const sources = fileURLToPath(new URL('../../../../test/avro/beside-java/', import.meta.url));
 
 /** Downloads Avro if needed. Returns the reason why the Java reference is unavailable, or null if it is ready. */
@@ -36,7 +36,7 @@ export function askJudge(lines: readonly string[]): string[] {
     input: `${lines.join('\n')}\n`,
     encoding: 'utf8',
     timeout: judgeTimeoutMs,
-    maxBuffer: maxAnswersBytes,
+    maxBuffer: maxOutputBytes,
   });
   if (status !== 0) throw new Error(`Judge.java has failed: ${stderr}`);
   return stdout.split('\n').slice(0, -1);

@@ -10,13 +10,7 @@ import { askJudge, avroVersion, missingJudge } from './judge.ts';
 
 const skippedCode = 77;
 const maxShown = 10;
-const questions = [
-  'text of the first',
-  'text of the second',
-  'first reads second',
-  'second reads first',
-  'text with a reference',
-];
+const checks = ['text of the first', 'text of the second', 'first reads second', 'second reads first', 'text with a reference'];
 
 /**
  * A known Java failure that is not counted as a difference. Java copies referenced types for each schema, which fails for a
@@ -38,18 +32,18 @@ function compare(): void {
   const expected = askJudge(schemas.flat());
   const counts = { valid: 0, compatible: 0, incompatible: 0, faults: 0, differences: 0 };
   for (const [index, [first, second]] of schemas.entries()) {
-    for (const [which, answer] of answersOf(first, second).entries()) {
-      const java = expected[index * questions.length + which] ?? '';
+    for (const [which, result] of resultsOf(first, second).entries()) {
+      const java = expected[index * checks.length + which] ?? '';
       if (which < 2 && !java.startsWith('!')) counts.valid++;
       if (java === 'COMPATIBLE') counts.compatible++;
       if (java === 'INCOMPATIBLE') counts.incompatible++;
-      if (isSame(answer, java)) continue;
+      if (isSame(result, java)) continue;
       if (which === javaFault.question && java.endsWith(javaFault.answer)) {
         counts.faults++;
         continue;
       }
       if (++counts.differences > maxShown) continue;
-      console.log(`${questions[which]}:\n  first   ${first}\n  second  ${second}\n  Java    ${java}\n  Jackdaw ${answer}`);
+      console.log(`${checks[which]}:\n  first   ${first}\n  second  ${second}\n  Java    ${java}\n  Jackdaw ${result}`);
     }
   }
   console.log(
@@ -61,11 +55,11 @@ function compare(): void {
 }
 
 /** Whether two results agree. Any two errors count as equal, because their wording differs. */
-function isSame(answer: string, java: string): boolean {
-  return answer === java || (answer.startsWith('!') && java.startsWith('!'));
+function isSame(result: string, java: string): boolean {
+  return result === java || (result.startsWith('!') && java.startsWith('!'));
 }
 
-function answersOf(first: string, second: string): string[] {
+function resultsOf(first: string, second: string): string[] {
   const a = parse(first);
   const b = parse(second);
   const reads = (reader: ParsedSchema | string, writer: ParsedSchema | string) => {

@@ -1,0 +1,41 @@
+/**
+ * Handles a leader that is isolated from both the controller and its followers, and so may already have been replaced (A26).
+ *
+ * In Kafka, its producers wait for their whole timeout and its consumers wait forever. Here, once the controller has been
+ * silent for a session, the broker redirects the producers that it cannot acknowledge and the consumers that have read
+ * everything, so that they look up the leader again. Losing only the controller stops no client that can still be served.
+ */
+import { Slices, type EventLoop } from '@jackdaw/base';
+import { ErrorCode } from '@jackdaw/protocol';
+import type { PartitionLeader } from '@jackdaw/replication';
+import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
+import type { ReplicaManager } from './replica-manager.ts';
+
+interface Services extends Pick<EventLoop, 'clock'> {
+  readonly lifecycle: BrokerLifecycle;
+  readonly replicas: ReplicaManager;
+}
+
+/** Whether no append to this partition can be acknowledged until the controller is reachable again. */
+export function cannotAcknowledge({ clock, lifecycle }: Services, leader: PartitionLeader): boolean {
+  return lifecycle.isOutOfTouch && leader.isHeldUp(clock.monotonicMs(), lifecycle.sessionTimeoutMs);
+}
+
+/** Whether a newer leader may have records that this one does not. */
+export function mayMissRecords({ lifecycle }: Services, leader: PartitionLeader): boolean {
+  return lifecycle.isOutOfTouch && leader.replicas.length > 1;
+}
+
+/**
+ * Fails the waiting producers that cannot be acknowledged. It runs in time slices, because there may be ten thousand
+ * partitions.
+ */
+export async function failIsolatedProducers(services: Services & EventLoop): Promise<void> {
+  if (!services.lifecycle.isOutOfTouch) return;
+  const slices = new Slices('producers of a broker that is cut off', services);
+  for (const { leader } of services.replicas.partitions()) {
+    if (slices.isOver) await new Promise<void>(slices.next);
+    if (leader === null || leader.waitingProducers === 0 || !cannotAcknowledge(services, leader)) continue;
+    leader.failWaiting(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+}

@@ -1,0 +1,222 @@
+/**
+ * Runs one schedule partition for as long as this broker leads it in one epoch. It replays the log up to the high watermark,
+ * and starts the deliveries that are due.
+ */
+import { Slices, type Offset, type Timer } from '@jackdaw/base';
+import { batchBaseOffset, batchRecordsCount } from '@jackdaw/protocol';
+import type { PartitionLeader } from '@jackdaw/replication';
+import { notesBefore, SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
+import { whenCommitted } from '../coordinators/state-log.ts';
+import type { Partition } from '../replica/partition.ts';
+import { sleep } from '../time/sleep.ts';
+import { DeliveryRounds } from './delivery-rounds.ts';
+import type { SchedulingBroker } from './scheduling-broker.ts';
+import { WaitingRecords } from './waiting-records.ts';
+
+export interface ScheduleLeaderOptions {
+  readonly replica: Partition;
+  readonly leader: PartitionLeader;
+  readonly broker: SchedulingBroker;
+}
+
+export interface ScheduleStats {
+  readonly waitingRecords: number;
+  /** The time since the oldest undelivered record became due. */
+  readonly lateMs: number;
+}
+
+const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
+/** The bytes replayed in one step. A megabyte of records with ids takes more than 20 ms. */
+const maxReadBytes = 256 << 10;
+/** The maximum number of concurrent delivery rounds. */
+const maxRunning = 32;
+/** A transactional batch is appended only after its coordinator has verified the transaction. */
+const maxAppendDelayMs = 30_000;
+const errorBackoffMs = 1_000;
+/** The longest sleep while records are pending, because timers do not react to wall-clock changes. */
+const maxWaitMs = 1_000;
+
+export class ScheduleLeader {
+  /** Lets operators list and alter the pending records. */
+  readonly waiting: WaitingRecords;
+  readonly #options: ScheduleLeaderOptions;
+  readonly #state = new SchedulePartition(limits);
+  readonly #rounds: DeliveryRounds;
+  #position: Offset;
+  #running = 0;
+  #isClosed = false;
+  /** Wakes the main loop while it is sleeping. */
+  #wake: (() => void) | null = null;
+  /** True if `wake` was called during the loop's current iteration. */
+  #isWoken = false;
+  #nextUpkeepMs: number;
+
+  constructor(options: ScheduleLeaderOptions) {
+    this.#options = options;
+    const { replica, broker } = options;
+    this.#rounds = new DeliveryRounds(options);
+    const { leader } = options;
+    const isKnown = (): boolean => leader.isHighWatermarkReady && this.#position >= leader.highWatermark;
+    this.waiting = new WaitingRecords({ ...options, state: this.#state, isKnown });
+    this.#position = replica.log?.logStartOffset ?? 0;
+    this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
+    void this.#run();
+  }
+
+  get stats(): ScheduleStats {
+    const lateMs = this.#options.broker.clock.wallMs() - this.#state.earliestDueMs;
+    return { waitingRecords: this.#state.waiting, lateMs: Math.max(0, lateMs) };
+  }
+
+  sizes(): Iterable<readonly [writer: Writer, bytes: number]> {
+    return this.#state.sizes();
+  }
+
+  /** Returns a check for whether this leader has read the next batch that is appended, or never will. */
+  watchNextAppend(): () => boolean {
+    const { replica, broker } = this.#options;
+    const offset = replica.log?.logEndOffset ?? 0;
+    const deadlineMs = broker.clock.monotonicMs() + maxAppendDelayMs;
+    const hasFailed = (): boolean => replica.log?.logEndOffset === offset && broker.clock.monotonicMs() > deadlineMs;
+    return () => this.#isOver || this.#position > offset || hasFailed();
+  }
+
+  wake(): void {
+    this.#isWoken = true;
+    this.#wake?.();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.wake();
+  }
+
+  get #isOver(): boolean {
+    const { replica, leader } = this.#options;
+    return this.#isClosed || replica.leader !== leader;
+  }
+
+  /** The same retention check interval as for other topics, capped because a timer cannot exceed 24 days. */
+  get #upkeepIntervalMs(): number {
+    return Math.min(this.#options.broker.view.number('log.retention.check.interval.ms'), 86_400_000);
+  }
+
+  async #run(): Promise<void> {
+    const { replica, leader, broker } = this.#options;
+    // Wait until all of the previous leader's decisions are committed and can be read.
+    await whenCommitted(replica, leader);
+    while (!this.#isOver) {
+      this.#isWoken = false;
+      try {
+        await this.#catchUp();
+        if (this.#isOver) break;
+        this.#begin();
+        if (broker.clock.monotonicMs() >= this.#nextUpkeepMs) await this.#deleteDelivered();
+        if (!this.#isWoken) await this.#waitUntilDue();
+      } catch (error) {
+        broker.onError(replica.topicName, error);
+        await sleep(broker.timers, errorBackoffMs);
+      }
+    }
+  }
+
+  async #catchUp(): Promise<void> {
+    const { replica, leader, broker } = this.#options;
+    const slices = new Slices('schedules', broker);
+    while (!this.#isOver && this.#position < leader.highWatermark) {
+      const fetchOffset = this.#position;
+      const read = await replica.read(leader, (log) => {
+        return log.read({ fetchOffset, maxOffset: leader.highWatermark, maxBytes: maxReadBytes, minOneBatch: true });
+      });
+      if (this.#isOver) return;
+      if (typeof read === 'number') throw new Error(`failed to read ${replica.name} at offset ${fetchOffset}: error ${read}`);
+      if (read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);
+      if (read.kind === 'outOfRange') this.#position = Math.max(fetchOffset, replica.log?.logStartOffset ?? 0);
+      else {
+        this.#replay(read.chunks, fetchOffset);
+        this.#position = read.nextOffset;
+      }
+      if (this.#position === fetchOffset) return;
+      if (slices.isOver) await new Promise<void>(slices.next);
+    }
+  }
+
+  #replay(chunks: readonly Uint8Array[], fetchOffset: Offset): void {
+    try {
+      for (const chunk of chunks) this.#state.replay(chunk, fetchOffset);
+    } catch (error) {
+      // The chunk was partly applied, and retrying would apply some records twice.
+      this.close();
+      throw error;
+    }
+  }
+
+  #begin(): void {
+    const { broker } = this.#options;
+    while (this.#running < maxRunning) {
+      const work = this.#state.next(broker.clock.wallMs());
+      if (work === null) return;
+      this.#running++;
+      void this.#complete(work);
+    }
+  }
+
+  async #complete(work: Work): Promise<void> {
+    const { replica, broker } = this.#options;
+    let backoffMs: number | null = errorBackoffMs;
+    try {
+      backoffMs = await this.#rounds.advance(work);
+    } catch (error) {
+      broker.onError(replica.topicName, error);
+    }
+    this.#running--;
+    // On success, the control record in the log determines the next step.
+    if (backoffMs !== null) this.#state.release(work.route, broker.clock.wallMs() + backoffMs);
+    this.wake();
+  }
+
+  #waitUntilDue(): Promise<void> {
+    const { clock, timers } = this.#options.broker;
+    const upkeepMs = this.#nextUpkeepMs - clock.monotonicMs();
+    const nowMs = clock.wallMs();
+    // At the concurrency limit, the next round that finishes wakes the loop.
+    const dueMs = this.#running < maxRunning ? this.#state.wakeAtMs(nowMs) - nowMs : Infinity;
+    const waitMs = Math.min(dueMs, upkeepMs, dueMs === Infinity ? Infinity : maxWaitMs);
+    return new Promise((resolve) => {
+      const timer: Timer = timers.setTimer(Math.max(1, Math.ceil(waitMs)), () => this.#wake?.());
+      this.#wake = () => {
+        this.#wake = null;
+        timer.cancel();
+        resolve();
+      };
+    });
+  }
+
+  /**
+   * Deletes delivered records that are past the topic's retention. The oldest pending record and everything after it are kept.
+   */
+  async #deleteDelivered(): Promise<void> {
+    const { replica, leader, broker } = this.#options;
+    this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
+    const { retentionMs } = broker.topicConfigs.of(replica.topicName);
+    if (retentionMs < 0) return;
+    const needed = Math.min(this.#state.firstNeeded(), this.#position);
+    const start = await this.#startOfBatch(needed);
+    const before = broker.clock.wallMs() - retentionMs;
+    const young = await replica.read(leader, async (log) => ({ found: await log.offsetForTimestamp(before, start) }));
+    if (this.#isOver || typeof young === 'number') return;
+    const offset = young.found?.offset ?? start;
+    if (offset > (replica.log?.logStartOffset ?? 0)) replica.deleteBefore(leader, await this.#startOfBatch(offset));
+  }
+
+  /** Returns the offset of the first control record that describes the batch containing `offset`. */
+  async #startOfBatch(offset: Offset): Promise<Offset> {
+    const { replica, leader } = this.#options;
+    const read = await replica.read(leader, (log) => {
+      return log.read({ fetchOffset: offset, maxOffset: leader.highWatermark, maxBytes: 1, minOneBatch: true });
+    });
+    const [first] = typeof read === 'object' && read.kind === 'data' ? read.chunks : [];
+    if (first === undefined) return offset;
+    return Math.max(0, batchBaseOffset(first, 0) - notesBefore(batchRecordsCount(first, 0)));
+  }
+}

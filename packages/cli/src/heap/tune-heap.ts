@@ -1,0 +1,43 @@
+/**
+ * Tunes V8's garbage collector for a broker process.
+ *
+ * A broker's JavaScript heap is small (about 20 MB), while the record bytes passing through it live outside the heap. V8's
+ * defaults assume the opposite.
+ */
+import { setFlagsFromString } from 'node:v8';
+import { fromBroker } from '../broker-package.ts';
+import { BufferCollector } from './buffer-collector.ts';
+import { YoungGeneration } from './young-generation.ts';
+
+const flags = [
+  // V8 counts external bytes toward a limit derived from the heap size, which causes too many full collections (Node 20). A
+  // wider margin makes them rare. With 500, a broker handling many single-record requests used 264 MB instead of 208.
+  '--heap-growing-percent=150',
+  // Concurrent sweeping frees buffers late, after new ones have already been allocated. Under load, peak memory was 143 MB with
+  // it and 133 MB without, at the same CPU time.
+  '--no-concurrent-array-buffer-sweeping',
+  // The young generation is small, and on busy cores the broker stalls until every helper thread has been scheduled. Without
+  // helpers, minor collections took 0.34 s instead of 0.47 s for three million 100-byte records.
+  '--no-parallel-scavenge',
+];
+/** The minimum interval between heap checks. The event-loop monitor's timer makes it 40 ms in practice. */
+const checkIntervalMs = 35;
+
+/**
+ * Applies the GC tuning. Only for a dedicated broker process; programs that embed a broker keep their own settings. Does not
+ * keep the process alive.
+ */
+export async function tuneHeap(): Promise<void> {
+  for (const flag of flags) setFlagsFromString(flag);
+  const buffers = new BufferCollector();
+  const young = new YoungGeneration();
+  const whileBusy = await fromBroker('whileBusy');
+  let nextMs = 0;
+  whileBusy(() => {
+    const nowMs = performance.now();
+    if (nowMs < nextMs) return;
+    nextMs = nowMs + checkIntervalMs;
+    buffers.maybeCollect();
+    young.adjustGrowth();
+  });
+}

@@ -1,0 +1,23 @@
+/**
+ * Scenarios in which a second process starts with a running node's id while the controller changes. They use a separate random
+ * stream, so they do not affect other seeds.
+ */
+import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
+
+/** Starts duplicates while the original processes stay healthy, so that none may be presumed dead. */
+const copiedNodes: Scenario = (prng) => ({
+  faults: faultsOf(prng, [
+    ['join', 'any', 50, 200],
+    ['duplicate', 'any', 500, 900, prng.between(500, 2_500)],
+    ['kill', 'controller', 1_300, 1_800, 400],
+    ['duplicate', 'controller', 2_300, 2_600, prng.between(500, 1_500)],
+    ['duplicate', 'follower', 2_300, 2_600, prng.between(500, 1_500)],
+  ]),
+  settings: { ...fastFailover, ...redundant, 'broker.session.timeout.ms': String(prng.chance(0.5) ? 600 : 3_000) },
+  topics: topicsOf(prng, 3, 1),
+  workload: { ...busy, maxRecords: 100 },
+  isAlone: true,
+  newcomers: 1,
+});
+
+export const duplicateScenarios: readonly Scenario[] = [copiedNodes];

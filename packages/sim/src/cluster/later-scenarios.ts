@@ -1,0 +1,81 @@
+/**
+ * Scenarios for delayed delivery: delayed topics, schedules and retries, with clock jumps and broker failures at each step.
+ * They use a separate random stream, so they do not affect other seeds.
+ */
+import type { Prng } from '@jackdaw/base';
+import type { FaultAction, FaultKind } from '../faults/actions.ts';
+import { pick } from '../faults/context.ts';
+import type { WorkloadPlan } from '../workload/plan.ts';
+import { fastFailover, redundant, faultsOf, topicsOf, type Change, type Scenario } from './scenarios.ts';
+
+/** A minimal background workload, which keeps these runs cheap. */
+const quiet: Partial<WorkloadPlan> = {
+  ...{ idempotentSenders: 1, plainSenders: 0, hastySenders: 0, weakSenders: 0, readers: 1, pauseMs: 200, maxRecords: 10 },
+  ...{ groupMembers: 0, roughMembers: 0, transactors: 0, copiers: 0, hasEndObserver: false, hasCommitter: false },
+  ...{ hasAdmin: false, hasTenant: false, hasTrimmer: false, hasProber: false, hasRepeater: false, hasSeeker: false },
+  hasMover: false,
+};
+
+/** Faults that cannot destroy committed data. */
+const harmless: readonly FaultKind[] = [
+  ...(['kill', 'kill-at-effect', 'power-cut', 'stop', 'pause', 'isolate'] as const),
+  ...(['one-way-in', 'bridge', 'reset-connections', 'slow-disk'] as const),
+];
+
+function changeOf(prng: Prng, workload: Partial<WorkloadPlan>, faults: readonly FaultAction[]): Change {
+  const jumps = [300, 900, 1_500, 2_100, 2_700, 3_300].filter(() => prng.chance(0.6));
+  return {
+    faults: [
+      ...faults,
+      ...faultsOf(
+        prng,
+        jumps.map((atMs) => ['clock-jump', 'any', atMs, atMs + 600] as const),
+      ),
+    ],
+    settings: {
+      ...fastFailover,
+      ...redundant,
+      'unclean.leader.election.enable': 'false',
+      ...(prng.chance(0.3) && { 'replica.selector.class': 'rack-aware' }),
+    },
+    topics: topicsOf(prng, 3, 1),
+    workload: { ...quiet, ...workload },
+    isAlone: true,
+    isBuggy: prng.chance(0.3),
+  };
+}
+
+/** Returns a series of faults, most of them of the `aimed` kind, which waits for a specific step. */
+function strikes(prng: Prng, aimed: FaultKind, others: readonly FaultKind[]): FaultAction[] {
+  return faultsOf(
+    prng,
+    [600, 1_400, 2_200, 3_000, 3_700].map((atMs) => {
+      return [prng.chance(0.7) ? aimed : pick(prng, others), 'leader', atMs, atMs + 300, 300] as const;
+    }),
+  );
+}
+
+const delays: Scenario = (prng) => {
+  const faults = strikes(prng, 'fail-in-release', [...harmless, 'power-cut-all', 'power-cut-all', 'power-cut-all']);
+  return changeOf(prng, { deliveryDelayMs: pick(prng, [30, 200, 700]) }, faults);
+};
+
+const changedDelays: Scenario = (prng) =>
+  changeOf(prng, { deliveryDelayMs: pick(prng, [200, 700]), changesDelay: true }, strikes(prng, 'fail-in-release', harmless));
+
+const schedules: Scenario = (prng) =>
+  changeOf(prng, { schedulers: prng.between(1, 2) }, strikes(prng, 'fail-in-round', [...harmless, 'power-cut-all']));
+
+const retries: Scenario = (prng) =>
+  changeOf(prng, { hasRetries: true }, strikes(prng, 'fail-in-round', [...harmless, 'power-cut-all']));
+
+export const laterScenarios: readonly Scenario[] = [
+  delays,
+  delays,
+  changedDelays,
+  schedules,
+  schedules,
+  schedules,
+  retries,
+  retries,
+];

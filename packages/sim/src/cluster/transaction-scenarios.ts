@@ -1,0 +1,80 @@
+/**
+ * Transactional workloads and scenarios: coordinators and leaders crash between a transaction's steps, requests arrive late,
+ * and the protocol version is old or changes. They use a separate random stream, so they do not affect other seeds.
+ */
+import type { Prng } from '@jackdaw/base';
+import type { FaultKind } from '../faults/actions.ts';
+import { pick } from '../faults/context.ts';
+import type { WorkloadPlan } from '../workload/plan.ts';
+import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
+
+/** Draws transactional clients to add to an ordinary workload. */
+export function drawTransactions(prng: Prng): Partial<WorkloadPlan> {
+  const transactors = prng.between(0, 2);
+  return { transactors, copiers: transactors === 0 ? 2 : prng.below(3), ...drawProtocol(prng) };
+}
+
+/** Draws the network's `lateCalls` probability, which is 0 in most runs. */
+export function drawLateCalls(prng: Prng): number {
+  return prng.chance(0.15) ? 0.05 + prng.float() * 0.3 : 0;
+}
+
+function drawProtocol(prng: Prng): Partial<WorkloadPlan> {
+  if (prng.chance(0.6)) return { transactionVersion: 2, lateRequests: prng.chance(0.5) ? 0 : 0.02 + prng.float() * 0.1 };
+  return { transactionVersion: prng.chance(0.7) ? 0 : 1, raisesTransactionVersion: prng.chance(0.5) };
+}
+
+const transacting: Partial<WorkloadPlan> = {
+  ...busy,
+  plainSenders: 0,
+  weakSenders: 0,
+  hastySenders: 0,
+  groupMembers: 0,
+  roughMembers: 0,
+  hasTrimmer: false,
+  transactors: 2,
+  copiers: 2,
+  pauseMs: 30,
+};
+
+const killers: readonly FaultKind[] = ['kill', 'kill', 'kill-at-effect', 'power-cut', 'stop', 'isolate', 'pause'];
+
+/** A series of failures, so that transactions are interrupted at different steps. */
+const killedCoordinators: Scenario = (prng) => ({
+  faults: faultsOf(
+    prng,
+    [0, 1, 2, 3, 4].map((at) => {
+      const target = prng.chance(0.7) ? 'coordinator' : 'leader';
+      return [pick(prng, killers), target, 300 + at * 700, 900 + at * 700, prng.between(100, 600)] as const;
+    }),
+  ),
+  settings: { ...fastFailover, ...redundant },
+  topics: topicsOf(prng, 3),
+  workload: { ...transacting, ...drawProtocol(prng) },
+});
+
+/** No crashes, so that any failure is caused by late requests. */
+const lateRequests: Scenario = (prng) => ({
+  faults: [],
+  settings: { ...fastFailover, ...redundant, 'request.timeout.ms': '500' },
+  topics: topicsOf(prng, 3),
+  workload: { ...transacting, transactionVersion: 2, lateRequests: 0.15 },
+  isAlone: true,
+});
+
+/** Coordinators rewrite their logs continuously while they fail over. */
+const rewrittenLogs: Scenario = (prng) => ({
+  faults: faultsOf(
+    prng,
+    [0, 1, 2].map(
+      (at) => [prng.chance(0.5) ? 'kill' : 'stop', 'coordinator', 1_000 + at * 1_000, 1_500 + at * 1_000, 300] as const,
+    ),
+  ),
+  settings: { ...fastFailover, ...redundant },
+  topics: topicsOf(prng, 3),
+  workload: { ...transacting, ...drawProtocol(prng) },
+  isBuggy: true,
+  always: ['broker: log of groups written anew early'],
+});
+
+export const transactionScenarios: readonly Scenario[] = [killedCoordinators, killedCoordinators, lateRequests, rewrittenLogs];
