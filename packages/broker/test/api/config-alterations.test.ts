@@ -1,4 +1,4 @@
-/** Changing configs of several resources in one request: the order of outcomes, who settles which, and the log levels. */
+/** Tests altering several resources' configs in one request: result order, forwarding and log levels. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiError, configResourceTypes, noError } from '@jackdaw/metadata';
@@ -53,7 +53,7 @@ test('a broker takes only its own resource and the one for all brokers', () => {
 const set = (name: string, value: string) => ({ name, value, configOperation: 0 });
 const remove = (name: string) => ({ name, value: null, configOperation: 1 });
 
-/** The loggers of a broker, and what they have written. */
+/** Creates a broker's loggers and captures their output. */
 function loggersAt(level: 'info' | 'silent'): { loggers: Loggers; lines: string[]; levelOf: (name: string) => string | null } {
   const lines: string[] = [];
   const destination = { write: (line: string) => lines.push(String((JSON.parse(line) as { msg: unknown }).msg)) };
@@ -94,7 +94,7 @@ test('a logger without a level of its own has that of the name above it, and wri
     assert.equal(alterLoggers(loggers, alterations, { validateOnly: false }).errorCode, ErrorCode.NONE);
   };
   assert.deepEqual(write(), ['controller']);
-  // The example of Kafka's documentation.
+  // The example from Kafka's documentation.
   alter(set('kafka.server.ReplicaManager', 'DEBUG'), set('kafka.server.KafkaApis', 'WARN'));
   assert.deepEqual(write(), ['replicas', 'controller']);
   alter(set('org.apache.kafka', 'ERROR'), remove('kafka.server.ReplicaManager'));
