@@ -10,7 +10,7 @@ import { Loggers } from '../../src/logging/loggers.ts';
 
 const topic = (resourceName: string): AlteredResource => ({ resourceType: configResourceTypes.topic, resourceName, configs: [] });
 
-test('outcomes keep the order of the request, whoever settled the resource', async () => {
+test('results keep the request order for both local and forwarded resources', async () => {
   const asked: string[] = [];
   const outcomes = await alterResources([topic('a'), topic('mine'), topic('b')], {
     handleLocally: ({ resourceName }) => (resourceName === 'mine' ? noError : null),
@@ -30,7 +30,7 @@ test('outcomes keep the order of the request, whoever settled the resource', asy
   );
 });
 
-test('a resource that is named twice is refused both times and not forwarded', async () => {
+test('a duplicate resource is rejected both times and not forwarded', async () => {
   const outcomes = await alterResources([topic('a'), topic('b'), topic('a')], {
     handleLocally: () => null,
     forward: async (left) => left.map(() => noError),
@@ -41,7 +41,7 @@ test('a resource that is named twice is refused both times and not forwarded', a
   );
 });
 
-test('a broker takes only its own resource and the one for all brokers', () => {
+test('a broker accepts only its own resource and the cluster-wide default', () => {
   const broker = (resourceName: string) => ({ resourceType: configResourceTypes.broker, resourceName, configs: [] });
   assert.equal(checkResource(1, broker('')), null);
   assert.equal(checkResource(1, broker('1')), null);
@@ -61,7 +61,7 @@ function loggersAt(level: 'info' | 'silent'): { loggers: Loggers; lines: string[
   return { loggers, lines, levelOf: (name) => describeLoggers(loggers, [name])[0]?.value ?? null };
 }
 
-test('log levels can be told and changed, whole or not at all', () => {
+test('log levels can be described, and are altered atomically', () => {
   const { loggers, levelOf } = loggersAt('info');
   assert.equal(levelOf('root'), 'INFO');
   const alter = (...alterations: Parameters<typeof alterLoggers>[1]) =>
@@ -81,7 +81,7 @@ test('log levels can be told and changed, whole or not at all', () => {
   assert.equal(alter(remove('root')).errorMessage, 'Removing the log level of the root logger is not allowed');
 });
 
-test('a logger without a level of its own has that of the name above it, and writes by it', () => {
+test('a logger without its own level inherits the level of its parent', () => {
   const { loggers, lines, levelOf } = loggersAt('info');
   const write = (): string[] => {
     lines.length = 0;
@@ -106,7 +106,7 @@ test('a logger without a level of its own has that of the name above it, and wri
   assert.deepEqual(write(), ['replicas', 'requests']);
 });
 
-test('a broker that is to be silent is silent', () => {
+test('the silent log level turns off all loggers', () => {
   const { loggers, lines, levelOf } = loggersAt('silent');
   loggers.of('requests').error('x');
   assert.deepEqual(lines, []);
