@@ -48,7 +48,7 @@ browserTest('a topic is created, configured, and deleted by typing its name', as
 browserTest('a filter searches the whole topic, and large numbers keep their precision', async () => {
   await withPage({ topics: 3, route: 'topics/orders?from=start&partition=0' }, async (page) => {
     await page.getByRole('searchbox', { name: 'Contains', exact: true }).fill('"id":9001,');
-    await page.getByText('1 found in 10,000 records, which is all').waitFor();
+    await page.getByText('1 found in 10,000 records (search complete)').waitFor();
     await page.locator('.message-line').click();
     await page.getByText('12345678901234567890', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Hex', exact: true }).first().click();
@@ -65,7 +65,7 @@ browserTest('a long search can be stopped and resumed', async () => {
     await page.getByRole('button', { name: 'Stop', exact: true }).click();
     await page.unroute(/cursor=/);
     await page.getByRole('button', { name: 'Search on', exact: true }).click();
-    await page.getByText('1 found in 10,000 records, which is all').waitFor();
+    await page.getByText('1 found in 10,000 records (search complete)').waitFor();
   });
 });
 
@@ -166,9 +166,9 @@ browserTest('a reassignment that reduces the replica count shows a warning first
   await withPage({ topics: 3, route: 'moves' }, async (page) => {
     await page.getByRole('button', { name: 'Move partitions', exact: true }).click();
     await page.getByRole('textbox', { name: 'Topic', exact: true }).fill('orders');
-    await page.getByRole('textbox', { name: 'To the brokers', exact: true }).fill('1');
+    await page.getByRole('textbox', { name: 'Target brokers', exact: true }).fill('1');
     await page.getByText('Each partition will have 1 replica, and has 3 now: fewer brokers can fail.').waitFor();
-    await page.getByRole('textbox', { name: 'To the brokers', exact: true }).fill('1, 2, 3');
+    await page.getByRole('textbox', { name: 'Target brokers', exact: true }).fill('1, 2, 3');
     await page.getByText('Each partition will have 3 replicas.').waitFor();
   });
 });

@@ -48,7 +48,7 @@ test('the copied command prints the messages that the page shows', { skip: noBro
     await context.test(kind, async () => {
       await page.goto(`${url}#/topics`);
       await page.goto(`${url}#/topics/orders?${query}`);
-      await page.getByText(/^\d+ (messages|found in [\d,]+ records(, which is all)?)$/).waitFor();
+      await page.getByText(/^\d+ (messages|found in [\d,]+ records( \(search complete\))?)$/).waitFor();
       await page.locator('.message-line').first().waitFor();
       // Records produced after the page has loaded must not appear in the command's output.
       await cluster.produce('orders', [{ partition: 1, value: '{"order":{"country":"DE"}}' }]);

@@ -118,7 +118,7 @@ async function accessSteps(context: TestContext, page: Page, cluster: TestCluste
 
   await context.test('an ACL is added and removed', async () => {
     await tab('Rights');
-    await page.getByRole('button', { name: 'Add a right', exact: true }).click();
+    await page.getByRole('button', { name: 'Add an ACL', exact: true }).click();
     await page.getByRole('textbox', { name: 'Who', exact: true }).fill('User:carl');
     await page.getByLabel('Permission').selectOption('deny');
     await page.getByLabel('Operation').selectOption('describe-configs');
@@ -212,6 +212,6 @@ async function movePartitions(
   await page.getByRole('button', { name: 'Move partitions', exact: true }).click();
   await page.getByRole('textbox', { name: 'Topic', exact: true }).fill('invoices');
   await page.getByRole('textbox', { name: 'Partitions', exact: true }).fill(partitions);
-  await page.getByRole('textbox', { name: 'To the brokers', exact: true }).fill(to);
+  await page.getByRole('textbox', { name: 'Target brokers', exact: true }).fill(to);
   await confirm(page, 'Move');
 }

@@ -152,7 +152,7 @@ browserTest('a share group page shows unfinished records and no partition owners
 
 browserTest('a share group page shows record locks, their expiry and dead letters', async () => {
   await withPage({ route: 'groups/search-reader-9' }, async (page) => {
-    const locks = page.getByRole('table', { name: 'Records with workers', exact: true });
+    const locks = page.getByRole('table', { name: 'Acquired records', exact: true });
     await locks.getByText('1,999,980–1,999,982').waitFor();
     await locks.getByText(/^in \d\d s$/).waitFor();
     const partitions = page.getByRole('table', { name: 'Partitions', exact: true });

@@ -52,7 +52,7 @@ test('the console of one broker manages a three-broker cluster', { skip: noBrows
     await page.getByText('12345678901234567890', { exact: true }).waitFor();
     await page.goto(page.url().replace(/#.*/, '#/topics/orders?from=start'));
     await page.getByRole('searchbox', { name: 'Contains', exact: true }).fill('"country":"FR"');
-    await page.getByText(/^0 found in 1 records, which is all/).waitFor();
+    await page.getByText(/^0 found in 1 records \(search complete\)/).waitFor();
     assert.deepEqual(await cluster.values('orders'), ['{"country":"DE","id":12345678901234567890}']);
   });
 
@@ -85,13 +85,13 @@ async function queueSteps(context: TestContext, page: Page, cluster: TestCluster
     const [task] = await worker.poll(20_000);
     assert.ok(task !== undefined, 'the worker has a task');
     await page.goto(page.url().replace(/#.*/, '#/groups/menders'));
-    const locks = page.getByRole('table', { name: 'Records with workers', exact: true });
+    const locks = page.getByRole('table', { name: 'Acquired records', exact: true });
     const linkText = `orders-${task.partition} 0`;
     await locks.getByRole('link', { name: linkText, exact: true }).waitFor();
     await locks.getByText(worker.memberId).first().waitFor();
     await locks.getByText(/^in \d+ s$/).waitFor();
     assert.deepEqual(await worker.acknowledge([task]), []);
-    await page.getByText('No worker has a record now.').waitFor();
+    await page.getByText('No records are currently acquired.').waitFor();
     await worker.close();
     await deleteGroups(client, ['menders']);
   });
@@ -138,12 +138,12 @@ async function groupSteps(context: TestContext, page: Page, cluster: TestCluster
   await context.test('offsets are reset to an offset, to a timestamp and by a relative shift', async () => {
     await page.getByRole('button', { name: 'Move offsets', exact: true }).click();
     for (const [way, field, detail] of resets) {
-      await page.getByLabel('Go on at').selectOption(way);
+      await page.getByLabel('Reset to').selectOption(way);
       await page.getByLabel(field, { exact: true }).fill(detail);
       await page.getByRole('button', { name: 'Preview', exact: true }).click();
       await page.getByRole('button', { name: /^Move \d+ offsets/ }).waitFor();
     }
-    await page.getByLabel('Go on at').selectOption('end');
+    await page.getByLabel('Reset to').selectOption('end');
     await page.getByRole('button', { name: 'Preview', exact: true }).click();
     await page.getByRole('button', { name: /^Move \d+ offsets/ }).click();
     await page.getByText('0 behind').waitFor();

@@ -62,9 +62,9 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     await page.getByLabel('Partition').selectOption('');
     await page.getByLabel('From').selectOption('start');
     await page.getByRole('searchbox', { name: 'JSON field', exact: true }).fill('order.country=DE');
-    await page.getByText('6 found in 120 records, which is all').waitFor();
+    await page.getByText('6 found in 120 records (search complete)').waitFor();
     await page.getByLabel('Committed only').check();
-    await page.getByText('6 found in 120 records, which is all').waitFor();
+    await page.getByText('6 found in 120 records (search complete)').waitFor();
   });
 
   await context.test('live mode shows new messages as they arrive', async () => {
@@ -73,7 +73,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
     await cluster.produce('orders', [{ partition: 0, key: 'late', value: '{"order":{"country":"DE"}}' }]);
     await lines.getByText('late').waitFor();
     await page.getByRole('button', { name: 'Live', exact: true }).click();
-    await page.getByText('7 found in 121 records, which is all').waitFor();
+    await page.getByText('7 found in 121 records (search complete)').waitFor();
   });
 }
 

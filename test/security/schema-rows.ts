@@ -153,7 +153,7 @@ export const schemaRows: Rows = {
     assert.match(JSON.stringify((await events.next()).value), /hidden_field/);
     await revoke(read);
     await red.produce('red.decoded', record);
-    assert.match(JSON.stringify((await events.next()).value), /"value_error":"The user may not read schema \d+"/);
+    assert.match(JSON.stringify((await events.next()).value), /"value_error":"The user is not authorized to read schema \d+"/);
     await events.return();
     expectDenied(await readAvro(red, 'red.decoded'));
   },

@@ -47,7 +47,7 @@ export function App() {
   return (
     <div class="frame">
       <a class="skip" href="#content" onClick={focusContent}>
-        Skip to the content
+        Skip to content
       </a>
       <Side current={place} />
       <main id="content" tabIndex={-1}>
@@ -81,7 +81,7 @@ function viewOf(place: string, name: string | undefined, part: string | undefine
     default:
       return (
         <p class="empty">
-          There is no such page. <a href={linkTo([])}>Go to the overview</a>
+          Page not found. <a href={linkTo([])}>Go to the overview</a>
         </p>
       );
   }
@@ -138,7 +138,7 @@ function Waiting() {
   return (
     <div class="waiting" role="status">
       <p class="brand">Jackdaw</p>
-      <p class="late">The broker has not answered for more than {duration(patienceMs)}. Trying again…</p>
+      <p class="late">The broker has not responded for more than {duration(patienceMs)}. Retrying…</p>
     </div>
   );
 }

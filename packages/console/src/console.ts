@@ -167,7 +167,7 @@ export class Console {
     response.setHeader('cross-origin-resource-policy', 'same-origin');
     try {
       expectOwnHost(request, this.#host.settings, named);
-      if (request.url?.startsWith('/') === false) throw notFound('there is no such page');
+      if (request.url?.startsWith('/') === false) throw notFound('page not found');
       const url = new URL(`http://console${request.url ?? '/'}`);
       const path = this.#pathOf(url);
       if (path === '/api' || path.startsWith('/api/'))
@@ -197,12 +197,12 @@ export class Console {
   async #servePage(path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.setHeader('allow', 'GET, HEAD');
-      throw new ApiError(405, 'BAD_REQUEST', 'only GET and HEAD');
+      throw new ApiError(405, 'BAD_REQUEST', 'only GET and HEAD are allowed');
     }
     if (path === signOfLife) response.setHeader('cross-origin-resource-policy', 'cross-origin');
     if (path === '/') response.setHeader('content-security-policy', contentPolicy(await this.#othersFor(request)));
     if (this.#pages.serve(path, request, response)) return;
-    throw notFound(path === '/' ? 'the pages of the console are not built: npm run build' : 'there is no such page');
+    throw notFound(path === '/' ? "the console's pages have not been built; run npm run build" : 'page not found');
   }
 
   /** Returns the origins of the consoles that the user can fail over to without logging in. */
@@ -215,7 +215,7 @@ export class Console {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse, { path, query, onAuthenticated }: ApiRequest): Promise<void> {
-    if (!path.startsWith(`${apiPrefix}/`)) throw notFound(`the API is below ${apiPrefix}`);
+    if (!path.startsWith(`${apiPrefix}/`)) throw notFound(`not found; API paths start with ${apiPrefix}`);
     expectOwnPage(request, this.#host.settings);
     const { route, name } = findRoute(routes, request.method ?? '', path.slice(apiPrefix.length));
     const isRead = route.method === 'GET' || route.path === '/session';
@@ -261,7 +261,7 @@ export class Console {
     if (!request.complete) response.shouldKeepAlive = false;
     const unknown = {
       status: 500,
-      body: { error: { code: 'UNKNOWN_SERVER_ERROR', message: 'internal error; see the log of the broker' } },
+      body: { error: { code: 'UNKNOWN_SERVER_ERROR', message: "internal error; see the broker's log" } },
     };
     writeJson(request, response, problem ?? unknown);
   }

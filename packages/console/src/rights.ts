@@ -36,7 +36,7 @@ export function rightsOf(host: ConsoleHost, user: ConsoleUser): Rights {
     expectOnCluster: (operation) => {
       if (authorize('CLUSTER', clusterName, operation)) return;
       const { type, name } = user.principal;
-      throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', `${type}:${name} may not ${operation} the cluster`);
+      throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', `${type}:${name} is not authorized to ${operation} the cluster`);
     },
   };
 }

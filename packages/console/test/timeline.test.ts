@@ -118,7 +118,7 @@ test('losing the controller starts the incident for its broker', () => {
   cluster.fence(1, true);
   assert.deepEqual(cluster.lines, [
     '1 +0 the controller on broker 1 does not answer',
-    '1 +300 broker 3 is the controller now',
+    '1 +300 broker 3 is now the controller',
     '1 +320 broker 1 is gone',
   ]);
 });
@@ -163,7 +163,7 @@ test('a reassignment is a separate incident', () => {
   cluster.alter((before) => ({ ...before, replicas: [1, 2, 3, 4], addingReplicas: [4], removingReplicas: [3] }));
   cluster.now += 4_000;
   cluster.alter((before) => ({ ...before, replicas: [1, 2, 4], isr: [1, 2, 4], addingReplicas: [], removingReplicas: [] }));
-  assert.deepEqual(cluster.lines, ['1 +0 2 partitions on the way to other brokers', '1 +4000 all moved partitions have arrived']);
+  assert.deepEqual(cluster.lines, ['1 +0 2 partitions on the way to other brokers', '1 +4000 all reassignments have completed']);
 });
 
 test('no more than a thousand events are kept', () => {
@@ -293,7 +293,7 @@ test('config, ACL, user and quota changes are reported without sensitive values'
     cluster.lines.map((line) => line.replace(/^\d+ \+0 /, '')),
     [
       'topic new was created',
-      'topic orders: retention.ms is 60000, cleanup.policy is the default again',
+      'topic orders: retention.ms is 60000, cleanup.policy was reset to its default',
       'all brokers: ssl.key.password is new',
       'User:anna may read topic orders…',
       'no longer: User:anna may not read topic orders… from 10.0.0.1',

@@ -139,7 +139,7 @@ export class Gateway {
   #callOf(scope: RequestScope, { user, parameters }: Pick<Call, 'user' | 'parameters'>): Call {
     const { request, response, signal } = scope;
     const url = `http://gateway${request.url ?? '/'}`;
-    if (!URL.canParse(url)) throw new RestError(restCodes.badRequest, 'the path of the request is not valid');
+    if (!URL.canParse(url)) throw new RestError(restCodes.badRequest, 'the request path is invalid');
     return {
       ...this.#parts,
       user,
@@ -168,7 +168,7 @@ export class Gateway {
       return;
     }
     setErrorHeaders(response, error);
-    const { code, message } = refusal ?? { code: 500, message: 'internal error; see the log of the broker' };
+    const { code, message } = refusal ?? { code: 500, message: "internal error; see the broker's log" };
     this.#write(request, response, { status: statusOf(code), text: JSON.stringify({ error_code: code, message }), contentType });
   }
 

@@ -13,7 +13,7 @@ export function fieldsOf(value: unknown, what = 'the body'): Fields {
 export function textOf(fields: Fields, name: string): string {
   const value = fields[name];
   if (typeof value === 'string' && value !== '') return value;
-  throw badRequest(`${name} is ${shown(value)}; it must be a text`);
+  throw badRequest(`${name} is ${shown(value)}; it must be a non-empty string`);
 }
 
 export function optionalText(fields: Fields, name: string): string | undefined {
@@ -50,7 +50,7 @@ export function textsOf(fields: Fields, name: string): Map<string, string> {
 }
 
 function wrongText(name: string, value: unknown): never {
-  throw badRequest(`${name} is ${shown(value)}; it must be a text`);
+  throw badRequest(`${name} is ${shown(value)}; it must be a string`);
 }
 
 export function isOn(query: URLSearchParams, name: string): boolean {

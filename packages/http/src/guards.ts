@@ -34,7 +34,7 @@ export function expectOwnHost(
   if (host === 'localhost' || host.endsWith('.localhost') || isIP(host) !== 0) return;
   const names = [publicUrl?.hostname ?? '', ...hostNames()].map((one) => one.toLowerCase());
   if (host !== '' && names.includes(host)) return;
-  throw new ApiError(421, 'BAD_REQUEST', `${name} does not answer under the name "${host.slice(0, 100)}"; ${remedy}`);
+  throw new ApiError(421, 'BAD_REQUEST', `${name} does not accept the host name "${host.slice(0, 100)}"; ${remedy}`);
 }
 
 /** Whether the host name exists only in private networks, so that no outsider can point it at this broker. */
@@ -51,7 +51,7 @@ export function expectOwnPage(request: IncomingMessage, { publicUrl }: Pick<OwnN
   const site = request.headers['sec-fetch-site'];
   const isForeign = site === 'cross-site' || site === 'same-site';
   const isOwn = origin === undefined || origin === publicUrl?.origin || hostIn(origin) === host?.toLowerCase();
-  if (isForeign || !isOwn) throw new ApiError(403, 'BAD_REQUEST', 'a page of another origin may not use this API');
+  if (isForeign || !isOwn) throw new ApiError(403, 'BAD_REQUEST', 'cross-origin requests to this API are not allowed');
 }
 
 /** `[::1]:9644` → `::1` */

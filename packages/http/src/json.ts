@@ -21,10 +21,10 @@ export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes)
   await scope.nextTurn();
   const { values, levels } = measure(bytes);
   if (levels > maxJsonLevels) {
-    throw badRequest(`the body is nested ${levels} levels deep, and ${maxJsonLevels} are allowed; flatten it`);
+    throw badRequest(`the body is nested ${levels} levels deep, but the limit is ${maxJsonLevels}; flatten it`);
   }
   if (values > maxJsonValues) {
-    throw badRequest(`the body has ${values} JSON values, and ${maxJsonValues} are allowed; send less in each request`);
+    throw badRequest(`the body has ${values} JSON values, but the limit is ${maxJsonValues}; send less in each request`);
   }
   await scope.reserveSoon(bytes.length + values * bytesPerValue);
   try {

@@ -34,7 +34,7 @@ export async function pageOf<Item, Row>(
   // For groups and transactions, the name is called `id`.
   const valueOf = sort === 'name' || sort === 'id' ? nameOf : Object.hasOwn(sorts, sort) ? sorts[sort] : undefined;
   if (valueOf === undefined) {
-    throw badRequest(`sort=${sort.slice(0, 40)}: this list is sorted by ${['name', ...Object.keys(sorts)].join(', ')}`);
+    throw badRequest(`invalid sort=${sort.slice(0, 40)}; use one of ${['name', ...Object.keys(sorts)].join(', ')}`);
   }
   const offset = wholeIn(query, 'offset', { min: 0, max: Number.MAX_SAFE_INTEGER, fallback: 0 });
   const limit = wholeIn(query, 'limit', { min: 1, max: maxRows, fallback: defaultRows });

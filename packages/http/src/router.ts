@@ -22,9 +22,9 @@ export function findRoute<Route extends RoutePattern>(routes: readonly Route[], 
   const matching = routes.filter((route) => parametersIn(route.path.split('/'), parts) !== null);
   const route = matching.find((one) => one.method === method || (method === 'HEAD' && one.method === 'GET'));
   if (route !== undefined) return { route, name: decodedPart(parametersIn(route.path.split('/'), parts)?.['name'] ?? '') };
-  if (matching.length === 0) throw notFound(`there is nothing at ${path.slice(0, 200)}; docs/http-api.md lists the paths`);
+  if (matching.length === 0) throw notFound(`path ${path.slice(0, 200)} not found; docs/http-api.md lists the paths`);
   const methods = matching.map((one) => one.method);
-  throw methodNotAllowed(`${method} is not served here, only ${methods.join(', ')}`, methods);
+  throw methodNotAllowed(`method ${method} is not allowed; use ${methods.join(', ')}`, methods);
 }
 
 /** Returns the values of the pattern's `:name` parameters, or null if the path does not match. */

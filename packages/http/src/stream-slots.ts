@@ -27,7 +27,7 @@ export class StreamSlots {
 
   #tooMany(owner: string): ApiError {
     const { capacity } = this.#budget;
-    const usage = `${capacity} open event streams, the most it allows, and ${owner} has ${this.#budget.usedBy(owner)}`;
+    const usage = `reached its limit of ${capacity} open event streams, of which ${owner} has ${this.#budget.usedBy(owner)}`;
     return unavailable(`this broker has ${usage}; close some, or use another broker`, 'TOO_MANY_STREAMS');
   }
 }

@@ -90,7 +90,7 @@ export class UserClients {
       ...{ clock, scheduler, random },
       connect: ({ host }) => {
         const brokerId = this.#host.brokerAt(host);
-        if (brokerId === null) return Promise.reject(new Error(`${host} is no broker of this cluster`));
+        if (brokerId === null) return Promise.reject(new Error(`${host} is not a broker of this cluster`));
         return Promise.resolve().then(() => this.#host.connect(brokerId, user));
       },
     };

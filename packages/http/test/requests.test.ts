@@ -31,7 +31,7 @@ test('a path matches its route, and the name parameter is decoded', () => {
 
 test('the error for an invalid field includes its value and the expected type', () => {
   const fields = fieldsOf({ name: 7, brokers: [1, 'two'], configs: { 'retention.ms': 5 } });
-  assert.throws(() => textOf(fields, 'name'), /name is 7; it must be a text/);
+  assert.throws(() => textOf(fields, 'name'), /name is 7; it must be a non-empty string/);
   assert.throws(() => textOf(fields, 'other'), /other is missing/);
   assert.throws(() => wholesOf(fields, 'brokers', { min: 0, max: 9 }), /brokers is "two"; it must be a whole number from 0 to 9/);
   assert.throws(() => textsOf(fields, 'configs'), /configs\.retention\.ms is 5/);

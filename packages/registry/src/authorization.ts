@@ -26,22 +26,27 @@ interface Referrer {
 
 export function expectMay({ caller }: { readonly caller: Caller }, right: Right, subject: string | null): void {
   if (caller.may(right, subject)) return;
-  const what = subject === null ? 'what applies to all' : `subject ${subject}`;
-  throw new ForbiddenError(right, subject, `The user may not ${right} ${what}`);
+  const what = subject === null ? 'the global settings' : `subject ${subject}`;
+  throw new ForbiddenError(right, subject, `The user is not authorized to ${right} ${what}`);
 }
 
 /** Schema ids are shared by all users, so only administrators may choose them. */
 export function expectMayImport({ caller }: { readonly caller: Caller }): void {
   if (caller.may('import', null)) return;
   const needed = 'ALTER_CONFIGS on the cluster, or WRITE on the topic _schemas';
-  throw new ForbiddenError('import', null, `The user may not import schemas: choosing schema ids needs ${needed}`);
+  throw new ForbiddenError(
+    'import',
+    null,
+    `The user is not authorized to import schemas: choosing schema ids requires ${needed}`,
+  );
 }
 
 /** Returns a version of the schema under a subject that the caller may read. Throws if there is none. */
 export function readableVersion(state: RegistryState, found: SchemaVersion, caller: Caller): SchemaVersion {
   if (caller.may('read', found.subject)) return found;
   const readable = usesOf(state, found, 'with').find(({ subject }) => caller.may('read', subject));
-  if (readable === undefined) throw new ForbiddenError('read', found.subject, `The user may not read schema ${found.id}`);
+  if (readable === undefined)
+    throw new ForbiddenError('read', found.subject, `The user is not authorized to read schema ${found.id}`);
   return readable;
 }
 
@@ -52,7 +57,7 @@ export function readableVersion(state: RegistryState, found: SchemaVersion, call
 export function expectReadableReferences(state: RegistryState, referrer: Referrer, caller: Caller): void {
   const subject = unreadableReference(state, [referrer], caller);
   if (subject === null) return;
-  throw new ForbiddenError('read', subject, 'The schema refers to a schema that the user may not read');
+  throw new ForbiddenError('read', subject, 'The schema references a schema that the user is not authorized to read');
 }
 
 /** Returns the first directly or transitively referenced subject that the caller may not read, or null. */

@@ -13,7 +13,7 @@ export class WorkNeededError extends Error {
   readonly work: SchemaWork;
 
   constructor(key: string, work: SchemaWork) {
-    super('the result of another thread is needed');
+    super('a result from the worker thread is required');
     this.key = key;
     this.work = work;
   }

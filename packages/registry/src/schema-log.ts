@@ -107,7 +107,7 @@ export class SchemaLog {
       const step = steps.next();
       if (step.done === true) return step.value;
       if (slices.spentMs > maxDecisionMs) {
-        throw new RegistryError(errorCodes.timeout, `The comparison takes more than ${maxDecisionMs} ms`);
+        throw new RegistryError(errorCodes.timeout, `The compatibility check timed out after ${maxDecisionMs} ms`);
       }
       if (slices.isOver) await new Promise<void>(slices.next);
     }
@@ -115,7 +115,7 @@ export class SchemaLog {
 
   #add<Waiting extends Read | Write>(queue: Waiting[], waiting: Waiting): void {
     if (this.#reads.length + this.#writes.length >= maxWaiting) {
-      waiting.reject(new RegistryError(errorCodes.timeout, `More than ${maxWaiting} requests wait for the registry`));
+      waiting.reject(new RegistryError(errorCodes.timeout, `More than ${maxWaiting} registry requests are queued`));
       return;
     }
     queue.push(waiting);
@@ -147,7 +147,7 @@ export class SchemaLog {
     for (;;) {
       const read = await reading;
       if (read === null) {
-        if (this.#next === 0) throw new Error('it has no start');
+        if (this.#next === 0) throw new Error('its log does not start at offset 0');
         this.#startOver();
         reading = this.#host.read(0);
         continue;
@@ -212,7 +212,7 @@ export class SchemaLog {
         if (++write.attempts < maxAttempts) return false;
         throw new RegistryError(
           errorCodes.store,
-          `Other writers have changed the topic _schemas during ${maxAttempts} attempts; try again`,
+          `Concurrent writes to the topic _schemas caused ${maxAttempts} attempts to fail; try again`,
         );
       }
       // Prevent an unhandled rejection before the promise is awaited.
@@ -251,5 +251,5 @@ export class SchemaLog {
 
 function storeError(error: unknown): Error {
   const message = error instanceof Error ? error.message : String(error);
-  return Object.assign(new RegistryError(errorCodes.store, `The topic _schemas cannot be reached: ${message}`), { cause: error });
+  return Object.assign(new RegistryError(errorCodes.store, `The topic _schemas is unavailable: ${message}`), { cause: error });
 }

@@ -195,7 +195,7 @@ export class SchemaRegistry {
     { mayForward, scope }: { readonly mayForward: boolean; readonly scope?: RequestScope },
   ): Promise<RegistryAnswer> {
     const url = `http://registry${request.url}`;
-    if (!URL.canParse(url)) throw badRequest('the path of the request is not valid');
+    if (!URL.canParse(url)) throw badRequest('the request path is invalid');
     const { pathname, searchParams: query } = new URL(url);
     const { parts, context } = parsePath(pathname);
     const { route, parameters } = findRoute(request.method, parts);
@@ -223,7 +223,7 @@ export class SchemaRegistry {
       } catch (error) {
         if (!(error instanceof WorkNeededError) || this.#host.work === undefined) throw error;
         if (this.#host.clock.monotonicMs() > endMs) {
-          throw new RegistryError(errorCodes.timeout, `The comparison takes more than ${maxWorkMs} ms`);
+          throw new RegistryError(errorCodes.timeout, `The compatibility check timed out after ${maxWorkMs} ms`);
         }
         this.#deferred.add(error.key, await this.#host.work(error.work, caller));
       }
@@ -296,7 +296,7 @@ export class SchemaRegistry {
       return refusal(422, errorCodes.schemaTooLarge, `The schema is too large: ${problem.body.error.message.split(';', 1)[0]}`);
     if (problem !== null) return refusal(problem.status, problem.status, problem.body.error.message);
     this.#host.onError(error);
-    return refusal(500, errorCodes.store, 'internal error; see the log of the broker');
+    return refusal(500, errorCodes.store, "internal error; see the broker's log");
   }
 }
 
@@ -330,7 +330,11 @@ function workOf({ method, path }: Route): string {
 function expectJson({ headers }: IncomingMessage): void {
   const type = headers['content-type'] ?? '';
   if (jsonTypes.test(type)) return;
-  throw new ApiError(415, 'BAD_REQUEST', `The content type is ${type.slice(0, 100)}; send ${registryJson} or application/json`);
+  throw new ApiError(
+    415,
+    'BAD_REQUEST',
+    `Unsupported content type ${type.slice(0, 100)}; use ${registryJson} or application/json`,
+  );
 }
 
 /** Chooses plain JSON only if the client does not accept the registry's media type. */
@@ -358,7 +362,7 @@ function answerOf(body: unknown): RegistryAnswer {
   const length = Array.isArray(body) ? lengthOf(body) : 0;
   if (length > maxListLength) {
     throw badRequest(
-      `The list has ${length} characters, and ${maxListLength} are allowed; read it in parts with offset and limit`,
+      `The response has ${length} characters, but the limit is ${maxListLength}; page through it with offset and limit`,
     );
   }
   return { status: 200, text: body instanceof PlainText ? body.text : JSON.stringify(body) };

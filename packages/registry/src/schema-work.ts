@@ -81,7 +81,7 @@ export class SchemaWorker {
 
   #parse({ type, isStored, text, imports }: SchemaSource): ParsedSchema {
     const format = (isStored ? this.#storedFormats : this.#formats).find((one) => one.type === type);
-    if (format === undefined) throw new InvalidSchemaError(`there is no format ${type}`);
+    if (format === undefined) throw new InvalidSchemaError(`unknown schema type ${type}`);
     return format.parse(text, new Map(imports));
   }
 }

@@ -43,7 +43,9 @@ export function* withinSizeLimit<Answer>(
     if (++count % subjectsPerStep === 0) yield;
     if (caller.may('write', subject) || caller.may('configure', subject)) usedBytes += bytes;
     if (usedBytes < shareBytes) continue;
-    const reason = `The registry holds ${sizeBytes} of ${maxBytes} bytes, and the rest is for users with less than ${shareBytes}`;
+    const reason =
+      `The registry holds ${sizeBytes} of ${maxBytes} bytes, and the rest is reserved for users with less than ` +
+      `${shareBytes} bytes`;
     throw registryErrors.notPermitted(`${reason}; ${remedy}`);
   }
   return decision;

@@ -59,7 +59,9 @@ export class ClientLinks {
       return client;
     }
     if (jackdawLevel(image()) < jackdawLevels.elasticAndSecure) {
-      throw new Error('other brokers are reached from the feature level jackdaw.version 1 on: jackdaw cluster features upgrade');
+      throw new Error(
+        'connecting to other brokers requires the feature level jackdaw.version 1: jackdaw cluster features upgrade',
+      );
     }
     return this.#open(brokerId, user);
   }
@@ -86,7 +88,7 @@ export class ClientLinks {
 
   #accept(stream: RpcStream<ClientBytesMessage>, identity: ClientIdentityMessage | null): StreamEnd | null {
     if (identity === null || identity.clusterId !== this.#options.clusterId()) {
-      stream.cancel(new Error('the first message does not say who speaks, or names another cluster'));
+      stream.cancel(new Error('the first message has no identity, or has the wrong cluster id'));
       return null;
     }
     const { principalType: type, principalName: name, address } = identity;

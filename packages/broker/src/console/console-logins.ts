@@ -64,7 +64,7 @@ export class ConsoleLogins {
         return { principal, address };
       }
       if (guard !== undefined) guard.counts.rejected++;
-      log.onLoginFailed(report, isBusy ? `more than ${maxChecks} logins at once` : this.#refusalReason());
+      log.onLoginFailed(report, isBusy ? `more than ${maxChecks} concurrent logins` : this.#refusalReason());
       await sleep(timers, Math.max(0, refusalMs + failureDelayMs - (clock.monotonicMs() - beganMs)));
       return null;
     } finally {

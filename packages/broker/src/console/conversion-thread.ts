@@ -20,7 +20,7 @@ export function newConversionThread(clock: Clock, timers: Timers): ConversionThr
     timeoutMs: conversionTimeoutMs,
     // Copy the bytes, because they are a view into the request's buffer, all of which would be sent to the thread.
     pack: (task) => ({ message: { ...task, bytes: new Uint8Array(task.bytes) }, transfer: [] }),
-    tooLong: ({ schema: { id } }) => failure(`data of schema ${id} takes more than ${conversionTimeoutMs} ms to convert`),
+    tooLong: ({ schema: { id } }) => failure(`converting data with schema ${id} timed out after ${conversionTimeoutMs} ms`),
     failed: ({ message }) => failure(`this data cannot be converted: ${message}`),
     stopping: () => unavailable('the broker is stopping'),
   });

@@ -35,7 +35,7 @@ export class ScanThread {
       pack: withOwnBytes,
       restMs: ({ busyMs }) => busyMs * restFactor,
       tooLong: (request) => tooLong(request, timeoutMs),
-      failed: ({ message }) => new ApiError(500, 'UNKNOWN_SERVER_ERROR', `these records cannot be looked through: ${message}`),
+      failed: ({ message }) => new ApiError(500, 'UNKNOWN_SERVER_ERROR', `failed to scan the records: ${message}`),
       stopping: () => new ApiError(503, 'BROKER_NOT_AVAILABLE', 'the broker is stopping'),
     });
   }
@@ -58,6 +58,6 @@ function withOwnBytes(request: ScanRequest): { readonly message: ScanRequest; re
 }
 
 function tooLong({ topic }: ScanRequest, timeoutMs: number): ApiError {
-  const message = `a batch of ${topic} took more than ${timeoutMs} ms to look through: look for something simpler`;
+  const message = `scanning a batch of ${topic} timed out after ${timeoutMs} ms; use a simpler filter`;
   return new ApiError(504, 'REQUEST_TIMED_OUT', message);
 }

@@ -102,7 +102,7 @@ class RemoteStats implements StatsSource {
 
   async seenEvents(): Promise<SeenEvents> {
     if (jackdawLevel(this.#options.image()) < jackdawLevels.guarded) {
-      throw new Error(`broker ${this.#brokerId} may not know the question`);
+      throw new Error(`broker ${this.#brokerId} may not support this request`);
     }
     const { seen } = await this.#ask({ historyOfTopic: '', withoutLists: true, seenEvents: true });
     return fromStats(seen ?? { appliedIndex: 0, events: [] });
@@ -125,7 +125,9 @@ class RemoteStats implements StatsSource {
     return new Promise((resolve, reject) => {
       if (this.#isOver) throw new Error(`the stream to broker ${this.#brokerId} has ended`);
       this.#stream ??= this.#open();
-      const timer = timers.setTimer(answerTimeoutMs, () => this.#end(`broker ${this.#brokerId} is silent`));
+      const timer = timers.setTimer(answerTimeoutMs, () =>
+        this.#end(`the statistics request to broker ${this.#brokerId} timed out`),
+      );
       const settle =
         <T>(call: (value: T) => void) =>
         (value: T): void => {
@@ -141,7 +143,7 @@ class RemoteStats implements StatsSource {
     const { rpc, addressOf, image } = this.#options;
     const address = addressOf(this.#brokerId);
     if (address === undefined || jackdawLevel(image()) < jackdawLevels.elasticAndSecure) {
-      throw new Error(`broker ${this.#brokerId} cannot be asked for its stats`);
+      throw new Error(`cannot request statistics from broker ${this.#brokerId}`);
     }
     const channel = rpc.channel(address, 'control');
     this.#closeChannel = () => channel.close();

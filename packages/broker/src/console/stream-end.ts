@@ -126,7 +126,7 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
     this.#heldBytes += bytes.length;
     this.#handOn();
     if (this.#heldBytes <= maxHeldBytes) return;
-    for (const listener of this.#listeners.error) listener(new Error(`more than ${maxHeldBytes} bytes wait to be read`));
+    for (const listener of this.#listeners.error) listener(new Error(`more than ${maxHeldBytes} unread bytes are buffered`));
     this.destroy();
   }
 

@@ -43,11 +43,11 @@ export class OtherRegistry {
   get reason(): string | null {
     const { groupId } = this.#options;
     if (!this.isKnown) {
-      return `Another registry may write to _schemas: the coordinator of its group ${groupId} cannot be reached`;
+      return `Another registry may be writing to _schemas: the coordinator of its group ${groupId} is unavailable`;
     }
     if (this.#members === 0) return null;
     const who = `another registry writes to _schemas (the group ${groupId} has ${this.#members} members)`;
-    return `This registry is read-only, for ${who}; register there, or stop it first`;
+    return `This registry is read-only because ${who}; register there, or stop it first`;
   }
 
   /** Refreshes the result if it is stale. Resolves even if the coordinator is unavailable. */

@@ -76,8 +76,8 @@ class BrokerRegistryHost implements RegistryHost {
       program,
       isIsolated: true,
       timeoutMs: workTimeoutMs,
-      tooLong: () => new RegistryError(errorCodes.timeout, `The schema takes more than ${workTimeoutMs} ms`),
-      failed: ({ message }) => new RegistryError(errorCodes.store, `The schema cannot be worked with: ${message}`),
+      tooLong: () => new RegistryError(errorCodes.timeout, `Processing the schema timed out after ${workTimeoutMs} ms`),
+      failed: ({ message }) => new RegistryError(errorCodes.store, `Failed to process the schema: ${message}`),
       stopping: () => new RegistryError(errorCodes.store, 'The broker is stopping'),
     });
     options.onClose(() => this.#thread.close());
@@ -97,7 +97,7 @@ class BrokerRegistryHost implements RegistryHost {
     for (;;) {
       const read = await this.#readOnce(from);
       if (typeof read !== 'number') return read;
-      if (this.clock.monotonicMs() >= deadlineMs) throw new Error(`its leader is not reached (${errorName(read)})`);
+      if (this.clock.monotonicMs() >= deadlineMs) throw new Error(`its leader is unavailable (${errorName(read)})`);
       await sleep(this.#options.timers, pauseMs);
     }
   }

@@ -71,7 +71,7 @@ export class SchemaTopic {
     if (!isCompacting || isDeleting) {
       const policy = `cleanup.policy=${[isCompacting ? 'compact' : '', isDeleting ? 'delete' : ''].filter(Boolean).join(',')}`;
       const remedy = `jackdaw topic config set ${schemasTopic} cleanup.policy=compact`;
-      return `The topic ${schemasTopic} has ${policy}, and would lose schemas with time; it must be compact: ${remedy}`;
+      return `The topic ${schemasTopic} has ${policy}, so it would eventually lose schemas; it must be compacted: ` + `${remedy}`;
     }
     const { size } = image.partitions;
     return size === 1 ? null : `The topic ${schemasTopic} has ${size} partitions; a registry needs one with a single partition`;

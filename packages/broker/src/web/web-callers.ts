@@ -84,7 +84,7 @@ export class WebCallers {
     }
     const response = this.#responses.get(request);
     if (response?.headersSent === false) response.setHeader('www-authenticate', challenge);
-    throw new ApiError(401, 'LOGIN_REQUIRED', 'Unauthorized: send the name and password of a user');
+    throw new ApiError(401, 'LOGIN_REQUIRED', 'Unauthorized: send a username and password');
   }
 
   /** Evicts the cached logins of users whose credentials were changed or deleted. */
@@ -138,7 +138,7 @@ export class WebCallers {
   async #turn(): Promise<void> {
     if (this.#running >= maxChecks) {
       if (this.#waiting.length >= maxWaiting) {
-        throw unavailable(`more than ${maxWaiting} logins wait for their check; try again`);
+        throw unavailable(`more than ${maxWaiting} password checks are queued; try again`);
       }
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }

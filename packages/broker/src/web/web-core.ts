@@ -93,7 +93,7 @@ export class WebCore {
       return;
     }
     this.#server = server;
-    log.info({ host: api.host, port: server.port }, 'the schema registry listens');
+    log.info({ host: api.host, port: server.port }, 'the schema registry is listening');
   }
 
   /** Starts serving requests. Called once the broker serves clients. */

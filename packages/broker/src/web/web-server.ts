@@ -131,7 +131,7 @@ function refuse(
 function limitBody(timers: Timers, request: IncomingMessage): void {
   // The timer also runs for requests without a body, whose response may take longer; `complete` tells them apart.
   const timer = timers.setTimer(unreadBodyTimeoutMs, () => {
-    if (!request.complete) request.destroy(new Error('the body took too long'));
+    if (!request.complete) request.destroy(new Error('timed out reading the request body'));
   });
   request.once('close', () => timer.cancel());
 }

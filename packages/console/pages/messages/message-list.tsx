@@ -98,7 +98,8 @@ function Content({ title, value }: { title: string; value: Bytes | null }) {
     return (
       <section>
         <h4>
-          {title} <span class="quiet">null{title === 'Value' && ': in a compacted topic this deletes the key'}</span>
+          {title}{' '}
+          <span class="quiet">null{title === 'Value' && ': a tombstone, which deletes the key in a compacted topic'}</span>
         </h4>
       </section>
     );
@@ -131,7 +132,7 @@ function Content({ title, value }: { title: string; value: Bytes | null }) {
       )}
       {view === 'text' && <pre class="content">{visible(value.text ?? '')}</pre>}
       {view === 'hex' && <pre class="content">{hexDump(value)}</pre>}
-      {value.isCut === true && <p class="quiet">Only the beginning is here. The download has all of it.</p>}
+      {value.isCut === true && <p class="quiet">The value is truncated. Download the message to see all of it.</p>}
     </section>
   );
 }

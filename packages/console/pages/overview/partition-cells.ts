@@ -70,7 +70,7 @@ export function gridOf(size: { places: number; brokers: number; width: number })
     const height = Math.max(1, Math.ceil(places / columns)) * pitch;
     if (height <= allowed || pitch === smallestPitch) return { pitch, columns, height };
   }
-  throw new Error('no pitch is left');
+  throw new Error('no cell size fits the partition map');
 }
 
 /** Describes a partition, for example `orders-3: leader 1; in sync 2; lagging 3`. */

@@ -58,7 +58,7 @@ export function PartitionMap({ brokers, partitions }: MapProps) {
         </ul>
         <input
           type="search"
-          aria-label="Topics in the map"
+          aria-label="Filter the map by topic"
           placeholder="Topics…"
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
@@ -68,7 +68,7 @@ export function PartitionMap({ brokers, partitions }: MapProps) {
       <Rows {...{ brokers, cells, grid }} measure={field} />
       {map !== null && map.topics.length < map.total && (
         <p class="quiet">
-          The first {count(map.topics.length)} of {plural(map.total, 'topic')}: search for others.
+          Showing the first {count(map.topics.length)} of {plural(map.total, 'topic')}. Search to find others.
         </p>
       )}
     </section>
@@ -115,12 +115,12 @@ function Rows({ brokers, cells, grid, measure }: RowsProps) {
           </div>
         ))}
       </div>
-      <button type="button" class="map-text" onKeyDown={onKey} onClick={open} title="The arrow keys go from one to the next">
+      <button type="button" class="map-text" onKeyDown={onKey} onClick={open} title="Use the arrow keys to select a partition">
         <span aria-live="polite">
           {place === undefined || picked === null
             ? cells.places.length === 0
               ? 'No partitions yet.'
-              : `${plural(cells.places.length, 'partition')}. Point at one to see its replicas.`
+              : `${plural(cells.places.length, 'partition')}. Hover over one to see its replicas.`
             : describePlace(place, cells, picked)}
         </span>
       </button>

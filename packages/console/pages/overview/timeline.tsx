@@ -69,7 +69,7 @@ function IncidentCard({ incident }: { incident: Incident }) {
       </h3>
       {incident.isFailover && incident.leadersMs !== null && (
         <p class="headline">
-          <strong>{duration(incident.leadersMs)}</strong> until its partitions had leaders again
+          <strong>{duration(incident.leadersMs)}</strong> until all affected partitions had a leader
         </p>
       )}
       {incident.events.length > 1 && (
@@ -93,7 +93,7 @@ function Silence() {
     <li>
       <span class="since">0 ms</span>
       <i class="dot" />
-      <span class="quiet">the last sign of it</span>
+      <span class="quiet">last contact</span>
     </li>
   );
 }
@@ -120,7 +120,7 @@ function NothingYet() {
   const command = last === undefined ? null : devCommand(`kill ${last.id}`);
   return (
     <div class="empty">
-      <p>Nothing has happened yet. {command !== null && 'Stop a broker, and watch the others take over:'}</p>
+      <p>No events yet. {command !== null && 'Stop a broker to watch a failover:'}</p>
       {command !== null && <Command text={command} />}
     </div>
   );

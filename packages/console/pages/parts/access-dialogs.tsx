@@ -27,7 +27,7 @@ export function AclDialog({ onClose, reload }: FormProps) {
   const set = (name: keyof AclRow) => (value: string) => setRow((before) => ({ ...before, [name]: value }));
   return (
     <Dialog
-      title="Add a right"
+      title="Add an ACL"
       action="Add"
       isReady={row.resourceName !== '' && /^\w+:./.test(row.principal)}
       onClose={onClose}
@@ -36,7 +36,7 @@ export function AclDialog({ onClose, reload }: FormProps) {
         reload();
       }}
     >
-      <Field label="Who" value={row.principal} onText={set('principal')} hint="User:anna, or User:* for everybody" />
+      <Field label="Who" value={row.principal} onText={set('principal')} hint="User:anna, or User:* for all users" />
       <div class="pair">
         <Select label="Permission" value={row.permission} choices={choices('allow', 'deny')} onText={set('permission')} />
         <Select label="Operation" value={row.operation} choices={operations} onText={set('operation')} />
@@ -51,17 +51,17 @@ export function AclDialog({ onClose, reload }: FormProps) {
           }
         />
         <Select
-          label="Name is"
+          label="Pattern type"
           value={row.patternType}
           choices={[
-            { value: 'literal', text: 'the whole name' },
-            { value: 'prefixed', text: 'the beginning' },
+            { value: 'literal', text: 'literal' },
+            { value: 'prefixed', text: 'prefixed' },
           ]}
           onText={set('patternType')}
         />
       </div>
-      <Field label="Name" value={row.resourceName} onText={set('resourceName')} hint="* is all of them" />
-      <Field label="From the address" value={row.host} onText={set('host')} hint="* is anywhere" />
+      <Field label="Name" value={row.resourceName} onText={set('resourceName')} hint="* matches all resources" />
+      <Field label="Host address" value={row.host} onText={set('host')} hint="* matches all hosts" />
     </Dialog>
   );
 }
@@ -86,7 +86,7 @@ export function UserDialog({ onClose, reload }: FormProps) {
         label="Name"
         value={name}
         onText={setName}
-        hint="A user who is there already gets the new password, and has to log in to the console again."
+        hint="If the user already exists, the password is replaced and the user must log in to the console again."
       />
       <Field label="Password" type="password" value={password} onText={setPassword} autoComplete="new-password" />
       <Select label="Mechanism" value={mechanism} choices={choices('SCRAM-SHA-512', 'SCRAM-SHA-256')} onText={setMechanism} />
@@ -95,10 +95,10 @@ export function UserDialog({ onClose, reload }: FormProps) {
 }
 
 const quotaKinds = [
-  { value: 'producer_byte_rate', text: 'Written bytes a second' },
-  { value: 'consumer_byte_rate', text: 'Read bytes a second' },
-  { value: 'request_percentage', text: 'Share of request time, %' },
-  { value: 'controller_mutation_rate', text: 'Created and deleted partitions a second' },
+  { value: 'producer_byte_rate', text: 'Produce rate (bytes/s)' },
+  { value: 'consumer_byte_rate', text: 'Consume rate (bytes/s)' },
+  { value: 'request_percentage', text: 'Request time (%)' },
+  { value: 'controller_mutation_rate', text: 'Partition mutations per second' },
 ];
 
 export function QuotaDialog({ onClose, reload }: FormProps) {
@@ -120,11 +120,11 @@ export function QuotaDialog({ onClose, reload }: FormProps) {
     >
       <div class="pair">
         <Select label="For" value={type} choices={choices('user', 'client-id', 'ip')} onText={setType} />
-        <Field label="Name" value={name} onText={setName} placeholder="default for all" />
+        <Field label="Name" value={name} onText={setName} placeholder="default entity" />
       </div>
       <div class="pair">
         <Select label="Limit" value={kind} choices={quotaKinds} onText={setKind} />
-        <Field label="At most" value={limit} onText={setLimit} inputMode="decimal" />
+        <Field label="Quota value" value={limit} onText={setLimit} inputMode="decimal" />
       </div>
     </Dialog>
   );

@@ -69,7 +69,7 @@ export function Disk({ row: { state, disk, failedDirectories, bytes: stored } }:
   const tone = share >= fullShare ? 'bad' : share >= fillingShare ? 'warn' : 'accent';
   const percent = `${Math.round(share * 100)} %`;
   return (
-    <span class="disk" title={`${bytes(disk.free)} free of ${bytes(disk.total)}; ${bytes(stored)} are partitions`}>
+    <span class="disk" title={`${bytes(disk.free)} free of ${bytes(disk.total)}; partitions use ${bytes(stored)}`}>
       <Bar share={share} tone={tone} label={`${percent} of the disk is used`} />
       <span class={tone === 'accent' ? '' : `text-${tone}`}>{percent}</span>
     </span>

@@ -31,14 +31,14 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
       <div class="toolbar">
         <input
           type="search"
-          aria-label="Search keys"
-          placeholder="Search keys and what they do"
+          aria-label="Search configs"
+          placeholder="Search config names and descriptions"
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
         <label class="check">
           <input type="checkbox" checked={isChangedOnly} onChange={(event) => setIsChangedOnly(event.currentTarget.checked)} />
-          Only what differs from the default ({count(changed)})
+          Non-default values only ({count(changed)})
         </label>
       </div>
       <Table
@@ -47,7 +47,7 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
         rows={rows ?? null}
         keyOf={({ name }) => name}
         error={error}
-        empty="No key matches."
+        empty="No matching configs."
       />
       {edited !== null && <EditDialog entry={edited} path={path} reload={reload} onClose={() => setEdited(null)} />}
     </>
@@ -160,7 +160,7 @@ function ResetButton({ reset }: { reset: () => Promise<void> }) {
     <>
       <p>
         <button type="button" class="link" disabled={isBusy} onClick={() => void run(reset)}>
-          Remove this value, and follow the cluster again
+          Remove this override and use the cluster default
         </button>
       </p>
       {error !== null && <Problem text={error} />}

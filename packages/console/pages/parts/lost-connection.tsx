@@ -16,13 +16,13 @@ export function LostConnection() {
   return (
     <div class="lost" role="status">
       <p>
-        <b>Broker {session.value?.nodeId} does not answer</b>
-        {lostMs > patienceMs && ` since ${duration(Math.round(lostMs / 1000) * 1000)}`}. This is the last it said; the page goes
-        on when it is back.
+        <b>Broker {session.value?.nodeId} is not responding</b>
+        {lostMs > patienceMs && ` since ${duration(Math.round(lostMs / 1000) * 1000)}`}. The page shows its last known data and
+        will update when the broker is back.
       </p>
       {others.length > 0 && (
         <p>
-          Watch from{' '}
+          Switch to{' '}
           {others.map(({ id, url }, index) => (
             <span key={id}>
               {index > 0 && ' or '}

@@ -9,11 +9,11 @@ import { Table, type Column } from './table.tsx';
 import { Problem } from './texts.tsx';
 
 const ways = [
-  { value: 'start', text: 'The oldest record' },
-  { value: 'end', text: 'The end: skip everything' },
+  { value: 'start', text: 'Earliest offset' },
+  { value: 'end', text: 'Latest offset (skip all records)' },
   { value: 'time', text: 'A time' },
-  { value: 'offset', text: 'An offset' },
-  { value: 'shift', text: 'Forward or back by' },
+  { value: 'offset', text: 'Specific offset' },
+  { value: 'shift', text: 'Shift by' },
 ];
 
 interface ResetProps {
@@ -51,8 +51,8 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
   const topics = [...new Set(group.offsets.map((one) => one.topic))];
   return (
     <Dialog
-      title={`Move the offsets of ${visibleLine(group.id)}`}
-      action={changes === null ? 'Move' : `Move ${count(changes.length)} offsets`}
+      title={`Reset offsets of ${visibleLine(group.id)}`}
+      action={changes === null ? 'Move' : `Reset ${count(changes.length)} offsets`}
       isDangerous
       isReady={changes !== null && changes.length > 0}
       onClose={onClose}
@@ -63,12 +63,11 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
     >
       {group.members > 0 && (
         <p class="note warn">
-          The group has {count(group.members)} members. Stop its consumers first: the broker refuses to move offsets of an active
-          group.
+          The group has {count(group.members)} members. Stop its consumers first: the offsets of an active group cannot be reset.
         </p>
       )}
       <div class="pair">
-        <Select label="Go on at" value={way} choices={ways} onText={change(setWay)} />
+        <Select label="Reset to" value={way} choices={ways} onText={change(setWay)} />
         <Detail way={way} value={detail} onText={change(setDetail)} />
       </div>
       <Select
@@ -92,7 +91,7 @@ function Preview({ changes }: { changes: readonly OffsetChange[] }) {
   return (
     <div class="preview">
       <Table
-        label="What will change"
+        label="Offset changes"
         columns={changeColumns}
         rows={changes}
         keyOf={(one) => `${one.topic}-${one.partition}`}

@@ -132,7 +132,7 @@ export function Paging({ total, offset, noun }: { total: number; offset: number;
         disabled={offset === 0}
         onClick={() => changeQuery({ offset: Math.max(0, offset - pageLength) || null })}
       >
-        Back
+        Previous
       </button>
       <button type="button" disabled={last >= total} onClick={() => changeQuery({ offset: offset + pageLength })}>
         Next

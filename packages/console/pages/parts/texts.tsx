@@ -50,7 +50,7 @@ export function Copy({ text, label, title = 'Copy' }: { text: string | (() => st
   const [outcome, setOutcome] = useState<string | null>(null);
   async function copy(): Promise<void> {
     const isDone = await copyText(typeof text === 'string' ? text : text());
-    setOutcome(isDone ? 'Copied' : 'Select it and copy');
+    setOutcome(isDone ? 'Copied' : 'Failed to copy');
     setTimeout(() => setOutcome(null), 1600);
   }
   return (

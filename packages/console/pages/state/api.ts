@@ -46,7 +46,7 @@ export async function call<Answer>(path: readonly string[], options: Call = {}):
     response = await fetch(apiUrl(path, query), init);
   } catch (error) {
     if (signal?.aborted === true) throw error;
-    throw new ApiError('UNREACHABLE', 'The broker does not answer.');
+    throw new ApiError('UNREACHABLE', 'The broker is not responding.');
   }
   const answer: unknown = await response.json().catch(() => null);
   if (response.ok) return answer as Answer;
@@ -63,8 +63,8 @@ export function messageOf(error: unknown): string {
 
 function statusError(status: number): ApiError {
   // A proxy returns these statuses when the broker behind it is down.
-  if (status >= 502 && status <= 504) return new ApiError('UNREACHABLE', 'The broker does not answer.');
-  return new ApiError('BAD_REQUEST', `The broker answered with status ${status}.`);
+  if (status >= 502 && status <= 504) return new ApiError('UNREACHABLE', 'The broker is not responding.');
+  return new ApiError('BAD_REQUEST', `The broker returned status ${status}.`);
 }
 
 function isProblem(answer: unknown): answer is ApiProblem {

@@ -24,7 +24,7 @@ export function Access({ part }: { part: string }) {
       <header class="head">
         <h1>Access</h1>
       </header>
-      <Tabs label="Kinds of access" tabs={tabs} current={part} />
+      <Tabs label="Access sections" tabs={tabs} current={part} />
       {part === 'users' ? <Users /> : part === 'quotas' ? <Quotas /> : <Acls />}
     </>
   );
@@ -104,7 +104,7 @@ function List<Row>({ kind, columns, keyOf, bodyOf, add, empty, dialog }: ListPro
 function Acls() {
   const { error } = useApi<unknown>(['acls']);
   if (error !== null && /no authorizer/i.test(error)) {
-    return <Empty>Everybody may do everything here, until authorizer.class.name names an authorizer.</Empty>;
+    return <Empty>No authorizer is configured, so all operations are allowed. Set authorizer.class.name to enable ACLs.</Empty>;
   }
   return (
     <List<AclRow>
@@ -114,8 +114,8 @@ function Acls() {
         `${principal} ${permission} ${operation} ${resourceType} ${patternType} ${resourceName} ${host}`
       }
       bodyOf={(row) => row}
-      add="Add a right"
-      empty="There are no rules. allow.everyone.if.no.acl.found says what holds then."
+      add="Add an ACL"
+      empty="There are no ACLs, so allow.everyone.if.no.acl.found determines access."
       dialog={(props) => <AclDialog {...props} />}
     />
   );
@@ -149,12 +149,12 @@ function Users() {
       kind="users"
       columns={[
         { id: 'name', title: 'User', cell: ({ name }) => <Name text={name} /> },
-        { id: 'mechanisms', title: 'Logs in with', cell: ({ mechanisms }) => mechanisms.join(', ') },
+        { id: 'mechanisms', title: 'SCRAM mechanisms', cell: ({ mechanisms }) => mechanisms.join(', ') },
       ]}
       keyOf={({ name }) => name}
       bodyOf={({ name }) => ({ name })}
       add="Add a user"
-      empty="There are no users with passwords."
+      empty="There are no SCRAM users."
       dialog={(props) => <UserDialog {...props} />}
     />
   );
@@ -178,7 +178,7 @@ function Quotas() {
       columns={[
         { id: 'entity', title: 'For', cell: ({ entity }) => <Name text={entityText(entity)} /> },
         {
-          ...{ id: 'quotas', title: 'At most' },
+          ...{ id: 'quotas', title: 'Quota values' },
           cell: ({ quotas }) => (
             <ul class="plain">
               {Object.entries(quotas).map(([key, value]) => (
@@ -193,7 +193,7 @@ function Quotas() {
       keyOf={({ entity }) => entityText(entity)}
       bodyOf={({ entity }) => ({ entity })}
       add="Set a quota"
-      empty="Nobody is limited."
+      empty="No quotas are configured."
       dialog={(props) => <QuotaDialog {...props} />}
     />
   );

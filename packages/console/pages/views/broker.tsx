@@ -60,7 +60,7 @@ function Load({ broker }: { broker: BrokerRow }) {
         value={rates === null ? '–' : `${bytes(rates.bytesOut)}/s`}
         note={rates === null ? '' : `${count(rates.requests)} requests/s`}
       />
-      <Figure title="Produce, p99" value={produceMs === null ? '–' : duration(produceMs)} note="the last seconds" />
+      <Figure title="Produce, p99" value={produceMs === null ? '–' : duration(produceMs)} note="last few seconds" />
       <div>
         <dt>Disk</dt>
         <dd>
@@ -103,8 +103,9 @@ function Drain({ broker }: { broker: BrokerRow }) {
         >
           <p>
             {isDraining
-              ? 'It gets leaders and replicas again.'
-              : `Its ${plural(leaders, 'leader')} and all its replicas move to other brokers, so that it can be stopped.`}
+              ? 'Replicas and leaders will be assigned to this broker again.'
+              : `Its ${plural(leaders, 'leader')} and all its replicas will be moved to other brokers, so that it can be ` +
+                'stopped.'}
           </p>
         </Dialog>
       )}

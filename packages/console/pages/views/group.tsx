@@ -33,19 +33,19 @@ export function Group({ id }: { id: string }) {
           <p class="summary">
             <Badge tone={groupTone(data.state)}>{data.state}</Badge>
             <span>
-              <b>{count(data.lag)}</b> {data.isShare ? 'not done' : 'behind'}
+              <b>{count(data.lag)}</b> {data.isShare ? 'records unfinished' : 'behind'}
             </span>
             {data.isShare && <span title="Each record goes to one member (KIP-932)">share group</span>}
             {data.uncommitted > 0 && (
-              <span title="All their records count: nobody knows how many the group has read">
-                {plural(data.uncommitted, 'partition')} without a commit
+              <span title="All records in these partitions count as lag, because the group has no committed offset for them">
+                {plural(data.uncommitted, 'partition')} with no committed offset
               </span>
             )}
             <span>{data.protocol}</span>
             {data.epochs !== null && (
               <span title="The coordinator assigns the partitions (group.protocol=consumer)">
                 epoch {data.epochs.group}
-                {data.epochs.assignment < data.epochs.group && ', assignment due'}
+                {data.epochs.assignment < data.epochs.group && ', assignment pending'}
               </span>
             )}
             <span>coordinator: broker {data.coordinator}</span>
@@ -56,7 +56,7 @@ export function Group({ id }: { id: string }) {
           <div class="buttons">
             {usable(data.rights).includes('read') && (
               <button type="button" onClick={() => setOpen('reset')}>
-                Move offsets
+                Reset offsets
               </button>
             )}
             {usable(data.rights).includes('delete') && (
@@ -79,7 +79,7 @@ export function Group({ id }: { id: string }) {
             go(linkTo(['groups']));
           }}
         >
-          <p>Its committed offsets are gone; consumers that come back begin where their configuration says.</p>
+          <p>Its committed offsets will be deleted. Consumers that rejoin will start according to auto.offset.reset.</p>
         </DeleteDialog>
       )}
     </>
@@ -97,7 +97,7 @@ function Contents({ group }: { group: GroupDetail | null }) {
         columns={offsetColumns(most, group?.share ?? null)}
         rows={offsets}
         keyOf={({ topic, partition }) => `${topic}-${partition}`}
-        empty="The group reads no partition, and has committed no offsets."
+        empty="The group has no assigned partitions and no committed offsets."
       />
       {group !== null && group.share !== null && <Locks share={group.share} members={group.memberList} />}
       <h2>Members</h2>
@@ -106,7 +106,7 @@ function Contents({ group }: { group: GroupDetail | null }) {
         columns={memberColumns}
         rows={group?.memberList ?? null}
         keyOf={({ id }) => id}
-        empty="Nobody is reading for this group now."
+        empty="The group has no active members."
       />
     </>
   );
@@ -136,12 +136,12 @@ function offsetColumns(most: number, share: ShareDetail | null): readonly Column
       id: 'committed',
       title: share === null ? 'Committed' : 'Start',
       isNumber: true,
-      cell: ({ committed }) => (committed === null ? <span class="quiet">nothing</span> : count(committed)),
+      cell: ({ committed }) => (committed === null ? <span class="quiet">none</span> : count(committed)),
     },
     { id: 'end', title: 'End', isNumber: true, isMinor: true, cell: ({ end }) => count(end) },
     {
       id: 'member',
-      title: 'Read by',
+      title: 'Assigned to',
       isMinor: true,
       cell: ({ memberId }) => <span class="quiet long">{visibleLine(memberId ?? '–')}</span>,
     },
@@ -167,7 +167,7 @@ function MemberPartitions({ partitions, target }: MemberRow) {
     <>
       {count(partitions.length)}
       {partitions.length > 0 && <small class="quiet note"> {partitionRanges(partitions)}</small>}
-      {!isThere && <small class="quiet note"> soon {partitionRanges(target.partitions) || 'none'}</small>}
+      {!isThere && <small class="quiet note"> target: {partitionRanges(target.partitions) || 'none'}</small>}
     </>
   );
 }

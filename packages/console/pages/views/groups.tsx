@@ -37,7 +37,7 @@ export function GroupLag({ lag, uncommitted }: Pick<GroupRow, 'lag' | 'uncommitt
   return (
     <>
       <Lag value={lag} />
-      {uncommitted > 0 && <small class="quiet note"> {plural(uncommitted, 'partition')} without a commit</small>}
+      {uncommitted > 0 && <small class="quiet note"> {plural(uncommitted, 'partition')} with no committed offset</small>}
     </>
   );
 }
@@ -58,7 +58,7 @@ export function Groups() {
         {...{ columns, sort, error }}
         rows={data?.items ?? null}
         keyOf={({ id }) => id}
-        empty={search === '' ? <NoGroups /> : `No group has “${search}” in its name.`}
+        empty={search === '' ? <NoGroups /> : `No group matches “${search}”.`}
       />
       {data !== null && <Paging total={data.total} offset={offset} noun="groups" />}
     </>
@@ -68,7 +68,7 @@ export function Groups() {
 function NoGroups() {
   return (
     <>
-      <p>No consumer group has read anything yet. Start one:</p>
+      <p>There are no consumer groups yet. Start one:</p>
       <Command text={clusterCommand('consume orders --group billing')} />
     </>
   );

@@ -21,7 +21,7 @@ export function Login() {
         <h1>
           <img src="favicon.svg" alt="" width="32" height="32" /> Jackdaw
         </h1>
-        <p class="quiet">Log in with a user of the cluster.</p>
+        <p class="quiet">Log in with your Kafka username and password.</p>
         <Field label="User" value={user} onText={setUser} autoComplete="username" />
         <Field label="Password" type="password" value={password} onText={setPassword} autoComplete="current-password" />
         {error !== null && <Problem text={error} />}

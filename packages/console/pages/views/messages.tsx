@@ -108,7 +108,7 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
       />
       <LateField label="Contains" name="contains" placeholder="text in key, value, headers" value={query.contains} />
       <LateField label="JSON field" name="where" placeholder="order.country=DE" value={query.where} />
-      <label class="check" title="Hides what belongs to open and aborted transactions">
+      <label class="check" title="Hides records of open and aborted transactions">
         <input
           type="checkbox"
           checked={query.isolation === 'read_committed'}
@@ -183,7 +183,7 @@ function Elsewhere({ topic, query, messages }: ConsumeOptions) {
 function FoundMessages({ topic, query, mayWrite }: { topic: string; query: MessageQuery; mayWrite: boolean }) {
   const { messages, scanned, next, isRunning, error, more, stop } = useMessages(topic, query);
   const isFiltered = query.contains !== undefined || query.where !== undefined;
-  const ending = isRunning ? '…' : next === null ? ', which is all' : '';
+  const ending = isRunning ? '…' : next === null ? ' (search complete)' : '';
   return (
     <>
       <p class="status">
@@ -212,7 +212,7 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
       )}
       {next !== null && !isRunning && (
         <button type="button" class="more" onClick={more}>
-          {isFiltered ? 'Search on' : 'More messages'}
+          {isFiltered ? 'Continue searching' : 'More messages'}
         </button>
       )}
     </>
@@ -222,7 +222,7 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
 function NoMessages({ topic, mayWrite }: { topic: string; mayWrite: boolean }) {
   return (
     <>
-      <p>There are no messages here. {mayWrite && <a href={linkTo(['topics', topic, 'produce'])}>Write one</a>}</p>
+      <p>There are no messages here. {mayWrite && <a href={linkTo(['topics', topic, 'produce'])}>Produce one</a>}</p>
       <Command text={`echo hello | ${clusterCommand(`produce ${quoted(topic)}`)}`} />
     </>
   );
@@ -240,18 +240,18 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
     <>
       <p class="status live-status">
         <button type="button" class={isHeld ? 'primary' : ''} aria-pressed={isHeld} onClick={() => setIsHeld(!isHeld)}>
-          {isHeld ? `Go on: ${count(waiting)} new` : 'Hold'}
+          {isHeld ? `Resume (${count(waiting)} new)` : 'Hold'}
         </button>
         <span>
           {isConnected ? `${count(arrived)} arrived` : 'Connecting…'}
-          {scanned > arrived && `, of ${count(scanned)} records`}
+          {scanned > arrived && `, ${count(scanned)} records scanned`}
           {arrived > mostKept && `; the newest ${count(mostKept)} are kept`}
-          {skipped > 0 && `; ${count(skipped)} came too fast to show`}
+          {skipped > 0 && `; ${count(skipped)} skipped (arrived too fast)`}
         </span>
         <Elsewhere topic={topic} query={rest} messages={null} />
       </p>
       <MessageList topic={topic} messages={messages.slice(0, most)} onOpen={() => setIsHeld(true)} />
-      {messages.length === 0 && <Empty>Waiting for the next message. Nothing is lost while you hold the list.</Empty>}
+      {messages.length === 0 && <Empty>Waiting for messages. New messages are buffered while the list is paused.</Empty>}
       {messages.length > most && (
         <button type="button" class="more" onClick={() => setMost(most + firstShown)}>
           Earlier messages ({count(messages.length - most)})

@@ -41,7 +41,7 @@ export function Mirrors() {
         rows={data?.mirrors ?? null}
         keyOf={({ name }) => name}
         error={error}
-        empty="Nothing is copied from another cluster. `jackdaw mirror create` begins with that."
+        empty="There are no mirrors. Create one with `jackdaw mirror create`."
       />
       {hasMirrors && (
         <Table
@@ -50,7 +50,7 @@ export function Mirrors() {
           rows={data.items}
           {...{ sort }}
           keyOf={({ topic }) => topic}
-          empty={search === '' ? 'No topic is copied now.' : `No mirrored topic has “${search}” in it.`}
+          empty={search === '' ? 'No topics are being mirrored.' : `No mirrored topic matches “${search}”.`}
         />
       )}
       {data !== null && data.total > 0 && <Paging total={data.total} offset={offset} noun="mirrored topics" />}
@@ -179,12 +179,12 @@ function PromoteDialog({ mirror, topic, onClose, reload }: Promotion & { onClose
       }}
     >
       <p>
-        The copy of <Name text={topic ?? mirror} /> ends with the last record of the source. Then clients can write here. Stop the
-        producers of the source first.
+        Mirroring of <Name text={topic ?? mirror} /> stops once the source's last record is copied. Clients can then produce to
+        this cluster. Stop the producers on the source cluster first.
       </p>
       <label class="check">
-        <input type="checkbox" checked={isNow} onChange={(event) => setIsNow(event.currentTarget.checked)} /> Do not wait: what is
-        missing will never be copied
+        <input type="checkbox" checked={isNow} onChange={(event) => setIsNow(event.currentTarget.checked)} /> Promote immediately:
+        records that have not been mirrored yet will never be copied
       </label>
     </Dialog>
   );

@@ -23,7 +23,7 @@ export function Moves() {
   return (
     <>
       <header class="head">
-        <h1>Moves</h1>
+        <h1>Reassignments</h1>
         {data !== null && (
           <p class="summary">
             <Badge tone={data.isPaused ? 'warn' : 'good'}>{data.isPaused ? 'balancing is paused' : 'balancing is on'}</Badge>
@@ -39,7 +39,7 @@ export function Moves() {
               {data.isPaused ? 'Resume balancing' : 'Pause balancing'}
             </button>
             <button type="button" onClick={() => setIsMoving(true)}>
-              Move partitions
+              Reassign partitions
             </button>
             {data.moves.length > 0 && (
               <button
@@ -61,7 +61,7 @@ export function Moves() {
         rows={data?.moves ?? null}
         keyOf={({ topic, partition }) => `${topic}-${partition}`}
         error={error}
-        empty="No partition is moving. The balancer moves some when a broker joins, leaves or has much more to do than others."
+        empty="No reassignments are in progress. The balancer starts them when a broker joins, leaves or is overloaded."
       />
       {isMoving && <MoveDialog onClose={() => setIsMoving(false)} reload={reload} />}
     </>
@@ -117,7 +117,7 @@ function MoveDialog({ onClose, reload }: { onClose: () => void; reload: () => vo
   const isLess = brokers !== null && brokers.length > 0 && brokers.length < before;
   return (
     <Dialog
-      title="Move partitions"
+      title="Reassign partitions"
       action="Move"
       isReady={topic !== '' && brokers !== null && brokers.length > 0 && chosen !== null}
       onClose={onClose}
@@ -128,12 +128,26 @@ function MoveDialog({ onClose, reload }: { onClose: () => void; reload: () => vo
       }}
     >
       <Field label="Topic" value={topic} onText={setTopic} />
-      <Field label="Partitions" value={partitions} onText={setPartitions} placeholder="all" hint="Numbers with commas: 0, 1, 4" />
-      <Field label="To the brokers" value={to} onText={setTo} placeholder="1, 2, 3" hint="The first is to lead." />
+      <Field
+        label="Partitions"
+        value={partitions}
+        onText={setPartitions}
+        placeholder="all"
+        hint="Comma-separated, such as 0, 1, 4"
+      />
+      <Field
+        label="Target brokers"
+        value={to}
+        onText={setTo}
+        placeholder="1, 2, 3"
+        hint="The first broker is the preferred leader."
+      />
       {brokers !== null && brokers.length > 0 && (
         <p class={isLess ? 'text-warn' : 'quiet'} role="status">
           Each partition will have {plural(brokers.length, 'replica')}
-          {isLess ? `, and has ${before} now: fewer brokers can fail. Name ${before} brokers to keep them.` : '.'}
+          {isLess
+            ? ` instead of ${before}, which reduces fault tolerance. List ${before} brokers to keep the replication factor.`
+            : '.'}
         </p>
       )}
     </Dialog>

@@ -42,7 +42,7 @@ const verdicts: Readonly<Record<Verdict, { text: string; tone: string }>> = {
 
 function VerdictPanel({ data }: { data: OverviewData }) {
   // While disconnected, the cluster's health is unknown.
-  const { text, tone } = lostSince.value === null ? verdicts[data.verdict] : { text: 'Cut off', tone: 'warn' };
+  const { text, tone } = lostSince.value === null ? verdicts[data.verdict] : { text: 'Disconnected', tone: 'warn' };
   const online = data.brokers.filter(({ state }) => state === 'online').length;
   return (
     <section class={`verdict ${tone}`} aria-label="Health" aria-live="polite">
@@ -52,7 +52,7 @@ function VerdictPanel({ data }: { data: OverviewData }) {
       </h1>
       <div>
         {lostSince.value !== null ? (
-          <p>What follows is the last that this page was told.</p>
+          <p>This page shows the last known state.</p>
         ) : data.reasons.length === 0 ? (
           <p>
             {plural(online, 'broker')} online, {plural(data.topics, 'topic')}, {plural(data.partitions, 'partition')}, all in
@@ -70,7 +70,7 @@ function VerdictPanel({ data }: { data: OverviewData }) {
         {data.controllerId === null ? 'No controller' : `Controller: broker ${data.controllerId}`}
         <span class="quiet"> · term {count(data.term)}</span>
       </p>
-      {data.quorumRisk !== null && <p class="risk">At risk: {data.quorumRisk}. Make another node a voter.</p>}
+      {data.quorumRisk !== null && <p class="risk">At risk: {data.quorumRisk}. Add another voter.</p>}
     </section>
   );
 }
@@ -84,12 +84,12 @@ function Figures({ data }: { data: OverviewData }) {
       <Figure title="Read" value={`${bytes(rates.bytesOut)}/s`} note={`${short(rates.requests)} requests/s`} />
       <Figure title="Stored" value={bytes(data.bytes)} note={fullestDisk(data.brokers)} />
       <Figure
-        title="Not in sync"
+        title="Under-replicated"
         value={count(data.underReplicated)}
-        note={data.underMinIsr === 0 ? 'partitions' : `${count(data.underMinIsr)} take no writes with acks=all`}
+        note={data.underMinIsr === 0 ? 'partitions' : `${count(data.underMinIsr)} under min ISR (acks=all fails)`}
         tone={data.underReplicated === 0 ? '' : 'warn'}
       />
-      <Figure title="Without a leader" value={count(data.offline)} note="partitions" tone={data.offline === 0 ? '' : troubled} />
+      <Figure title="Offline" value={count(data.offline)} note="partitions" tone={data.offline === 0 ? '' : troubled} />
       <Figure
         title="Moving"
         value={count(data.moving)}
@@ -138,13 +138,13 @@ const rate = (value: number) => `${bytes(value)}/s`;
 function Graphs({ points }: { points: readonly HistoryPoint[] }) {
   return (
     <div class="graphs">
-      <Chart title="Traffic" lines={traffic} format={rate} points={points} empty="Nothing has been measured yet." />
+      <Chart title="Traffic" lines={traffic} format={rate} points={points} empty="No data yet." />
       <Chart
         title="Latency, p99"
         lines={latency}
         format={duration}
         points={points}
-        empty="Measured from 20 requests a second on."
+        empty="Requires at least 20 requests per second."
       />
     </div>
   );

@@ -65,14 +65,14 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
       </label>
       <label class="check">
         <input type="checkbox" checked={isTombstone} onChange={(event) => setIsTombstone(event.currentTarget.checked)} />
-        No value: deletes the key in a compacted topic
+        Null value (tombstone): deletes the key in a compacted topic
       </label>
       <HeadersField value={headers} onText={setHeaders} />
       {error !== null && <Problem text={error} />}
       <div class="actions">
         <small class="quiet">Ctrl+Enter</small>
         <button type="submit" class="primary" disabled={isBusy}>
-          Write
+          Produce
         </button>
       </div>
       <WrittenRecords topic={topic} written={written} />
@@ -87,7 +87,7 @@ function HeadersField({ value, onText }: { value: string; onText: (text: string)
       <textarea
         rows={2}
         spellcheck={false}
-        placeholder="name=value, one a line"
+        placeholder="name=value, one per line"
         value={value}
         onInput={(event) => onText(event.currentTarget.value)}
       />
@@ -100,7 +100,7 @@ function WrittenRecords({ topic, written }: { topic: string; written: readonly W
     <ul class="written" aria-live="polite">
       {written.map((place) => (
         <li key={`${place.partition}:${place.offset}`}>
-          Written to partition {place.partition} at{' '}
+          Produced to partition {place.partition} at{' '}
           <a href={linkTo(['topics', topic, 'messages'], { partition: place.partition, from: String(place.offset) })}>
             offset {count(place.offset)}
           </a>
@@ -126,6 +126,6 @@ function kindOf(value: string): string {
     JSON.parse(value);
     return 'valid JSON';
   } catch {
-    return 'not yet valid JSON';
+    return 'invalid JSON';
   }
 }

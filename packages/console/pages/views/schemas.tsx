@@ -41,7 +41,7 @@ export function Schemas() {
         keyOf={({ name }) => name}
         empty={
           search === ''
-            ? 'There are no schemas yet. Producers with a serializer register them by themselves.'
+            ? 'There are no schemas yet. Producers register them automatically through their serializers.'
             : `No subject contains “${search}”.`
         }
       />

@@ -20,9 +20,9 @@ export function shareColumns(share: ShareDetail): readonly Column<OffsetRow>[] {
       return row === undefined ? <span class="quiet">–</span> : count(of(row));
     };
   return [
-    { id: 'acquired', title: 'With workers', isNumber: true, cell: figure(({ acquired }) => acquired) },
-    { id: 'released', title: 'To deliver again', isNumber: true, isMinor: true, cell: figure(({ released }) => released) },
-    { id: 'deliveries', title: 'Most deliveries', isNumber: true, isMinor: true, cell: figure((row) => row.mostDeliveries) },
+    { id: 'acquired', title: 'Acquired', isNumber: true, cell: figure(({ acquired }) => acquired) },
+    { id: 'released', title: 'Awaiting redelivery', isNumber: true, isMinor: true, cell: figure(({ released }) => released) },
+    { id: 'deliveries', title: 'Max delivery count', isNumber: true, isMinor: true, cell: figure((row) => row.mostDeliveries) },
     { id: 'archived', title: 'Archived', isNumber: true, isMinor: true, cell: figure(({ archived }) => archived) },
   ];
 }
@@ -31,13 +31,13 @@ export function Locks({ share, members }: { share: ShareDetail; members: GroupDe
   const clients = new Map(members.map(({ id, clientId }) => [id, clientId]));
   return (
     <>
-      <h2>Records with workers</h2>
+      <h2>Acquired records</h2>
       <Table
-        label="Records with workers"
+        label="Acquired records"
         columns={lockColumns(clients)}
         rows={share.locks}
         keyOf={({ topic, partition, first }) => `${topic}-${partition}-${first}`}
-        empty="No worker has a record now."
+        empty="No records are currently acquired."
       />
     </>
   );
@@ -55,7 +55,7 @@ function lockColumns(clients: ReadonlyMap<string, string>): readonly Column<Lock
     },
     { id: 'deliveries', title: 'Deliveries', isNumber: true, cell: ({ deliveries }) => count(deliveries) },
     {
-      ...{ id: 'until', title: 'Lock ends', isNumber: true },
+      ...{ id: 'until', title: 'Lock expires', isNumber: true },
       cell: ({ until }) => (until <= now.value ? 'now' : `in ${duration(Math.ceil((until - now.value) / 1000) * 1000)}`),
     },
     { id: 'client', title: 'Worker', cell: ({ memberId }) => <Name text={clients.get(memberId) ?? memberId} /> },
@@ -70,8 +70,8 @@ export function DeadLetters({ deadLetters }: Pick<ShareDetail, 'deadLetters'>) {
   if (deadLetters === null) return null;
   const { topic, records } = deadLetters;
   return (
-    <span title="Records that were rejected, or delivered too often. Other groups may send theirs there, too.">
-      dead letters:{' '}
+    <span title="Records that were rejected or reached the delivery limit. Other groups may use the same topic.">
+      dead-letter topic:{' '}
       <a href={linkTo(['topics', topic], { from: 'end' })}>
         {plural(records, 'record')} in <Name text={topic} />
       </a>

@@ -30,7 +30,7 @@ export function Subject({ name }: { name: string }) {
           <p class="summary">
             <span>{nameOfType(latest?.type ?? 'AVRO')}</span>
             <span>{plural(data.total, 'version')}</span>
-            <span title="What a new version must be compatible with">{data.compatibility.toLowerCase().replace('_', ' ')}</span>
+            <span title="Compatibility level">{data.compatibility.toLowerCase().replace('_', ' ')}</span>
           </p>
         )}
         {latest !== undefined && mayChange && !isEditing && (

@@ -39,7 +39,7 @@ export function Topic({ name, part }: { name: string; part: string }) {
         {data !== null && <Summary topic={data} />}
         {data !== null && <Actions topic={data} reload={reload} />}
       </header>
-      <Tabs label={`Parts of ${name}`} tabs={tabs} current={part} />
+      <Tabs label={`Sections of topic ${name}`} tabs={tabs} current={part} />
       {data === null && error !== null ? <Problem text={error} /> : <Part {...{ name, part, topic: data }} />}
     </>
   );
@@ -52,7 +52,7 @@ function Summary({ topic }: { topic: TopicDetail }) {
       <span>{count(topic.records)} records</span>
       <span>{bytes(topic.bytes)}</span>
       <span>{bytes(topic.rates.bytesIn)}/s written</span>
-      <span>kept {topic.retention}</span>
+      <span>retention: {topic.retention}</span>
     </p>
   );
 }
@@ -96,7 +96,7 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
       </span>
     ),
   },
-  { id: 'start', title: 'First offset', isNumber: true, isMinor: true, cell: ({ start }) => count(start) },
+  { id: 'start', title: 'Start offset', isNumber: true, isMinor: true, cell: ({ start }) => count(start) },
   { id: 'end', title: 'End offset', isNumber: true, cell: ({ end }) => count(end) },
   { id: 'records', title: 'Records', isNumber: true, isMinor: true, cell: ({ start, end }) => count(end - start) },
   { id: 'bytes', title: 'Size', isNumber: true, cell: (row) => bytes(row.bytes) },
@@ -132,7 +132,7 @@ function ReadingGroups({ topic }: { topic: TopicDetail | null }) {
       columns={groupColumns}
       rows={topic?.groups ?? null}
       keyOf={({ id }) => id}
-      empty="No group reads this topic."
+      empty="No group consumes this topic."
     />
   );
 }
@@ -165,9 +165,10 @@ function Actions({ topic, reload }: { topic: TopicDetail; reload: () => void }) 
           }}
         >
           <p>
-            {count(topic.records)} records ({bytes(topic.bytes)}) are gone for good
+            {count(topic.records)} records ({bytes(topic.bytes)}) will be permanently deleted
             {topic.groups.length > 0 &&
-              `, and ${plural(topic.groups.length, 'group')} lose${topic.groups.length === 1 ? 's' : ''} what to read`}
+              `, and ${plural(topic.groups.length, 'group')} still consume${topic.groups.length === 1 ? 's' : ''} this ` +
+                'topic'}
             .
           </p>
         </DeleteDialog>
@@ -180,7 +181,7 @@ function AddPartitions({ topic, onClose, reload }: { topic: TopicDetail; onClose
   const [total, setTotal] = useState(String(topic.partitions + 1));
   return (
     <Dialog
-      title={`Partitions of ${visibleLine(topic.name)}`}
+      title={`Add partitions to ${visibleLine(topic.name)}`}
       action="Add"
       isReady={Number(total) > topic.partitions}
       onClose={onClose}
@@ -190,13 +191,13 @@ function AddPartitions({ topic, onClose, reload }: { topic: TopicDetail; onClose
       }}
     >
       <Field
-        label="Partitions in all"
+        label="Total partitions"
         value={total}
         onText={setTotal}
         inputMode="numeric"
-        hint={`Now ${topic.partitions}; they can only become more.`}
+        hint={`Currently ${topic.partitions}. The partition count can only be increased.`}
       />
-      <p class="quiet">Records with a key go to other partitions than before, so their order across this change is lost.</p>
+      <p class="quiet">Keys will map to different partitions, so per-key ordering is not preserved across this change.</p>
     </Dialog>
   );
 }

@@ -88,7 +88,7 @@ export function Topics() {
         {...{ columns, sort, error }}
         rows={data?.items ?? null}
         keyOf={({ name }) => name}
-        empty={search === '' ? <NoTopics /> : `No topic has “${search}” in its name.`}
+        empty={search === '' ? <NoTopics /> : `No topic matches “${search}”.`}
       />
       {data !== null && <Paging total={data.total} offset={offset} noun="topics" />}
       {isCreating && (
@@ -106,7 +106,7 @@ export function Topics() {
 function NoTopics() {
   return (
     <>
-      <p>There is no topic yet. Create one here, or on the command line:</p>
+      <p>There are no topics yet. Create one here or on the command line:</p>
       <Command text={clusterCommand('topic create orders --partitions 6')} />
     </>
   );
@@ -143,7 +143,7 @@ function CreateTopic({ onClose }: { onClose: () => void }) {
           value={configs}
           onInput={(event) => setConfigs(event.currentTarget.value)}
         />
-        <small>One key=value a line. What is left out follows the cluster.</small>
+        <small>One key=value per line. Omitted configs use the cluster defaults.</small>
       </label>
     </Dialog>
   );

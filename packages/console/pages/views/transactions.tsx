@@ -29,7 +29,7 @@ export function Transactions() {
         {...{ sort, error }}
         rows={data?.items ?? null}
         keyOf={({ id }) => id}
-        empty={search === '' ? 'No producer has used a transaction yet.' : `No id has “${search}” in it.`}
+        empty={search === '' ? 'There are no transactions yet.' : `No transactional id matches “${search}”.`}
       />
       {data !== null && data.total > 0 && <Paging total={data.total} offset={offset} noun="transactional ids" />}
       {aborted !== null && (
@@ -44,8 +44,8 @@ export function Transactions() {
           }}
         >
           <p>
-            What <Name text={aborted.id} /> has written since it began will not be seen by those who read only what is committed.
-            Its producer gets an error.
+            The records that <Name text={aborted.id} /> has written in this transaction will not be visible to read_committed
+            consumers. Its producer will be fenced.
           </p>
         </Dialog>
       )}

@@ -27,7 +27,7 @@ const columns: readonly Column<WaitingRecord>[] = [
     ...{ id: 'target', title: 'Target' },
     cell: ({ target }) =>
       target === '' ? (
-        <span class="quiet">dead letters</span>
+        <span class="quiet">dead-letter topic</span>
       ) : (
         <a href={linkTo(['topics', target])}>
           <Name text={target} />
@@ -60,14 +60,14 @@ export function Waiting({ topic, mayWrite }: { topic: string; mayWrite: boolean 
   return (
     <>
       <Table
-        label="Records that wait"
+        label="Pending records"
         columns={mayWrite ? [...columns, actionsColumn(setDecision)] : columns}
         rows={data?.records ?? null}
         keyOf={({ partition, offset }) => `${partition}:${offset}`}
-        empty="No record waits here."
+        empty="There are no pending records."
         error={error}
       />
-      {data?.records.length === maxRecords && <p class="quiet">These are the first {maxRecords}.</p>}
+      {data?.records.length === maxRecords && <p class="quiet">Showing the first {maxRecords}.</p>}
       {decision !== null && <Question {...{ topic, decision }} onDone={reload} onClose={() => setDecision(null)} />}
     </>
   );
@@ -105,7 +105,8 @@ function Question(props: { topic: string; decision: Decision; onDone: () => void
       }}
     >
       <p>
-        It {isDrop ? 'never goes' : 'goes now'} to {target === '' ? 'the dead letters' : <Name text={target} />}.
+        The record {isDrop ? 'will never be delivered' : 'will be delivered immediately'} to{' '}
+        {target === '' ? 'the dead-letter topic' : <Name text={target} />}.
       </p>
     </Dialog>
   );

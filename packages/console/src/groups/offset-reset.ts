@@ -27,7 +27,7 @@ export async function planReset(cluster: Cluster, groupId: string, request: Rese
   const target = targetOf(request.to);
   const committed = await fetchGroupPositions(cluster, groupId);
   const wanted = request.topic === null ? committed : await partitionsOf(cluster, request.topic, request.partitions);
-  if (wanted.length === 0) throw notFound(`group ${groupId} has committed nothing yet: name a topic`);
+  if (wanted.length === 0) throw notFound(`group ${groupId} has no committed offsets; specify a topic`);
   const offsetsAt = async (at: 'earliest' | 'latest' | { readonly timestamp: number }): Promise<number[]> => {
     const found = await listOffsets(
       cluster,
@@ -64,13 +64,13 @@ function targetOf(to: string): Target {
   if (to === 'start' || to === 'end') return { ...none, kind: to };
   if (/^[+-]?\d{1,15}$/.test(to)) return { ...none, kind: /^\d/.test(to) ? 'offset' : 'shift', number: Number(to) };
   if (to.startsWith('@')) return { ...none, kind: 'time', timestamp: timeOf(to) };
-  throw badRequest(`to is "${to.slice(0, 60)}"; write start, end, an offset, +N, -N, or @ and a time`);
+  throw badRequest(`invalid reset target "${to.slice(0, 60)}"; use start, end, an offset, +N, -N, or @ followed by a time`);
 }
 
 async function partitionsOf(cluster: Cluster, name: string, chosen: readonly number[] | null): Promise<TopicPartition[]> {
   const { partitions } = await cluster.topic(name, { isFresh: true });
   const wrong = chosen?.find((one) => !partitions.some(({ partition }) => partition === one));
-  if (wrong !== undefined) throw notFound(`${name} has no partition ${wrong}: it has ${partitions.length}, from 0`);
+  if (wrong !== undefined) throw notFound(`${name} has no partition ${wrong}; its partition count is ${partitions.length}`);
   const wanted = partitions.filter(({ partition }) => chosen === null || chosen.includes(partition));
   return wanted.map(({ partition }) => ({ topic: name, partition }));
 }

@@ -9,9 +9,9 @@ const writeHeader = 'x-jackdaw-console';
 
 export function expectWrite(request: IncomingMessage, { isReadOnly }: ConsoleSettings): void {
   if (request.headers[writeHeader] === undefined) {
-    throw new ApiError(403, 'BAD_REQUEST', `a request that changes something needs the header ${writeHeader}: 1`);
+    throw new ApiError(403, 'BAD_REQUEST', `write requests require the header ${writeHeader}: 1`);
   }
   if (!isReadOnly) return;
-  const remedy = 'jackdaw.console=on allows changes, on an admin port that only administrators reach';
+  const remedy = 'set jackdaw.console=on to allow changes, if only administrators can reach the admin port';
   throw new ApiError(403, 'READ_ONLY', `this console is read-only; ${remedy}`);
 }

@@ -63,6 +63,6 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
 
 function lineOf(topic: string, partition: number, { offset, timestamp, json }: FoundRecord): string {
   if (json !== '') return `${json}\n`;
-  const error = `the record has more than ${maxDownloadedRecordText} characters as JSON, or too many headers; use a Kafka client`;
+  const error = `the record exceeds ${maxDownloadedRecordText} characters as JSON or has too many headers; use a Kafka client`;
   return `${JSON.stringify({ topic, partition, offset, timestamp, error })}\n`;
 }

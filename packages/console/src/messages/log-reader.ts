@@ -116,7 +116,7 @@ export class LogReader {
 function expectWanted({ signal }: Step): void {
   if (!signal.aborted) return;
   const reason: unknown = signal.reason;
-  throw reason instanceof ApiError ? reason : new ApiError(503, 'CANCELLED', 'nobody waits for the answer any more');
+  throw reason instanceof ApiError ? reason : new ApiError(503, 'CANCELLED', 'the request was cancelled');
 }
 
 /** Returns the total length of the JSON that a step found. The caller holds it in memory until it is sent. */

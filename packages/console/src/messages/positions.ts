@@ -24,7 +24,8 @@ export interface Positions {
 export async function firstPositions(cluster: Cluster, topic: string, query: RecordQuery): Promise<Positions> {
   const { partitions } = await cluster.topic(topic, { isFresh: true });
   const wanted = partitions.filter(({ partition }) => query.partition === null || partition === query.partition);
-  if (wanted.length === 0) throw notFound(`${topic} has no partition ${query.partition}: it has ${partitions.length}, from 0`);
+  if (wanted.length === 0)
+    throw notFound(`${topic} has no partition ${query.partition}; its partition count is ${partitions.length}`);
   const asked = (at: 'earliest' | 'latest' | { readonly timestamp: number }) =>
     listOffsets(
       cluster,
@@ -59,7 +60,7 @@ export function positionsOfCursor(cursor: string): Positions {
     (numbers) => numbers.length === 3 && numbers.every((one) => Number.isSafeInteger(one) && one >= 0),
   );
   if ((direction !== 'b' && direction !== 'f') || !isGood) {
-    throw badRequest('cursor is not what the page before gave as `next`');
+    throw badRequest('invalid cursor; use the `next` value of the previous page');
   }
   return {
     isBackward: direction === 'b',

@@ -19,7 +19,7 @@ const maxPartition = 1_000_000;
 export function recordQueryOf(query: URLSearchParams): RecordQuery {
   const isolation = query.get('isolation') ?? 'read_uncommitted';
   if (isolation !== 'read_uncommitted' && isolation !== 'read_committed') {
-    throw badRequest(`isolation=${isolation.slice(0, 40)}: it is read_uncommitted or read_committed`);
+    throw badRequest(`invalid isolation=${isolation.slice(0, 40)}; use read_uncommitted or read_committed`);
   }
   const terms = { contains: query.get('contains') ?? '', where: query.get('where') ?? '' };
   // Called only to validate the search terms. It throws if they are invalid.
@@ -45,7 +45,5 @@ export function timeOf(text: string): number {
   const time = text.slice(1);
   const ms = /^\d+$/.test(time) ? Number(time) : Date.parse(time);
   if (text.startsWith('@') && Number.isSafeInteger(ms)) return ms;
-  throw badRequest(
-    `"${text.slice(0, 60)}" is no place in a log: write start, end, an offset, or @ and a time such as @2026-01-31T12:00Z`,
-  );
+  throw badRequest(`invalid position "${text.slice(0, 60)}"; use start, end, an offset, or a time such as @2026-01-31T12:00Z`);
 }

@@ -43,7 +43,7 @@ export const accessRoutes: readonly Route[] = [
     path: '/acls',
     answer: async ({ ask, body }) => {
       const acls = await ask((cluster) => deleteAcls(cluster, [aclOf(fieldsOf(body))]));
-      if (acls.length === 0) throw notFound('there is no such entry: nothing was deleted');
+      if (acls.length === 0) throw notFound('no matching ACL was found; nothing was deleted');
       return { acls: acls.map(rowOfAcl) };
     },
   },
@@ -63,7 +63,8 @@ export const accessRoutes: readonly Route[] = [
       const [name, password] = [textOf(fields, 'name'), textOf(fields, 'password')];
       const wanted = optionalText(fields, 'mechanism') ?? 'SCRAM-SHA-512';
       const mechanism = scramMechanismNames.find((one) => one === wanted);
-      if (mechanism === undefined) throw badRequest(`mechanism is ${wanted}; there are ${scramMechanismNames.join(' and ')}`);
+      if (mechanism === undefined)
+        throw badRequest(`unsupported mechanism ${wanted}; supported mechanisms are ${scramMechanismNames.join(' and ')}`);
       await ask((cluster) => setPassword(cluster, name, { password, mechanisms: [mechanism], iterations }));
       return { name, mechanisms: [mechanism] };
     },
@@ -75,7 +76,7 @@ export const accessRoutes: readonly Route[] = [
       const name = textOf(fieldsOf(body), 'name');
       await ask(async (cluster) => {
         const [user] = await listUsers(cluster, [name]);
-        if (user === undefined) throw notFound(`there is no user ${name}`);
+        if (user === undefined) throw notFound(`user ${name} not found`);
         done([await deleteUser(cluster, user)]);
       });
       return { name };
@@ -107,7 +108,7 @@ export const accessRoutes: readonly Route[] = [
       const entity = entityOf(fieldsOf(body));
       await ask(async (cluster) => {
         const found = (await listQuotas(cluster)).find((one) => isSameEntity(one.entity, entity));
-        if (found === undefined) throw notFound('there is no quota for exactly this: nothing was deleted');
+        if (found === undefined) throw notFound('no quota was found for this entity; nothing was deleted');
         done([await alterQuotas(cluster, entity, Object.fromEntries(Object.keys(found.values).map((key) => [key, null])))]);
       });
       return { entity };
@@ -161,9 +162,7 @@ function entityOf(fields: Fields): QuotaEntity {
     return entityTypes.some((one) => one === type) && (name === null || (typeof name === 'string' && name !== ''));
   });
   if (isGood && entries.length > 0) return entity;
-  throw badRequest(
-    `entity names ${entityTypes.join(', ')}, each with a name, or with null for all that have no quota of their own`,
-  );
+  throw badRequest(`entity must map one or more of ${entityTypes.join(', ')} to a name, or to null for the default entity`);
 }
 
 function valuesOf(quotas: Fields): Record<string, number> {
@@ -171,7 +170,7 @@ function valuesOf(quotas: Fields): Record<string, number> {
     if (typeof value === 'number' && value > 0) return [key, value];
     throw badRequest(`quotas.${key} is ${JSON.stringify(value)}; it must be a number above 0`);
   });
-  if (entries.length === 0) throw badRequest('quotas is empty; write for instance {"producer_byte_rate": 1048576}');
+  if (entries.length === 0) throw badRequest('quotas is empty; specify at least one, such as {"producer_byte_rate": 1048576}');
   return Object.fromEntries(entries);
 }
 

@@ -16,7 +16,7 @@ export const configRoutes: readonly Route[] = [
 export function brokerIdOf({ host, name }: Pick<Call, 'host' | 'name'>): number {
   const id = Number(name);
   if (/^\d{1,10}$/.test(name) && host.cluster().brokers.has(id)) return id;
-  throw notFound(`there is no broker ${name}; there are ${[...host.cluster().brokers.keys()].join(', ')}`);
+  throw notFound(`broker ${name} not found; the brokers are ${[...host.cluster().brokers.keys()].join(', ')}`);
 }
 
 function routesFor(path: string, resourceOf: (call: Call) => ConfigResource): Route[] {
@@ -29,7 +29,7 @@ function routesFor(path: string, resourceOf: (call: Call) => ConfigResource): Ro
 async function read({ ask, host }: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
   // Only the broker itself knows its static config. Fail fast if it is fenced, instead of waiting for a timeout.
   if (resource.type === 'broker' && host.cluster().brokers.get(Number(resource.name))?.fenced === true) {
-    const message = `broker ${resource.name} is gone: its configuration can be read when it is back`;
+    const message = `broker ${resource.name} is offline, so its configuration cannot be read`;
     throw new ApiError(503, 'BROKER_NOT_AVAILABLE', message);
   }
   const { entries } = done(await ask((cluster) => describeConfigs(cluster, [resource], { withDocumentation: true })));
@@ -70,7 +70,7 @@ async function change(call: Call, resource: ConfigResource): Promise<{ entries: 
     ...Array.from(textsOf(fields, 'set'), ([key, value]) => ({ key, operation: 'set' as const, value })),
     ...reset.map((key) => ({ key, operation: 'delete' as const, value: null })),
   ];
-  if (changes.length === 0) throw badRequest('neither set nor reset names a key: nothing was changed');
+  if (changes.length === 0) throw badRequest('set and reset are both empty; nothing was changed');
   const validateOnly = isOn(call.query, 'dryRun');
   done([await call.ask((cluster) => alterConfigs(cluster, resource, changes, { validateOnly }))]);
   return await read(call, resource);

@@ -20,7 +20,7 @@ export const eventRoutes: readonly Route[] = [
     path: '/events',
     answer: (call) => {
       const topics = (call.query.get('topics') ?? '').split(',').filter((name) => name !== '');
-      if (topics.length > maxTopics) throw badRequest(`topics names ${topics.length} topics; a page can follow ${maxTopics}`);
+      if (topics.length > maxTopics) throw badRequest(`topics lists ${topics.length} topics; the limit is ${maxTopics}`);
       const feed = new PageFeed(call, new Set(topics.filter((name) => call.rights.on('TOPIC', name, 'DESCRIBE'))));
       feed.begin(call.streams.open(call.scope));
       call.scope.onAbort(() => feed.close());

@@ -63,7 +63,8 @@ export const groupRoutes: readonly Route[] = [
     path: '/groups/:name',
     answer: async ({ ask, body, name }) => {
       const repeated = textOf(fieldsOf(body), 'name');
-      if (repeated !== name) throw badRequest(`the body names ${repeated}, the path ${name}: nothing was deleted`);
+      if (repeated !== name)
+        throw badRequest(`the name in the body (${repeated}) does not match the path (${name}); nothing was deleted`);
       done(await ask((cluster) => deleteGroups(cluster, [name])));
       return { name };
     },
@@ -75,7 +76,7 @@ export const groupRoutes: readonly Route[] = [
       const fields = fieldsOf(body);
       const topic = optionalText(fields, 'topic') ?? null;
       const partitions = fields['partitions'] === undefined ? null : wholesOf(fields, 'partitions', maxPartition);
-      if (topic === null && partitions !== null) throw badRequest('partitions are those of a topic: name it, too');
+      if (topic === null && partitions !== null) throw badRequest('partitions requires a topic');
       return await ask(async (cluster) => {
         await expectNoMembers(cluster, name);
         const changes = await planReset(cluster, name, { topic, partitions, to: textOf(fields, 'to') });
@@ -102,7 +103,7 @@ function rowOf(stats: ClusterStats, id: string, group: KnownGroup): GroupRow {
 async function detailOf(call: Call): Promise<GroupDetail> {
   const { ask, host, stats, rights, name: id } = call;
   if (!rights.authorize('GROUP', id, 'DESCRIBE'))
-    throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `you may not describe group ${id}`);
+    throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `not authorized to describe group ${id}`);
   await stats.whenListed();
   const shared = stats.groups.get(id)?.isShare === true ? await ask((cluster) => shareGroupOf(cluster, id)) : null;
   if (shared !== null) return { ...shared, rights: groupRights(rights, id), share: await shareDetailOf(call) };
@@ -111,7 +112,7 @@ async function detailOf(call: Call): Promise<GroupDetail> {
     if (described.error !== undefined) throw described.error;
     return { group: described.group, committed: offsets };
   });
-  if (group === undefined || (group.state === 'Dead' && committed.length === 0)) throw notFound(`there is no group ${id}`);
+  if (group === undefined || (group.state === 'Dead' && committed.length === 0)) throw notFound(`group ${id} not found`);
   // As in OffsetFetch, the offsets of a topic need DESCRIBE on that topic.
   const offsets = offsetsOf(stats, { group, committed, cluster: host.cluster() }).filter(({ topic }) =>
     rights.on('TOPIC', topic, 'DESCRIBE'),

@@ -49,20 +49,22 @@ interface Situation {
 function healthOf({ counts, brokers, hasController }: Situation): { verdict: Verdict; reasons: string[] } {
   const gone = brokers.filter(({ state }) => state === 'offline').map(({ id }) => id);
   const { offline, underReplicated, underMinIsr } = counts;
-  const start = gone.length === 0 ? 'start the brokers that hold them' : `start broker ${gone.join(', ')}`;
+  const start = gone.length === 0 ? 'start the brokers that host their replicas' : `start broker ${gone.join(', ')}`;
   const severe = [
-    ...(hasController ? [] : ['There is no controller: a majority of the voters must run. Start the missing ones.']),
-    ...(offline > 0 ? [`${partitions(offline)} no leader and can be neither read nor written: ${start}.`] : []),
+    ...(hasController
+      ? []
+      : ['There is no active controller: a majority of the voters must be running. Start the stopped voters.']),
+    ...(offline > 0 ? [`${partitions(offline)} no leader and cannot be read or written: ${start}.`] : []),
   ];
   const isFew = underMinIsr > offline;
   const mild = [
     ...(isFew
-      ? [`${partitions(underMinIsr)} fewer replicas in sync than min.insync.replicas and take no records: ${start}.`]
+      ? [`${partitions(underMinIsr)} fewer in-sync replicas than min.insync.replicas, so acks=all writes fail: ${start}.`]
       : []),
-    ...(gone.length > 0 ? [`Broker ${gone.join(', ')} is gone. Start it again, or move its replicas to others.`] : []),
+    ...(gone.length > 0 ? [`Broker ${gone.join(', ')} is offline. Restart it, or reassign its replicas.`] : []),
     ...brokers.flatMap(diskTroubles),
     ...(underReplicated > 0 && gone.length === 0
-      ? [`${partitions(underReplicated)} replicas that are not in sync; they catch up by themselves.`]
+      ? [`${partitions(underReplicated)} out-of-sync replicas, which should catch up automatically.`]
       : []),
   ];
   const verdict = severe.length > 0 ? 'unavailable' : mild.length > 0 ? 'degraded' : 'healthy';
@@ -75,12 +77,12 @@ function partitions(count: number): string {
 
 function diskTroubles({ id, disk, failedDirectories }: BrokerRow): string[] {
   const failed = failedDirectories.map(
-    (path) => `The disk of ${path} on broker ${id} has failed. Replace it, then restart the broker.`,
+    (path) => `Log directory ${path} on broker ${id} has failed. Replace the disk, then restart the broker.`,
   );
   if (disk === null || disk.free >= disk.total * scarceShare) return failed;
   const percent = Math.floor((100 * disk.free) / disk.total);
   return [
     ...failed,
-    `The disk of broker ${id} has ${percent} % left. Shorten the retention of large topics, or move replicas away.`,
+    `Broker ${id} has ${percent} % free disk space. Reduce the retention of large topics, or reassign replicas.`,
   ];
 }

@@ -32,7 +32,7 @@ export const messageRoutes: readonly Route[] = [
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
       // Authorize now. The status is sent before the first Fetch, so a later denial could only close the connection.
       if (!call.rights.authorize('TOPIC', topic, 'READ')) {
-        throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `you may not read topic ${topic}`);
+        throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to read topic ${topic}`);
       }
       // A download always reads forward, so a query for the newest records downloads the whole log.
       const from = wanted.from === 'latest' ? 'earliest' : wanted.from;
@@ -99,7 +99,7 @@ async function produce(call: Call): Promise<{ partition: number; offset: number 
   const { name: topic, partitions } = topicOf(call, call.name);
   const fields = fieldsOf(body);
   const partition = optionalWhole(fields, 'partition', { min: 0, max: partitions.size - 1 });
-  if (fields['value'] === undefined) throw badRequest('value is missing; null writes a tombstone');
+  if (fields['value'] === undefined) throw badRequest('value is required; use null for a tombstone');
   const record: ProducerRecord = {
     topic,
     key: bytesOf(fields, 'key'),

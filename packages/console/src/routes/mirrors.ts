@@ -124,7 +124,7 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
   const { topics: named = null, isNow = false } = fieldsOf(call.body ?? {});
   if (typeof isNow !== 'boolean') throw badRequest('isNow must be true or false');
   if (named !== null && !(Array.isArray(named) && named.every((name): name is string => typeof name === 'string'))) {
-    throw badRequest('topics must be a list of names; without it, all topics of the mirror are promoted');
+    throw badRequest("topics must be a list of names; omit it to promote all of the mirror's topics");
   }
   const { name: mirror, isPaused } = mirrorOf(call);
   const all = copiedTopics(call)
@@ -132,15 +132,19 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
     .map(({ topic }) => topic);
   const copied = all.filter((topic) => call.rights.on('TOPIC', topic, 'DESCRIBE'));
   if (named === null && copied.length < all.length) {
-    const problem = `you may not describe ${all.length - copied.length} of the topics of mirror ${mirror}`;
-    throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `${problem}; get DESCRIBE on them, or name the topics to promote`);
+    const problem = `not authorized to describe ${all.length - copied.length} of the topics of mirror ${mirror}`;
+    throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `${problem}; grant DESCRIBE on them, or list the topics to promote`);
   }
   const other = named?.find((name) => !copied.includes(name));
-  if (other !== undefined) throw notFound(`mirror ${mirror} does not copy a topic ${other}`);
-  if (copied.length === 0) throw notFound(`mirror ${mirror} copies no topic now`);
+  if (other !== undefined) throw notFound(`mirror ${mirror} is not mirroring topic ${other}`);
+  if (copied.length === 0) throw notFound(`mirror ${mirror} is not mirroring any topics`);
   if (isPaused && !isNow) {
-    const remedy = 'resume it first, or give up what is missing';
-    throw new ApiError(409, 'MIRROR_PAUSED', `mirror ${mirror} is paused, and would never copy the last records: ${remedy}`);
+    const remedy = 'resume it first, or promote immediately without them';
+    throw new ApiError(
+      409,
+      'MIRROR_PAUSED',
+      `mirror ${mirror} is paused, so the remaining records would never be copied: ${remedy}`,
+    );
   }
   const topics = named ?? copied;
   const change = { key: 'mirror.topic.state', operation: 'set', value: isNow ? 'promoting' : 'finishing' } as const;

@@ -42,7 +42,7 @@ export const moveRoutes: readonly Route[] = [
       const isMeant = (one: TopicPartition): boolean =>
         (topic === null || one.topic === topic) && (partition === null || one.partition === partition);
       const moving = movingPartitions(call).filter(isMeant);
-      if (moving.length === 0) throw notFound('none of these partitions is moving');
+      if (moving.length === 0) throw notFound('none of these partitions is being reassigned');
       await callOff(ask, moving);
       return { cancelled: moving.map(({ topic: name, partition: number }) => ({ topic: name, partition: number })) };
     },
@@ -149,8 +149,9 @@ function wantedMoves(call: Call): Reassignment[] {
   const to = wholesOf(fields, 'to', anyNumber);
   const chosen = fields['partitions'] === undefined ? [...partitions.keys()] : wholesOf(fields, 'partitions', anyNumber);
   const wrong = chosen.find((partition) => !partitions.has(partition));
-  if (wrong !== undefined) throw notFound(`${topic} has no partition ${wrong}: it has ${partitions.size}, from 0`);
-  if (to.length === 0 || new Set(to).size < to.length) throw badRequest('to must name brokers, each once, such as [1,2,3]');
+  if (wrong !== undefined) throw notFound(`${topic} has no partition ${wrong}; its partition count is ${partitions.size}`);
+  if (to.length === 0 || new Set(to).size < to.length)
+    throw badRequest('"to" must be a list of distinct broker ids, such as [1,2,3]');
   return chosen.map((partition) => {
     const first = chosen.length === 1 ? 0 : partition % to.length;
     return { topic, partition, replicas: [...to.slice(first), ...to.slice(0, first)] };
@@ -176,8 +177,8 @@ function expectRoomElsewhere({ host }: Call, id: number): void {
       // During a reassignment, the replica list contains both the old and the new replicas.
       const replicas = all.filter((one) => !removingReplicas.includes(one));
       if (!replicas.includes(id) || replicas.length <= others.length) continue;
-      const problem = `${name}-${partition} has ${replicas.length} replicas, and only ${others.length} other brokers take any`;
-      throw new ApiError(409, 'NOT_ENOUGH_BROKERS', `${problem}: add a broker first, or give the topic fewer replicas`);
+      const problem = `${name}-${partition} has ${replicas.length} replicas, but only ${others.length} other brokers are available`;
+      throw new ApiError(409, 'NOT_ENOUGH_BROKERS', `${problem}: add a broker first, or reduce the topic's replication factor`);
     }
   }
 }

@@ -44,7 +44,7 @@ export const overviewRoutes: readonly Route[] = [
       const topic = query.get('topic');
       if (topic === null) rights.expectOnCluster('DESCRIBE');
       else if (!rights.authorize('TOPIC', topic, 'DESCRIBE')) {
-        throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `you may not describe topic ${topic}`);
+        throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to describe topic ${topic}`);
       }
       await stats.whenKnown();
       const byBroker = topic === null ? stats.history : await stats.historyOf(topic);

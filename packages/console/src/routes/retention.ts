@@ -16,7 +16,7 @@ export function retentionText({ retentionMs, retentionBytes, isCompacting }: Top
     ...(retentionMs >= 0 ? [durationText(retentionMs)] : []),
     ...(retentionBytes >= 0 ? [sizeText(retentionBytes)] : []),
   ];
-  return parts.length === 0 ? 'for ever' : parts.join(', ');
+  return parts.length === 0 ? 'unlimited' : parts.join(', ');
 }
 
 function durationText(ms: number): string {

@@ -24,7 +24,7 @@ export const sessionRoutes: readonly Route[] = [
         changes = sessions.passwordChanges;
         user = await host.logIn(login);
       } while (user !== null && changes !== sessions.passwordChanges);
-      if (user === null) throw new ApiError(401, 'SASL_AUTHENTICATION_FAILED', 'The name or the password is wrong.');
+      if (user === null) throw new ApiError(401, 'SASL_AUTHENTICATION_FAILED', 'Invalid username or password.');
       sessions.begin(user, request, response);
       return sessionOf(call, user);
     },

@@ -82,7 +82,8 @@ export const topicRoutes: readonly Route[] = [
     path: '/topics/:name',
     answer: async ({ ask, body, name }) => {
       const repeated = textOf(fieldsOf(body), 'name');
-      if (repeated !== name) throw badRequest(`the body names ${repeated}, the path ${name}: nothing was deleted`);
+      if (repeated !== name)
+        throw badRequest(`the name in the body (${repeated}) does not match the path (${name}); nothing was deleted`);
       done(await ask((cluster) => deleteTopics(cluster, [name])));
       return { name };
     },
@@ -101,7 +102,8 @@ export const topicRoutes: readonly Route[] = [
 /** Returns the only outcome of a single-resource request, or throws its error. */
 export function done<T extends Outcome>(outcomes: readonly T[]): T {
   const [outcome] = outcomes;
-  if (outcome === undefined) throw new ApiError(503, 'UNKNOWN_SERVER_ERROR', 'the broker gave no answer for it');
+  if (outcome === undefined)
+    throw new ApiError(503, 'UNKNOWN_SERVER_ERROR', "the broker's response contains no result for the resource");
   if (outcome.error !== undefined) throw outcome.error;
   return outcome;
 }
@@ -110,7 +112,7 @@ export function done<T extends Outcome>(outcomes: readonly T[]): T {
 export function topicOf({ host, rights }: Pick<Call, 'host' | 'rights'>, name: string): TopicState {
   const topic = rights.authorize('TOPIC', name, 'DESCRIBE') ? host.cluster().topicByName(name) : null;
   if (topic !== null) return topic;
-  throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}, or you may not describe it`);
+  throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist, or you are not authorized to describe it`);
 }
 
 function isInternal(name: string): boolean {

@@ -15,9 +15,13 @@ export async function askRegistry<Answer>(
   { host, user }: { readonly host: ConsoleHost; readonly user: ConsoleUser },
   { method = 'GET', url, body }: RegistryQuestion,
 ): Promise<Answer> {
-  if (host.schemas === null) throw notFound('this broker serves no schema registry: schema.registry.port is not set');
+  if (host.schemas === null) throw notFound('this broker has no schema registry: schema.registry.port is not set');
   const { status, text } = await host.schemas.ask({ method, url, body }, user);
   const answer = JSON.parse(text) as Answer & { readonly message?: string; readonly error_code?: number };
   if (status === 200) return answer;
-  throw new ApiError(status, `SCHEMA_REGISTRY_${answer.error_code ?? status}`, answer.message ?? 'the schema registry refuses');
+  throw new ApiError(
+    status,
+    `SCHEMA_REGISTRY_${answer.error_code ?? status}`,
+    answer.message ?? 'the schema registry rejected the request',
+  );
 }

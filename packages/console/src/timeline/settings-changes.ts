@@ -30,7 +30,7 @@ export function settingsChanges(change: ClusterChange, cluster: ClusterState, is
   return [
     ...configChanges(change, cluster, isSecret),
     ...(added.length > 0 ? [{ kind: 'rights-changed' as const, text: listed(added) }] : []),
-    ...(removed.length > 0 ? [{ kind: 'rights-changed' as const, text: `no longer: ${listed(removed)}` }] : []),
+    ...(removed.length > 0 ? [{ kind: 'rights-changed' as const, text: `ACL removed: ${listed(removed)}` }] : []),
     ...Array.from(users, (name) => {
       return {
         kind: 'users-changed' as const,
@@ -54,14 +54,14 @@ function configChanges(change: ClusterChange, cluster: ClusterState, isSecret: I
     const overrides = cluster.configs.get(key)?.overrides;
     const values = Array.from(names, (name) => {
       const value = overrides?.get(name);
-      if (value === undefined) return `${name} is the default again`;
+      if (value === undefined) return `${name} was reset to its default`;
       return `${name} is ${isSecret(type === 'topic' ? 'topic' : 'broker', name) ? 'new' : shown(value)}`;
     });
     const whose = type === 'broker' && resourceName === '' ? 'all brokers' : `${type} ${resourceName}`;
     changes.push({ kind: 'config-changed', text: `${whose}: ${listed(values)}` });
   }
   for (const name of change.changedFeatures) {
-    changes.push({ kind: 'config-changed', text: `the level of ${name} is ${cluster.features.get(name) ?? 0}` });
+    changes.push({ kind: 'config-changed', text: `feature level of ${name} is now ${cluster.features.get(name) ?? 0}` });
   }
   return changes;
 }

@@ -118,10 +118,10 @@ export class Timeline {
         kind: 'controller-lost',
         cause,
         brokerId: before,
-        text: `the controller on broker ${before} does not answer`,
+        text: `the controller on broker ${before} is not responding`,
       });
     } else {
-      this.#tell({ kind: 'controller-elected', cause, brokerId: leaderId, text: `broker ${leaderId} is the controller now` });
+      this.#tell({ kind: 'controller-elected', cause, brokerId: leaderId, text: `broker ${leaderId} is now the controller` });
     }
   }
 
@@ -151,7 +151,7 @@ export class Timeline {
       this.#tell({ kind, cause: causeOf(brokerId), brokerId, text: `broker ${brokerId} ${what}` });
     if (after === null) return tell('broker-removed', 'is no longer part of the cluster');
     if (before === null) return tell('broker-registered', 'has joined the cluster');
-    if (!before.fenced && after.fenced) return tell('broker-fenced', before.inControlledShutdown ? 'has stopped' : 'is gone');
+    if (!before.fenced && after.fenced) return tell('broker-fenced', before.inControlledShutdown ? 'has stopped' : 'is offline');
     const wasGone = this.#told.some(({ event }) => event.kind === 'broker-fenced' && event.brokerId === brokerId);
     if (before.fenced && !after.fenced) tell('broker-unfenced', wasGone ? 'is back' : 'has started');
   }
@@ -162,7 +162,7 @@ export class Timeline {
       this.#tell({ kind: 'leaders-moved', cause: causeOf(cause), brokerId, count, text });
     }
     for (const [brokerId, count] of shrunk) {
-      const text = (n: number): string => `${amount(n)} with fewer replicas in sync`;
+      const text = (n: number): string => `ISR shrank for ${amount(n)}`;
       this.#tell({ kind: 'isr-shrunk', cause: causeOf(brokerId), brokerId, count, text });
     }
     for (const [brokerId, count] of offline) {
@@ -178,10 +178,10 @@ export class Timeline {
   #onMoves(before: number): void {
     const { moving } = this.#troubles;
     const more = moving - before;
-    const text = (n: number): string => `${amount(n)} on the way to other brokers`;
+    const text = (n: number): string => `reassigning ${amount(n)}`;
     if (more > 0) this.#tell({ kind: 'moves-begun', cause: movesCause, count: more, text });
     if (before > 0 && moving === 0) {
-      this.#tell({ kind: 'moves-done', cause: movesCause, text: 'all moved partitions have arrived' });
+      this.#tell({ kind: 'moves-done', cause: movesCause, text: 'all reassignments have completed' });
     }
   }
 

@@ -161,7 +161,7 @@ export class ConsumerInstance {
       this.#buffer.discard({ topic, partition });
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      const remedy = 'a consumer that has subscribed gets partitions with its first reads';
+      const remedy = 'a subscribed consumer is assigned partitions only after it starts reading';
       throw new RestError(restCodes.illegalState, `Illegal state: ${error.message}; ${remedy}`);
     }
   }

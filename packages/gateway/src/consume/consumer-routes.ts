@@ -86,9 +86,10 @@ function subscriptionOf({ host }: Call, fields: Fields): Subscription {
     return { topics: [...new Set(topics)], matches: null };
   }
   if (text === undefined)
-    throw new RestError(restCodes.badRequest, 'name topics, as in {"topics": ["orders"]}, or a topic_pattern');
+    throw new RestError(restCodes.badRequest, 'specify topics, as in {"topics": ["orders"]}, or a topic_pattern');
   const pattern = host.topicPattern(text);
-  if ('error' in pattern) throw new RestError(restCodes.badRequest, `topic_pattern is no regular expression: ${pattern.error}`);
+  if ('error' in pattern)
+    throw new RestError(restCodes.badRequest, `topic_pattern is not a valid regular expression: ${pattern.error}`);
   return { topics: [], matches: pattern.matches };
 }
 
@@ -199,6 +200,6 @@ function partitionOf(fields: Fields): TopicPartition {
 }
 
 function listIn(value: unknown, name: string): Fields[] {
-  if (Array.isArray(value)) return value.map((one: unknown) => fieldsOf(one, `each of ${name}`));
+  if (Array.isArray(value)) return value.map((one: unknown) => fieldsOf(one, `each element of ${name}`));
   throw new RestError(restCodes.badRequest, `${name} must be a list such as [{"topic": "orders", "partition": 0}]`);
 }

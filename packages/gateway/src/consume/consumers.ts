@@ -110,7 +110,7 @@ export class Consumers {
   }
 
   #tooMany(owner: string): Error {
-    const usage = `${maxConsumers} consumers over HTTP, the most it allows, and ${owner} has ${this.#slots.usedBy(owner)}`;
+    const usage = `reached its limit of ${maxConsumers} HTTP consumers, of which ${owner} has ${this.#slots.usedBy(owner)}`;
     return unavailable(`this broker has ${usage}; delete some, or use another broker`);
   }
 

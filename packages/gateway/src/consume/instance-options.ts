@@ -22,9 +22,10 @@ const known = new Set([
 export function instanceOptionsOf({ parameters, user, host }: Call, fields: Fields): InstanceOptions {
   const { group = '' } = parameters;
   const unknown = Object.keys(fields).find((name) => !known.has(name));
-  if (unknown !== undefined) throw invalid(`${JSON.stringify(unknown.slice(0, 60))} is none of ${[...known].join(', ')}`);
+  if (unknown !== undefined)
+    throw invalid(`unknown option ${JSON.stringify(unknown.slice(0, 60))}; valid options are ${[...known].join(', ')}`);
   const name = optionalText(fields, 'id') ?? optionalText(fields, 'name') ?? `rest-consumer-${host.nodeId}-${randomUUID()}`;
-  if (name.length > maxNameLength) throw invalid(`the name has ${name.length} characters, and ${maxNameLength} are allowed`);
+  if (name.length > maxNameLength) throw invalid(`the name has ${name.length} characters; the limit is ${maxNameLength}`);
   return {
     ...{ group, name, user },
     format: choice(fields, 'format', ['binary', 'json', 'avro', 'jsonschema', 'protobuf']) satisfies DataFormat,
@@ -46,7 +47,7 @@ function choice<Choice extends string>(fields: Fields, name: string, choices: re
   const text = typeof value === 'boolean' ? String(value) : value;
   const found = choices.find((one) => typeof text === 'string' && one === text.toLowerCase());
   if (found !== undefined) return found;
-  throw invalid(`${name} is ${JSON.stringify(value).slice(0, 60)}; it is ${choices.join(' or ')}`);
+  throw invalid(`${name} is ${JSON.stringify(value).slice(0, 60)}; it must be ${choices.join(' or ')}`);
 }
 
 /** Reads an integer option, for which −1 selects the default. */

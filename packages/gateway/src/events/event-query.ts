@@ -26,7 +26,7 @@ export function eventQueryOf(query: URLSearchParams, { headers }: IncomingMessag
   const last = typeof header === 'string' && header !== '' ? header : (query.get('last-event-id') ?? '');
   const partitions = partitionsIn(query.get('partition') ?? '', topic);
   if ((partitions?.length ?? topic.partitions.size) > maxFollowed) {
-    const remedy = 'name some, such as partition=0,1,2';
+    const remedy = 'select fewer, such as partition=0,1,2';
     throw new RestError(restCodes.badRequest, `a stream follows at most ${maxFollowed} partitions; ${remedy}`);
   }
   return {
@@ -50,7 +50,7 @@ export function startIn(text: string): EventQuery['from'] {
   const timestamp = /^\d{1,15}$/.test(text) ? Number(text) : timeOf(text);
   if (timestamp !== null) return { timestamp };
   const choices = 'earliest, latest, or a time such as 2026-01-31T12:00:00Z';
-  throw new RestError(restCodes.badRequest, `from=${text.slice(0, 60)}: it is ${choices}`);
+  throw new RestError(restCodes.badRequest, `invalid from=${text.slice(0, 60)}; use ${choices}`);
 }
 
 function formatIn(query: URLSearchParams, name: string, fallback: DataFormat): DataFormat {
@@ -62,5 +62,5 @@ function oneOf<Choice extends string>(query: URLSearchParams, name: string, choi
   const text = query.get(name) ?? choices[0];
   const choice = choices.find((one) => one === text);
   if (choice !== undefined) return choice;
-  throw new RestError(restCodes.badRequest, `${name}=${(text ?? '').slice(0, 40)}: it is ${choices.join(' or ')}`);
+  throw new RestError(restCodes.badRequest, `invalid ${name}=${(text ?? '').slice(0, 40)}; use ${choices.join(' or ')}`);
 }

@@ -29,7 +29,7 @@ export function offsetsIn(text: string, { id }: TopicState): Offsets {
   const [topic, ...parts] = text.split('.');
   const offsets = parts.map((part) => Number(part));
   if (!pattern.test(text) || offsets.some((offset) => !Number.isSafeInteger(offset))) {
-    throw new RestError(restCodes.badRequest, `${JSON.stringify(text.slice(0, 60))} is not the id of an event`);
+    throw new RestError(restCodes.badRequest, `${JSON.stringify(text.slice(0, 60))} is not a valid event id`);
   }
   if (topic !== shortId(id)) return new Map();
   return new Map(offsets.flatMap((offset, partition) => (parts[partition] === '' ? [] : [[partition, offset] as const])));

@@ -44,7 +44,7 @@ export function wantedFormat({ headers }: IncomingMessage): DataFormat | null {
   if (named.length === 0) return null;
   const format = named.map((name) => formats.get(name)).find((one) => one !== undefined);
   if (format !== undefined) return format;
-  throw new RestError(restCodes.formatMismatch, `records come as ${[...formats.keys()].join(' or ')}, not as ${named[0]}`);
+  throw new RestError(restCodes.formatMismatch, `unsupported record format ${named[0]}; use ${[...formats.keys()].join(' or ')}`);
 }
 
 export function mediaTypeOf(format: DataFormat): string {

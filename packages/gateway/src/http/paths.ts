@@ -19,7 +19,7 @@ export function findRoute(routes: readonly Route[], method: string, pathname: st
   });
   const served = found.find(({ route }) => route.method === (method === 'HEAD' ? 'GET' : method));
   if (served !== undefined) return served;
-  if (found.length === 0) throw new RestError(404, `there is nothing at ${pathname.slice(0, 200)}`);
+  if (found.length === 0) throw new RestError(404, `path ${pathname.slice(0, 200)} not found`);
   const methods = [...new Set(found.map(({ route }) => route.method))];
-  throw methodNotAllowed(`${method} is not served here, only ${methods.join(', ')}`, methods);
+  throw methodNotAllowed(`method ${method} is not allowed; use ${methods.join(', ')}`, methods);
 }

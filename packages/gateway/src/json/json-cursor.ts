@@ -126,7 +126,7 @@ function lastOfText(bytes: Buffer, start: number, limit: number): number {
 }
 
 function tooLarge(): RestError {
-  const remedy = 'use a Kafka client for records like that';
+  const remedy = 'use a Kafka client for such records';
   return new RestError(restCodes.tooLarge, `a key or a value has more than ${maxValueBytes} bytes as JSON; ${remedy}`);
 }
 
@@ -142,5 +142,5 @@ export function textIn(value: Buffer): string {
 }
 
 function notJson(at: number): RestError {
-  return new RestError(restCodes.badRequest, `the body is not JSON: something is wrong at byte ${at}`);
+  return new RestError(restCodes.badRequest, `the body is not valid JSON: syntax error at byte ${at}`);
 }

@@ -76,7 +76,7 @@ async function send(
         (error: unknown) => {
           const refusal = refusalOf(error);
           if (refusal === null) host.onError(error);
-          const { code, message } = refusal ?? { code: restCodes.kafka, message: 'internal error; see the log of the broker' };
+          const { code, message } = refusal ?? { code: restCodes.kafka, message: "internal error; see the broker's log" };
           return { partition: null, offset: null, error_code: code, error: message };
         },
       ),

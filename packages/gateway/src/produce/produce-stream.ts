@@ -158,6 +158,6 @@ function described({ type, subject, schemaId, bytes }: StreamedData): object {
 function refusalText({ host }: Call, error: unknown): string {
   const refusal = refusalOf(error);
   if (refusal === null) host.onError(error);
-  const { code, message } = refusal ?? { code: 500, message: 'internal error; see the log of the broker' };
+  const { code, message } = refusal ?? { code: 500, message: "internal error; see the broker's log" };
   return `${JSON.stringify({ error_code: code, message })}\r\n`;
 }

@@ -45,7 +45,7 @@ export async function recordRequestOf(
       for (const _record of cursor.elements('records')) {
         if (slices.isOver) await new Promise<void>(slices.next);
         if (records.length >= maxRequestRecords) {
-          throw new RestError(restCodes.tooLarge, `a request has at most ${maxRequestRecords} records; send several`);
+          throw new RestError(restCodes.tooLarge, `a request may have at most ${maxRequestRecords} records; split it`);
         }
         scope.reserve(parsedRecordBytes);
         records.push(recordAt(cursor));
@@ -67,7 +67,7 @@ function recordAt(cursor: JsonCursor): RequestedRecord {
     else if (name === 'value') value = cursor.takesNull() ? null : cursor.value();
     else if (name === 'partition') partition = cursor.takesNull() ? null : wholeIn(cursor.value(), name);
     // Otherwise a misspelled `value` would write a tombstone.
-    else throw new RestError(restCodes.invalidPayload, `a record has key, value and partition, not ${shownName(name)}`);
+    else throw new RestError(restCodes.invalidPayload, `unknown record field ${shownName(name)}; use key, value and partition`);
   }
   return { key: key ?? null, value: value ?? null, partition };
 }
@@ -75,7 +75,7 @@ function recordAt(cursor: JsonCursor): RequestedRecord {
 export function wholeIn(value: Buffer, name: string): number {
   const number = Number(value.toString('latin1', 0, 20));
   if (value.length <= 16 && /^\d+$/.test(value.toString('latin1')) && Number.isSafeInteger(number)) return number;
-  throw new RestError(restCodes.badRequest, `${name} is ${value.toString('utf8', 0, 40)}; it must be a whole number from 0`);
+  throw new RestError(restCodes.badRequest, `${name} is ${value.toString('utf8', 0, 40)}; it must be a non-negative integer`);
 }
 
 export function textOrNullIn(value: Buffer): string | null {

@@ -30,10 +30,7 @@ async function writerFor(
   if (id !== undefined) {
     const schema = (await schemas.withId(wholeIn(id, `${part}_schema_id`))) ?? unknownSchema(Number(id.toString()));
     if (schema.type === type) return schemaWriter(schema, schemas);
-    throw new RestError(
-      restCodes.invalidSchema,
-      `Invalid schema: schema ${schema.id} is of the type ${schema.type}, not ${type}`,
-    );
+    throw new RestError(restCodes.invalidSchema, `Invalid schema: schema ${schema.id} has type ${schema.type}, not ${type}`);
   }
   if (text !== undefined) {
     const subject = `${parameters['topic']}-${part}`;

@@ -54,7 +54,7 @@ export async function streamWriter(
   const schemaType = withSchema.get(wanted ?? 'AVRO');
   if (schemaType === undefined) {
     const types = [...plain.keys(), ...withSchema.keys()].join(', ');
-    throw new RestError(restCodes.badRequest, `${part} has the type ${shownName(wanted ?? '')}; it is one of ${types}`);
+    throw new RestError(restCodes.badRequest, `${part} has the unknown type ${shownName(wanted ?? '')}; use one of ${types}`);
   }
   if (id !== undefined) {
     const schemaId = wholeIn(id, 'schema_id');
@@ -63,13 +63,13 @@ export async function streamWriter(
   const givenSubject = named.get('subject');
   const subject = givenSubject === undefined ? `${topic}-${part}` : textIn(givenSubject);
   if (subject.length > maxSubjectLength) {
-    throw new RestError(restCodes.badRequest, `subject has ${subject.length} characters, and ${maxSubjectLength} are allowed`);
+    throw new RestError(restCodes.badRequest, `subject has ${subject.length} characters; the limit is ${maxSubjectLength}`);
   }
   if (text !== undefined)
     return written(await schemas.withText({ subject, type: schemaType, text: textIn(text) }), subject, schemas);
   const latest = await schemas.latestOf(subject);
   if (latest !== null) return written(latest, subject, schemas);
-  const remedy = `write "type": "JSON" for data without one`;
+  const remedy = 'use "type": "JSON" for data without a schema';
   throw new RestError(restCodes.serialization, `Error serializing message. Subject ${subject} has no schema; ${remedy}`);
 }
 

@@ -89,5 +89,5 @@ function timeIn(value: Buffer): number {
   const text = textIn(value);
   const time = timeOf(text);
   if (time !== null) return time;
-  throw new RestError(restCodes.badRequest, `timestamp is ${shownName(text)}; write it as 2026-01-31T12:00:00Z`);
+  throw new RestError(restCodes.badRequest, `invalid timestamp ${shownName(text)}; use a format such as 2026-01-31T12:00:00Z`);
 }

@@ -54,7 +54,11 @@ export class DataConverter {
   convert({ schema, to, bytes }: ConversionTask): Converted | null {
     const effort = this.#effort;
     if (bytes.length > maxConvertedBytes) {
-      return { bytes: null, problem: `it has ${bytes.length} bytes, and ${maxConvertedBytes} are converted`, isOfSchema: false };
+      return {
+        bytes: null,
+        problem: `it has ${bytes.length} bytes, and the conversion limit is ${maxConvertedBytes}`,
+        isOfSchema: false,
+      };
     }
     if (effort === 'quick' && bytes.length > maxQuickBytes) return null;
     try {
@@ -94,7 +98,7 @@ function expectReadable(codec: DataCodec, record: Uint8Array, effort: Effort): v
   if (effort === 'quick' && record.length > maxQuickBytes) throw new NotQuickError();
   try {
     if (record.length > maxConvertedBytes) {
-      throw new InvalidDataError(`it has ${record.length} bytes, and ${maxConvertedBytes} are converted`);
+      throw new InvalidDataError(`it has ${record.length} bytes, and the conversion limit is ${maxConvertedBytes}`);
     }
     codec.expectReadable(record);
   } catch (error) {

@@ -55,11 +55,11 @@ export async function decodeData(format: DataFormat, bytes: Uint8Array | null, s
 
 async function dataWithSchema(id: number, bytes: Uint8Array, { what, schemas }: DataSource): Promise<string> {
   const schema = await schemas.withId(id);
-  if (schema === null) throw otherFormat(what, `data with the schema ${id}, which nobody has registered`);
+  if (schema === null) throw otherFormat(what, `data with the unregistered schema id ${id}`);
   const refuse = (problem: string): RestError => otherFormat(what, `not valid for its schema ${id} (${problem})`);
   return textOf(await schemas.convert({ schema, to: 'read', bytes }, refuse));
 }
 
 function otherFormat(what: string, is: string): RestError {
-  return new RestError(restCodes.jsonConversion, `${what} is ${is}; read it in the format binary`);
+  return new RestError(restCodes.jsonConversion, `${what} is ${is}; read it in binary format`);
 }

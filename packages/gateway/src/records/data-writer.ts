@@ -27,7 +27,7 @@ async function plainBytes(format: PlainFormat, value: Buffer, slices: Slices): P
   }
   const compact = await compactJson(value, slices);
   if (compact !== null) return compact;
-  throw new RestError(restCodes.badRequest, `this is not JSON: ${value.toString('utf8', 0, 60)}`);
+  throw new RestError(restCodes.badRequest, `invalid JSON: ${value.toString('utf8', 0, 60)}`);
 }
 
 export function schemaWriter(schema: StoredSchema, schemas: SchemaCodecs): DataWriter {

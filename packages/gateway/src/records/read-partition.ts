@@ -109,6 +109,6 @@ function within(records: readonly ConsumedRecord[], maxBytes: number): ConsumedR
 
 function outside({ topic, partition, offset }: Place): RestError {
   const { message } = new KafkaError(1);
-  const remedy = `GET /topics/${topic}/partitions/${partition}/offsets says where the log begins and ends`;
+  const remedy = `GET /topics/${topic}/partitions/${partition}/offsets returns the valid range`;
   return new RestError(restCodes.badKafkaRequest, `offset=${offset}: ${message}; ${remedy}`);
 }

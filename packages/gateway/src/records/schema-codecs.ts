@@ -127,5 +127,5 @@ function put(cache: Map<string, CacheEntry>, key: string, entry: CacheEntry): vo
 }
 
 export function unknownSchema(id: number | null): never {
-  throw new RestError(restCodes.invalidSchema, `Invalid schema: nobody has registered a schema with the id ${id}`);
+  throw new RestError(restCodes.invalidSchema, `Invalid schema: no schema is registered with id ${id}`);
 }

@@ -95,7 +95,7 @@ function readByGuid(state: RegistryState, call: Call): object {
   const versions = ids.flatMap(({ context, id }) => state.withId(context, id));
   const readable = versions.find(({ subject }) => call.caller.may('read', subject));
   if (readable === undefined)
-    throw new ForbiddenError('read', versions[0]?.subject ?? null, `The user may not read schema ${guid}`);
+    throw new ForbiddenError('read', versions[0]?.subject ?? null, `The user is not authorized to read schema ${guid}`);
   return { ...describeContent(content), schema: textOf(state, call, readable) };
 }
 
