@@ -53,8 +53,10 @@ for (const wide of wideCases()) {
     const whole = await send(wide, { count: largestCount, isDistinct: true });
     await broker.expectServing();
     const ratio = whole.cpuMs / Math.max(tenth.cpuMs, 20);
-    const figures = [ratio, Math.max(whole.stallMs, repeated.stallMs), Math.max(whole.peakMib, repeated.peakMib)].map(Math.round);
-    t.diagnostic(`${t.name}: CPU ratio ${figures[0]}, stall ${figures[1]} ms, peak ${figures[2]} MiB`);
+    const measurements = [ratio, Math.max(whole.stallMs, repeated.stallMs), Math.max(whole.peakMib, repeated.peakMib)].map(
+      Math.round,
+    );
+    t.diagnostic(`${t.name}: CPU ratio ${measurements[0]}, stall ${measurements[1]} ms, peak ${measurements[2]} MiB`);
     assert.ok(ratio < 50, `ten times the elements took ${ratio} times the CPU time`);
   });
 }

@@ -94,15 +94,15 @@ export const deliveryRows: Rows = {
     const { red, blue } = tenants;
     await create(tenants, blue, { 'blue.target': {}, 'blue.later': { 'jackdaw.schedule.enable': 'true' } });
     await blue.produce('blue.later', 'waiting', later('blue.target'));
-    const question = { topic: 'blue.later', limit: 10 };
-    const records = await listScheduledRecords(blue.kafka, question);
-    await assert.rejects(listScheduledRecords(red.kafka, question), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
+    const params = { topic: 'blue.later', limit: 10 };
+    const records = await listScheduledRecords(blue.kafka, params);
+    await assert.rejects(listScheduledRecords(red.kafka, params), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
     await tenants.grant(allow('red', 'DESCRIBE', 'TOPIC:blue.later'));
     for (const action of ['deliver', 'drop']) {
-      const refusal = await red.console.errorOf('POST', '/topics/blue.later/waiting', { action, ...records[0] });
-      assert.equal(refusal, '403 TOPIC_AUTHORIZATION_FAILED');
+      const error = await red.console.errorOf('POST', '/topics/blue.later/waiting', { action, ...records[0] });
+      assert.equal(error, '403 TOPIC_AUTHORIZATION_FAILED');
     }
-    assert.deepEqual(await listScheduledRecords(red.kafka, question), records);
+    assert.deepEqual(await listScheduledRecords(red.kafka, params), records);
   },
 
   'Write a dead letter of a share group': async (tenants) => {

@@ -12,7 +12,7 @@ import { Group } from './views/group.tsx';
 import { Groups } from './views/groups.tsx';
 import { Login } from './views/login.tsx';
 import { Mirrors } from './views/mirrors.tsx';
-import { Moves } from './views/moves.tsx';
+import { Moves } from './views/reassignments.tsx';
 import { Overview } from './views/overview.tsx';
 import { Schemas } from './views/schemas.tsx';
 import { Subject } from './views/subject.tsx';
@@ -20,7 +20,7 @@ import { Topic } from './views/topic.tsx';
 import { Topics } from './views/topics.tsx';
 import { Transactions } from './views/transactions.tsx';
 
-const places = [
+const navigationItems = [
   { path: '', title: 'Overview' },
   { path: 'topics', title: 'Topics' },
   { path: 'groups', title: 'Groups' },
@@ -39,27 +39,27 @@ function isServed({ path }: { readonly path: string }): boolean {
 
 export function App() {
   const { path } = route.value;
-  const [place = '', name, part] = path;
+  const [section = '', name, part] = path;
   if (session.value === null) return <Waiting />;
   if (isLoginMissing()) return <Login />;
-  const { title } = places.find((one) => one.path === place) ?? { title: 'Console' };
+  const { title } = navigationItems.find((one) => one.path === section) ?? { title: 'Console' };
   document.title = `${name === undefined ? '' : `${visibleLine(name)} · `}${title} – Jackdaw`;
   return (
     <div class="frame">
       <a class="skip" href="#content" onClick={focusContent}>
         Skip to content
       </a>
-      <Side current={place} />
+      <Side current={section} />
       <main id="content" tabIndex={-1}>
         <LostConnection />
-        {viewOf(place, name, part)}
+        {viewOf(section, name, part)}
       </main>
     </div>
   );
 }
 
-function viewOf(place: string, name: string | undefined, part: string | undefined): ComponentChild {
-  switch (place) {
+function viewOf(section: string, name: string | undefined, part: string | undefined): ComponentChild {
+  switch (section) {
     case '':
       return <Overview />;
     case 'topics':
@@ -103,7 +103,7 @@ function Side({ current }: { current: string }) {
         Jackdaw
       </a>
       <nav aria-label="Pages">
-        {places.filter(isServed).map(({ path, title }) => (
+        {navigationItems.filter(isServed).map(({ path, title }) => (
           <a key={path} href={linkTo([path].filter(Boolean))} aria-current={path === current ? 'page' : undefined}>
             {title}
             {path === '' && verdict !== undefined && verdict !== 'healthy' && (
@@ -131,14 +131,14 @@ function Side({ current }: { current: string }) {
   );
 }
 
-const patienceMs = 1000;
+const slowResponseMs = 1000;
 
 /** Shown until the broker's first response arrives. */
 function Waiting() {
   return (
     <div class="waiting" role="status">
       <p class="brand">Jackdaw</p>
-      <p class="late">The broker has not responded for more than {duration(patienceMs)}. Retrying…</p>
+      <p class="late">The broker has not responded for more than {duration(slowResponseMs)}. Retrying…</p>
     </div>
   );
 }

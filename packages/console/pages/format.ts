@@ -110,7 +110,7 @@ export function plural(value: number, noun: string, many = `${noun}s`): string {
 }
 
 /** Ranges beyond this number are replaced by an ellipsis. */
-const mostRanges = 6;
+const maxRanges = 6;
 
 /** Formats partitions as ranges, such as `orders 0–2, payments 0`. */
 export function partitionRanges(partitions: readonly { readonly topic: string; readonly partition: number }[]): string {
@@ -122,7 +122,7 @@ export function partitionRanges(partitions: readonly { readonly topic: string; r
     else ranges.push({ topic, first: partition, last: partition });
   }
   const shown = ranges
-    .slice(0, mostRanges)
+    .slice(0, maxRanges)
     .map(({ topic, first, last }) => `${visibleLine(topic)} ${first === last ? first : `${first}–${last}`}`);
-  return `${shown.join(', ')}${ranges.length > mostRanges ? ', …' : ''}`;
+  return `${shown.join(', ')}${ranges.length > maxRanges ? ', …' : ''}`;
 }

@@ -1,13 +1,13 @@
 // The console's entry point in the browser.
 import { render } from 'preact';
 import { App } from './app.tsx';
-import { goOnElsewhere } from './state/elsewhere.ts';
+import { enableConsoleFailover } from './state/failover.ts';
 import { followCluster } from './state/live.ts';
 
 const element = document.querySelector('#app');
 if (element !== null) render(<App />, element);
 followCluster();
-goOnElsewhere();
+enableConsoleFailover();
 
 // The / key focuses the page's search field.
 addEventListener('keydown', (event) => {

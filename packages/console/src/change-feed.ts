@@ -19,11 +19,11 @@ export class ChangeFeed {
     return () => void this.#events.delete(listener);
   }
 
-  tellChange(change: ClusterChange): void {
+  publishChange(change: ClusterChange): void {
     for (const listener of this.#changes) listener(change);
   }
 
-  tellEvent(event: TimelineEvent): void {
+  publishEvent(event: TimelineEvent): void {
     for (const listener of this.#events) listener(event);
   }
 }

@@ -29,7 +29,7 @@ import {
 import { ClusterStats } from './stats/cluster-stats.ts';
 import { PartitionCounts } from './stats/partition-counts.ts';
 import type { ClusterChange, ConsoleHost, ConsoleUser, QuorumState } from './host.ts';
-import { isAnswered, JsonText, type Call, type Parts } from './http/call.ts';
+import { responseSent, JsonText, type Call, type Parts } from './http/call.ts';
 import { EventStreams } from './http/event-streams.ts';
 import { expectWrite } from './http/guards.ts';
 import { Pages, pagesDirectory } from './http/pages.ts';
@@ -37,9 +37,9 @@ import { addressOf, Sessions } from './http/sessions.ts';
 import { LogReader } from './messages/log-reader.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { OverviewFeed } from './overview-feed.ts';
-import { rightsOf } from './rights.ts';
+import { permissionsOf } from './permissions.ts';
 import { routes } from './routes/routes.ts';
-import { takeOverMissed, type SeenEvents } from './timeline/missed-events.ts';
+import { importMissedEvents, type SeenEvents } from './timeline/missed-events.ts';
 import { Timeline } from './timeline/timeline.ts';
 
 const apiPrefix = '/api/v1';
@@ -70,7 +70,7 @@ function contentPolicy(others: readonly string[] = []): string {
 }
 
 /** The path that other consoles' pages fetch to check that this one is reachable. It reveals nothing about the cluster. */
-const signOfLife = '/favicon.svg';
+const probePath = '/favicon.svg';
 
 export interface ConsoleOptions {
   /** The directory of the built pages. Defaults to this package's. */
@@ -117,7 +117,7 @@ export class Console {
         wallMs: () => host.clock.wallMs(),
         silentSince: (brokerId) => host.silentSince(brokerId),
         isSecret: (type, key) => host.isSecret(type, key),
-        onEvent: (event) => changes.tellEvent(event),
+        onEvent: (event) => changes.publishEvent(event),
       }),
       streams: new EventStreams(),
       logs: new LogReader(host),
@@ -129,7 +129,7 @@ export class Console {
     const { timeline } = this.#parts;
     if (timeline.beganIndex !== null) return;
     timeline.begin(this.#host.quorum());
-    takeOverMissed(timeline, this.#host, this.#closed.signal).catch((error: unknown) => this.#host.onError(error));
+    importMissedEvents(timeline, this.#host, this.#closed.signal).catch((error: unknown) => this.#host.onError(error));
   }
 
   /** This broker's timeline events, which other brokers fetch after a restart. */
@@ -144,10 +144,10 @@ export class Console {
     const { users } = change.access;
     if (users.size > 0) {
       this.#scopes.abortUsers(users);
-      sessions.endThoseOf(users);
+      sessions.endSessionsOf(users);
     }
     this.#parts.timeline.onChange(change, cluster);
-    this.#parts.changes.tellChange(change);
+    this.#parts.changes.publishChange(change);
   }
 
   /** Returns the user whose console session cookie is on a request to another port, or null if there is none. */
@@ -171,10 +171,10 @@ export class Console {
       const url = new URL(`http://console${request.url ?? '/'}`);
       const path = this.#pathOf(url);
       if (path === '/api' || path.startsWith('/api/'))
-        await this.#answer(request, response, { path, query: url.searchParams, onAuthenticated });
+        await this.#handleApiRequest(request, response, { path, query: url.searchParams, onAuthenticated });
       else await this.#servePage(path, request, response);
     } catch (error) {
-      this.#refuse(request, response, error);
+      this.#sendError(request, response, error);
     }
   }
 
@@ -199,7 +199,7 @@ export class Console {
       response.setHeader('allow', 'GET, HEAD');
       throw new ApiError(405, 'BAD_REQUEST', 'only GET and HEAD are allowed');
     }
-    if (path === signOfLife) response.setHeader('cross-origin-resource-policy', 'cross-origin');
+    if (path === probePath) response.setHeader('cross-origin-resource-policy', 'cross-origin');
     if (path === '/') response.setHeader('content-security-policy', contentPolicy(await this.#othersFor(request)));
     if (this.#pages.serve(path, request, response)) return;
     throw notFound(path === '/' ? "the console's pages have not been built; run npm run build" : 'page not found');
@@ -214,7 +214,11 @@ export class Console {
     return urls.flatMap((url) => (/^https?:/.test(url) && URL.canParse(url) ? [new URL(url).origin] : []));
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse, { path, query, onAuthenticated }: ApiRequest): Promise<void> {
+  async #handleApiRequest(
+    request: IncomingMessage,
+    response: ServerResponse,
+    { path, query, onAuthenticated }: ApiRequest,
+  ): Promise<void> {
     if (!path.startsWith(`${apiPrefix}/`)) throw notFound(`not found; API paths start with ${apiPrefix}`);
     expectOwnPage(request, this.#host.settings);
     const { route, name } = findRoute(routes, request.method ?? '', path.slice(apiPrefix.length));
@@ -222,7 +226,7 @@ export class Console {
     if (route.method !== 'GET') expectWrite(request, { ...this.#host.settings, ...(isRead && { isReadOnly: false }) });
     const found = this.#parts.sessions.userOf(request);
     if (found === null && route.isOpen !== true) throw new ApiError(401, 'LOGIN_REQUIRED', 'log in first: POST /api/v1/session');
-    const { principal, address } = found ?? { principal: nobody, address: addressOf(request) };
+    const { principal, address } = found ?? { principal: unauthenticatedPrincipal, address: addressOf(request) };
     // A logout ends the current session, and must not be aborted with it.
     const user: ConsoleUser = found === null || route.isOpen === true ? { principal, address } : found;
     onAuthenticated?.(ownerOf(user));
@@ -231,11 +235,11 @@ export class Console {
       // The label under which the broker reports event-loop stalls caused by this request.
       const work = `${route.method} ${apiPrefix}${route.path}`;
       const json = await scope.respond(async () => {
-        const answer = await during(work, () => route.answer({ ...this.#callOf(scope, user), name, query, body }));
-        if (answer === isAnswered) return null;
-        if (answer instanceof JsonText) return answer;
+        const result = await during(work, () => route.handle({ ...this.#callOf(scope, user), name, query, body }));
+        if (result === responseSent) return null;
+        if (result instanceof JsonText) return result;
         await scope.nextTurn('continue');
-        return { text: during(work, () => JSON.stringify(answer ?? null)) };
+        return { text: during(work, () => JSON.stringify(result ?? null)) };
       });
       if (json !== null) writeJsonText(scope, json.text);
       settleWork(work);
@@ -244,12 +248,12 @@ export class Console {
 
   #callOf(scope: RequestScope, user: ConsoleUser): Omit<Call, 'name' | 'query' | 'body'> {
     const { request, response } = scope;
-    const rights = rightsOf(this.#host, user);
-    const ask: Call['ask'] = (question) => scope.resumeAfter(this.#parts.clients.with(user, question));
-    return { ...this.#parts, user, rights, request, response, scope, ask };
+    const rights = permissionsOf(this.#host, user);
+    const ask: Call['withClient'] = (question) => scope.resumeAfter(this.#parts.clients.with(user, question));
+    return { ...this.#parts, user, rights, request, response, scope, withClient: ask };
   }
 
-  #refuse(request: IncomingMessage, response: ServerResponse, error: unknown): void {
+  #sendError(request: IncomingMessage, response: ServerResponse, error: unknown): void {
     const problem = problemOf(error);
     if (problem === null) this.#host.onError(error);
     if (response.headersSent) {
@@ -267,4 +271,4 @@ export class Console {
   }
 }
 
-const nobody = { type: 'User', name: '', isTokenAuthenticated: false };
+const unauthenticatedPrincipal = { type: 'User', name: '', isTokenAuthenticated: false };

@@ -39,7 +39,7 @@ export class OverviewFeed {
   follow(page: PageListener): () => void {
     if (this.#pages.size === 0) this.#begin();
     this.#pages.add(page);
-    if (this.#overview === '') this.#tellOverview();
+    if (this.#overview === '') this.#publishOverview();
     else page('overview', this.#overview);
     return () => {
       this.#pages.delete(page);
@@ -53,13 +53,13 @@ export class OverviewFeed {
     this.#lastStepAt = settledHistory(stats.history.values(), host.clock.wallMs()).at(-1)?.at ?? 0;
     this.#stops = [
       stats.follow(() => {
-        this.#tellOverview();
-        this.#tellHistory();
+        this.#publishOverview();
+        this.#publishHistory();
       }),
       changes.onChange(() => {
         this.#timer ??= host.scheduler.setTimer(gatherMs, () => {
           this.#timer = null;
-          this.#tellOverview();
+          this.#publishOverview();
         });
       }),
     ];
@@ -71,11 +71,11 @@ export class OverviewFeed {
     for (const stop of this.#stops) stop();
   }
 
-  #tellOverview(): void {
+  #publishOverview(): void {
     const { counts } = this.#options;
     if (this.#pages.size === 0) return;
     if (!counts.isKnown) {
-      void counts.whenKnown().then(() => this.#tellOverview());
+      void counts.whenKnown().then(() => this.#publishOverview());
       return;
     }
     const now = JSON.stringify(overviewOf(this.#options));
@@ -84,7 +84,7 @@ export class OverviewFeed {
     for (const page of this.#pages) page('overview', now);
   }
 
-  #tellHistory(): void {
+  #publishHistory(): void {
     const { host, stats } = this.#options;
     for (const step of settledHistory(stats.history.values(), host.clock.wallMs(), this.#lastStepAt)) {
       this.#lastStepAt = step.at;

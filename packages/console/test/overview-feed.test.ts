@@ -9,7 +9,7 @@ import type { ClusterChange, ConsoleHost } from '../src/host.ts';
 import { ChangeFeed } from '../src/change-feed.ts';
 import { OverviewFeed } from '../src/overview-feed.ts';
 
-class Setting {
+class Fixture {
   readonly changes = new ChangeFeed();
   readonly partitions = new Map<number, PartitionState>();
   /** The number of times that the partitions were counted. */
@@ -53,7 +53,7 @@ class Setting {
     const none = { createdTopics: new Map(), deletedTopics: new Map(), changedConfigs: new Map() };
     const change = { ...none, changedPartitions } as unknown as ClusterChange;
     this.counts.onChange(change);
-    this.changes.tellChange(change);
+    this.changes.publishChange(change);
   }
 
   runTimers(): void {
@@ -67,24 +67,24 @@ class Setting {
 }
 
 test('ten pages receive the same overview, and unchanged partitions are counted only once', async () => {
-  const setting = new Setting();
-  const told: string[][] = Array.from({ length: 10 }, () => []);
-  const stops = told.map((texts) => setting.feed.follow((_type, json) => void texts.push(json)));
-  await setting.counts.whenKnown();
+  const fixture = new Fixture();
+  const received: string[][] = Array.from({ length: 10 }, () => []);
+  const stops = received.map((texts) => fixture.feed.follow((_type, json) => void texts.push(json)));
+  await fixture.counts.whenKnown();
   await new Promise((resolve) => setImmediate(resolve));
-  assert.equal(setting.counted, 1);
-  setting.lead(0, 1);
-  setting.lead(1, -1);
-  setting.runTimers();
-  assert.equal(setting.counted, 1);
-  for (let round = 0; round < 5; round++) setting.tellRound?.();
-  assert.equal(setting.counted, 1);
-  for (const texts of told) {
+  assert.equal(fixture.counted, 1);
+  fixture.lead(0, 1);
+  fixture.lead(1, -1);
+  fixture.runTimers();
+  assert.equal(fixture.counted, 1);
+  for (let round = 0; round < 5; round++) fixture.tellRound?.();
+  assert.equal(fixture.counted, 1);
+  for (const texts of received) {
     assert.deepEqual(
       texts.map((json) => (JSON.parse(json) as Overview).offline),
       [0, 1],
     );
   }
   for (const stop of stops) stop();
-  assert.equal(setting.tellRound, null, 'without a page nobody is asked');
+  assert.equal(fixture.tellRound, null, 'without a page nobody is asked');
 });

@@ -9,8 +9,8 @@ import { after, before, test } from 'node:test';
 import { Pages } from '../src/http/pages.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-pages-'));
-const server = createServer((asked, response) => {
-  if (!pages.serve(asked.url ?? '/', asked, response)) response.writeHead(404).end();
+const server = createServer((incoming, response) => {
+  if (!pages.serve(incoming.url ?? '/', incoming, response)) response.writeHead(404).end();
 });
 let pages: Pages;
 

@@ -8,7 +8,7 @@ import { TopicTable } from '../src/stats/topic-table.ts';
 import { settledHistory } from '../src/routes/overview.ts';
 
 /** Builds a leader's report from end offsets by partition. Each partition starts at offset 10 and has one byte per record. */
-function led(ends: Readonly<Record<number, number>>, bytesIn = 0): TopicStats {
+function leaderReport(ends: Readonly<Record<number, number>>, bytesIn = 0): TopicStats {
   const partitions = Object.keys(ends).map(Number);
   const ofPartitions = { partitions, starts: partitions.map(() => 10), ends: Object.values(ends) };
   return {
@@ -22,14 +22,14 @@ function led(ends: Readonly<Record<number, number>>, bytesIn = 0): TopicStats {
   };
 }
 
-function tell(table: TopicTable, brokerId: number, told: Parameters<TopicTable['takeLeader']>[1]): void {
-  Array.from(table.takeLeader(brokerId, told));
+function report(table: TopicTable, brokerId: number, stats: Parameters<TopicTable['takeLeader']>[1]): void {
+  Array.from(table.takeLeader(brokerId, stats));
 }
 
 test('the totals of a topic sum the reports of its leaders, and its lag is that of the slowest group', () => {
   const table = new TopicTable();
-  tell(table, 1, { topics: [led({ 0: 110 })], seconds: 0 });
-  tell(table, 2, { topics: [led({ 1: 60 })], seconds: 0 });
+  report(table, 1, { topics: [leaderReport({ 0: 110 })], seconds: 0 });
+  report(table, 2, { topics: [leaderReport({ 1: 60 })], seconds: 0 });
   table.takeGroup('fast', [{ topic: 't', partitions: [0, 1], offsets: [110, 60], isWhole: true }]);
   table.takeGroup('slow', [{ topic: 't', partitions: [0], offsets: [40], isWhole: false }]);
   assert.deepEqual(table.totalsOf('t'), { records: 150, bytes: 150, lag: 70 });
@@ -40,7 +40,7 @@ test('the totals of a topic sum the reports of its leaders, and its lag is that 
 
 test('a subscribed partition with no committed offset counts entirely as lag', () => {
   const table = new TopicTable();
-  tell(table, 1, { topics: [led({ 0: 110, 1: 60, 2: 10 })], seconds: 0 });
+  report(table, 1, { topics: [leaderReport({ 0: 110, 1: 60, 2: 10 })], seconds: 0 });
   table.takeGroup('some', [{ topic: 't', partitions: [0], offsets: [100], isWhole: true }]);
   table.takeGroup('none', [{ topic: 't', partitions: [], offsets: [], isWhole: true }]);
   table.takeGroup('one', [{ topic: 't', partitions: [0], offsets: [100], isWhole: false }]);
@@ -54,34 +54,34 @@ test('a subscribed partition with no committed offset counts entirely as lag', (
 
 test('share group progress is merged from all brokers that store its state', () => {
   const progress = new ShareProgress();
-  const tell = (brokerId: number, offsets: Readonly<Record<number, number>>): void => {
+  const report = (brokerId: number, offsets: Readonly<Record<number, number>>): void => {
     const partitions = Object.keys(offsets).map(Number);
     const topics = partitions.length === 0 ? [] : [{ topic: 't', partitions, offsets: Object.values(offsets), isWhole: false }];
     progress.take(brokerId, { id: 'g', topics });
   };
-  tell(1, { 0: 5, 1: 7 });
-  tell(2, { 2: 9, 1: 8 });
+  report(1, { 0: 5, 1: 7 });
+  report(2, { 2: 9, 1: 8 });
   assert.deepEqual(progress.topicsOf('g'), [{ topic: 't', partitions: [0, 1, 2], offsets: [5, 8, 9], isWhole: false }]);
-  tell(1, {});
+  report(1, {});
   assert.deepEqual(progress.topicsOf('g')[0]?.partitions, [1, 2]);
   assert.deepEqual([progress.forget(2), progress.topicsOf('g')], [['g'], []]);
 });
 
 test('a partition whose leader changed is counted once, for the new leader', () => {
   const table = new TopicTable();
-  tell(table, 1, { topics: [led({ 0: 110 })], seconds: 0 });
-  tell(table, 2, { topics: [led({ 0: 130 })], seconds: 0 });
+  report(table, 1, { topics: [leaderReport({ 0: 110 })], seconds: 0 });
+  report(table, 2, { topics: [leaderReport({ 0: 130 })], seconds: 0 });
   assert.equal(table.partitionsOf('t').get(0)?.end, 130);
-  tell(table, 1, { topics: [led({})], seconds: 1 });
+  report(table, 1, { topics: [leaderReport({})], seconds: 1 });
   assert.equal(table.totalsOf('t').records, 120);
 });
 
 test('a topic that is missing from the latest report has a rate of zero', () => {
   const table = new TopicTable();
-  tell(table, 1, { topics: [led({ 0: 110 }, 1_000)], seconds: 0 });
-  tell(table, 1, { topics: [led({ 0: 210 }, 5_000)], seconds: 2 });
+  report(table, 1, { topics: [leaderReport({ 0: 110 }, 1_000)], seconds: 0 });
+  report(table, 1, { topics: [leaderReport({ 0: 210 }, 5_000)], seconds: 2 });
   assert.equal(table.ratesOf('t').bytesIn, 2_000);
-  tell(table, 1, { topics: [], seconds: 1 });
+  report(table, 1, { topics: [], seconds: 1 });
   assert.equal(table.ratesOf('t').bytesIn, 0);
 });
 

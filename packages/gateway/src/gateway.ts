@@ -20,10 +20,10 @@ import { consumerRoutes } from './consume/consumer-routes.ts';
 import { Consumers } from './consume/consumers.ts';
 import { eventRoutes } from './events/follow.ts';
 import type { GatewayHost } from './host.ts';
-import { isAnswered, type Answer, type Call, type Parts, type Route } from './http/call.ts';
-import { answerType, plainJson } from './http/media-types.ts';
+import { responseSent, type RouteResponse, type Call, type Parts, type Route } from './http/call.ts';
+import { responseContentType, plainJson } from './http/media-types.ts';
 import { findRoute } from './http/paths.ts';
-import { refusalOf, restCodes, RestError, statusOf } from './http/rest-error.ts';
+import { restProblemOf, restCodes, RestError, statusOf } from './http/rest-error.ts';
 import { produceRoutes } from './produce/produce-records.ts';
 import { isEndlessPath, streamRoutes } from './produce/produce-stream.ts';
 import { Producers } from './produce/producers.ts';
@@ -88,7 +88,7 @@ export class Gateway {
 
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = pathOf(request.url ?? '');
-    const contentType = path.startsWith('/v3') ? plainJson : answerType(request);
+    const contentType = path.startsWith('/v3') ? plainJson : responseContentType(request);
     try {
       const user = await this.#authenticate(request);
       const { route, parameters } = findRoute(routes, request.method ?? '', path);
@@ -96,16 +96,16 @@ export class Gateway {
         const call = this.#callOf(scope, { user, parameters });
         // The label under which event-loop stalls caused by this request are logged.
         const work = `${route.method} ${route.path} of the HTTP gateway`;
-        const answer = await scope.respond(async () => {
-          const built = await during(work, () => route.answer(call));
-          return built === isAnswered ? null : built;
+        const result = await scope.respond(async () => {
+          const built = await during(work, () => route.handle(call));
+          return built === responseSent ? null : built;
         });
-        if (answer !== null) this.#write(request, response, { contentType, ...answer });
+        if (result !== null) this.#write(request, response, { contentType, ...result });
         else if (!response.writableEnded) this.#end(scope);
         settleWork(work);
       });
     } catch (error) {
-      this.#refuse(request, response, { error, contentType });
+      this.#sendError(request, response, { error, contentType });
     }
   }
 
@@ -115,7 +115,7 @@ export class Gateway {
   }
 
   /** Ends the requests, streams and consumers of users who were deleted or have a new password. */
-  endThoseOf(names: ReadonlySet<string>): void {
+  abortUsers(names: ReadonlySet<string>): void {
     this.#credentialChanges++;
     this.#scopes.abortUsers(names);
     this.#parts.consumers.endThoseOf(names);
@@ -151,28 +151,28 @@ export class Gateway {
       may: this.#host.mayDo(user),
       schemas: this.#parts.schemas.forUser(user),
       query: new URL(url).searchParams,
-      ask: (question) => scope.resumeAfter(this.#parts.clients.with(user, question)),
+      withClient: (action) => scope.resumeAfter(this.#parts.clients.with(user, action)),
     };
   }
 
-  #refuse(
+  #sendError(
     request: IncomingMessage,
     response: ServerResponse,
     { error, contentType }: { readonly error: unknown; readonly contentType: string },
   ): void {
     if (response.destroyed) return;
-    const refusal = refusalOf(error);
-    if (refusal === null) this.#host.onError(error);
+    const restError = restProblemOf(error);
+    if (restError === null) this.#host.onError(error);
     if (response.headersSent) {
       response.destroy();
       return;
     }
     setErrorHeaders(response, error);
-    const { code, message } = refusal ?? { code: 500, message: "internal error; see the broker's log" };
+    const { code, message } = restError ?? { code: 500, message: "internal error; see the broker's log" };
     this.#write(request, response, { status: statusOf(code), text: JSON.stringify({ error_code: code, message }), contentType });
   }
 
-  #write(request: IncomingMessage, response: ServerResponse, { status, text, contentType }: Answer): void {
+  #write(request: IncomingMessage, response: ServerResponse, { status, text, contentType }: RouteResponse): void {
     if (response.destroyed) return;
     const bytes = Buffer.from(text);
     const isWhole = request.complete;

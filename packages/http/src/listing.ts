@@ -13,7 +13,7 @@ export interface Columns<Item> {
   readonly maxRows?: number;
 }
 
-const mostRows = 500;
+const defaultMaxRows = 500;
 const defaultRows = 50;
 
 interface Keyed<Item> {
@@ -26,7 +26,7 @@ interface Keyed<Item> {
 export async function pageOf<Item, Row>(
   { query, scope }: { readonly query: URLSearchParams; readonly scope: Pick<RequestScope, 'isTurnOver' | 'nextTurn'> },
   items: readonly Item[],
-  { nameOf, sorts, rowOf, maxRows = mostRows }: Columns<Item> & { readonly rowOf: (item: Item) => Row },
+  { nameOf, sorts, rowOf, maxRows = defaultMaxRows }: Columns<Item> & { readonly rowOf: (item: Item) => Row },
 ): Promise<{ readonly total: number; readonly items: readonly Row[] }> {
   const search = (query.get('search') ?? '').toLowerCase();
   const found = search === '' ? [...items] : items.filter((item) => nameOf(item).toLowerCase().includes(search));

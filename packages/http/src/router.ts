@@ -31,10 +31,10 @@ export function findRoute<Route extends RoutePattern>(routes: readonly Route[], 
 export function parametersIn(pattern: readonly string[], parts: readonly string[]): Readonly<Record<string, string>> | null {
   if (pattern.length !== parts.length) return null;
   const found: Record<string, string> = {};
-  for (const [i, wanted] of pattern.entries()) {
+  for (const [i, segment] of pattern.entries()) {
     const part = parts[i] ?? '';
-    if (wanted.startsWith(':') && part !== '') found[wanted.slice(1)] = part;
-    else if (part !== wanted) return null;
+    if (segment.startsWith(':') && part !== '') found[segment.slice(1)] = part;
+    else if (part !== segment) return null;
   }
   return found;
 }

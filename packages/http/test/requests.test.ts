@@ -39,11 +39,11 @@ test('the error for an invalid field includes its value and the expected type', 
 });
 
 test('Kafka errors keep their names and map to suitable HTTP statuses', () => {
-  const told = (codeName: number) => problemOf(new KafkaError(codeName));
-  assert.equal(told(3)?.status, 404);
-  assert.equal(told(29)?.status, 403);
-  assert.equal(told(36)?.status, 409);
-  assert.equal(told(36)?.body.error.code, 'TOPIC_ALREADY_EXISTS');
+  const problemFor = (codeName: number) => problemOf(new KafkaError(codeName));
+  assert.equal(problemFor(3)?.status, 404);
+  assert.equal(problemFor(29)?.status, 403);
+  assert.equal(problemFor(36)?.status, 409);
+  assert.equal(problemFor(36)?.body.error.code, 'TOPIC_ALREADY_EXISTS');
   assert.equal(problemOf(new TypeError('a defect')), null);
 });
 
@@ -64,8 +64,8 @@ async function echo(context: TestContext): Promise<string> {
 test('a body is optional, and must be JSON of at most 2 MiB', async (context) => {
   const url = await echo(context);
   const send = async (body?: string) => {
-    const answer = await fetch(url, { method: 'POST', ...(body !== undefined && { body }) });
-    return [answer.status, await answer.text()] as const;
+    const response = await fetch(url, { method: 'POST', ...(body !== undefined && { body }) });
+    return [response.status, await response.text()] as const;
   };
   assert.deepEqual(await send('{"a":"ä"}'), [200, '{"a":"ä"}\n']);
   assert.deepEqual(await send(), [200, '"nothing"\n']);

@@ -4,14 +4,14 @@
  */
 import { ApiError } from '@jackdaw/http';
 import { referredSubject, usesOf, type RegistryState, type SchemaReference, type SchemaVersion } from '@jackdaw/schemas';
-import type { Caller, Right } from './host.ts';
+import type { Caller, RegistryPermission } from './host.ts';
 
 export class ForbiddenError extends ApiError {
   /** The denied permission, for the audit log. */
-  readonly right: Right;
+  readonly right: RegistryPermission;
   readonly subject: string | null;
 
-  constructor(right: Right, subject: string | null, message: string) {
+  constructor(right: RegistryPermission, subject: string | null, message: string) {
     super(403, 'FORBIDDEN', message);
     this.right = right;
     this.subject = subject;
@@ -24,14 +24,18 @@ interface Referrer {
   readonly references: readonly SchemaReference[];
 }
 
-export function expectMay({ caller }: { readonly caller: Caller }, right: Right, subject: string | null): void {
+export function expectAuthorized(
+  { caller }: { readonly caller: Caller },
+  right: RegistryPermission,
+  subject: string | null,
+): void {
   if (caller.may(right, subject)) return;
   const what = subject === null ? 'the global settings' : `subject ${subject}`;
   throw new ForbiddenError(right, subject, `The user is not authorized to ${right} ${what}`);
 }
 
 /** Schema ids are shared by all users, so only administrators may choose them. */
-export function expectMayImport({ caller }: { readonly caller: Caller }): void {
+export function expectImportAuthorized({ caller }: { readonly caller: Caller }): void {
   if (caller.may('import', null)) return;
   const needed = 'ALTER_CONFIGS on the cluster, or WRITE on the topic _schemas';
   throw new ForbiddenError(

@@ -2,7 +2,7 @@
  * The types for registry routes and their requests, and helpers for reading request parameters.
  */
 import type { Decision, RegistryState, SchemaVersion, Steps } from '@jackdaw/schemas';
-import type { Caller, Right } from './host.ts';
+import type { Caller, RegistryPermission } from './host.ts';
 import { nameIn, type Parameters } from './paths.ts';
 
 export interface Call {
@@ -23,7 +23,7 @@ export interface ReadRoute {
   /** Returns the response body. */
   readonly read: (state: RegistryState, call: Call) => unknown;
   /** Set if the response never changes. The topic is then read only if the cached state has no result. */
-  readonly isLasting?: true;
+  readonly isImmutable?: true;
 }
 
 export interface WriteRoute {
@@ -33,7 +33,7 @@ export interface WriteRoute {
    * The permission required on the subject or context in the path. It is checked before the request is queued or creates the
    * topic.
    */
-  readonly needs: Right;
+  readonly needs: RegistryPermission;
   /** Decides which records to append. The decision's result becomes the response body. */
   readonly write: (state: RegistryState, call: Call) => Decision<unknown> | Steps<Decision<unknown>>;
   /** Set if the route grows the registry and is therefore subject to the size limit. */
@@ -67,10 +67,10 @@ export function textOf(state: RegistryState, { query }: Call, version: SchemaVer
 }
 
 /** Applies the `offset` and `limit` query parameters, returning at most `maxItems` items. */
-export function pageOf<Item>({ query }: Call, items: Iterable<Item>, most = Number.POSITIVE_INFINITY): Item[] {
+export function pageOf<Item>({ query }: Call, items: Iterable<Item>, maxItems = Number.POSITIVE_INFINITY): Item[] {
   const offset = Math.max(0, Number.parseInt(query.get('offset') ?? '0', 10) || 0);
   const limit = Number.parseInt(query.get('limit') ?? '-1', 10);
-  const end = offset + (limit >= 0 ? Math.min(limit, most) : most);
+  const end = offset + (limit >= 0 ? Math.min(limit, maxItems) : maxItems);
   const page: Item[] = [];
   let i = 0;
   for (const item of items) {

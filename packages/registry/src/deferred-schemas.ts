@@ -61,44 +61,46 @@ export class DeferredSchemas {
       type: format.type,
       parse: (text, imports) => {
         const isQuick = sizeOfAll(text, imports) <= maxQuickCharacters;
-        const own = isQuick ? format.parse(text, imports) : null;
-        return new DeferredSchema({ type: format.type, isStored, text, imports: [...imports] }, own, this);
+        const local = isQuick ? format.parse(text, imports) : null;
+        return new DeferredSchema({ type: format.type, isStored, text, imports: [...imports] }, local, this);
       },
     };
   }
 }
 
-type OwnSchema = ParsedSchema & { readonly serialized?: () => string };
+type LocalSchema = ParsedSchema & { readonly serialized?: () => string };
 
 class DeferredSchema implements ParsedSchema {
   readonly text: string;
   readonly #source: SchemaSource;
   /** The locally parsed schema, or null if it is parsed only on the worker thread. */
-  readonly #own: OwnSchema | null;
+  readonly #local: LocalSchema | null;
   readonly #work: DeferredSchemas;
   #digest: string | null = null;
 
-  constructor(source: SchemaSource, own: OwnSchema | null, work: DeferredSchemas) {
+  constructor(source: SchemaSource, local: LocalSchema | null, work: DeferredSchemas) {
     this.#source = source;
-    this.#own = own;
+    this.#local = local;
     this.#work = work;
-    this.text = own?.text ?? this.#textOf('text');
+    this.text = local?.text ?? this.#textOf('text');
   }
 
   normalized(): string {
-    return this.#own?.normalized() ?? this.#textOf('normalized');
+    return this.#local?.normalized() ?? this.#textOf('normalized');
   }
 
   serialized(): string {
-    return this.#own === null ? this.#textOf('serialized') : (this.#own.serialized?.() ?? this.text);
+    return this.#local === null ? this.#textOf('serialized') : (this.#local.serialized?.() ?? this.text);
   }
 
   problemsReading(writer: ParsedSchema): readonly string[] {
     if (!(writer instanceof DeferredSchema)) return ['the schemas have different formats'];
-    const most = maxQuickComparisons.get(this.#source.type) ?? maxQuickCharacters;
+    const maxCharacters = maxQuickComparisons.get(this.#source.type) ?? maxQuickCharacters;
     const isQuick =
-      this.text.length + writer.text.length <= most && !mayHavePatterns(this.#source) && !mayHavePatterns(writer.#source);
-    if (isQuick && this.#own !== null && writer.#own !== null) return this.#own.problemsReading(writer.#own);
+      this.text.length + writer.text.length <= maxCharacters &&
+      !mayHavePatterns(this.#source) &&
+      !mayHavePatterns(writer.#source);
+    if (isQuick && this.#local !== null && writer.#local !== null) return this.#local.problemsReading(writer.#local);
     const key = `problems ${this.#key()} ${writer.#key()}`;
     return this.#work.resultOf(key, { kind: 'problems', schema: this.#source, writer: writer.#source }) as readonly string[];
   }

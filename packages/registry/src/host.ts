@@ -28,7 +28,7 @@ export interface RegistryHost extends EventLoop {
    */
   prepareWrite(): Promise<void>;
   /** Forwards a request to the registry on the topic's leader, on behalf of the same caller. */
-  forward(request: RegistryRequest, caller: Caller): Promise<RegistryAnswer>;
+  forward(request: RegistryRequest, caller: Caller): Promise<RegistryResponse>;
   /**
    * Returns the reason why the registry is read-only, such as another registry writing to the topic, or null if it is writable.
    */
@@ -52,13 +52,13 @@ export interface ReadRecords {
  * A registry permission. `configure` covers compatibility levels and modes. `import` allows choosing schema ids, which affects
  * all subjects.
  */
-export type Right = 'read' | 'write' | 'delete' | 'configure' | 'import';
+export type RegistryPermission = 'read' | 'write' | 'delete' | 'configure' | 'import';
 
 export interface Caller {
   /** Checks a permission on a qualified subject, on a context prefix such as `:.sales:`, or globally if `subject` is null. */
-  may(right: Right, subject: string | null): boolean;
+  may(right: RegistryPermission, subject: string | null): boolean;
   /** Called once for a request that fails for lack of this permission. Filtering a list does not count as a denial. */
-  onDenied?(right: Right, subject: string | null): void;
+  onDenied?(right: RegistryPermission, subject: string | null): void;
 }
 
 export interface RegistryRequest {
@@ -69,7 +69,7 @@ export interface RegistryRequest {
   readonly body: unknown;
 }
 
-export interface RegistryAnswer {
+export interface RegistryResponse {
   readonly status: number;
   /** JSON, or the plain text of a schema. */
   readonly text: string;

@@ -14,7 +14,7 @@ export class NotLeaderError extends Error {
   override readonly name = 'NotLeaderError';
 }
 
-export type Decide<Answer> = (state: RegistryState) => Decision<Answer> | Steps<Decision<Answer>>;
+export type Decide<Result> = (state: RegistryState) => Decision<Result> | Steps<Decision<Result>>;
 
 interface Write {
   readonly decide: Decide<unknown>;
@@ -42,10 +42,10 @@ interface Sizes {
 /** The maximum number of queued requests. */
 const maxWaiting = 10_000;
 /** The number of records replayed between checks of the time slice. */
-const recordsBetweenLooks = 4;
-const maxWritesTogether = 100;
+const recordsPerClockCheck = 4;
+const maxWritesPerCommit = 100;
 /** After this long, the writes decided so far are committed and completed before any more are decided. */
-const maxTogetherMs = 20;
+const maxGroupCommitMs = 20;
 /** The time limit for all schema comparisons of one request. */
 const maxDecisionMs = 5000;
 /** Just below the 1 MiB batch size that a topic accepts by default. */
@@ -84,10 +84,10 @@ export class SchemaLog {
   /**
    * Calls `query` with a state that includes everything committed before this call. The state may change once `query` returns.
    */
-  read<Answer>(question: (state: RegistryState) => Answer): Promise<Answer> {
-    return new Promise<Answer>((resolve, reject) => {
+  read<Result>(query: (state: RegistryState) => Result): Promise<Result> {
+    return new Promise<Result>((resolve, reject) => {
       // Run the query synchronously, and turn an exception into a rejection.
-      const ask = (state: RegistryState): void => resolve((async () => question(state))());
+      const ask = (state: RegistryState): void => resolve((async () => query(state))());
       this.#add(this.#reads, { ask, reject });
     });
   }
@@ -96,8 +96,8 @@ export class SchemaLog {
    * Resolves when the decision is committed. Rejects with a {@link NotLeaderError} if there are records to write and another
    * broker is the leader.
    */
-  write<Answer>(decide: Decide<Answer>): Promise<Decision<Answer>> {
-    return new Promise<Decision<Answer>>((resolve, reject) => this.#add(this.#writes, { decide, resolve, reject, attempts: 0 }));
+  write<Result>(decide: Decide<Result>): Promise<Decision<Result>> {
+    return new Promise<Decision<Result>>((resolve, reject) => this.#add(this.#writes, { decide, resolve, reject, attempts: 0 }));
   }
 
   /** Runs a side-effect-free computation to completion, yielding to the event loop between time slices. */
@@ -126,7 +126,7 @@ export class SchemaLog {
     this.#isRunning = true;
     while (this.#reads.length + this.#writes.length > 0) {
       const reads = this.#reads;
-      const writes = this.#writes.splice(0, maxWritesTogether);
+      const writes = this.#writes.splice(0, maxWritesPerCommit);
       this.#reads = [];
       try {
         await this.#catchUp();
@@ -134,7 +134,7 @@ export class SchemaLog {
         for (const { reject } of [...reads, ...writes]) reject(storeError(error));
         continue;
       }
-      this.#noteSizes();
+      this.#updateSizes();
       for (const { ask } of reads) ask(this.#state);
       if (writes.length > 0) await this.#writeWhenReady(writes);
     }
@@ -148,7 +148,7 @@ export class SchemaLog {
       const read = await reading;
       if (read === null) {
         if (this.#next === 0) throw new Error('its log does not start at offset 0');
-        this.#startOver();
+        this.#resetState();
         reading = this.#host.read(0);
         continue;
       }
@@ -159,7 +159,7 @@ export class SchemaLog {
       }
       let count = 0;
       for (const record of read.records) {
-        if (count++ % recordsBetweenLooks === 0 && slices.isOver) await new Promise<void>(slices.next);
+        if (count++ % recordsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
         this.#state.replay(record);
       }
       this.#next = read.next;
@@ -180,7 +180,7 @@ export class SchemaLog {
 
   async #writeAll(writes: readonly Write[]): Promise<void> {
     const appended: Appended[] = [];
-    const endMs = this.#host.clock.monotonicMs() + maxTogetherMs;
+    const endMs = this.#host.clock.monotonicMs() + maxGroupCommitMs;
     for (const [i, write] of writes.entries()) {
       const isMoved = !(await this.#append(write, appended));
       if (!isMoved && this.#host.clock.monotonicMs() < endMs) continue;
@@ -190,11 +190,11 @@ export class SchemaLog {
     try {
       await Promise.all(appended.map(({ committed }) => committed));
       this.#isAhead = false;
-      this.#noteSizes();
+      this.#updateSizes();
       for (const { write, decision } of appended) write.resolve(decision as never);
     } catch (error) {
       // The state may include uncommitted records, so rebuild it from the topic.
-      this.#startOver();
+      this.#resetState();
       for (const { write } of appended) write.reject(storeError(error));
     }
   }
@@ -238,11 +238,11 @@ export class SchemaLog {
     return decision;
   }
 
-  #noteSizes(): void {
+  #updateSizes(): void {
     this.#sizes = { subjects: this.#state.subjectCount, schemas: this.#state.contents.size };
   }
 
-  #startOver(): void {
+  #resetState(): void {
     this.#state = this.#newState();
     this.#next = 0;
     this.#isAhead = false;

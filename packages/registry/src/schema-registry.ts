@@ -31,10 +31,10 @@ import {
   type Steps,
   type StoredSchema,
 } from '@jackdaw/schemas';
-import { expectMay, ForbiddenError } from './authorization.ts';
+import { expectAuthorized, ForbiddenError } from './authorization.ts';
 import { DeferredSchemas, WorkNeededError } from './deferred-schemas.ts';
 import { PlainText, subjectOf, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
-import type { Caller, RegistryAnswer, RegistryHost, RegistryRequest } from './host.ts';
+import type { Caller, RegistryResponse, RegistryHost, RegistryRequest } from './host.ts';
 import { parsePath } from './paths.ts';
 import { schemaRoutes } from './routes/schemas.ts';
 import { settingRoutes } from './routes/settings.ts';
@@ -102,31 +102,35 @@ export class SchemaRegistry {
         const { method = 'GET', url = '/' } = request;
         const hasBody = method === 'POST' || method === 'PUT';
         if (hasBody) expectJson(request);
-        const asked = { method: method === 'HEAD' ? 'GET' : method, url, body: hasBody ? await readJson(scope) : undefined };
-        const answer = await scope.respond(() => this.#answer(asked, caller, { mayForward: true, scope }));
-        writeAnswer(request, response, answer);
+        const registryRequest = {
+          method: method === 'HEAD' ? 'GET' : method,
+          url,
+          body: hasBody ? await readJson(scope) : undefined,
+        };
+        const result = await scope.respond(() => this.#dispatch(registryRequest, caller, { mayForward: true, scope }));
+        writeResponse(request, response, result);
       });
     } catch (error) {
       setErrorHeaders(response, error);
-      writeAnswer(request, response, this.#refusal(error));
+      writeResponse(request, response, this.#errorResponseFor(error));
     }
   }
 
   /** Handles a request that another broker has forwarded to this one as the topic's leader. */
-  async answerForwarded(request: RegistryRequest, caller: Caller): Promise<RegistryAnswer> {
+  async handleForwarded(request: RegistryRequest, caller: Caller): Promise<RegistryResponse> {
     try {
-      return await this.#answer(request, caller, { mayForward: false });
+      return await this.#dispatch(request, caller, { mayForward: false });
     } catch (error) {
-      return this.#refusal(error);
+      return this.#errorResponseFor(error);
     }
   }
 
   /** Handles an in-process request from another component of this broker. */
-  async answer(request: RegistryRequest, caller: Caller): Promise<RegistryAnswer> {
+  async answer(request: RegistryRequest, caller: Caller): Promise<RegistryResponse> {
     try {
-      return await this.#answer(request, caller, { mayForward: true });
+      return await this.#dispatch(request, caller, { mayForward: true });
     } catch (error) {
-      return this.#refusal(error);
+      return this.#errorResponseFor(error);
     }
   }
 
@@ -161,16 +165,16 @@ export class SchemaRegistry {
    */
   latestOf(subject: string, caller: Caller): Promise<StoredSchema | null> {
     return audited(caller, async () => {
-      expectMay({ caller }, 'read', subject);
+      expectAuthorized({ caller }, 'read', subject);
       return this.#log.read((state) => storedSchemaOf(state, state.latest(subject), caller));
     });
   }
 
   /** Whether the schema with this id or GUID is registered under a matching subject. Soft-deleted versions count. */
-  async isRegistered(schema: number | string, isMeant: (subject: string) => boolean): Promise<boolean> {
+  async isRegistered(schema: number | string, matchesSubject: (subject: string) => boolean): Promise<boolean> {
     const isThere = (state: RegistryState): boolean => {
       const ids = typeof schema === 'number' ? [{ context: defaultContext, id: schema }] : idsOfGuid(state, schema).ids;
-      return ids.some(({ context, id }) => state.withId(context, id).some(({ subject }) => isMeant(subject)));
+      return ids.some(({ context, id }) => state.withId(context, id).some(({ subject }) => matchesSubject(subject)));
     };
     const { known } = this.#log;
     return (known !== null && isThere(known)) || this.#log.read(isThere);
@@ -183,17 +187,17 @@ export class SchemaRegistry {
     const { type: schemaType, text, references } = schema;
     const url = `/subjects/${encodeURIComponent(subject)}/versions`;
     const request = { method: 'POST', url, body: { schemaType, schema: text, references } };
-    const answer = await this.answer(request, caller);
-    const { id, message = '' } = JSON.parse(answer.text) as { readonly id?: number; readonly message?: string };
-    if (answer.status === 200 && id !== undefined) return id;
-    throw new ApiError(answer.status, 'SCHEMA_REFUSED', message);
+    const result = await this.answer(request, caller);
+    const { id, message = '' } = JSON.parse(result.text) as { readonly id?: number; readonly message?: string };
+    if (result.status === 200 && id !== undefined) return id;
+    throw new ApiError(result.status, 'SCHEMA_REFUSED', message);
   }
 
-  async #answer(
+  async #dispatch(
     request: RegistryRequest,
     caller: Caller,
     { mayForward, scope }: { readonly mayForward: boolean; readonly scope?: RequestScope },
-  ): Promise<RegistryAnswer> {
+  ): Promise<RegistryResponse> {
     const url = `http://registry${request.url}`;
     if (!URL.canParse(url)) throw badRequest('the request path is invalid');
     const { pathname, searchParams: query } = new URL(url);
@@ -201,21 +205,21 @@ export class SchemaRegistry {
     const { route, parameters } = findRoute(request.method, parts);
     const call: Call = { parameters, query, context, caller, body: request.body };
     if ('read' in route) {
-      return answerOf(await audited(caller, () => this.#withWork(caller, () => this.#read(route, call, scope))));
+      return successResponse(await audited(caller, () => this.#withWork(caller, () => this.#read(route, call, scope))));
     }
-    const forward = async (): Promise<RegistryAnswer> => {
+    const forward = async (): Promise<RegistryResponse> => {
       if (mayForward) await this.#host.prepareWrite();
       if (mayForward && this.#host.leadership() !== null) return this.#host.forward(request, caller);
       throw new RegistryError(errorCodes.unknownLeader, 'Leader not known.');
     };
     return audited(caller, () => {
-      expectMay(call, route.needs, scopeOf(subjectOf(call)));
+      expectAuthorized(call, route.needs, scopeOf(subjectOf(call)));
       return this.#withWork(caller, () => this.#write(route, call, forward));
     });
   }
 
   /** Runs `attempt`. Whenever it needs a result from the worker thread, computes that result and retries. */
-  async #withWork<Answer>(caller: Caller, attempt: () => Promise<Answer>): Promise<Answer> {
+  async #withWork<Result>(caller: Caller, attempt: () => Promise<Result>): Promise<Result> {
     const endMs = this.#host.clock.monotonicMs() + maxWorkMs;
     for (;;) {
       try {
@@ -231,50 +235,48 @@ export class SchemaRegistry {
   }
 
   async #read(route: ReadRoute, call: Call, scope: RequestScope | undefined): Promise<unknown> {
-    const ask = (state: RegistryState): unknown => during(workOf(route), () => route.read(state, call));
-    const known = route.isLasting === true ? this.#fromKnownState(ask) : null;
+    const readState = (state: RegistryState): unknown => during(workOf(route), () => route.read(state, call));
+    const known = route.isImmutable === true ? this.#fromKnownState(readState) : null;
     if (known !== null) return known;
-    const body = await (scope === undefined ? this.#log.read(ask) : this.#readInTurn(scope, ask));
+    const body = await (scope === undefined ? this.#log.read(readState) : this.#readInTurn(scope, readState));
     return isSteps(body) ? this.#log.finish(body, scope?.owner) : body;
   }
 
   /** Reads that were waiting for the topic all resume at once, so each then waits for its user's turn. */
-  async #readInTurn(scope: RequestScope, ask: (state: RegistryState) => unknown): Promise<unknown> {
+  async #readInTurn(scope: RequestScope, readState: (state: RegistryState) => unknown): Promise<unknown> {
     const caughtUp = await scope.resumeAfter(this.#log.read((state) => state));
     scope.signal.throwIfAborted();
-    if (this.#log.known === caughtUp) return ask(caughtUp);
+    if (this.#log.known === caughtUp) return readState(caughtUp);
     // A write is still uncommitted, or the state is being rebuilt.
-    return scope.resumeAfter(this.#log.read(ask));
+    return scope.resumeAfter(this.#log.read(readState));
   }
 
   /**
    * Queries the cached state. Returns null if the topic must be read first, because the schema may have been registered since,
    * possibly under a subject that the caller can read.
    */
-  #fromKnownState<Answer>(ask: (state: RegistryState) => Answer): Answer | null {
+  #fromKnownState<Result>(readState: (state: RegistryState) => Result): Result | null {
     const { known } = this.#log;
     try {
-      return known === null ? null : ask(known);
+      return known === null ? null : readState(known);
     } catch (error) {
       if (error instanceof RegistryError || error instanceof ForbiddenError) return null;
       throw error;
     }
   }
 
-  async #write(route: WriteRoute, call: Call, forward: () => Promise<RegistryAnswer>): Promise<RegistryAnswer> {
+  async #write(route: WriteRoute, call: Call, forward: () => Promise<RegistryResponse>): Promise<RegistryResponse> {
     const { registered } = route;
     if (registered !== undefined && this.#host.leadership() === 'elsewhere' && this.#host.whyReadOnly() === null) {
       // Only look for an existing version. The leader checks a new schema's compatibility anyway.
       const known = await this.#log.read((state) => during(workOf(route), () => registered(state, call)));
-      if (known !== null) return answerOf(known);
+      if (known !== null) return successResponse(known);
       if (this.#host.leadership() === 'elsewhere') return forward();
     }
     try {
-      const { records, result: answer } = await this.#log.write((state) =>
-        during(workOf(route), () => this.#decide(state, route, call)),
-      );
+      const { records, result } = await this.#log.write((state) => during(workOf(route), () => this.#decide(state, route, call)));
       if (registered !== undefined && records.length > 0) this.#registrations++;
-      return answerOf(answer);
+      return successResponse(result);
     } catch (error) {
       if (error instanceof NotLeaderError) return forward();
       throw error;
@@ -288,19 +290,23 @@ export class SchemaRegistry {
     return withinSizeLimit(state, decision, { caller: call.caller, maxBytes });
   }
 
-  #refusal(error: unknown): RegistryAnswer {
-    if (error instanceof RegistryError) return refusal(Math.floor(error.code / 100), error.code, error.message);
+  #errorResponseFor(error: unknown): RegistryResponse {
+    if (error instanceof RegistryError) return errorResponse(Math.floor(error.code / 100), error.code, error.message);
     const problem = problemOf(error);
     // Only a request that contains a schema can be this large.
     if (problem?.status === 413)
-      return refusal(422, errorCodes.schemaTooLarge, `The schema is too large: ${problem.body.error.message.split(';', 1)[0]}`);
-    if (problem !== null) return refusal(problem.status, problem.status, problem.body.error.message);
+      return errorResponse(
+        422,
+        errorCodes.schemaTooLarge,
+        `The schema is too large: ${problem.body.error.message.split(';', 1)[0]}`,
+      );
+    if (problem !== null) return errorResponse(problem.status, problem.status, problem.body.error.message);
     this.#host.onError(error);
-    return refusal(500, errorCodes.store, "internal error; see the broker's log");
+    return errorResponse(500, errorCodes.store, "internal error; see the broker's log");
   }
 }
 
-async function audited<Answer>(caller: Caller, work: () => Promise<Answer>): Promise<Answer> {
+async function audited<Result>(caller: Caller, work: () => Promise<Result>): Promise<Result> {
   try {
     return await work();
   } catch (error) {
@@ -338,16 +344,16 @@ function expectJson({ headers }: IncomingMessage): void {
 }
 
 /** Chooses plain JSON only if the client does not accept the registry's media type. */
-function answerType({ headers }: IncomingMessage): string {
+function responseContentType({ headers }: IncomingMessage): string {
   const accepted = headers.accept ?? '';
   return accepted.includes('application/json') && !accepted.includes('schemaregistry') ? 'application/json' : registryJson;
 }
 
-function writeAnswer(request: IncomingMessage, response: ServerResponse, { status, text }: RegistryAnswer): void {
+function writeResponse(request: IncomingMessage, response: ServerResponse, { status, text }: RegistryResponse): void {
   // Close the connection instead of waiting for the rest of the body.
   if (!request.complete) response.shouldKeepAlive = false;
   const bytes = Buffer.from(text);
-  response.writeHead(status, { 'content-type': answerType(request), 'content-length': bytes.length });
+  response.writeHead(status, { 'content-type': responseContentType(request), 'content-length': bytes.length });
   response.end(request.method === 'HEAD' ? undefined : bytes);
 }
 
@@ -358,7 +364,7 @@ function lengthOf(value: unknown): number {
   return (Array.isArray(value) ? value : Object.values(value)).reduce((sum: number, item) => sum + lengthOf(item), 2);
 }
 
-function answerOf(body: unknown): RegistryAnswer {
+function successResponse(body: unknown): RegistryResponse {
   const length = Array.isArray(body) ? lengthOf(body) : 0;
   if (length > maxListLength) {
     throw badRequest(
@@ -368,7 +374,7 @@ function answerOf(body: unknown): RegistryAnswer {
   return { status: 200, text: body instanceof PlainText ? body.text : JSON.stringify(body) };
 }
 
-function refusal(status: number, code: number, message: string): RegistryAnswer {
+function errorResponse(status: number, code: number, message: string): RegistryResponse {
   return { status, text: JSON.stringify({ error_code: code, message }) };
 }
 

@@ -25,17 +25,17 @@ export interface WorkResult {
 /** Normalization expands names, so a result can be far larger than a storable schema. */
 const maxResultLength = 8 * 1024 * 1024;
 const maxMessageLength = 4_000;
-const maxKept = 20;
+const maxCachedSchemas = 20;
 /**
  * The cache's size limit in characters, although the two schemas of a comparison are always kept. A parsed schema takes about
  * 20 times its text's size.
  */
-const maxKeptLength = 512 * 1024;
+const maxCachedLength = 512 * 1024;
 
 export class SchemaWorker {
   readonly #formats: readonly SchemaFormat[];
   readonly #storedFormats: readonly SchemaFormat[];
-  readonly #kept: { readonly source: SchemaSource; readonly schema: ParsedSchema }[] = [];
+  readonly #cache: { readonly source: SchemaSource; readonly schema: ParsedSchema }[] = [];
 
   constructor({ formats, storedFormats = [] }: Formats) {
     this.#formats = formats;
@@ -66,17 +66,17 @@ export class SchemaWorker {
   }
 
   #parsed(source: SchemaSource): ParsedSchema {
-    const at = this.#kept.findIndex((one) => isSame(one.source, source));
-    const known = at < 0 ? undefined : this.#kept.splice(at, 1)[0];
+    const at = this.#cache.findIndex((one) => isSame(one.source, source));
+    const known = at < 0 ? undefined : this.#cache.splice(at, 1)[0];
     const schema = known?.schema ?? this.#parse(source);
-    this.#kept.push({ source, schema });
-    while (this.#kept.length > 2 && this.#isOverfull()) this.#kept.shift();
+    this.#cache.push({ source, schema });
+    while (this.#cache.length > 2 && this.#isOverfull()) this.#cache.shift();
     return schema;
   }
 
   #isOverfull(): boolean {
-    const texts = this.#kept.flatMap(({ source }) => [source.text, ...source.imports.map(([, text]) => text)]);
-    return this.#kept.length > maxKept || texts.reduce((sum, text) => sum + text.length, 0) > maxKeptLength;
+    const texts = this.#cache.flatMap(({ source }) => [source.text, ...source.imports.map(([, text]) => text)]);
+    return this.#cache.length > maxCachedSchemas || texts.reduce((sum, text) => sum + text.length, 0) > maxCachedLength;
   }
 
   #parse({ type, isStored, text, imports }: SchemaSource): ParsedSchema {

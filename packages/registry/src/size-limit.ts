@@ -22,11 +22,11 @@ const subjectsPerStep = 500;
 const remedy = 'delete unused subjects permanently, or raise schema.registry.max.bytes';
 
 /** Returns the decision, or throws if it would write to a full registry. The limit can be exceeded by one write. */
-export function* withinSizeLimit<Answer>(
+export function* withinSizeLimit<Result>(
   state: RegistryState,
-  deciding: Decision<Answer> | Steps<Decision<Answer>>,
+  deciding: Decision<Result> | Steps<Decision<Result>>,
   { caller, maxBytes }: SizeLimit,
-): Steps<Decision<Answer>> {
+): Steps<Decision<Result>> {
   const decision = 'records' in deciding ? deciding : yield* deciding;
   if (decision.records.length === 0) return decision;
   const { sizeBytes } = state;

@@ -7,7 +7,7 @@ import { wordFormat } from './word-format.ts';
 
 const long = Array.from({ length: 4_000 }, (_, i) => `word${i}`).join(' ');
 
-async function answersWith(worker: SchemaWorker | null): Promise<{ readonly answers: unknown[]; readonly work: number }> {
+async function responsesWith(worker: SchemaWorker | null): Promise<{ readonly answers: unknown[]; readonly work: number }> {
   const brokers = await MemoryBrokers.start(1, worker);
   try {
     const path = '/subjects/s/versions';
@@ -29,8 +29,8 @@ async function answersWith(worker: SchemaWorker | null): Promise<{ readonly answ
 }
 
 test('large schemas are parsed and compared by the worker, with identical responses', async () => {
-  const direct = await answersWith(null);
-  const deferred = await answersWith(new SchemaWorker({ formats: [wordFormat] }));
+  const direct = await responsesWith(null);
+  const deferred = await responsesWith(new SchemaWorker({ formats: [wordFormat] }));
   assert.deepEqual(deferred.answers, direct.answers);
   assert.deepEqual([direct.answers.at(2), direct.answers.at(3)], [40901, 42201]);
   assert.equal(direct.work, 0);

@@ -12,7 +12,7 @@ import { SchemaRegistry } from '../src/schema-registry.ts';
 import type { SchemaWork, SchemaWorker, WorkResult } from '../src/schema-work.ts';
 import { wordFormat } from './word-format.ts';
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly type: string | null;
   readonly body: unknown;
@@ -57,7 +57,7 @@ export class MemoryBrokers {
     return brokers;
   }
 
-  async ask(method: string, path: string, { body, headers = {}, broker = 0 }: Asked = {}): Promise<Answer> {
+  async request(method: string, path: string, { body, headers = {}, broker = 0 }: RequestOptions = {}): Promise<TestResponse> {
     const { port } = this.#servers[broker]!.address() as AddressInfo;
     const sent = body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) };
     const type = 'application/vnd.schemaregistry.v1+json';
@@ -71,12 +71,12 @@ export class MemoryBrokers {
   }
 
   /** Sends a GET and returns the response body or the error code. */
-  async get(path: string, asked: Asked = {}): Promise<unknown> {
-    return bodyOrCode(await this.ask('GET', path, asked));
+  async get(path: string, options: RequestOptions = {}): Promise<unknown> {
+    return bodyOrCode(await this.request('GET', path, options));
   }
 
   async send(method: string, path: string, body?: unknown): Promise<unknown> {
-    return bodyOrCode(await this.ask(method, path, { body }));
+    return bodyOrCode(await this.request(method, path, { body }));
   }
 
   /** Sends a POST to the first broker and returns the response body. It bypasses HTTP, so requests arrive in call order. */
@@ -137,7 +137,7 @@ export class MemoryBrokers {
       },
       forward: (request, caller) => {
         this.calls.forward++;
-        return this.#registries[this.leader]!.answerForwarded(request, caller);
+        return this.#registries[this.leader]!.handleForwarded(request, caller);
       },
       whyReadOnly: () => this.readOnlyReason,
       ...(this.#worker !== null && { work: (work: SchemaWork) => this.#work(work) }),
@@ -160,7 +160,7 @@ export class MemoryBrokers {
   }
 }
 
-export interface Asked {
+export interface RequestOptions {
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   readonly broker?: number;
@@ -174,6 +174,6 @@ function parsed(text: string): unknown {
   }
 }
 
-function bodyOrCode({ status, body }: Answer): unknown {
+function bodyOrCode({ status, body }: TestResponse): unknown {
   return status === 200 ? body : (body as { readonly error_code: number }).error_code;
 }

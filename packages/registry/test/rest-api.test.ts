@@ -71,7 +71,7 @@ test('missing resources return the Confluent error codes', async () => {
     assert.equal(await broker.send('POST', '/subjects/t', { schema: 'a' }), 40401);
     assert.equal(await broker.send('POST', '/subjects/s', { schema: 'b' }), 40403);
     assert.equal(await broker.send('PUT', '/subjects/s', {}), 405);
-    const { status, body } = await broker.ask('GET', '/schemas/ids/9');
+    const { status, body } = await broker.request('GET', '/schemas/ids/9');
     assert.deepEqual({ status, body }, { status: 404, body: { error_code: 40403, message: 'Schema 9 not found' } });
   });
 });
@@ -80,7 +80,7 @@ test('association requests return a plain 404 for every method', async () => {
   await withBroker(async (broker) => {
     const path = '/associations/resources/-/orders?resourceType=topic&associationType=value';
     for (const method of ['GET', 'POST', 'DELETE']) {
-      const { status, body } = await broker.ask(method, path, method === 'POST' ? { body: {} } : {});
+      const { status, body } = await broker.request(method, path, method === 'POST' ? { body: {} } : {});
       assert.deepEqual({ status, body }, { status: 404, body: { error_code: 404, message: 'HTTP 404 Not Found' } });
     }
   });
@@ -188,13 +188,13 @@ test('JSON content types, trailing slashes and unknown fields are accepted; form
   await withBroker(async (broker) => {
     const body = { schema: 'a', schemaType: '', references: null, metadata: null, ruleSet: null, schemaTagsToAdd: [], new: {} };
     for (const type of ['application/json', 'application/vnd.schemaregistry+json', 'application/json; charset=utf-8']) {
-      const { status } = await broker.ask('POST', '/subjects/s/versions/', { body, headers: { 'content-type': type } });
+      const { status } = await broker.request('POST', '/subjects/s/versions/', { body, headers: { 'content-type': type } });
       assert.equal(status, 200, type);
     }
     const form = { 'content-type': 'application/x-www-form-urlencoded' };
-    assert.equal((await broker.ask('POST', '/subjects/s/versions', { body, headers: form })).status, 415);
+    assert.equal((await broker.request('POST', '/subjects/s/versions', { body, headers: form })).status, 415);
     const typeFor = async (accept: string): Promise<string | null> =>
-      (await broker.ask('GET', '/subjects/', { headers: { accept } })).type;
+      (await broker.request('GET', '/subjects/', { headers: { accept } })).type;
     assert.equal(await typeFor('*/*'), 'application/vnd.schemaregistry.v1+json');
     assert.equal(await typeFor('application/json'), 'application/json');
     assert.equal(await broker.send('POST', '/subjects/s/versions', '{'), 400);
@@ -218,7 +218,7 @@ test('callers can read and change only the subjects that they are authorized for
     assert.deepEqual(await broker.get('/subjects'), ['mine']);
     assert.deepEqual(await broker.get('/schemas/ids/1/subjects'), ['mine']);
     const theirs = [{ name: 'x', subject: 'theirs', version: 1 }];
-    const refused = [
+    const denied = [
       await broker.get('/subjects/theirs/versions'),
       await broker.get('/schemas/ids/2'),
       await broker.send('POST', '/subjects/mine', { schema: 'a', references: theirs }),
@@ -227,6 +227,6 @@ test('callers can read and change only the subjects that they are authorized for
       await broker.send('PUT', '/config', { compatibility: 'NONE' }),
       await broker.send('PUT', '/mode/mine', { mode: 'READONLY' }),
     ];
-    assert.deepEqual(new Set(refused), new Set([403]));
+    assert.deepEqual(new Set(denied), new Set([403]));
   });
 });

@@ -25,13 +25,13 @@ function schemaRecord(subject: string, id: number): { key: string; value: string
 test('any broker serves reads, and only new registrations are forwarded to the leader', async () => {
   await withBrokers(2, async (brokers) => {
     const body = { schema: 'a' };
-    const first = await brokers.ask('POST', '/subjects/s/versions', { body, broker: 1 });
+    const first = await brokers.request('POST', '/subjects/s/versions', { body, broker: 1 });
     assert.deepEqual([first.status, brokers.calls.forward], [200, 1]);
-    assert.deepEqual(await brokers.ask('POST', '/subjects/s/versions', { body, broker: 1 }), first);
+    assert.deepEqual(await brokers.request('POST', '/subjects/s/versions', { body, broker: 1 }), first);
     assert.equal(brokers.calls.forward, 1);
     assert.deepEqual(await brokers.get('/subjects/s/versions/latest', { broker: 1 }), first.body);
-    const refused = await brokers.ask('POST', '/subjects/s/versions', { body: { schema: 'b' }, broker: 1 });
-    assert.equal(refused.status, 409);
+    const rejected = await brokers.request('POST', '/subjects/s/versions', { body: { schema: 'b' }, broker: 1 });
+    assert.equal(rejected.status, 409);
     brokers.leader = -1;
     assert.equal(await brokers.send('POST', '/subjects/s/versions', { schema: 'a [b]' }), 50004);
   });
@@ -42,21 +42,21 @@ test('writes that arrive during a commit are batched, see each other, and comple
     const commits: (() => void)[] = [];
     brokers.commit = () => new Promise((resolve) => void commits.push(resolve));
     const until = async (isSo: () => boolean): Promise<void> => {
-      while (!isSo()) await brokers.ask('GET', '/nothing');
+      while (!isSo()) await brokers.request('GET', '/nothing');
     };
-    let answered = 0;
+    let completed = 0;
     const register = (schema: string): Promise<unknown> =>
-      brokers.answer('/subjects/s/versions', { schema }).finally(() => answered++);
+      brokers.answer('/subjects/s/versions', { schema }).finally(() => completed++);
     const first = register('a');
     await until(() => commits.length === 1);
     const others = ['a [b]', 'a [b]', 'a [c]'].map(register);
     commits[0]?.();
     await first;
     await until(() => commits.length === 3);
-    await brokers.ask('GET', '/nothing');
-    assert.equal(answered, 1);
+    await brokers.request('GET', '/nothing');
+    assert.equal(completed, 1);
     for (const commit of commits) commit();
-    const versions = (await Promise.all(others)).map((answer) => (answer as { readonly version: number }).version);
+    const versions = (await Promise.all(others)).map((response) => (response as { readonly version: number }).version);
     assert.deepEqual(versions, [2, 2, 3]);
   });
 });
@@ -76,8 +76,8 @@ test('concurrent registrations get one id per distinct schema', async () => {
   await withBrokers(2, async (brokers) => {
     const register = async (i: number): Promise<number> => {
       const body = { schema: `a${i % 50}` };
-      const answer = await brokers.ask('POST', `/subjects/s${i}/versions`, { body, broker: i % 2 });
-      return (answer.body as Registered).id;
+      const response = await brokers.request('POST', `/subjects/s${i}/versions`, { body, broker: i % 2 });
+      return (response.body as Registered).id;
     };
     const ids = await Promise.all(Array.from({ length: 200 }, (_, i) => register(i)));
     assert.equal(new Set(ids).size, 50);
@@ -95,10 +95,10 @@ test('records from a concurrent writer are replayed before the next write', asyn
       if (left-- > 0) queueMicrotask(() => brokers.append(schemaRecord(`other${left}`, 100 + left)));
       return new Promise((resolve) => setImmediate(resolve));
     };
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       [1, 2, 3, 4].map((i) => brokers.send('POST', `/subjects/t${i}/versions`, { schema: `b${i}` }) as Promise<Registered>),
     );
-    const ids = answers.map(({ id }) => id);
+    const ids = responses.map(({ id }) => id);
     assert.equal(new Set(ids).size, 4);
     assert.ok(!ids.some((id) => id >= 100 && id <= 102), `${ids.join()}: ids of others`);
   });
@@ -118,7 +118,7 @@ test('uncommitted writes are invisible, and a failed commit leaves no state behi
     await begun;
     const reads = [brokers.get('/schemas/ids/2'), brokers.get('/subjects/s/versions')];
     // Complete another round trip, to be sure that these reads have arrived.
-    await brokers.ask('GET', '/nothing');
+    await brokers.request('GET', '/nothing');
     brokers.truncate(1);
     fail(new Error('another broker leads'));
     assert.equal(await write, 50001);
@@ -132,7 +132,7 @@ test('the registry is read-only while another registry writes, but still finds e
   await withBrokers(1, async (brokers) => {
     await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
     brokers.readOnlyReason = 'another registry writes to _schemas';
-    const { status, body } = await brokers.ask('POST', '/subjects/s/versions', { body: { schema: 'a [b]' } });
+    const { status, body } = await brokers.request('POST', '/subjects/s/versions', { body: { schema: 'a [b]' } });
     assert.deepEqual({ status, body }, { status: 422, body: { error_code: 42205, message: brokers.readOnlyReason } });
     assert.equal(((await brokers.send('POST', '/subjects/s/versions', { schema: 'a' })) as Registered).id, 1);
   });

@@ -19,8 +19,8 @@ async function start(context: TestContext, count = 1): Promise<MemoryBrokers> {
 
 /** Registers a schema and returns its id or the error code. */
 async function register(broker: MemoryBrokers, subject: string, body: object): Promise<unknown> {
-  const answer = await broker.send('POST', `/subjects/${subject}/versions`, body);
-  return typeof answer === 'object' ? (answer as { id: number }).id : answer;
+  const response = await broker.send('POST', `/subjects/${subject}/versions`, body);
+  return typeof response === 'object' ? (response as { id: number }).id : response;
 }
 
 test('after an import of the highest id, new schemas get low ids that were never used', async (context) => {
@@ -71,7 +71,7 @@ test('a user who fills the registry leaves room for others, and can make room by
   assert.equal(await fill('blue.'), 2);
   broker.caller = admin;
   assert.ok((await fill('admin.')) > 0);
-  const { body } = await broker.ask('POST', '/subjects/more/versions', { body: { schema: 'more' } });
+  const { body } = await broker.request('POST', '/subjects/more/versions', { body: { schema: 'more' } });
   assert.match(JSON.stringify(body), /limit is 200000.*schema\.registry\.max\.bytes/);
   for (const subject of (await broker.get('/subjects')) as string[]) {
     await broker.send('DELETE', `/subjects/${subject}`);
@@ -98,6 +98,6 @@ test('a schema is immediately readable on every broker once the user has registe
   broker.caller = { ...tenant('red'), onDenied: (_right, subject) => void denied.push(subject) };
   assert.equal(await broker.get('/schemas/ids/1', { broker: 1 }), 403);
   assert.equal(await register(broker, 'red.s', { schema: 'a' }), 1);
-  assert.equal((await broker.ask('GET', '/schemas/ids/1', { broker: 1 })).status, 200);
+  assert.equal((await broker.request('GET', '/schemas/ids/1', { broker: 1 })).status, 200);
   assert.deepEqual(denied, ['blue.s']);
 });

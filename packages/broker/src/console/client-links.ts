@@ -99,10 +99,10 @@ export class ClientLinks {
 
   #open(brokerId: NodeId, { principal, address }: LinkUser): BrokerSocket {
     const { rpc, addressOf, clusterId } = this.#options;
-    const place = addressOf(brokerId);
-    if (place === undefined) throw new Error(`broker ${brokerId} is not registered`);
+    const rpcAddress = addressOf(brokerId);
+    if (rpcAddress === undefined) throw new Error(`broker ${brokerId} is not registered`);
     // Use one channel per connection, so that one user's large response does not delay another's.
-    const channel = rpc.channel(place, 'data');
+    const channel = rpc.channel(rpcAddress, 'data');
     const stream = channel.open(
       rpcMethods.peerClient,
       {},
@@ -115,7 +115,7 @@ export class ClientLinks {
         },
       },
     );
-    const end: StreamEnd = this.#endOf(stream, place);
+    const end: StreamEnd = this.#endOf(stream, rpcAddress);
     const identity = { clusterId: clusterId(), principalType: principal.type, principalName: principal.name, address };
     stream.write({ identity });
     return end;

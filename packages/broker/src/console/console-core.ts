@@ -92,7 +92,7 @@ export class ConsoleCore {
     this.largeBatches = new LargeBatches(platform.scheduler, services.responseMemory);
     const isOn = config.admin !== null && config.roles.broker && config.view.string('jackdaw.console') !== 'off';
     this.console = isOn ? this.#newConsole() : null;
-    this.#timer = isOn ? setRepeating(platform.scheduler, historyStepMs, () => this.#noteHistory()) : null;
+    this.#timer = isOn ? setRepeating(platform.scheduler, historyStepMs, () => this.#sampleHistory()) : null;
     const { console } = this;
     if (console !== null) core.metadata.subscribe((delta, cluster) => console.onChange(delta, cluster));
   }
@@ -176,7 +176,7 @@ export class ConsoleCore {
     return view.string('jackdaw.console.url') ?? `${protocol}://${addressText({ host, port: this.#adminPort })}/`;
   }
 
-  #noteHistory(): void {
+  #sampleHistory(): void {
     const { services, requests, platform } = this.#options;
     this.#history.add(platform.clock.wallMs(), {
       ...countersOf(services, requests),

@@ -32,7 +32,7 @@ export interface ConsoleLoginsOptions {
 }
 
 /** The minimum duration of a failed login, which is longer than any password check. */
-const refusalMs = 250;
+const minFailureMs = 250;
 /** The maximum number of concurrent password checks. Each occupies a thread for a few milliseconds. */
 const maxChecks = 8;
 
@@ -64,8 +64,8 @@ export class ConsoleLogins {
         return { principal, address };
       }
       if (guard !== undefined) guard.counts.rejected++;
-      log.onLoginFailed(report, isBusy ? `more than ${maxChecks} concurrent logins` : this.#refusalReason());
-      await sleep(timers, Math.max(0, refusalMs + failureDelayMs - (clock.monotonicMs() - beganMs)));
+      log.onLoginFailed(report, isBusy ? `more than ${maxChecks} concurrent logins` : this.#failureReason());
+      await sleep(timers, Math.max(0, minFailureMs + failureDelayMs - (clock.monotonicMs() - beganMs)));
       return null;
     } finally {
       this.#checks--;
@@ -84,7 +84,7 @@ export class ConsoleLogins {
     );
   }
 
-  #refusalReason(): string {
+  #failureReason(): string {
     const { listeners, storedMechanisms } = this.#options.sources;
     const hasSources = listeners.length > 0 || storedMechanisms.length > 0;
     return hasSources ? 'unknown user or wrong password' : `this port accepts no passwords; see ${passwordSourcesKey}`;

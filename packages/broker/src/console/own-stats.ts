@@ -39,7 +39,7 @@ export interface StatsSources {
 /** The maximum number of partitions per report. The rest follow in the next one. */
 const maxPartitions = 50_000;
 /** Log sizes are summed only once in this many reports, because that is the most expensive part. */
-const answersForSize = 10;
+const reportsPerSizeUpdate = 10;
 
 export class StatsReporter {
   readonly #sources: StatsSources;
@@ -47,7 +47,7 @@ export class StatsReporter {
   #groups: ReadonlyMap<string, string> = new Map();
   readonly #shares = new ShareProgressReporter();
   #historyAt = 0;
-  #answers = 0;
+  #reportCount = 0;
   #bytes = 0;
 
   constructor(sources: StatsSources) {
@@ -69,7 +69,7 @@ export class StatsReporter {
     const points = history.points.filter(({ at }) => at > this.#historyAt);
     this.#historyAt = points.at(-1)?.at ?? this.#historyAt;
     const slices = new Slices('stats for a console', broker);
-    if (this.#answers++ % answersForSize === 0) {
+    if (this.#reportCount++ % reportsPerSizeUpdate === 0) {
       let bytes = 0;
       for (const { log } of broker.replicas.partitions()) {
         if (slices.isOver) await new Promise<void>(slices.next);
@@ -98,21 +98,21 @@ export class StatsReporter {
 
   async #changedTopics(slices: Slices): Promise<TopicStats[]> {
     const { broker } = this.#sources;
-    const led = new Map<string, Partition[]>();
-    for (const hosted of broker.replicas.partitions()) {
-      if (hosted.leader === null || hosted.log === null) continue;
-      const ofTopic = led.get(hosted.topicName);
-      if (ofTopic === undefined) led.set(hosted.topicName, [hosted]);
-      else ofTopic.push(hosted);
+    const leadersByTopic = new Map<string, Partition[]>();
+    for (const replica of broker.replicas.partitions()) {
+      if (replica.leader === null || replica.log === null) continue;
+      const ofTopic = leadersByTopic.get(replica.topicName);
+      if (ofTopic === undefined) leadersByTopic.set(replica.topicName, [replica]);
+      else ofTopic.push(replica);
       if (slices.isOver) await new Promise<void>(slices.next);
     }
     const seen = new Map<string, string>();
     const changed: TopicStats[] = [];
     let room = maxPartitions;
-    for (const [name, partitions] of led) {
+    for (const [name, partitions] of leadersByTopic) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const before = this.#topics.get(name);
-      const sum = sumOf(broker, name, partitions);
+      const sum = topicFingerprint(broker, name, partitions);
       if (sum !== before && room <= 0) {
         if (before !== undefined) seen.set(name, before);
         continue;
@@ -122,7 +122,7 @@ export class StatsReporter {
       changed.push(topicStats(broker, name, partitions));
       room -= partitions.length;
     }
-    for (const name of this.#topics.keys()) if (!led.has(name)) changed.push(topicStats(broker, name, []));
+    for (const name of this.#topics.keys()) if (!leadersByTopic.has(name)) changed.push(topicStats(broker, name, []));
     this.#topics = seen;
     return changed;
   }
@@ -135,14 +135,14 @@ export class StatsReporter {
     const changed: GroupStats[] = [];
     for (const [id, group] of groups) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      const text = textOf(group);
+      const text = groupFingerprint(group);
       seen.set(id, text);
       if (text === this.#groups.get(id)) continue;
       const topics = Array.from(group.topics, ([topic, { offsets, isWhole }]) => {
         return { topic, partitions: [...offsets.keys()], offsets: [...offsets.values()], isWhole: isWhole && knowsWhole };
       });
-      const told = topics.filter(({ partitions, isWhole }) => partitions.length > 0 || isWhole);
-      changed.push({ id, state: group.state, members: group.members, isShare: group.isShare, topics: told });
+      const reported = topics.filter(({ partitions, isWhole }) => partitions.length > 0 || isWhole);
+      changed.push({ id, state: group.state, members: group.members, isShare: group.isShare, topics: reported });
     }
     for (const id of this.#groups.keys())
       if (!groups.has(id)) changed.push({ id, state: '', members: 0, isShare: false, topics: [] });
@@ -161,7 +161,7 @@ export function countersOf(
 }
 
 /** Returns a fingerprint of a topic's displayed state. Sums suffice, because offsets and counters only grow under one leader. */
-function sumOf({ traffic }: BrokerServices, name: string, partitions: readonly Partition[]): string {
+function topicFingerprint({ traffic }: BrokerServices, name: string, partitions: readonly Partition[]): string {
   const { produceRequests, fetchRequests, bytesIn, bytesOut } = traffic.seenOf(name);
   let [ids, starts, ends, sizes] = [0, 0, 0, 0];
   for (const { partition, log, readableEnd } of partitions) {
@@ -185,7 +185,7 @@ function topicStats({ traffic }: BrokerServices, name: string, partitions: reado
 }
 
 /** Returns a fingerprint that changes with the group's state and committed offsets. */
-function textOf({ state, members, isShare, topics }: GroupPositions): string {
+function groupFingerprint({ state, members, isShare, topics }: GroupPositions): string {
   let sum = 0;
   const whole: string[] = [];
   for (const [topic, { offsets, isWhole }] of topics) {

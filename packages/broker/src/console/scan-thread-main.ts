@@ -9,7 +9,7 @@ import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 
-export interface ScanAnswer {
+export interface ScanResult {
   readonly parts: ScannedPart[];
   /** The reason why the scan failed, or null on success. */
   readonly error: string | null;
@@ -28,8 +28,8 @@ const largeBytes = 64 * 1024;
 
 parentPort?.on('message', (request: ScanRequest) => {
   const beganMs = processorMs();
-  const answer = answerTo(request);
-  parentPort?.postMessage({ ...answer, busyMs: processorMs() - beganMs } satisfies ScanAnswer);
+  const result = runScan(request);
+  parentPort?.postMessage({ ...result, busyMs: processorMs() - beganMs } satisfies ScanResult);
   for (const { bytes } of request.parts) release(bytes);
 });
 
@@ -65,7 +65,7 @@ function processorMs(): number {
   }
 }
 
-function answerTo(request: ScanRequest): Omit<ScanAnswer, 'busyMs'> {
+function runScan(request: ScanRequest): Omit<ScanResult, 'busyMs'> {
   try {
     return { parts: scanner.scan(request), error: null };
   } catch (error) {

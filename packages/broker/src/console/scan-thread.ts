@@ -9,7 +9,7 @@ import type { Clock, Timers } from '@jackdaw/base';
 import type { ScannedPart, ScanRequest } from '@jackdaw/console';
 import { ApiError } from '@jackdaw/http';
 import { TaskThread } from '../platform/task-thread.ts';
-import type { ScanAnswer } from './scan-thread-main.ts';
+import type { ScanResult } from './scan-thread-main.ts';
 
 export interface ScanThreadOptions {
   readonly clock: Clock;
@@ -24,7 +24,7 @@ const restFactor = 3;
 const defaultTimeoutMs = 10_000;
 
 export class ScanThread {
-  readonly #thread: TaskThread<ScanRequest, ScanAnswer>;
+  readonly #thread: TaskThread<ScanRequest, ScanResult>;
 
   constructor({ timeoutMs = defaultTimeoutMs, clock, timers }: ScanThreadOptions) {
     this.#thread = new TaskThread({
@@ -32,7 +32,7 @@ export class ScanThread {
       timers,
       program,
       timeoutMs,
-      pack: withOwnBytes,
+      pack: withCopiedBatches,
       restMs: ({ busyMs }) => busyMs * restFactor,
       tooLong: (request) => tooLong(request, timeoutMs),
       failed: ({ message }) => new ApiError(500, 'UNKNOWN_SERVER_ERROR', `failed to scan the records: ${message}`),
@@ -52,7 +52,7 @@ export class ScanThread {
 }
 
 /** Copies each batch so that it can be transferred to the worker. The originals are views into a shared response buffer. */
-function withOwnBytes(request: ScanRequest): { readonly message: ScanRequest; readonly transfer: readonly ArrayBuffer[] } {
+function withCopiedBatches(request: ScanRequest): { readonly message: ScanRequest; readonly transfer: readonly ArrayBuffer[] } {
   const parts = request.parts.map((part) => ({ ...part, bytes: new Uint8Array(part.bytes) }));
   return { message: { ...request, parts }, transfer: parts.map(({ bytes }) => bytes.buffer) };
 }

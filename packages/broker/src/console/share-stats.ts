@@ -39,26 +39,26 @@ export async function shareProgress(
 
 /** Reports the share groups whose progress has changed since the last report. Deleted groups are reported without topics. */
 export class ShareProgressReporter {
-  #told: ReadonlyMap<string, string> = new Map();
+  #reported: ReadonlyMap<string, string> = new Map();
 
   async changed(broker: BrokerServices, slices: Slices): Promise<ShareGroupStats[]> {
     const seen = new Map<string, string>();
     const changed: ShareGroupStats[] = [];
     for (const [id, topics] of await shareProgress(broker, slices)) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      const text = textOf(topics);
+      const text = fingerprintOf(topics);
       seen.set(id, text);
-      if (text === this.#told.get(id)) continue;
+      if (text === this.#reported.get(id)) continue;
       changed.push({ id, topics: Array.from(topics, ([topic, progress]) => ({ topic, ...progress, isWhole: false })) });
     }
-    for (const id of this.#told.keys()) if (!seen.has(id)) changed.push({ id, topics: [] });
-    this.#told = seen;
+    for (const id of this.#reported.keys()) if (!seen.has(id)) changed.push({ id, topics: [] });
+    this.#reported = seen;
     return changed;
   }
 }
 
 /** Returns a fingerprint that changes when the group makes progress. */
-function textOf(topics: ReadonlyMap<string, TopicProgress>): string {
+function fingerprintOf(topics: ReadonlyMap<string, TopicProgress>): string {
   return Array.from(topics, ([topic, { partitions, offsets }]) => {
     const sum = offsets.reduce((all, offset, i) => all + (offset + 1) * ((partitions[i] ?? 0) + 1), 0);
     return `${topic} ${partitions.length} ${sum}`;

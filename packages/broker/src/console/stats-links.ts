@@ -21,7 +21,7 @@ export interface StatsLinksOptions {
   readonly sources: StatsSources;
 }
 
-const answerTimeoutMs = 3_000;
+const responseTimeoutMs = 3_000;
 
 export class StatsLinks {
   readonly #options: StatsLinksOptions;
@@ -36,10 +36,10 @@ export class StatsLinks {
     this.#streams.add(stream);
     // Chain the responses to keep them in request order, because some take several event-loop turns.
     let last: Promise<unknown> = Promise.resolve();
-    const answer = (stats: () => BrokerStats | Promise<BrokerStats>, inPortions = false): void => {
-      const write = async (told: BrokerStats): Promise<void> => {
+    const respond = (stats: () => BrokerStats | Promise<BrokerStats>, inPortions = false): void => {
+      const write = async (report: BrokerStats): Promise<void> => {
         const slices = new Slices('stats for a console', this.#options.sources.broker);
-        for (const portion of inPortions ? portionsOf(told, noStats) : [told]) {
+        for (const portion of inPortions ? portionsOf(report, noStats) : [report]) {
           stream.write(portion);
           if (portion.hasMore === true) await new Promise<void>(slices.next);
         }
@@ -50,10 +50,10 @@ export class StatsLinks {
     return {
       onMessage: ({ clusterId, historyOfTopic, withoutLists, seenEvents, inPortions, shareGroup = '' }) => {
         if (clusterId !== this.#options.clusterId()) stream.cancel(new Error('this broker belongs to another cluster'));
-        else if (seenEvents === true) answer(() => ({ ...noStats, seen: toStats(this.#options.sources.seenEvents()) }));
-        else if (shareGroup !== '') answer(() => ({ ...noStats, sharePartitions: reporter.sharePartitionsOf(shareGroup) }));
-        else if (historyOfTopic === '') answer(() => reporter.next(!withoutLists), inPortions);
-        else answer(() => ({ ...noStats, history: reporter.historyOf(historyOfTopic) }));
+        else if (seenEvents === true) respond(() => ({ ...noStats, seen: toStats(this.#options.sources.seenEvents()) }));
+        else if (shareGroup !== '') respond(() => ({ ...noStats, sharePartitions: reporter.sharePartitionsOf(shareGroup) }));
+        else if (historyOfTopic === '') respond(() => reporter.next(!withoutLists), inPortions);
+        else respond(() => ({ ...noStats, history: reporter.historyOf(historyOfTopic) }));
       },
       onEnd: () => void this.#streams.delete(stream),
     };
@@ -93,25 +93,25 @@ class RemoteStats implements StatsSource {
   }
 
   next(hasLists: boolean): Promise<BrokerStats> {
-    return this.#ask({ historyOfTopic: '', withoutLists: !hasLists, inPortions: true });
+    return this.#request({ historyOfTopic: '', withoutLists: !hasLists, inPortions: true });
   }
 
   async historyOf(topic: string): Promise<BrokerStats['history']> {
-    return (await this.#ask({ historyOfTopic: topic, withoutLists: true })).history;
+    return (await this.#request({ historyOfTopic: topic, withoutLists: true })).history;
   }
 
   async seenEvents(): Promise<SeenEvents> {
     if (jackdawLevel(this.#options.image()) < jackdawLevels.guarded) {
       throw new Error(`broker ${this.#brokerId} may not support this request`);
     }
-    const { seen } = await this.#ask({ historyOfTopic: '', withoutLists: true, seenEvents: true });
+    const { seen } = await this.#request({ historyOfTopic: '', withoutLists: true, seenEvents: true });
     return fromStats(seen ?? { appliedIndex: 0, events: [] });
   }
 
   async sharePartitionsOf(groupId: string): Promise<readonly SharePartitionStats[]> {
     // An older broker would misinterpret this request.
     if (jackdawLevel(this.#options.image()) < jackdawLevels.guarded) return [];
-    const { sharePartitions } = await this.#ask({ historyOfTopic: '', withoutLists: true, shareGroup: groupId });
+    const { sharePartitions } = await this.#request({ historyOfTopic: '', withoutLists: true, shareGroup: groupId });
     return sharePartitions ?? [];
   }
 
@@ -120,12 +120,12 @@ class RemoteStats implements StatsSource {
     this.#end('the console is closed');
   }
 
-  #ask(question: Omit<StatsRequestMessage, 'clusterId'>): Promise<BrokerStats> {
+  #request(params: Omit<StatsRequestMessage, 'clusterId'>): Promise<BrokerStats> {
     const { clusterId, timers } = this.#options;
     return new Promise((resolve, reject) => {
       if (this.#isOver) throw new Error(`the stream to broker ${this.#brokerId} has ended`);
       this.#stream ??= this.#open();
-      const timer = timers.setTimer(answerTimeoutMs, () =>
+      const timer = timers.setTimer(responseTimeoutMs, () =>
         this.#end(`the statistics request to broker ${this.#brokerId} timed out`),
       );
       const settle =
@@ -135,7 +135,7 @@ class RemoteStats implements StatsSource {
           call(value);
         };
       this.#waiting.push({ resolve: settle(resolve), reject: settle(reject) });
-      this.#stream.write({ clusterId: clusterId(), ...question });
+      this.#stream.write({ clusterId: clusterId(), ...params });
     });
   }
 

@@ -116,7 +116,7 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
 
   resume(): void {
     this.#isPaused = false;
-    this.#scheduler.defer(() => this.#handOn());
+    this.#scheduler.defer(() => this.#emitBuffered());
   }
 
   /** Called by the carrier, never from within a call of `send`. */
@@ -124,7 +124,7 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
     if (this.#isClosed) return;
     this.#held.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
     this.#heldBytes += bytes.length;
-    this.#handOn();
+    this.#emitBuffered();
     if (this.#heldBytes <= maxHeldBytes) return;
     for (const listener of this.#listeners.error) listener(new Error(`more than ${maxHeldBytes} unread bytes are buffered`));
     this.destroy();
@@ -173,7 +173,7 @@ export class StreamEnd implements ClientSocket, BrokerSocket {
     for (const ended of whenWritten) ended();
   }
 
-  #handOn(): void {
+  #emitBuffered(): void {
     while (!this.#isPaused && !this.#isClosed) {
       const chunk = this.#held.shift();
       if (chunk === undefined) return;

@@ -19,7 +19,7 @@ export interface OtherRegistryOptions {
 }
 
 /** How long a result is cached. */
-const knownMs = 2_000;
+const cacheMs = 2_000;
 /** How long the last result stays valid if the coordinator is unavailable, which allows for a coordinator failover. */
 const lastKnownMs = 60_000;
 const timeoutMs = 2_000;
@@ -27,8 +27,8 @@ const timeoutMs = 2_000;
 export class OtherRegistry {
   readonly #options: OtherRegistryOptions;
   #members = 0;
-  #askedMs = Number.NEGATIVE_INFINITY;
-  #asking: Promise<void> | null = null;
+  #checkedMs = Number.NEGATIVE_INFINITY;
+  #checking: Promise<void> | null = null;
 
   constructor(options: OtherRegistryOptions) {
     this.#options = options;
@@ -36,7 +36,7 @@ export class OtherRegistry {
 
   /** Whether the last result is still valid. */
   get isKnown(): boolean {
-    return this.#options.clock.monotonicMs() - this.#askedMs <= lastKnownMs;
+    return this.#options.clock.monotonicMs() - this.#checkedMs <= lastKnownMs;
   }
 
   /** The reason why this registry must not write, as of the last check, or null if it may. */
@@ -52,16 +52,16 @@ export class OtherRegistry {
 
   /** Refreshes the result if it is stale. Resolves even if the coordinator is unavailable. */
   look(): Promise<void> {
-    if (this.#options.clock.monotonicMs() - this.#askedMs < knownMs) return Promise.resolve();
-    return (this.#asking ??= this.#ask().finally(() => (this.#asking = null)));
+    if (this.#options.clock.monotonicMs() - this.#checkedMs < cacheMs) return Promise.resolve();
+    return (this.#checking ??= this.#check().finally(() => (this.#checking = null)));
   }
 
-  async #ask(): Promise<void> {
+  async #check(): Promise<void> {
     const { clock } = this.#options;
     const members = await this.#countMembers();
     if (members === null) return;
     this.#members = members;
-    this.#askedMs = clock.monotonicMs();
+    this.#checkedMs = clock.monotonicMs();
   }
 
   async #countMembers(): Promise<number | null> {

@@ -10,7 +10,7 @@ import {
   SchemaRegistry,
   type Caller,
   type ReadRecords,
-  type RegistryAnswer,
+  type RegistryResponse,
   type RegistryHost,
   type RegistryRequest,
   type SchemaWork,
@@ -25,7 +25,7 @@ import { TaskThread } from '../platform/task-thread.ts';
 import type { OtherRegistry } from './other-registry.ts';
 import { schemaFormats } from './schema-formats.ts';
 import type { SchemaTopic } from './schema-topic.ts';
-import type { RegistryUser } from './subject-rights.ts';
+import type { RegistryUser } from './subject-permissions.ts';
 import { recordsIn } from './topic-records.ts';
 
 export interface BrokerRegistryOptions extends EventLoop {
@@ -45,8 +45,8 @@ export interface BrokerRegistryOptions extends EventLoop {
 }
 
 /** How long a request waits for the topic to have a leader. A failover takes a fraction of a second. */
-const patienceMs = 10_000;
-const pauseMs = 50;
+const leaderTimeoutMs = 10_000;
+const retryBackoffMs = 50;
 const callTimeoutMs = 30_000;
 /** The timeout for parsing or comparing a schema. */
 const workTimeoutMs = 5_000;
@@ -98,7 +98,7 @@ class BrokerRegistryHost implements RegistryHost {
       const read = await this.#readOnce(from);
       if (typeof read !== 'number') return read;
       if (this.clock.monotonicMs() >= deadlineMs) throw new Error(`its leader is unavailable (${errorName(read)})`);
-      await sleep(this.#options.timers, pauseMs);
+      await sleep(this.#options.timers, retryBackoffMs);
     }
   }
 
@@ -108,7 +108,7 @@ class BrokerRegistryHost implements RegistryHost {
 
   async prepareWrite(): Promise<void> {
     const { topic, others, timers } = this.#options;
-    if (this.#refusalByLevel() !== null) return;
+    if (this.#featureLevelError() !== null) return;
     if (topic.image === null) {
       const reason = await topic.create();
       if (reason !== null) throw new RegistryError(errorCodes.store, `The topic _schemas cannot be created: ${reason}`);
@@ -118,16 +118,16 @@ class BrokerRegistryHost implements RegistryHost {
       if (this.leadership() === 'here') await others.look();
       return this.leadership() === 'elsewhere' || (this.leadership() === 'here' && others.isKnown);
     };
-    while (!(await isReady()) && this.clock.monotonicMs() < deadlineMs) await sleep(timers, pauseMs);
+    while (!(await isReady()) && this.clock.monotonicMs() < deadlineMs) await sleep(timers, retryBackoffMs);
   }
 
   whyReadOnly(): string | null {
     const { topic, others } = this.#options;
     // Only the leader knows whether another registry writes, and it reports that itself.
-    return this.#refusalByLevel() ?? topic.problem ?? (this.leadership() === 'here' ? others.reason : null);
+    return this.#featureLevelError() ?? topic.problem ?? (this.leadership() === 'here' ? others.reason : null);
   }
 
-  async forward({ method, url, body }: RegistryRequest, caller: Caller): Promise<RegistryAnswer> {
+  async forward({ method, url, body }: RegistryRequest, caller: Caller): Promise<RegistryResponse> {
     const { topic, peers, timers, userOf } = this.#options;
     const { principal, address } = userOf(caller);
     const request = {
@@ -144,11 +144,11 @@ class BrokerRegistryHost implements RegistryHost {
       const leader = topic.leaderId;
       if (leader >= 0) {
         try {
-          const answer = await peers.call(leader, peerApis.forwardToRegistry, { request, timeoutMs: callTimeoutMs });
-          const text = Buffer.from(answer.text).toString();
+          const response = await peers.call(leader, peerApis.forwardToRegistry, { request, timeoutMs: callTimeoutMs });
+          const text = Buffer.from(response.text).toString();
           // Return the response, unless it says that the leader has changed and there is time to retry.
-          if (isLate || answer.status !== 500 || !text.includes(`"error_code":${errorCodes.unknownLeader}`)) {
-            return { status: answer.status, text };
+          if (isLate || response.status !== 500 || !text.includes(`"error_code":${errorCodes.unknownLeader}`)) {
+            return { status: response.status, text };
           }
         } catch (error) {
           if (!(error instanceof PeerError)) throw error;
@@ -157,7 +157,7 @@ class BrokerRegistryHost implements RegistryHost {
         }
       }
       if (isLate) throw new RegistryError(errorCodes.unknownLeader, 'Leader not known.');
-      await sleep(timers, pauseMs);
+      await sleep(timers, retryBackoffMs);
     }
   }
 
@@ -166,10 +166,10 @@ class BrokerRegistryHost implements RegistryHost {
   }
 
   #deadline(): number {
-    return this.clock.monotonicMs() + patienceMs;
+    return this.clock.monotonicMs() + leaderTimeoutMs;
   }
 
-  #refusalByLevel(): string | null {
+  #featureLevelError(): string | null {
     return checkFeatureLevel(jackdawLevels.guarded, this.#options.image(), 'registering schemas')?.errorMessage ?? null;
   }
 
@@ -180,7 +180,7 @@ class BrokerRegistryHost implements RegistryHost {
     this.#topicId = image?.id ?? null;
     if (!isSame && from > 0) return null;
     if (image === null) return from > 0 ? null : { records: [], next: 0, isEnd: true };
-    const { errorCode, nextOffset, isEnd, records } = await this.#ask(image.id, from);
+    const { errorCode, nextOffset, isEnd, records } = await this.#fetchLog(image.id, from);
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
     if (errorCode !== ErrorCode.NONE) return errorCode;
     const chunks = records instanceof Uint8Array ? [records] : records;
@@ -188,23 +188,23 @@ class BrokerRegistryHost implements RegistryHost {
     return { records: read.records, next: read.stoppedAt ?? nextOffset, isEnd: isEnd && read.stoppedAt === null };
   }
 
-  async #ask(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {
+  async #fetchLog(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {
     const { topic, peers, nodeId, image } = this.#options;
     const leader = topic.leaderId;
     if (leader === nodeId) return topic.read(topicId, offset);
-    const nowhere = { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, nextOffset: 0, isEnd: false, records: [] };
+    const noLeader = { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, nextOffset: 0, isEnd: false, records: [] };
     if (jackdawLevel(image()) < jackdawLevels.guarded) {
       // Older leaders do not support this request. No schemas are registered before the feature upgrade, so the local replica
       // suffices.
-      return (await topic.readCopy(topicId, offset)) ?? nowhere;
+      return (await topic.readCopy(topicId, offset)) ?? noLeader;
     }
     const backlog = await topic.readBacklog(topicId, offset);
     if (backlog !== null) return backlog;
-    if (leader < 0) return nowhere;
+    if (leader < 0) return noLeader;
     try {
       return await peers.call(leader, peerApis.readSchemaLog, { request: { topicId, offset }, timeoutMs: callTimeoutMs });
     } catch (error) {
-      if (error instanceof PeerError) return { ...nowhere, errorCode: error.errorCode };
+      if (error instanceof PeerError) return { ...noLeader, errorCode: error.errorCode };
       throw error;
     }
   }

@@ -17,7 +17,7 @@ import type { PeerClient } from '../peers/peer-client.ts';
 import type { AccessControl } from '../security/access-control.ts';
 import { OtherRegistry } from './other-registry.ts';
 import { SchemaTopic, type SchemaTopicOptions } from './schema-topic.ts';
-import { callerOf, type RegistryUser } from './subject-rights.ts';
+import { callerOf, type RegistryUser } from './subject-permissions.ts';
 
 export interface RegistryServiceOptions extends EventLoop, SchemaTopicOptions {
   readonly nodeId: NodeId;
@@ -84,7 +84,7 @@ export class RegistryService {
     const registry = await this.get();
     const parsed = body === null ? undefined : (JSON.parse(Buffer.from(body).toString()) as unknown);
     const caller = this.callerOf({ principal: { type, name, isTokenAuthenticated: false }, address });
-    const { status, text } = await registry.answerForwarded({ method, url, body: parsed }, caller);
+    const { status, text } = await registry.handleForwarded({ method, url, body: parsed }, caller);
     return { status, text: Buffer.from(text) };
   }
 

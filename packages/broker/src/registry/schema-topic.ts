@@ -44,7 +44,7 @@ const maxReadBytes = 1024 * 1024;
 const commitWaitMs = 5_000;
 /** A smaller backlog is read from the leader, which must be asked for the end of the topic anyway. */
 const minBacklogRecords = 1_000;
-const wantedReplicas = 3;
+const targetReplicationFactor = 3;
 
 export class SchemaTopic {
   readonly #options: SchemaTopicOptions;
@@ -81,7 +81,7 @@ export class SchemaTopic {
   create(): Promise<string | null> {
     const { config, image, createTopic } = this.#options;
     const brokers = Math.max(config.voters.length, image().brokers.size);
-    const replicationFactor = Math.min(wantedReplicas, brokers);
+    const replicationFactor = Math.min(targetReplicationFactor, brokers);
     return createTopic({
       ...{ name: schemasTopic, numPartitions: 1, replicationFactor, assignments: [] },
       configs: [
@@ -93,18 +93,18 @@ export class SchemaTopic {
 
   /** Reads committed records from an offset, after waiting for the current log end to be committed. */
   async read(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {
-    const led = this.#led(topicId);
-    if (typeof led === 'number') return failed(led);
-    const end = led.log.logEndOffset;
-    await this.#whenCommitted(led.leader, end);
-    return readUpTo(led.replica, led.leader, { offset, end });
+    const local = this.#localLeader(topicId);
+    if (typeof local === 'number') return failed(local);
+    const end = local.log.logEndOffset;
+    await this.#whenCommitted(local.leader, end);
+    return readUpTo(local.replica, local.leader, { offset, end });
   }
 
   /** Reads from the local replica, which may lag. Returns null if this broker has no replica. */
   readCopy(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> | null {
-    const hosted = this.#options.replicas.getById(topicId, 0);
-    const role = hosted?.leader ?? hosted?.follower ?? null;
-    return hosted === undefined || role === null ? null : readUpTo(hosted, role, { offset, end: role.highWatermark });
+    const replica = this.#options.replicas.getById(topicId, 0);
+    const role = replica?.leader ?? replica?.follower ?? null;
+    return replica === undefined || role === null ? null : readUpTo(replica, role, { offset, end: role.highWatermark });
   }
 
   /**
@@ -124,11 +124,11 @@ export class SchemaTopic {
    * another broker is the leader. Throws if too few replicas are in sync.
    */
   append(records: readonly RecordDraft[], at: Offset): Promise<void> | null {
-    const led = this.#led(this.image?.id ?? '');
-    if (typeof led === 'number' || led.log.logEndOffset !== at) return null;
-    const refusal = led.leader.checkAppend(-1);
-    if (refusal === ErrorCode.NOT_LEADER_OR_FOLLOWER) return null;
-    if (refusal !== ErrorCode.NONE) throw new Error(sentenceOf(refusal));
+    const local = this.#localLeader(this.image?.id ?? '');
+    if (typeof local === 'number' || local.log.logEndOffset !== at) return null;
+    const errorCode = local.leader.checkAppend(-1);
+    if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) return null;
+    if (errorCode !== ErrorCode.NONE) throw new Error(messageFor(errorCode));
     const timestamp = this.#options.clock.wallMs();
     const drafts = records.map(({ key, value }) => ({
       timestamp,
@@ -136,17 +136,17 @@ export class SchemaTopic {
       key: Buffer.from(key),
       value: value === null ? null : Buffer.from(value),
     }));
-    const result = led.replica.append(led.leader, encodeBatch({ records: drafts }));
-    if (result.kind === 'error') throw new Error(result.message ?? sentenceOf(result.error));
+    const result = local.replica.append(local.leader, encodeBatch({ records: drafts }));
+    if (result.kind === 'error') throw new Error(result.message ?? messageFor(result.error));
     return new Promise((resolve, reject) => {
-      led.leader.whenReplicated(result.lastOffset + 1, (error) => {
+      local.leader.whenReplicated(result.lastOffset + 1, (error) => {
         if (error === ErrorCode.NONE) resolve();
-        else reject(new Error(sentenceOf(error)));
+        else reject(new Error(messageFor(error)));
       });
     });
   }
 
-  #led(topicId: string): LeaderPartition | number {
+  #localLeader(topicId: string): LeaderPartition | number {
     const { replicas } = this.#options;
     const topic = this.image;
     return topic?.id === topicId ? findLeaderPartition({ replicas }, topic, 0) : ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -169,17 +169,17 @@ export class SchemaTopic {
 }
 
 async function readUpTo(
-  hosted: Partition,
+  replica: Partition,
   role: PartitionLeader | PartitionFollower,
   { offset, end }: { readonly offset: Offset; readonly end: Offset },
 ): Promise<ReadSchemaLogResponseDraft> {
-  const { log } = hosted;
+  const { log } = replica;
   if (log === null) return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   const maxOffset = Math.min(end, role.highWatermark);
   const from = offset === 0 ? log.logStartOffset : offset;
   if (from < log.logStartOffset || from > Math.max(end, log.logEndOffset)) return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
   if (from >= maxOffset) return { errorCode: ErrorCode.NONE, nextOffset: from, isEnd: true, records: [] };
-  const read = await hosted.read(role, (open) =>
+  const read = await replica.read(role, (open) =>
     open.read({ fetchOffset: from, maxOffset, maxBytes: maxReadBytes, minOneBatch: true }),
   );
   if (typeof read === 'number') return failed(read);
@@ -193,7 +193,7 @@ function failed(errorCode: number): ReadSchemaLogResponseDraft {
   return { errorCode, nextOffset: 0, isEnd: false, records: [] };
 }
 
-function sentenceOf(error: number): string {
+function messageFor(error: number): string {
   const isShort = error === ErrorCode.NOT_ENOUGH_REPLICAS || error === ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
   return isShort ? 'too few of its replicas are in sync; start the brokers that are down' : errorName(error);
 }

@@ -11,7 +11,7 @@ export interface CorsSettings {
 }
 
 /** How long a browser may cache a preflight response. */
-const rememberedSeconds = 600;
+const preflightMaxAgeSeconds = 600;
 
 export class Cors {
   readonly #settings: CorsSettings;
@@ -39,13 +39,13 @@ export class Cors {
   }
 
   /** Responds to a preflight request. Returns false if the request is not a preflight or its origin is not allowed. */
-  answerPreflight(request: IncomingMessage, response: ServerResponse): boolean {
+  handlePreflight(request: IncomingMessage, response: ServerResponse): boolean {
     const { headers, method } = request;
     if (method !== 'OPTIONS' || headers['access-control-request-method'] === undefined || !this.isAllowed(request)) return false;
     response.writeHead(204, {
       'access-control-allow-methods': this.#settings.methods.join(', '),
       'access-control-allow-headers': headers['access-control-request-headers'] ?? 'content-type',
-      'access-control-max-age': String(rememberedSeconds),
+      'access-control-max-age': String(preflightMaxAgeSeconds),
     });
     response.end();
     return true;

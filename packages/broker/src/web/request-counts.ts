@@ -6,7 +6,7 @@ import type { ServerResponse } from 'node:http';
 import type { HttpRequestStats } from '../observability/metric-sources.ts';
 
 /** The status recorded if the connection closes before the response starts. Proxies log the same code. */
-const unanswered = 499;
+const clientClosedStatus = 499;
 
 export class RequestCounts {
   /** The request counts by application and status. */
@@ -15,7 +15,7 @@ export class RequestCounts {
   /** Counts the request when its response has ended. */
   watch(application: string, response: ServerResponse): void {
     response.once('close', () => {
-      const status = response.headersSent ? response.statusCode : unanswered;
+      const status = response.headersSent ? response.statusCode : clientClosedStatus;
       const byStatus = this.#counts.get(application) ?? new Map<number, number>();
       this.#counts.set(application, byStatus.set(status, (byStatus.get(status) ?? 0) + 1));
     });

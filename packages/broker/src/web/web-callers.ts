@@ -34,8 +34,8 @@ interface Login {
   readonly untilMs: number;
 }
 
-const rememberedMs = 60_000;
-const maxRemembered = 1_000;
+const loginCacheMs = 60_000;
+const maxCachedLogins = 1_000;
 /** Matches the login service's concurrency limit. Further checks are queued here. */
 const maxChecks = 8;
 const maxWaiting = 200;
@@ -148,8 +148,8 @@ export class WebCallers {
   #remember(key: string, login: Omit<Login, 'untilMs'>): void {
     this.#known.delete(key);
     const oldest = this.#known.keys().next().value;
-    if (this.#known.size >= maxRemembered && oldest !== undefined) this.#known.delete(oldest);
-    this.#known.set(key, { ...login, untilMs: this.#options.clock.monotonicMs() + rememberedMs });
+    if (this.#known.size >= maxCachedLogins && oldest !== undefined) this.#known.delete(oldest);
+    this.#known.set(key, { ...login, untilMs: this.#options.clock.monotonicMs() + loginCacheMs });
   }
 }
 

@@ -56,7 +56,7 @@ export class WebCore {
     let { layers } = view;
     options.metadata.subscribe(({ access: { users } }) => {
       if (users.size > 0) this.#callers.forget(users);
-      if (users.size > 0) this.#gateway?.endThoseOf(users);
+      if (users.size > 0) this.#gateway?.abortUsers(users);
       if (layers !== view.layers) this.#callers.forgetAll();
       ({ layers } = view);
     });

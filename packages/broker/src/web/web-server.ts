@@ -74,7 +74,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
       const path = (request.url ?? '/').split('?', 1)[0] ?? '/';
       const application = options.applications.find((one) => one.takes(path));
       counts.watch(application?.name ?? 'none', response);
-      answer(options, application, { request, response }).catch((error: unknown) => {
+      handleRequest(options, application, { request, response }).catch((error: unknown) => {
         options.onError(error);
         response.destroy();
       });
@@ -95,7 +95,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   };
 }
 
-async function answer(
+async function handleRequest(
   options: WebServerOptions,
   application: WebApplication | undefined,
   { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
@@ -103,14 +103,14 @@ async function answer(
   const { callers, cors, isOpen } = options;
   response.setHeader('x-content-type-options', 'nosniff');
   cors.mark(request, response);
-  if (cors.answerPreflight(request, response)) return;
+  if (cors.handlePreflight(request, response)) return;
   if (!isOpen()) {
     response.setHeader('retry-after', '1');
-    refuse(request, response, { status: 503, message: 'this broker is starting or stopping' });
+    sendError(request, response, { status: 503, message: 'this broker is starting or stopping' });
     return;
   }
   if (application === undefined) {
-    refuse(request, response, { status: 404, message: 'HTTP 404 Not Found' });
+    sendError(request, response, { status: 404, message: 'HTTP 404 Not Found' });
     return;
   }
   if (application.isEndless?.(request) !== true) limitBody(options.timers, request);
@@ -119,7 +119,7 @@ async function answer(
 }
 
 /** Sends an error in the format that Confluent clients expect. */
-function refuse(
+function sendError(
   request: IncomingMessage,
   response: ServerResponse,
   { status, message }: { readonly status: number; readonly message: string },

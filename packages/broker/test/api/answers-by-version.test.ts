@@ -40,8 +40,8 @@ async function partitionFor(version: number) {
   };
   const broker = parts as unknown as BrokerServices;
   const request = { topics: [{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }], allowAutoTopicCreation: false };
-  const answer = (await metadataHandler.handle(broker, request, contextOf(version))) as MetadataResponseDraft;
-  const { errorCode, replicaNodes, isrNodes } = answer.topics[0]?.partitions[0] ?? {};
+  const response = (await metadataHandler.handle(broker, request, contextOf(version))) as MetadataResponseDraft;
+  const { errorCode, replicaNodes, isrNodes } = response.topics[0]?.partitions[0] ?? {};
   return { errorCode, replicaNodes, isrNodes };
 }
 
@@ -54,9 +54,9 @@ test('Metadata v0 omits unavailable replicas and returns REPLICA_NOT_AVAILABLE',
 test('Fetch below v6 reports a storage error as NOT_LEADER_OR_FOLLOWER', () => {
   const errorOf = (version: number): number | undefined => {
     const request = { topics: [{ topic: 't', topicId, partitions: [{ partition: 0 }] }] };
-    const refusal = { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage: '' };
-    const answer = fetchHandler.errorResponse(request, refusal, contextOf(version)) as FetchResponseDraft;
-    return answer.responses[0]?.partitions[0]?.errorCode;
+    const error = { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage: '' };
+    const response = fetchHandler.errorResponse(request, error, contextOf(version)) as FetchResponseDraft;
+    return response.responses[0]?.partitions[0]?.errorCode;
   };
   assert.equal(errorOf(5), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   assert.equal(errorOf(6), ErrorCode.KAFKA_STORAGE_ERROR);

@@ -15,7 +15,7 @@ const image = { features: recorded, appliedIndex: 7, brokers: new Map() };
 const broker = { image: () => image, clusterId: () => 'this', nodeId: 2 } as unknown as BrokerServices;
 const software = { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '4.4.0' };
 
-function answer(version: number, target: { clusterId?: string | null; nodeId?: number } = {}) {
+function responseFor(version: number, target: { clusterId?: string | null; nodeId?: number } = {}) {
   const context = { version, connection: {} } as RequestContext;
   const request = { ...software, clusterId: null, nodeId: -1, ...target };
   const body = apiVersionsHandler(() => [18]).handle(broker, request, context);
@@ -23,16 +23,16 @@ function answer(version: number, target: { clusterId?: string | null; nodeId?: n
 }
 
 test('v3 omits features with a minimum level of 0, which Java clients 3.3 to 3.7 cannot parse', () => {
-  const names = answer(3).supportedFeatures.map(({ name, minVersion }) => [name, minVersion]);
+  const names = responseFor(3).supportedFeatures.map(({ name, minVersion }) => [name, minVersion]);
   assert.deepEqual(names, [['metadata.version', 7]]);
 });
 
 test('v4 and later report all features with their supported levels', () => {
   for (let version = 4; version <= apiVersionsResponse.versions[1]; version++) {
-    const told = answer(version).supportedFeatures;
+    const reported = responseFor(version).supportedFeatures;
     const expected = supportedFeatures.filter(({ maxSupportedVersion }) => maxSupportedVersion > 0);
     assert.deepEqual(
-      told.map(({ name, minVersion, maxVersion }) => [name, minVersion, maxVersion]),
+      reported.map(({ name, minVersion, maxVersion }) => [name, minVersion, maxVersion]),
       expected.map((feature) => [feature.name, feature.minSupportedVersion, feature.maxSupportedVersion]),
     );
   }
@@ -40,7 +40,11 @@ test('v4 and later report all features with their supported levels', () => {
 
 test('a feature at level 0 is not finalized', () => {
   assert.deepEqual(
-    answer(4).finalizedFeatures.map(({ name, minVersionLevel, maxVersionLevel }) => [name, minVersionLevel, maxVersionLevel]),
+    responseFor(4).finalizedFeatures.map(({ name, minVersionLevel, maxVersionLevel }) => [
+      name,
+      minVersionLevel,
+      maxVersionLevel,
+    ]),
     [
       ['metadata.version', 33, 33],
       ['eligible.leader.replicas.version', 1, 1],
@@ -49,19 +53,19 @@ test('a feature at level 0 is not finalized', () => {
 });
 
 test('a mismatched node id or cluster id returns REBOOTSTRAP_REQUIRED (KIP-1242)', () => {
-  assert.equal(answer(5, { clusterId: 'this', nodeId: 2 }).errorCode, ErrorCode.NONE);
+  assert.equal(responseFor(5, { clusterId: 'this', nodeId: 2 }).errorCode, ErrorCode.NONE);
   for (const target of [
     { clusterId: 'other', nodeId: 2 },
     { clusterId: 'this', nodeId: 3 },
     { clusterId: 'this', nodeId: -2 },
   ]) {
-    const { errorCode, apiKeys } = answer(5, target);
+    const { errorCode, apiKeys } = responseFor(5, target);
     assert.deepEqual([errorCode, apiKeys], [ErrorCode.REBOOTSTRAP_REQUIRED, []]);
   }
 });
 
 test('the node id and cluster id must be sent together or not at all', () => {
   for (const target of [{ clusterId: 'this' }, { nodeId: 2 }, { clusterId: 'other' }, { clusterId: '' }]) {
-    assert.equal(answer(5, target).errorCode, ErrorCode.INVALID_REQUEST);
+    assert.equal(responseFor(5, target).errorCode, ErrorCode.INVALID_REQUEST);
   }
 });

@@ -11,15 +11,15 @@ import { Loggers } from '../../src/logging/loggers.ts';
 const topic = (resourceName: string): AlteredResource => ({ resourceType: configResourceTypes.topic, resourceName, configs: [] });
 
 test('results keep the request order for both local and forwarded resources', async () => {
-  const asked: string[] = [];
+  const forwarded: string[] = [];
   const outcomes = await alterResources([topic('a'), topic('mine'), topic('b')], {
     handleLocally: ({ resourceName }) => (resourceName === 'mine' ? noError : null),
     forward: async (left) => {
-      asked.push(...left.map(({ resourceName }) => resourceName));
+      forwarded.push(...left.map(({ resourceName }) => resourceName));
       return left.map(({ resourceName }) => (resourceName === 'b' ? apiError('INVALID_CONFIG', 'bad') : noError));
     },
   });
-  assert.deepEqual(asked, ['a', 'b']);
+  assert.deepEqual(forwarded, ['a', 'b']);
   assert.deepEqual(
     outcomes.map(({ resourceName, errorCode }) => [resourceName, errorCode]),
     [

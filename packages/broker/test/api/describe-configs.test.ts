@@ -35,8 +35,8 @@ test('F3: a request that describes more than 1,000 unconfigured groups is reject
     Array.from({ length: count }, (_, i) => ({ resourceType: configResourceTypes.group, resourceName: `g${i}` }));
   const described = await describe(groups(1_000));
   assert.ok(described.results.every(({ errorCode, configs }) => errorCode === ErrorCode.NONE && configs.length > 0));
-  const refused = await describe(groups(1_001));
-  assert.ok(refused.results.every(({ errorCode, configs }) => errorCode === ErrorCode.INVALID_REQUEST && configs.length === 0));
+  const rejected = await describe(groups(1_001));
+  assert.ok(rejected.results.every(({ errorCode, configs }) => errorCode === ErrorCode.INVALID_REQUEST && configs.length === 0));
 });
 
 test('F3: error messages do not repeat a long resource name for every resource', async () => {
@@ -52,11 +52,11 @@ test('topics without overrides share the defaults, and a topic with overrides ge
   const own = new Map([['retention.ms', '1000']]);
   const image = { topicByName: () => ({}), overridesOf: (_type: number, name: string) => (name === 'own' ? own : new Map()) };
   const broker = brokerWith(image);
-  const asked = (resourceName: string, configurationKeys: string[] | null = null) => ({
+  const resourceOf = (resourceName: string, configurationKeys: string[] | null = null) => ({
     ...{ resourceType: configResourceTypes.topic, resourceName, configurationKeys },
   });
   const body = {
-    resources: [asked('a'), asked('own'), asked('b'), asked('c', ['retention.ms'])],
+    resources: [resourceOf('a'), resourceOf('own'), resourceOf('b'), resourceOf('c', ['retention.ms'])],
     ...{ includeSynonyms: false, includeDocumentation: false },
   };
   const context = { version: 4 } as RequestContext;

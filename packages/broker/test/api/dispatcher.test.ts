@@ -22,13 +22,13 @@ import { openGuard } from '../../src/security/access-guard.ts';
 import { anonymous } from '../../src/security/principal.ts';
 import type { Connection } from '../../src/net/connection.ts';
 
-type Answer = FindCoordinatorResponseDraft;
+type Response = FindCoordinatorResponseDraft;
 
-const unencodable = { errorCode: 0, host: null } as unknown as Answer;
-const refused: Answer = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null, nodeId: -1, host: '', port: -1 };
+const unencodable = { errorCode: 0, host: null } as unknown as Response;
+const errorResponse: Response = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null, nodeId: -1, host: '', port: -1 };
 
 /** Dispatches one request to the given handler functions and returns the observed outcome. */
-async function dispatch(options: { handle: () => Answer | Promise<Answer>; refuse: () => Answer }) {
+async function dispatch(options: { handle: () => Response | Promise<Response>; refuse: () => Response }) {
   const seen = { sent: 0, aborted: 0, errors: 0, responses: [] as number[] };
   const handler = defineHandler({
     api: apis.findCoordinator,
@@ -90,7 +90,7 @@ test('F3: only Fetch, OffsetFetch and ShareFetch responses count as potentially 
 });
 
 test('F9: an unencodable response becomes an error response, and the request is counted once', async () => {
-  const refuse = (): Answer => refused;
+  const refuse = (): Response => errorResponse;
   const expected = { sent: 1, aborted: 0, errors: 1, responses: [ErrorCode.UNKNOWN_SERVER_ERROR], open: 0 };
   assert.deepEqual(await dispatch({ handle: () => unencodable, refuse }), expected);
   assert.deepEqual(await dispatch({ handle: () => Promise.resolve(unencodable), refuse }), expected);
@@ -106,10 +106,10 @@ test('a large response is encoded in time slices, and encoding errors are still 
     ...{ errorCode: 0, name: `orders-of-a-long-name-${i}`, topicId: zeroUuid, isInternal: false },
     partitions: [],
   }));
-  const answer: MetadataResponseDraft = { throttleTimeMs: 0, brokers: [], topics, errorCode: 0 };
-  const broken = { ...answer, topics: topics.with(19_999, null as unknown as (typeof topics)[0]) };
+  const response: MetadataResponseDraft = { throttleTimeMs: 0, brokers: [], topics, errorCode: 0 };
+  const broken = { ...response, topics: topics.with(19_999, null as unknown as (typeof topics)[0]) };
   for (const [body, counts] of [
-    [answer, { topics: 20_000, errors: 0 }],
+    [response, { topics: 20_000, errors: 0 }],
     [broken, { topics: 0, errors: 1 }],
   ] as const) {
     let [errors, turns, nowMs] = [0, 0, 0];
@@ -118,7 +118,7 @@ test('a large response is encoded in time slices, and encoding errors are still 
       api: apis.metadata,
       access: ({ allowAll: everybody }) => everybody('a test'),
       handle: () => body,
-      errorResponse: () => ({ ...answer, topics: [] }),
+      errorResponse: () => ({ ...response, topics: [] }),
     });
     const broker = {
       clock: { monotonicMs: () => (nowMs += 5), wallMs: () => 0 },
@@ -148,21 +148,21 @@ test('a large response is encoded in time slices, and encoding errors are still 
 });
 
 test('a producer over its quota is muted before the response, so pipelined requests wait', () => {
-  const told: string[] = [];
+  const events: string[] = [];
   const handler = defineHandler({
     api: apis.produce,
     access: ({ allowAll: everybody }) => everybody('a test'),
     // Never completes, as if the replicas did not respond.
-    handle: () => new Promise(() => told.push('handled')),
+    handle: () => new Promise(() => events.push('handled')),
     errorResponse: () => ({ responses: [] }),
   });
-  const budget = { produced: (bytes: number) => (told.push(`${bytes > 0 ? 'counted' : 'empty'}`), 700) };
+  const budget = { produced: (bytes: number) => (events.push(`${bytes > 0 ? 'counted' : 'empty'}`), 700) };
   const broker = {
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     access: { guardFor: () => openGuard },
     budgets: { of: () => budget },
     admission: { maxElements: 200_000, costOf: () => null },
-    timers: { setTimer: (delayMs: number, callback: () => void) => (told.push(`for ${delayMs} ms`), callback()) },
+    timers: { setTimer: (delayMs: number, callback: () => void) => (events.push(`for ${delayMs} ms`), callback()) },
   };
   const notExpected = (): void => assert.fail('it has an answer, or an error');
   const observer = { onResponse: notExpected, onError: notExpected, onRejected: notExpected, onClosed: notExpected };
@@ -173,10 +173,10 @@ test('a producer over its quota is muted before the response, so pipelined reque
   });
   const connection = {
     ...{ remoteAddress: '127.0.0.1', principal: anonymous },
-    ...{ mute: () => told.push('muted'), unmute: () => told.push('unmuted') },
+    ...{ mute: () => events.push('muted'), unmute: () => events.push('unmuted') },
   };
   const slot = { send: notExpected, skip: notExpected, abort: notExpected };
   const dispatcher = new Dispatcher(broker as unknown as BrokerServices, [handler], observer);
   dispatcher.onRequest(connection as unknown as Connection, Buffer.concat(chunks).subarray(4), slot);
-  assert.deepEqual(told, ['counted', 'muted', 'for 700 ms', 'unmuted', 'handled']);
+  assert.deepEqual(events, ['counted', 'muted', 'for 700 ms', 'unmuted', 'handled']);
 });

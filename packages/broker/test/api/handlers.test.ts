@@ -7,7 +7,7 @@ import { closeConnection, defineHandler } from '../../src/api/handler.ts';
 import { sampleRequest } from './sample-request.ts';
 import { contextOf } from './test-context.ts';
 
-const refusal = { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, errorMessage: 'a reason' };
+const error = { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, errorMessage: 'a reason' };
 
 test('there is one handler per API, sorted by API key', () => {
   const keys = handlers.map(({ apiKey }) => apiKey);
@@ -33,9 +33,9 @@ test('F9: every handler can build an error response for every version of its API
     const firstVersion = definition.name === 'DescribeLogDirs' ? 3 : definition.minVersion;
     for (let version = firstVersion; version <= definition.maxVersion; version++) {
       const context = contextOf(version);
-      const answer = handler.errorResponse(sampleRequest(handler.request, version), refusal, context);
-      const decoded = decodeWhole(handler.response, version, encodeBody(handler.response, version, answer));
-      assert.ok(holds(decoded, refusal.errorCode), `${definition.name} v${version}: ${JSON.stringify(decoded)}`);
+      const response = handler.errorResponse(sampleRequest(handler.request, version), error, context);
+      const decoded = decodeWhole(handler.response, version, encodeBody(handler.response, version, response));
+      assert.ok(holds(decoded, error.errorCode), `${definition.name} v${version}: ${JSON.stringify(decoded)}`);
     }
   }
 });
@@ -43,11 +43,11 @@ test('F9: every handler can build an error response for every version of its API
 test('a failed Produce with acks=0 closes the connection, as in Kafka', () => {
   const produce = handlers.find(({ apiKey }) => apiKey === ApiKey.Produce);
   const body = { acks: 0, topicData: [], timeoutMs: 1, transactionalId: null };
-  assert.equal(produce?.errorResponse(body, refusal, contextOf(9)), closeConnection);
+  assert.equal(produce?.errorResponse(body, error, contextOf(9)), closeConnection);
 });
 
 /** Whether the number appears anywhere in the response. */
-function holds(value: unknown, wanted: number): boolean {
-  if (value === wanted) return true;
-  return typeof value === 'object' && value !== null && Object.values(value).some((one) => holds(one, wanted));
+function holds(value: unknown, expected: number): boolean {
+  if (value === expected) return true;
+  return typeof value === 'object' && value !== null && Object.values(value).some((one) => holds(one, expected));
 }

@@ -25,10 +25,10 @@ import { imageOfTopics } from '../test-images.ts';
 import { contextOf } from './test-context.ts';
 
 const image = imageOfTopics([{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAABA', partitions: 1, replicas: [1, 2] }]);
-const told: string[] = [];
+const logged: string[] = [];
 const broker = {
   image: () => image,
-  transactions: { tellRefusal: (reason: string) => told.push(reason) },
+  transactions: { tellRefusal: (reason: string) => logged.push(reason) },
   access: { isEnabled: false },
   tokens: { hmacOf: null },
   clock: { monotonicMs: () => 0 },
@@ -37,12 +37,12 @@ const broker = {
 /**
  * Sends a request and returns the decoded response. The version defaults to the newest, and omitted fields get their defaults.
  */
-async function ask<R>(apiKey: ApiKey, draft: unknown, version = apiDefinitions.get(apiKey)?.maxVersion ?? 0): Promise<R> {
+async function send<R>(apiKey: ApiKey, draft: unknown, version = apiDefinitions.get(apiKey)?.maxVersion ?? 0): Promise<R> {
   const handler = handlers.find((one) => one.apiKey === apiKey);
   assert.ok(handler !== undefined);
   const request = decodeWhole(handler.request, version, encodeBody(handler.request, version, draft));
-  const answer = await handler.handle(broker, request, contextOf(version));
-  return decodeWhole(handler.response, version, encodeBody(handler.response, version, answer)) as R;
+  const response = await handler.handle(broker, request, contextOf(version));
+  return decodeWhole(handler.response, version, encodeBody(handler.response, version, response)) as R;
 }
 
 test('requests for disabled features return the same error codes as Kafka', async () => {
@@ -58,7 +58,7 @@ test('requests for disabled features return the same error codes as Kafka', asyn
     [ApiKey.DescribeUserScramCredentials, { users: null }, 'NONE'],
   ];
   for (const [apiKey, draft, error] of expected) {
-    const { errorCode } = await ask<{ errorCode: number }>(apiKey, draft);
+    const { errorCode } = await send<{ errorCode: number }>(apiKey, draft);
     assert.equal(errorName(errorCode), error, apiDefinitions.get(apiKey)?.name);
   }
 });
@@ -66,8 +66,8 @@ test('requests for disabled features return the same error codes as Kafka', asyn
 test('quota filters are validated even if no quotas exist', async () => {
   const quotas = async (entityType: string, matchType: number, match: string | null): Promise<string> => {
     const components = [{ entityType, matchType, match }];
-    const answer = await ask<{ errorCode: number }>(ApiKey.DescribeClientQuotas, { components, strict: true });
-    return errorName(answer.errorCode);
+    const response = await send<{ errorCode: number }>(ApiKey.DescribeClientQuotas, { components, strict: true });
+    return errorName(response.errorCode);
   };
   assert.equal(await quotas('user', 0, 'a'), 'NONE');
   assert.equal(await quotas('user', 0, null), 'INVALID_REQUEST');
@@ -76,7 +76,7 @@ test('quota filters are validated even if no quotas exist', async () => {
 });
 
 test('each unknown SCRAM user gets an error, and creating users requires the feature level', async () => {
-  const { results } = await ask<DescribeUserScramCredentialsResponse>(ApiKey.DescribeUserScramCredentials, {
+  const { results } = await send<DescribeUserScramCredentialsResponse>(ApiKey.DescribeUserScramCredentials, {
     users: [{ name: 'a' }, { name: 'b' }, { name: 'b' }],
   });
   assert.deepEqual(
@@ -87,7 +87,7 @@ test('each unknown SCRAM user gets an error, and creating users requires the fea
     ],
   );
   const hash = new Uint8Array(4);
-  const altered = await ask<AlterUserScramCredentialsResponse>(ApiKey.AlterUserScramCredentials, {
+  const altered = await send<AlterUserScramCredentialsResponse>(ApiKey.AlterUserScramCredentials, {
     deletions: [{ name: 'a', mechanism: 1 }],
     upsertions: [{ name: 'b', mechanism: 1, iterations: 4_096, salt: hash, saltedPassword: hash }],
   });
@@ -100,42 +100,42 @@ test('each unknown SCRAM user gets an error, and creating users requires the fea
 
 test('reassignments are rejected while the cluster may contain 0.1.0 brokers', async () => {
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [1, 3] }] }];
-  const { errorCode } = await ask<AlterPartitionReassignmentsResponse>(ApiKey.AlterPartitionReassignments, { topics });
+  const { errorCode } = await send<AlterPartitionReassignmentsResponse>(ApiKey.AlterPartitionReassignments, { topics });
   assert.equal(errorName(errorCode), 'UNSUPPORTED_VERSION');
 });
 
 test('listing or altering scheduled records requires the feature level', async () => {
   const remedy = /requires feature level jackdaw.version 2; the cluster is at 0\..* jackdaw cluster features upgrade/;
   const wanted = { topics: null, limit: 1, timeoutMs: 1_000 };
-  const listed = await ask<ListScheduledRecordsResponse>(ApiKey.ListScheduledRecords, wanted);
+  const listed = await send<ListScheduledRecordsResponse>(ApiKey.ListScheduledRecords, wanted);
   const topics = [{ name: 'later', partitions: [{ partitionIndex: 0, offsets: [1] }] }];
   const change = { action: 0, topics, timeoutMs: 1_000 };
-  const altered = await ask<AlterScheduledRecordsResponse>(ApiKey.AlterScheduledRecords, change);
-  for (const answer of [listed, altered.topics[0]?.partitions[0]]) {
-    assert.equal(errorName(answer?.errorCode ?? 0), 'UNSUPPORTED_VERSION');
-    assert.match(answer?.errorMessage ?? '', remedy);
+  const altered = await send<AlterScheduledRecordsResponse>(ApiKey.AlterScheduledRecords, change);
+  for (const response of [listed, altered.topics[0]?.partitions[0]]) {
+    assert.equal(errorName(response?.errorCode ?? 0), 'UNSUPPORTED_VERSION');
+    assert.match(response?.errorMessage ?? '', remedy);
   }
 });
 
 test('importing users requires the feature level', async () => {
-  const answer = await ask<ImportUsersResponse>(ApiKey.ImportUsers, { users: [], replaces: false, validateOnly: false });
-  assert.equal(errorName(answer.errorCode), 'UNSUPPORTED_VERSION');
-  assert.match(answer.errorMessage ?? '', /^importing users requires feature level jackdaw.version 2; .* features upgrade$/);
+  const response = await send<ImportUsersResponse>(ApiKey.ImportUsers, { users: [], replaces: false, validateOnly: false });
+  assert.equal(errorName(response.errorCode), 'UNSUPPORTED_VERSION');
+  assert.match(response.errorMessage ?? '', /^importing users requires feature level jackdaw.version 2; .* features upgrade$/);
 });
 
 test('transactions get a retriable error until the feature level is raised, and it is logged', async () => {
   const remedy = /requires feature level jackdaw.version 1; the cluster is at 0\..* jackdaw cluster features upgrade/;
   const transaction = { keyType: 1, key: 'id', coordinatorKeys: ['id'] };
-  const { coordinators } = await ask<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction);
+  const { coordinators } = await send<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction);
   // librdkafka uses this version.
-  const old = await ask<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction, 2);
+  const old = await send<FindCoordinatorResponse>(ApiKey.FindCoordinator, transaction, 2);
   for (const { errorCode, errorMessage } of [...coordinators, old]) {
     assert.equal(errorName(errorCode), 'COORDINATOR_NOT_AVAILABLE');
     assert.match(errorMessage ?? '', remedy);
   }
   const begin = { transactionalId: 'id', transactionTimeoutMs: 1_000 };
-  const { errorCode } = await ask<InitProducerIdResponse>(ApiKey.InitProducerId, begin);
+  const { errorCode } = await send<InitProducerIdResponse>(ApiKey.InitProducerId, begin);
   assert.equal(errorName(errorCode), 'COORDINATOR_NOT_AVAILABLE', 'from a broker that has not heard of the new level');
-  assert.equal(told.length, 3);
-  assert.match(told[0] ?? '', remedy);
+  assert.equal(logged.length, 3);
+  assert.match(logged[0] ?? '', remedy);
 });

@@ -6,16 +6,16 @@ import { ProducerIds } from '../../src/api/producer-ids.ts';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
 import { ControllerError } from '../../src/quorum/controller-driver.ts';
 
-type Answer = { errorCode: number; producerIdStart: number; producerIdLen: number };
+type Response = { errorCode: number; producerIdStart: number; producerIdLen: number };
 
-function producerIds(...answers: readonly (() => Promise<Answer>)[]): { ids: ProducerIds; asked: () => number } {
+function producerIds(...responses: readonly (() => Promise<Response>)[]): { ids: ProducerIds; asked: () => number } {
   let asked = 0;
-  const controller = { call: () => answers[asked++]?.() };
+  const controller = { call: () => responses[asked++]?.() };
   const services = { controller, nodeId: 1, lifecycle: { brokerEpoch: 7 } } as unknown as BrokerServices;
   return { ids: new ProducerIds(() => services), asked: () => asked };
 }
 
-const block = (producerIdStart: number) => (): Promise<Answer> =>
+const block = (producerIdStart: number) => (): Promise<Response> =>
   Promise.resolve({ errorCode: ErrorCode.NONE, producerIdStart, producerIdLen: 2 });
 const isLoading = (error: unknown): boolean =>
   error instanceof ControllerError && error.errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
@@ -28,11 +28,11 @@ test('C4: producer ids are unique, and concurrent callers share one block reques
 });
 
 test('C4: a controller failure returns COORDINATOR_LOAD_IN_PROGRESS, and the next request retries', async () => {
-  const timeout = (): Promise<Answer> => Promise.reject(new ControllerError(ErrorCode.REQUEST_TIMED_OUT, 'it did not answer'));
-  const refusal = (): Promise<Answer> =>
+  const timeout = (): Promise<Response> => Promise.reject(new ControllerError(ErrorCode.REQUEST_TIMED_OUT, 'it did not answer'));
+  const rejection = (): Promise<Response> =>
     Promise.resolve({ errorCode: ErrorCode.STALE_BROKER_EPOCH, producerIdStart: 0, producerIdLen: 0 });
-  const bug = (): Promise<Answer> => Promise.reject(new TypeError('a bug'));
-  const { ids } = producerIds(timeout, refusal, bug, block(9));
+  const bug = (): Promise<Response> => Promise.reject(new TypeError('a bug'));
+  const { ids } = producerIds(timeout, rejection, bug, block(9));
   await assert.rejects(ids.next(), isLoading);
   await assert.rejects(ids.next(), isLoading);
   await assert.rejects(ids.next(), TypeError);

@@ -33,7 +33,7 @@ for (const vector of vectors) {
     assert.deepEqual(Buffer.from(inflate(vector.codec, compressed, content.length)), content);
     assert.throws(() => inflate(vector.codec, compressed, content.length - 1), DecompressedTooLargeError);
     for (let length = 0; length < compressed.length; length += 1 + Math.floor(length / 16)) {
-      expectSoundOrRefused(vector.codec, compressed.subarray(0, length));
+      expectValidOrRejected(vector.codec, compressed.subarray(0, length));
     }
   });
 }
@@ -82,7 +82,7 @@ for (const name of kinds) {
       fc.property(fc.array(fc.tuple(fc.nat(sound.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 }), (damage) => {
         const bytes = Buffer.from(sound);
         for (const [position, value] of damage) bytes[position] = value;
-        expectSoundOrRefused(name, bytes);
+        expectValidOrRejected(name, bytes);
       }),
       { numRuns: 5_000 },
     );
@@ -149,7 +149,7 @@ function inflate(name: CodecName, bytes: Uint8Array, maxBytes: number): Uint8Arr
   return nodeCodecs.decompress(idOf(name), bytes, maxBytes);
 }
 
-function expectSoundOrRefused(name: CodecName, bytes: Uint8Array): void {
+function expectValidOrRejected(name: CodecName, bytes: Uint8Array): void {
   try {
     assert.ok(inflate(name, bytes, 100_000).length <= 100_000);
   } catch (error) {

@@ -10,14 +10,14 @@ const files: Readonly<Record<string, string>> = {
   '/off.properties': 'admin.port=-1\n',
 };
 
-function addressOf(words: string, env: Record<string, string> = {}): AdminAddress | null {
-  return adminAddress(words.split(' '), { env, readFile: (path) => files[path] ?? assert.fail(path) });
+function addressOf(args: string, env: Record<string, string> = {}): AdminAddress | null {
+  return adminAddress(args.split(' '), { env, readFile: (path) => files[path] ?? assert.fail(path) });
 }
 
 test('the admin port is read from files, variables and flags with the same precedence as in the broker', () => {
   assert.deepEqual(addressOf(''), { host: '127.0.0.1', port: 9644, isSecure: false });
-  for (const words of ['-c /b.properties', '--config /b.properties', '--config=/b.properties', '--node-id 3 -c=/b.properties']) {
-    assert.equal(addressOf(words)?.port, 9700, words);
+  for (const args of ['-c /b.properties', '--config /b.properties', '--config=/b.properties', '--node-id 3 -c=/b.properties']) {
+    assert.equal(addressOf(args)?.port, 9700, args);
   }
   assert.equal(addressOf('-c /b.properties', { KAFKA_ADMIN_PORT: '9702' })?.port, 9702);
   assert.equal(addressOf('-c /b.properties', { KAFKA_ADMIN_PORT: '9702', JACKDAW_ADMIN_PORT: '9703' })?.port, 9703);

@@ -44,10 +44,10 @@ test('the warning for a default quota key names the command that replaces it', (
 
 test('an unsupported plug-in key fails startup with a remedy and an override', () => {
   for (const name of [...guardKeys.keys()].filter((key) => !warningOnly.includes(key))) {
-    const refused = load({ [name]: guardingValue(name) });
-    assert.ok(!refused.ok, `${name} was taken`);
-    assert.match(refused.errors[0] ?? '', /cannot run this Java plug-in, and without it .+; .+\. To start anyway, set /, name);
-    const [, setting = ''] = / set (jackdaw\.ignored\.guards=\S+)$/.exec(refused.errors[0] ?? '') ?? [];
+    const rejected = load({ [name]: guardingValue(name) });
+    assert.ok(!rejected.ok, `${name} was taken`);
+    assert.match(rejected.errors[0] ?? '', /cannot run this Java plug-in, and without it .+; .+\. To start anyway, set /, name);
+    const [, setting = ''] = / set (jackdaw\.ignored\.guards=\S+)$/.exec(rejected.errors[0] ?? '') ?? [];
     const [key = '', value = ''] = setting.split('=');
     const started = load({ [name]: guardingValue(name), [key]: value });
     assert.ok(started.ok, started.ok ? '' : started.errors.join('\n'));
@@ -61,11 +61,11 @@ test('an unsupported plug-in key fails startup with a remedy and an override', (
 
 test('the suggested jackdaw.ignored.guards value lists every configured plug-in key', () => {
   const guards = { 'create.topic.policy.class.name': 'a.B', 'listener.name.outside.ssl.engine.factory.class': 'c.D' };
-  const refused = load({ ...guards, 'jackdaw.ignored.guards': 'security.providers' });
-  assert.ok(!refused.ok);
-  assert.equal(refused.errors.length, 2);
+  const rejected = load({ ...guards, 'jackdaw.ignored.guards': 'security.providers' });
+  assert.ok(!rejected.ok);
+  assert.equal(rejected.errors.length, 2);
   const value = 'security.providers,create.topic.policy.class.name,ssl.engine.factory.class';
-  for (const error of refused.errors) assert.ok(error.endsWith(` set jackdaw.ignored.guards=${value}`), error);
+  for (const error of rejected.errors) assert.ok(error.endsWith(` set jackdaw.ignored.guards=${value}`), error);
   assert.ok(load({ ...guards, 'jackdaw.ignored.guards': value }).ok);
 });
 
@@ -94,8 +94,8 @@ test('plug-in keys are also detected in the environment variables of Kafka image
     ['KAFKA_CLIENT_QUOTA_CALLBACK_CLASS', 'client.quota.callback.class'],
     ['KAFKA_BROKER_INTERCEPTOR_CLASS', 'broker.interceptor.class'],
   ] as const) {
-    const refused = load({}, { [variable]: guardingValue(name) });
-    assert.ok(!refused.ok && refused.errors[0]?.startsWith(`${name}=`), variable);
+    const rejected = load({}, { [variable]: guardingValue(name) });
+    assert.ok(!rejected.ok && rejected.errors[0]?.startsWith(`${name}=`), variable);
   }
 });
 

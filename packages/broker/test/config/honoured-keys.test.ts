@@ -27,7 +27,7 @@ const sources = new Map(
 );
 
 /** Keys that are only validated at startup, because silently ignoring them would be a security risk. */
-const refusedAtStart = new Set(['authorizer.class.name']);
+const validatedAtStartup = new Set(['authorizer.class.name']);
 
 function withoutComments(text: string): string {
   return text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/^\s*\/\/.*$/gm, '');
@@ -75,7 +75,9 @@ test('every broker key that is honoured is read by the broker or its controller'
 });
 
 test('no broker key that is accepted but ignored is read', () => {
-  const ignored = [...brokerConfigKeys.values()].filter(({ status, name }) => status === 'accepted' && !refusedAtStart.has(name));
+  const ignored = [...brokerConfigKeys.values()].filter(
+    ({ status, name }) => status === 'accepted' && !validatedAtStartup.has(name),
+  );
   const read = ignored.filter(({ name }) => !topicConfigKeys.has(name) && readersOf(name).length > 0);
   assert.deepEqual(
     read.map(({ name }) => `${name}: ${readersOf(name).join(', ')}`),

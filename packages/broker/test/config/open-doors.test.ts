@@ -9,7 +9,7 @@ const secured = { listeners: 'SSL://127.0.0.1:9092', 'security.inter.broker.prot
 const authorizer = { 'authorizer.class.name': 'StandardAuthorizer', 'super.users': 'User:admin' };
 
 /** Returns the daily warnings for these settings, after checking that each is also a startup warning. */
-function toldBy(settings: Readonly<Record<string, string>>): string {
+function dailyWarningsFor(settings: Readonly<Record<string, string>>): string {
   const sets = Object.entries({ ...secured, ...settings }).map(([key, value]) => `${key}=${value}`);
   const loaded = loadConfig({ env: {}, sets });
   assert.ok(loaded.ok, loaded.ok ? '' : loaded.errors.join('\n'));
@@ -19,22 +19,22 @@ function toldBy(settings: Readonly<Record<string, string>>): string {
 }
 
 test('allowing plaintext brokers causes a startup warning and a daily warning', () => {
-  const told = toldBy({ 'jackdaw.plaintext.brokers.allowed': 'true' });
+  const warnings = dailyWarningsFor({ 'jackdaw.plaintext.brokers.allowed': 'true' });
   assert.match(
-    told,
+    warnings,
     /^jackdaw\.plaintext\.brokers\.allowed=true: anyone who can reach CONTROLLER on port \d+ can join as a broker without/,
   );
 });
 
 test('allow.everyone.if.no.acl.found causes a startup warning and a daily warning', () => {
   assert.match(
-    toldBy({ ...authorizer, 'allow.everyone.if.no.acl.found': 'true' }),
+    dailyWarningsFor({ ...authorizer, 'allow.everyone.if.no.acl.found': 'true' }),
     /^allow\.everyone\.if\.no\.acl\.found=true: /,
   );
-  assert.equal(toldBy(authorizer), '');
+  assert.equal(dailyWarningsFor(authorizer), '');
 });
 
 test('settings that do not weaken security cause no warning', () => {
-  assert.equal(toldBy({}), '');
-  assert.equal(toldBy({ 'allow.everyone.if.no.acl.found': 'true' }), '');
+  assert.equal(dailyWarningsFor({}), '');
+  assert.equal(dailyWarningsFor({ 'allow.everyone.if.no.acl.found': 'true' }), '');
 });

@@ -10,7 +10,7 @@ function newSessions(maxSessions = 10): { sessions: FetchSessions; clock: Manual
   return { sessions: new FetchSessions({ clock, random: new Prng(1), maxSessions: () => maxSessions }), clock };
 }
 
-interface Ask {
+interface RequestParams {
   readonly sessionId?: number;
   readonly sessionEpoch?: number;
   /** The number of partitions, starting at `from`. */
@@ -19,7 +19,7 @@ interface Ask {
   readonly forget?: readonly number[];
 }
 
-function requestOf({ sessionId = 0, sessionEpoch = 0, count = 0, from = 0, forget = [] }: Ask): FetchRequest {
+function requestOf({ sessionId = 0, sessionEpoch = 0, count = 0, from = 0, forget = [] }: RequestParams): FetchRequest {
   const partitions = Array.from({ length: count }, (_, i) => ({
     partition: from + i,
     currentLeaderEpoch: -1,

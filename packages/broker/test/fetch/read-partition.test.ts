@@ -13,7 +13,7 @@ import { ResponseMemory } from '../../src/net/response-memory.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { Partition, type DesiredPartition, type Role } from '../../src/replica/partition.ts';
 
-const wanted = {
+const requested = {
   ...{ topic: 't1', topicId: zeroUuid, partition: 0, fetchOffset: 0, maxBytes: 1_000 },
   ...{ currentLeaderEpoch: -1, lastFetchedEpoch: -1, logStartOffset: -1, sentHighWatermark: -1, sentLogStartOffset: -1 },
 } satisfies FetchPartition;
@@ -56,7 +56,7 @@ function leading(leader: object): Role {
 
 test('A20: records are returned if the role did not change during the read', async () => {
   const { broker, finish } = slowBroker();
-  const reading = readPartition(broker, wanted, budget);
+  const reading = readPartition(broker, requested, budget);
   finish();
   const { errorCode, sizeBytes } = await reading;
   assert.deepEqual([errorCode, sizeBytes], [ErrorCode.NONE, 70]);
@@ -65,20 +65,20 @@ test('A20: records are returned if the role did not change during the read', asy
 test('C8: with read_committed nothing is read at or above the last stable offset', async () => {
   const { broker, asked, finish } = slowBroker();
   const committed = { ...budget, isCommittedOnly: true };
-  const reading = readPartition(broker, wanted, committed);
+  const reading = readPartition(broker, requested, committed);
   finish();
   assert.equal(asked[0]?.maxOffset, 4);
   const { highWatermark, lastStableOffset, abortedTransactions } = await reading;
   assert.deepEqual([highWatermark, lastStableOffset, abortedTransactions], [10, 4, []]);
-  const atEnd = await readPartition(broker, { ...wanted, fetchOffset: 4 }, committed);
+  const atEnd = await readPartition(broker, { ...requested, fetchOffset: 4 }, committed);
   assert.deepEqual([atEnd.sizeBytes, atEnd.errorCode, atEnd.abortedTransactions], [0, ErrorCode.NONE, []]);
-  assert.equal((await readPartition(broker, { ...wanted, fetchOffset: 11 }, budget)).abortedTransactions, null);
+  assert.equal((await readPartition(broker, { ...requested, fetchOffset: 11 }, budget)).abortedTransactions, null);
 });
 
 test('A20: records are discarded if leadership was lost or regained during the read', async () => {
   for (const next of [null, { highWatermark: 10, checkEpoch: () => ErrorCode.NONE }]) {
     const { broker, hosted, finish } = slowBroker();
-    const reading = readPartition(broker, wanted, budget);
+    const reading = readPartition(broker, requested, budget);
     hosted.changeRole(next === null ? { kind: 'none' } : leading(next));
     finish();
     const { errorCode, records } = await reading;
@@ -88,22 +88,22 @@ test('A20: records are discarded if leadership was lost or regained during the r
 
 test('A26: an isolated leader does not return OFFSET_OUT_OF_RANGE beyond its log end (seed 7900)', async () => {
   const { broker, lifecycle } = slowBroker();
-  const ask = async (fetchOffset: number): Promise<number> =>
-    (await readPartition(broker, { ...wanted, fetchOffset }, budget)).errorCode;
-  assert.equal(await ask(11), ErrorCode.OFFSET_OUT_OF_RANGE);
+  const errorCodeFor = async (fetchOffset: number): Promise<number> =>
+    (await readPartition(broker, { ...requested, fetchOffset }, budget)).errorCode;
+  assert.equal(await errorCodeFor(11), ErrorCode.OFFSET_OUT_OF_RANGE);
   lifecycle.isOutOfTouch = true;
-  assert.equal(await ask(11), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(await errorCodeFor(11), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
 test('a follower checks the leader epoch before returning NOT_LEADER_OR_FOLLOWER, as in Kafka', async () => {
   const { broker, hosted } = slowBroker();
   hosted.changeRole({ kind: 'none' });
-  const ask = async (currentLeaderEpoch: number): Promise<number> =>
-    (await readPartition(broker, { ...wanted, currentLeaderEpoch }, budget)).errorCode;
-  assert.equal(await ask(-1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  assert.equal(await ask(5), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  assert.equal(await ask(4), ErrorCode.FENCED_LEADER_EPOCH);
-  assert.equal(await ask(6), ErrorCode.UNKNOWN_LEADER_EPOCH);
+  const errorCodeFor = async (currentLeaderEpoch: number): Promise<number> =>
+    (await readPartition(broker, { ...requested, currentLeaderEpoch }, budget)).errorCode;
+  assert.equal(await errorCodeFor(-1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(await errorCodeFor(5), ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  assert.equal(await errorCodeFor(4), ErrorCode.FENCED_LEADER_EPOCH);
+  assert.equal(await errorCodeFor(6), ErrorCode.UNKNOWN_LEADER_EPOCH);
 });
 
 test('only an in-sync follower serves consumers, up to its high watermark (KIP-392)', async () => {
@@ -115,7 +115,7 @@ test('only an in-sync follower serves consumers, up to its high watermark (KIP-3
   const read = (fetchOffset: number, currentLeaderEpoch = 5) =>
     readPartition(
       broker,
-      { ...wanted, fetchOffset, currentLeaderEpoch },
+      { ...requested, fetchOffset, currentLeaderEpoch },
       { maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false, consumer },
     );
   const codeOf = async (fetchOffset: number, epoch?: number): Promise<number> => (await read(fetchOffset, epoch)).errorCode;

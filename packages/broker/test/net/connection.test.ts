@@ -172,14 +172,14 @@ test('queued requests are dropped when the broker closes the connection', async 
 
 test('a close listener is called once, even if added after the close', async (context) => {
   const { connection, client } = await connected(context);
-  let told = 0;
-  const listener = (): void => void told++;
+  let calls = 0;
+  const listener = (): void => void calls++;
   connection.addCloseListener(listener);
   client.destroy();
   await until(() => connection.isClosed);
-  assert.equal(told, 1);
+  assert.equal(calls, 1);
   connection.addCloseListener(listener);
-  assert.equal(told, 2);
+  assert.equal(calls, 2);
 });
 
 test('memory grants shrink as usage grows and never become negative', () => {

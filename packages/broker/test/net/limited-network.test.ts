@@ -6,7 +6,7 @@ import { perAddressLimits } from '../../src/config/per-address-limits.ts';
 import { limitedNetwork, type ConnectionQuotas, type ListenerQuotas } from '../../src/net/limited-network.ts';
 import type { ClientSocket, ListenOptions } from '../../src/platform/socket-network.ts';
 
-class PlayedSocket {
+class FakeSocket {
   readonly remoteAddress: string;
   isDestroyed = false;
   readonly #closeListeners: (() => void)[] = [];
@@ -34,11 +34,11 @@ async function networkWith(
   const clock = new ManualClock();
   clock.advance(100_000);
   const timers = new Set<{ readonly dueMs: number; readonly callback: () => void }>();
-  const doors: ListenOptions[] = [];
+  const listeners: ListenOptions[] = [];
   const refusals: string[] = [];
   const served: unknown[] = [];
   const network = limitedNetwork(
-    { listen: (door) => Promise.resolve({ port: doors.push(door), close: () => Promise.resolve() }) },
+    { listen: (listener) => Promise.resolve({ port: listeners.push(listener), close: () => Promise.resolve() }) },
     {
       clock,
       timers: {
@@ -64,9 +64,9 @@ async function networkWith(
   const servers = [await listen(), await listen()];
   const onSocket = (socket: ClientSocket): unknown => served.push(socket);
   servers.push(await network.withListenerQuotas(own).listen({ ...options, onSocket }));
-  const connect = (address = '10.0.0.1', door = 0): PlayedSocket => {
-    const socket = new PlayedSocket(address);
-    doors[door]?.onSocket(socket as unknown as ClientSocket);
+  const connect = (address = '10.0.0.1', listener = 0): FakeSocket => {
+    const socket = new FakeSocket(address);
+    listeners[listener]?.onSocket(socket as unknown as ClientSocket);
     return socket;
   };
   const pass = (ms: number): void => {

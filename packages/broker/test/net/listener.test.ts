@@ -94,13 +94,13 @@ test('binding a port that is in use fails with EADDRINUSE', async () => {
 
 test('idle connections are closed by the periodic check', async () => {
   const clock = new ManualClock();
-  let look = (): void => undefined;
+  let checkIdle = (): void => undefined;
   let delayMs = 0;
   let isCancelled = false;
   const scheduler = {
     setTimer: (delay: number, callback: () => void) => {
       delayMs = delay;
-      look = callback;
+      checkIdle = callback;
       return { cancel: () => void (isCancelled = true) };
     },
     defer: (callback: () => void) => queueMicrotask(callback),
@@ -112,10 +112,10 @@ test('idle connections are closed by the periodic check', async () => {
   const client = await connectTo(listener);
   await until(() => listener.connectionCount === 1);
   clock.advance(60_000);
-  look();
+  checkIdle();
   assert.deepEqual(closed, []);
   clock.advance(1);
-  look();
+  checkIdle();
   assert.deepEqual(closed, ['idle for more than connections.max.idle.ms=60000']);
   client.destroy();
   await listener.close();

@@ -6,10 +6,10 @@ import { ReadinessDelay } from '../../src/node/readiness-delay.ts';
 const fine = { isOk: true, reasons: [] };
 const unsettled = { isOk: false, reasons: ['2 partition(s) not in sync on this broker yet: a-0, a-1'] };
 
-function settlingAfter(patienceMs: number) {
+function settlingAfter(timeoutMs: number) {
   let nowMs = 5_000;
   const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
-  return { settling: new ReadinessDelay(clock, patienceMs), pass: (ms: number) => (nowMs += ms) };
+  return { settling: new ReadinessDelay(clock, timeoutMs), pass: (ms: number) => (nowMs += ms) };
 }
 
 test('a broker becomes ready once the cluster has settled, and stays ready', () => {

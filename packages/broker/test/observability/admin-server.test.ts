@@ -23,13 +23,13 @@ function* each(parts: Iterable<string>): Generator<string> {
   yield* parts;
 }
 
-interface Answer {
+interface TestResponse {
   readonly status: number;
   readonly headers: Record<string, unknown>;
   readonly body: string;
 }
 
-interface Asked {
+interface RequestOptions {
   readonly method?: string;
   readonly body?: string;
   readonly accept?: string;
@@ -50,7 +50,7 @@ async function start(context: TestContext, options: Partial<AdminServerOptions> 
   return server;
 }
 
-function ask(server: AdminServer, path: string, options: Asked = {}): Promise<Answer> {
+function send(server: AdminServer, path: string, options: RequestOptions = {}): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const { method = 'GET', body, accept } = options;
     const headers = { ...(body === undefined ? {} : { 'content-length': body.length }), ...(accept !== undefined && { accept }) };
@@ -70,37 +70,37 @@ function ask(server: AdminServer, path: string, options: Asked = {}): Promise<An
 test('the server binds a free port and serves /metrics with its content type', async (context) => {
   const server = await start(context);
   assert.ok(server.port > 0);
-  const answer = await ask(server, '/metrics?x=1');
-  assert.equal(answer.status, 200);
-  assert.equal(answer.headers['content-type'], 'text/plain; version=0.0.4');
-  assert.equal(answer.body, 'a 1\n');
+  const result = await send(server, '/metrics?x=1');
+  assert.equal(result.status, 200);
+  assert.equal(result.headers['content-type'], 'text/plain; version=0.0.4');
+  assert.equal(result.body, 'a 1\n');
 });
 
 test('HEAD has the headers of GET and no body', async (context) => {
-  const answer = await ask(await start(context), '/health/live', { method: 'HEAD' });
-  assert.equal(answer.status, 200);
-  assert.equal(answer.body, '');
-  assert.equal(answer.headers['content-length'], '16');
+  const result = await send(await start(context), '/health/live', { method: 'HEAD' });
+  assert.equal(result.status, 200);
+  assert.equal(result.body, '');
+  assert.equal(result.headers['content-length'], '16');
 });
 
 test('a broker that is not ready reports the reason and is still live', async (context) => {
   const server = await start(context, { isReady: () => ({ isOk: false, reasons: ['broker 1 is fenced'] }) });
-  const ready = await ask(server, '/health/ready');
+  const ready = await send(server, '/health/ready');
   assert.equal(ready.status, 503);
   assert.deepEqual(JSON.parse(ready.body), { status: 'unavailable', reasons: ['broker 1 is fenced'] });
-  assert.equal((await ask(server, '/health/live')).status, 200);
-  assert.equal((await ask(server, '/health/started')).status, 200);
+  assert.equal((await send(server, '/health/live')).status, 200);
+  assert.equal((await send(server, '/health/started')).status, 200);
 });
 
 test('unknown paths, other methods and request bodies are rejected', async (context) => {
   const server = await start(context);
-  const unknown = await ask(server, '/__proto__');
+  const unknown = await send(server, '/__proto__');
   assert.equal(unknown.status, 404);
   assert.ok((JSON.parse(unknown.body) as { paths: string[] }).paths.includes('/metrics'));
-  const post = await ask(server, '/metrics', { method: 'POST', body: 'x' });
+  const post = await send(server, '/metrics', { method: 'POST', body: 'x' });
   assert.equal(post.status, 405);
   assert.equal(post.headers['allow'], 'GET, HEAD');
-  const withBody = await ask(server, '/metrics', { method: 'GET', body: 'x' });
+  const withBody = await send(server, '/metrics', { method: 'GET', body: 'x' });
   assert.equal(withBody.status, 413);
 });
 
@@ -120,12 +120,12 @@ test('each application handles its own paths and has its own connection limit', 
   const server = await start(context, {
     applications: [full, applicationWith('schemas', { prefix: '/schemas' }), applicationWith('page')],
   });
-  assert.equal((await ask(server, '/schemas/1')).body, 'schemas');
-  assert.equal((await ask(server, '/topics')).body, 'page');
-  assert.equal((await ask(server, '/metrics')).body, 'a 1\n');
-  const refused = await ask(server, '/subjects');
-  assert.equal(refused.status, 503);
-  assert.match(refused.body, /the application of subjects has reached its limit of 0 connections/);
+  assert.equal((await send(server, '/schemas/1')).body, 'schemas');
+  assert.equal((await send(server, '/topics')).body, 'page');
+  assert.equal((await send(server, '/metrics')).body, 'a 1\n');
+  const rejected = await send(server, '/subjects');
+  assert.equal(rejected.status, 503);
+  assert.match(rejected.body, /the application of subjects has reached its limit of 0 connections/);
 });
 
 test('the root path serves the console to browsers and a path list to other clients', async (context) => {
@@ -137,24 +137,24 @@ test('the root path serves the console to browsers and a path list to other clie
     'text/*',
     'application/json, TEXT/HTML',
   ]) {
-    assert.equal((await ask(server, '/', { accept })).body, '<p>', accept);
+    assert.equal((await send(server, '/', { accept })).body, '<p>', accept);
   }
   for (const accept of [undefined, '*/*', 'application/json', 'text/plain', 'text/html;q=0, */*']) {
-    const answer = await ask(server, '/?x=1', accept === undefined ? {} : { accept });
-    assert.equal(answer.status, 200, accept);
-    const listed = JSON.parse(answer.body) as unknown;
+    const result = await send(server, '/?x=1', accept === undefined ? {} : { accept });
+    assert.equal(result.status, 200, accept);
+    const listed = JSON.parse(result.body) as unknown;
     assert.deepEqual(listed, { paths: ['/metrics', '/health/live', '/health/ready', '/health/started', '/health/settled'] });
   }
-  assert.equal((await ask(server, '/app.js', { accept: '*/*' })).body, '<p>', 'the rest is the console’s');
+  assert.equal((await send(server, '/app.js', { accept: '*/*' })).body, '<p>', 'the rest is the console’s');
 });
 
 test('a failing metrics source returns 500, and the error is logged but not exposed', async (context) => {
   const errors: unknown[] = [];
   const failing = { contentType: 'text/plain', page: () => Promise.reject(new Error('secret path')) };
   const server = await start(context, { metrics: failing, onError: (error) => errors.push(error) });
-  const answer = await ask(server, '/metrics');
-  assert.equal(answer.status, 500);
-  assert.ok(!answer.body.includes('secret'));
+  const result = await send(server, '/metrics');
+  assert.equal(result.status, 500);
+  assert.ok(!result.body.includes('secret'));
   assert.equal(errors.length, 1);
 });
 
@@ -166,9 +166,9 @@ test('a failure in the middle of a page resets the connection', async (context) 
   };
   const metrics = { contentType: 'text/plain', page: () => pageOf(parts()) };
   const server = await start(context, { metrics, onError: (error) => errors.push(error) });
-  await assert.rejects(ask(server, '/metrics'), { code: 'ECONNRESET' });
+  await assert.rejects(send(server, '/metrics'), { code: 'ECONNRESET' });
   assert.equal(String(errors[0]), 'Error: a source has failed');
-  assert.equal((await ask(server, '/health/live')).status, 200);
+  assert.equal((await send(server, '/health/live')).status, 200);
 });
 
 test('a long page is generated with backpressure, and a slow reader blocks no other', async (context) => {
@@ -183,11 +183,11 @@ test('a long page is generated with backpressure, and a slow reader blocks no ot
   context.after(() => slow.destroy());
   slow.pause();
   slow.write('GET /metrics HTTP/1.1\r\nhost: broker\r\n\r\n');
-  const quick = await ask(server, '/health/live');
+  const quick = await send(server, '/health/live');
   assert.equal(quick.status, 200);
   // The socket buffers hold far less than the whole page.
   assert.ok(written < partCount, 'the whole page was made for somebody who reads nothing');
-  const whole = await ask(server, '/metrics');
+  const whole = await send(server, '/metrics');
   assert.equal(whole.body.length, partCount * 64 * 1024);
 });
 
@@ -205,7 +205,7 @@ test('a broker whose default admin port is in use picks a nearby one', async (co
   });
   context.after(() => second.close());
   assert.notEqual(second.port, first.port);
-  assert.equal((await ask(second, '/health/live')).status, 200);
+  assert.equal((await send(second, '/health/live')).status, 200);
 });
 
 test('startup fails if the port is in use, and closing the server frees its port', async (context) => {
@@ -230,5 +230,5 @@ test('idle connections cannot block probes for longer than the request timeout',
   context.after(() => silent.forEach((socket) => socket.destroy()));
   for (const socket of silent) socket.on('error', () => undefined).resume();
   await Promise.all(silent.map((socket) => once(socket, 'close')));
-  assert.equal((await ask(server, '/health/live')).status, 200);
+  assert.equal((await send(server, '/health/live')).status, 200);
 });

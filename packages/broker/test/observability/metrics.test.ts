@@ -293,19 +293,19 @@ test('requests are counted by version and error, with their quantiles in millise
 test('request quantiles cover only the last few minutes', () => {
   const manual = new ManualClock();
   const requests = new RequestMetrics(manual);
-  const answer = (count: number, ms: number): void => {
+  const observe = (count: number, ms: number): void => {
     const seconds = { localSeconds: ms / 1_000, remoteSeconds: 0, throttleSeconds: 0 };
     for (let i = 0; i < count; i++) requests.observe({ api: 'Produce', version: 12, errorCode: 0, ...seconds });
   };
   const medianMs = (): number => [...requests.apis()][0]?.total.quantileMs(0.5) ?? 0;
-  answer(100_000, 1);
+  observe(100_000, 1);
   assert.ok(medianMs() < 1.1);
   manual.advance(10 * 60_000);
-  answer(100, 500);
+  observe(100, 500);
   assert.ok(medianMs() > 450, `${medianMs()} ms`);
   // The weights are rescaled every hour, which must not affect the result.
   manual.advance(3_600_000);
-  answer(1, 1);
+  observe(1, 1);
   assert.ok(medianMs() < 1.1);
   assert.equal([...requests.apis()][0]?.sinceStart.count, 100_101);
 });

@@ -55,7 +55,7 @@ test('F12: a shutdown without a quorum ends immediately, and its pending calls a
 });
 
 /** A broker lifecycle with scripted controller responses and a manual clock. */
-class Life {
+class LifecycleFixture {
   readonly clock = new ManualClock();
   readonly events: string[] = [];
   registration: { errorCode: number; brokerEpoch: number } = { errorCode: ErrorCode.NONE, brokerEpoch: 3 };
@@ -125,60 +125,60 @@ const stale = { errorCode: ErrorCode.STALE_BROKER_EPOCH, isFenced: true };
 const well = { errorCode: ErrorCode.NONE, isFenced: false };
 
 test('E13: a replaced broker rejects writes, keeps retrying registration, and rejoins', async () => {
-  const life = new Life();
-  life.lifecycle.start();
-  await life.pass(500);
-  assert.deepEqual([life.events.splice(0), life.lifecycle.writeRejectionReason], [['registered', 'unfenced'], null]);
-  life.heartbeat = stale;
-  life.registration = duplicate;
-  await life.pass(60_000);
-  assert.equal(life.lifecycle.writeRejectionReason, 'the controller has fenced or unregistered this broker');
-  assert.deepEqual([...new Set(life.events)], ['forgotten', 'duplicate']);
-  assert.ok(life.events.length < 100, 'it does not ask continuously');
-  life.heartbeat = well;
-  life.registration = { errorCode: ErrorCode.NONE, brokerEpoch: 7 };
-  await life.pass(1_500);
-  assert.deepEqual([life.events.slice(-2), life.lifecycle.writeRejectionReason], [['registered', 'unfenced'], null]);
-  life.lifecycle.stop();
+  const fixture = new LifecycleFixture();
+  fixture.lifecycle.start();
+  await fixture.pass(500);
+  assert.deepEqual([fixture.events.splice(0), fixture.lifecycle.writeRejectionReason], [['registered', 'unfenced'], null]);
+  fixture.heartbeat = stale;
+  fixture.registration = duplicate;
+  await fixture.pass(60_000);
+  assert.equal(fixture.lifecycle.writeRejectionReason, 'the controller has fenced or unregistered this broker');
+  assert.deepEqual([...new Set(fixture.events)], ['forgotten', 'duplicate']);
+  assert.ok(fixture.events.length < 100, 'it does not ask continuously');
+  fixture.heartbeat = well;
+  fixture.registration = { errorCode: ErrorCode.NONE, brokerEpoch: 7 };
+  await fixture.pass(1_500);
+  assert.deepEqual([fixture.events.slice(-2), fixture.lifecycle.writeRejectionReason], [['registered', 'unfenced'], null]);
+  fixture.lifecycle.stop();
 });
 
 test('E13: a new process exits if another one holds its id for two session timeouts', async () => {
-  const life = new Life();
-  life.registration = duplicate;
-  life.lifecycle.start();
-  await life.pass(17_000);
-  assert.ok(!life.events.includes('NodeIdTakenError'));
-  await life.pass(3_000);
-  assert.equal(life.events.at(-1), 'NodeIdTakenError');
+  const fixture = new LifecycleFixture();
+  fixture.registration = duplicate;
+  fixture.lifecycle.start();
+  await fixture.pass(17_000);
+  assert.ok(!fixture.events.includes('NodeIdTakenError'));
+  await fixture.pass(3_000);
+  assert.equal(fixture.events.at(-1), 'NodeIdTakenError');
 });
 
 test('A26: after a process pause, writes are rejected until a heartbeat succeeds or a session passes', async () => {
-  const life = new Life();
-  life.lifecycle.start();
-  await life.pass(500);
-  life.clock.advance(5_000);
-  assert.match(life.lifecycle.writeRejectionReason ?? '', /was paused/, 'at once, whatever comes first then');
-  life.heartbeat = null;
-  await life.pass(1_000);
-  assert.match(life.lifecycle.writeRejectionReason ?? '', /was paused/);
-  life.heartbeat = well;
-  await life.pass(200);
-  assert.equal(life.lifecycle.writeRejectionReason, null);
-  life.clock.advance(5_000);
-  life.heartbeat = null;
-  await life.pass(9_100);
-  assert.equal(life.lifecycle.writeRejectionReason, null, 'who can be served is served');
-  life.lifecycle.stop();
+  const fixture = new LifecycleFixture();
+  fixture.lifecycle.start();
+  await fixture.pass(500);
+  fixture.clock.advance(5_000);
+  assert.match(fixture.lifecycle.writeRejectionReason ?? '', /was paused/, 'at once, whatever comes first then');
+  fixture.heartbeat = null;
+  await fixture.pass(1_000);
+  assert.match(fixture.lifecycle.writeRejectionReason ?? '', /was paused/);
+  fixture.heartbeat = well;
+  await fixture.pass(200);
+  assert.equal(fixture.lifecycle.writeRejectionReason, null);
+  fixture.clock.advance(5_000);
+  fixture.heartbeat = null;
+  await fixture.pass(9_100);
+  assert.equal(fixture.lifecycle.writeRejectionReason, null, 'who can be served is served');
+  fixture.lifecycle.stop();
 });
 
 test('A26: an unavailable controller does not make a broker reject writes', async () => {
-  const life = new Life();
-  life.lifecycle.start();
-  await life.pass(500);
-  life.heartbeat = null;
+  const fixture = new LifecycleFixture();
+  fixture.lifecycle.start();
+  await fixture.pass(500);
+  fixture.heartbeat = null;
   for (let second = 0; second < 20; second++) {
-    await life.pass(1_000);
-    assert.equal(life.lifecycle.writeRejectionReason, null);
+    await fixture.pass(1_000);
+    assert.equal(fixture.lifecycle.writeRejectionReason, null);
   }
-  life.lifecycle.stop();
+  fixture.lifecycle.stop();
 });

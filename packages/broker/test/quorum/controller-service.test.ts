@@ -10,18 +10,18 @@ import { ControllerService } from '../../src/quorum/controller-service.ts';
 import type { VoterRequests } from '../../src/quorum/voter-requests.ts';
 import type { RpcNetwork } from '../../src/rpc/rpc-network.ts';
 
-type Answer = 'refused' | 'failed' | { clusterId: string; nodeId: number; incarnationId: string };
+type PingResult = 'refused' | 'failed' | { clusterId: string; nodeId: number; incarnationId: string };
 const [ownDisk, otherDisk] = ['AAAAAAAAAAAAAAAAAAAAZQ', 'AAAAAAAAAAAAAAAAAAAAZg'];
-const there: Answer = { clusterId: 'c', nodeId: 2, incarnationId: 'two' };
+const there: PingResult = { clusterId: 'c', nodeId: 2, incarnationId: 'two' };
 
 /** Creates a controller with broker 2 registered. Its pings get the given responses in order, and the last one repeats. */
-function serviceWith(answers: readonly Answer[], options: { isActive?: () => boolean } = {}) {
+function serviceWith(pingResults: readonly PingResult[], options: { isActive?: () => boolean } = {}) {
   const broken: { brokerId: number; isGone: boolean }[] = [];
   const counts = { asked: 0, pauses: 0 };
   const service = new ControllerService({
     rpc: {
       channel: () => ({
-        call: () => Promise.resolve(answers[Math.min(counts.asked++, answers.length - 1)]),
+        call: () => Promise.resolve(pingResults[Math.min(counts.asked++, pingResults.length - 1)]),
         close: () => undefined,
       }),
     } as unknown as RpcNetwork,
@@ -55,15 +55,15 @@ function serviceWith(answers: readonly Answer[], options: { isActive?: () => boo
   return { service, broken, counts };
 }
 
-async function lookFor(answers: readonly Answer[], options: { isActive?: () => boolean } = {}) {
-  const { service, broken, counts } = serviceWith(answers, options);
+async function probeWith(pingResults: readonly PingResult[], options: { isActive?: () => boolean } = {}) {
+  const { service, broken, counts } = serviceWith(pingResults, options);
   await service.onActive();
   return { broken, ...counts };
 }
 
 /** Registers another process as broker 2. With `hasStream`, the original process still has an open stream. */
-async function register(answer: Answer, { logDir, hasStream = false }: { logDir: string; hasStream?: boolean }) {
-  const { service, broken } = serviceWith([answer]);
+async function register(pingResult: PingResult, { logDir, hasStream = false }: { logDir: string; hasStream?: boolean }) {
+  const { service, broken } = serviceWith([pingResult]);
   if (hasStream) openStream(service, 7);
   const { apiKey, apiVersion, request } = controllerApis.brokerRegistration;
   const registration = { brokerId: 2, clusterId: 'c', incarnationId: zeroUuid, listeners: [], features: [], rack: null };
@@ -82,19 +82,19 @@ function openStream(service: ControllerService, brokerEpoch: number): () => void
 }
 
 test('E13: a new controller immediately fences a broker whose port is closed or has another process', async () => {
-  assert.deepEqual((await lookFor(['refused'])).broken, [{ brokerId: 2, isGone: true }]);
-  assert.deepEqual((await lookFor([{ ...there, incarnationId: 'other' }])).broken, [{ brokerId: 2, isGone: true }]);
+  assert.deepEqual((await probeWith(['refused'])).broken, [{ brokerId: 2, isGone: true }]);
+  assert.deepEqual((await probeWith([{ ...there, incarnationId: 'other' }])).broken, [{ brokerId: 2, isGone: true }]);
 });
 
 test('F10: an unresponsive broker is treated as disconnected without waiting for its session timeout', async () => {
-  const { broken, asked, pauses } = await lookFor(['failed']);
+  const { broken, asked, pauses } = await probeWith(['failed']);
   assert.deepEqual([broken, asked, pauses], [[{ brokerId: 2, isGone: false }], 4, 4]);
 });
 
 test('F10: a broker is not fenced if it responds after a stall or the controller has resigned', async () => {
-  assert.deepEqual((await lookFor(['failed', 'failed', there])).broken, []);
+  assert.deepEqual((await probeWith(['failed', 'failed', there])).broken, []);
   let questions = 0;
-  assert.deepEqual((await lookFor(['failed'], { isActive: () => questions++ < 2 })).broken, []);
+  assert.deepEqual((await probeWith(['failed'], { isActive: () => questions++ < 2 })).broken, []);
 });
 
 test('E13: a second process must wait while the first is alive, whichever disks it uses', async () => {
@@ -103,8 +103,8 @@ test('E13: a second process must wait while the first is alive, whichever disks 
 });
 
 test('E13: a restart on the same disks registers immediately, even if the old host is unresponsive', async () => {
-  for (const answer of ['refused', 'failed', { ...there, incarnationId: 'another' }] as const) {
-    assert.equal(await register(answer, { logDir: ownDisk, hasStream: true }), 'let in');
+  for (const pingResult of ['refused', 'failed', { ...there, incarnationId: 'another' }] as const) {
+    assert.equal(await register(pingResult, { logDir: ownDisk, hasStream: true }), 'let in');
   }
 });
 

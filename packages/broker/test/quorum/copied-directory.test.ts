@@ -17,24 +17,28 @@ function process(incarnationId: string, of = { nodeId, directoryId: 'disk' }): P
 /** Returns the rejected streams and the address of the accepted process. */
 async function verdict(
   claim: { newcomer: NodeStream; older?: readonly NodeStream[]; expectedAt?: string | null },
-  answers: Readonly<Record<string, Presence>>,
+  presences: Readonly<Record<string, Presence>>,
 ): Promise<[wrong: readonly NodeStream[], holder: string]> {
   const { older = [], expectedAt = null } = claim;
   const { wrong, holder } = await resolveDuplicate({ nodeId, newcomer: claim.newcomer, older, expectedAt }, (address) =>
-    Promise.resolve(answers[address] ?? null),
+    Promise.resolve(presences[address] ?? null),
   );
   return [wrong, holder];
 }
 
 test('E9: of two live processes with one directory, the one at the registered address wins', async () => {
   const [original, copy] = [streamFrom('a:1'), streamFrom('b:1')];
-  const answers = { 'a:1': process('first'), 'b:1': process('second') };
+  const presences = { 'a:1': process('first'), 'b:1': process('second') };
   const expectedAt = 'a:1';
-  assert.deepEqual(await verdict({ newcomer: copy, older: [original], expectedAt }, answers), [[copy], 'a:1']);
-  assert.deepEqual(await verdict({ newcomer: original, older: [copy], expectedAt }, answers), [[copy], 'a:1']);
-  assert.deepEqual(await verdict({ newcomer: copy, expectedAt }, answers), [[copy], 'a:1'], 'before the other one is connected');
+  assert.deepEqual(await verdict({ newcomer: copy, older: [original], expectedAt }, presences), [[copy], 'a:1']);
+  assert.deepEqual(await verdict({ newcomer: original, older: [copy], expectedAt }, presences), [[copy], 'a:1']);
   assert.deepEqual(
-    await verdict({ newcomer: copy, older: [original] }, answers),
+    await verdict({ newcomer: copy, expectedAt }, presences),
+    [[copy], 'a:1'],
+    'before the other one is connected',
+  );
+  assert.deepEqual(
+    await verdict({ newcomer: copy, older: [original] }, presences),
     [[copy], 'a:1'],
     'the first one, if nobody knows',
   );
@@ -42,9 +46,9 @@ test('E9: of two live processes with one directory, the one at the registered ad
 
 test('E9: a cloned machine that reports the same address is identified by its incarnation id', async () => {
   const [original, copy] = [streamFrom('a:1', 'first'), streamFrom('a:1', 'second')];
-  const answers = { 'a:1': process('first') };
-  assert.deepEqual(await verdict({ newcomer: copy, older: [original], expectedAt: 'a:1' }, answers), [[copy], 'a:1']);
-  assert.deepEqual(await verdict({ newcomer: original, older: [copy], expectedAt: 'a:1' }, answers), [[copy], 'a:1']);
+  const presences = { 'a:1': process('first') };
+  assert.deepEqual(await verdict({ newcomer: copy, older: [original], expectedAt: 'a:1' }, presences), [[copy], 'a:1']);
+  assert.deepEqual(await verdict({ newcomer: original, older: [copy], expectedAt: 'a:1' }, presences), [[copy], 'a:1']);
 });
 
 test('a node that has moved or restarted is accepted immediately', async () => {
@@ -60,18 +64,18 @@ test('a node that has moved or restarted is accepted immediately', async () => {
     'a:1',
   ]);
   const stranger = process('other', { nodeId: 4, directoryId: 'its own' });
-  const answers = { 'a:1': stranger, 'b:1': process('second') };
-  assert.deepEqual(await verdict({ newcomer: moved, expectedAt: 'a:1' }, answers), [[], 'b:1'], 'another node is there now');
+  const presences = { 'a:1': stranger, 'b:1': process('second') };
+  assert.deepEqual(await verdict({ newcomer: moved, expectedAt: 'a:1' }, presences), [[], 'b:1'], 'another node is there now');
 });
 
 test('one process with two addresses is not a duplicate', async () => {
-  const answers = { 'host-a:1': process('first'), '10.0.0.1:1': process('first') };
-  assert.deepEqual(await verdict({ newcomer: streamFrom('10.0.0.1:1'), expectedAt: 'host-a:1' }, answers), [[], 'host-a:1']);
+  const presences = { 'host-a:1': process('first'), '10.0.0.1:1': process('first') };
+  assert.deepEqual(await verdict({ newcomer: streamFrom('10.0.0.1:1'), expectedAt: 'host-a:1' }, presences), [[], 'host-a:1']);
 });
 
 test('E9: a paused process keeps its node id as long as it is connected', async () => {
   const [frozen, copy] = [streamFrom('a:1'), streamFrom('b:1')];
-  const answers = { 'a:1': 'silent', 'b:1': process('second') } as const;
-  assert.deepEqual(await verdict({ newcomer: copy, older: [frozen], expectedAt: 'a:1' }, answers), [[copy], 'a:1']);
-  assert.deepEqual(await verdict({ newcomer: copy, expectedAt: 'a:1' }, answers), [[], 'b:1']);
+  const presences = { 'a:1': 'silent', 'b:1': process('second') } as const;
+  assert.deepEqual(await verdict({ newcomer: copy, older: [frozen], expectedAt: 'a:1' }, presences), [[copy], 'a:1']);
+  assert.deepEqual(await verdict({ newcomer: copy, expectedAt: 'a:1' }, presences), [[], 'b:1']);
 });

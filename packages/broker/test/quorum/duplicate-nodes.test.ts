@@ -22,7 +22,7 @@ interface Started {
   readonly fatal: Promise<Error>;
 }
 
-interface Place {
+interface NodeSetup {
   readonly directory: string;
   /** The controller listener's port. */
   readonly port: number;
@@ -37,7 +37,7 @@ const quick = {
   'admin.port': '0',
 };
 
-async function start(context: TestContext, nodeId: number, { directory, port, settings }: Place): Promise<Started> {
+async function start(context: TestContext, nodeId: number, { directory, port, settings }: NodeSetup): Promise<Started> {
   const listeners = `PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:${port}`;
   const own = { 'node.id': String(nodeId), 'log.dirs': directory, 'controller.listener.names': 'CONTROLLER', listeners };
   const loaded = loadConfig({ env: {}, sets: Object.entries({ ...quick, ...own, ...settings }).map((pair) => pair.join('=')) });
@@ -124,16 +124,16 @@ test(
     const ids = [1, 2, 3];
     const ports = await freePorts(4);
     // Each voter moves to a port that another voter had before. Only the last port is new.
-    for (const places of [ports.slice(0, 3), ports.slice(1), [...ports.slice(2), ports[0] ?? 0]]) {
-      const settings = votersAt(places);
+    for (const voterPorts of [ports.slice(0, 3), ports.slice(1), [...ports.slice(2), ports[0] ?? 0]]) {
+      const settings = votersAt(voterPorts);
       const nodes = await Promise.all(
-        ids.map((id) => start(context, id, { directory: join(root, String(id)), port: places[id - 1] ?? 0, settings })),
+        ids.map((id) => start(context, id, { directory: join(root, String(id)), port: voterPorts[id - 1] ?? 0, settings })),
       );
       await Promise.all(nodes.map(({ broker }) => broker.whenReady));
       for (const { services } of nodes) {
         await until(() => {
           const texts = [...(services.quorum.voters ?? [])].map(([, { data }]) => Buffer.from(data).toString());
-          return texts.length === 3 && texts.every((text, at) => text.includes(`"port":${places[at]}`));
+          return texts.length === 3 && texts.every((text, at) => text.includes(`"port":${voterPorts[at]}`));
         });
       }
       await Promise.all(nodes.map(({ broker }) => broker.close()));

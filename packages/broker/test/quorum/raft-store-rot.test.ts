@@ -70,7 +70,7 @@ test('E2, B3: a bit flip in a quorum database table is detected or harmless', as
   const table = readdirSync(whole).find((name) => name.endsWith('.ldb')) ?? assert.fail('LevelDB has made a table');
   const bytes = readFileSync(join(whole, table));
   const prng = new Prng(5);
-  let refused = 0;
+  let detected = 0;
   for (let i = 0; i < flips; i++) {
     const directory = join(base, `flip-${i}`);
     cpSync(whole, directory, { recursive: true });
@@ -83,10 +83,10 @@ test('E2, B3: a bit flip in a quorum database table is detected or harmless', as
       assert.ok(error instanceof StorageError && error.kind === 'corrupt', String(error));
       return undefined;
     });
-    if (found === undefined) refused++;
+    if (found === undefined) detected++;
     else assert.deepEqual(found, sound, `byte ${at} of ${bytes.length}`);
     rmSync(directory, { recursive: true });
   }
   // Flips in the footer's padding are harmless.
-  assert.ok(refused > flips * 0.9, `${refused} of ${flips} refused`);
+  assert.ok(detected > flips * 0.9, `${detected} of ${flips} refused`);
 });

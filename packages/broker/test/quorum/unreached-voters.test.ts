@@ -5,9 +5,9 @@ import { UnreachedVoters } from '../../src/quorum/unreached-voters.ts';
 
 test('an unreachable voter is reported after five seconds and then once a minute', () => {
   let nowMs = 0;
-  const told: string[] = [];
+  const reported: string[] = [];
   const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
-  const voters = new UnreachedVoters(clock, ({ peer, address }) => told.push(`${nowMs}: ${peer} at ${address}`));
+  const voters = new UnreachedVoters(clock, ({ peer, address }) => reported.push(`${nowMs}: ${peer} at ${address}`));
   const list = 'the quorum';
   for (; nowMs < 70_000; nowMs += 100) {
     voters.onNotReached({ peer: 2, address: 'wrong-host:9093', reason: 'not found', list });
@@ -20,5 +20,5 @@ test('an unreachable voter is reported after five seconds and then once a minute
   );
   voters.onReached(2);
   assert.deepEqual(voters.named, []);
-  assert.deepEqual(told, ['5000: 2 at wrong-host:9093', '65000: 2 at wrong-host:9093']);
+  assert.deepEqual(reported, ['5000: 2 at wrong-host:9093', '65000: 2 at wrong-host:9093']);
 });

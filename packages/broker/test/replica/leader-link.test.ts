@@ -54,7 +54,7 @@ function newLink(partitions: number) {
 }
 
 /** Returns the handles whose positions each message reported. */
-function told(written: readonly FollowerMessage[]): number[][] {
+function reportedHandles(written: readonly FollowerMessage[]): number[][] {
   return written.map(({ positions }) => (positions ?? []).map(({ handle }) => handle));
 }
 
@@ -62,7 +62,7 @@ test('a position is reported in the same event-loop turn in which the records be
   const { link, hosted, written, timers, turn } = newLink(2);
   for (const partition of hosted) link.onDurable(partition);
   turn();
-  assert.deepEqual([told(written), timers.size], [[[1, 2]], 0]);
+  assert.deepEqual([reportedHandles(written), timers.size], [[[1, 2]], 0]);
 });
 
 test('positions are batched while many logs are waiting for a sync', () => {
@@ -72,9 +72,9 @@ test('positions are batched while many logs are waiting for a sync', () => {
     link.onDurable(partition);
     turn();
   }
-  assert.deepEqual([told(written), timers.size], [[], 1]);
+  assert.deepEqual([reportedHandles(written), timers.size], [[], 1]);
   fire();
-  assert.deepEqual([told(written), timers.size], [[[1, 2, 3]], 0]);
+  assert.deepEqual([reportedHandles(written), timers.size], [[[1, 2, 3]], 0]);
 });
 
 test('an immediate report includes the batched positions', () => {
@@ -85,7 +85,7 @@ test('an immediate report includes the batched positions', () => {
   state.waitingSyncs = 0;
   link.onDurable(other);
   turn();
-  assert.deepEqual(told(written), [[1, 2]]);
+  assert.deepEqual(reportedHandles(written), [[1, 2]]);
   fire();
   assert.equal(written.length, 1);
 });

@@ -231,28 +231,28 @@ test('B3: if no other replica can lead, corrupt epochs are rewritten to the new 
   replicas.update(keyOf(laterId), another);
   await settle();
   await replicas.onMetadataCurrent();
-  const hosted = replicas.getById(laterId, 0);
-  const log = hosted?.log;
-  assert.ok(hosted && log);
-  assert.deepEqual([hosted.role.kind, damage], ['none', [2]]);
+  const replicaUnderTest = replicas.getById(laterId, 0);
+  const log = replicaUnderTest?.log;
+  assert.ok(replicaUnderTest && log);
+  assert.deepEqual([replicaUnderTest.role.kind, damage], ['none', [2]]);
   failures.length = 0;
   // The controller cannot elect another replica, because the only candidate is offline.
-  replicas.onLastCopy(hosted, true);
-  replicas.onLastCopy(hosted, false);
+  replicas.onLastCopy(replicaUnderTest, true);
+  replicas.onLastCopy(replicaUnderTest, false);
   assert.deepEqual(
-    [hosted.role.kind, mended, unmended],
+    [replicaUnderTest.role.kind, mended, unmended],
     ['none', [], [2]],
     'the partition is waiting for another replica that was in sync',
   );
   replicas.update(keyOf(laterId), leading(3));
-  replicas.onLastCopy(hosted, false);
-  assert.deepEqual([hosted.role.kind, mended, hosted.damagedFrom, failures], ['leader', [2], null, []]);
+  replicas.onLastCopy(replicaUnderTest, false);
+  assert.deepEqual([replicaUnderTest.role.kind, mended, replicaUnderTest.damagedFrom, failures], ['leader', [2], null, []]);
   assert.deepEqual([log.logEndOffset, log.latestEpoch(), log.epochForOffset(1)], [former.logEndOffset, 3, 1]);
   assert.deepEqual(log.endOffsetForEpoch(1), { leaderEpoch: 1, endOffset: 2 }, 'others fetch again what was mended');
   assert.deepEqual(await epochsOf(log), [0, 1, 3, 3]);
   await settle();
   assert.equal(log.durableOffset, 4);
-  replicas.onLastCopy(hosted, false);
+  replicas.onLastCopy(replicaUnderTest, false);
   assert.deepEqual(mended, [2], 'once');
   disk.fs.crash('loseUnsynced', new Prng(2));
   const again = await start(disk);
@@ -277,15 +277,15 @@ test('A4, B14: a log that restarts in the middle of a batch appends the whole ba
   const state = { leader: 2, leaderEpoch: 4, partitionEpoch: 1, replicas: [nodeId, 2], isr: [2] };
   replicas.update(keyOf(laterId), { ...leading(4), state });
   await settle();
-  const hosted = replicas.getById(laterId, 0);
-  assert.ok(hosted !== undefined && hosted.log !== null);
+  const replicaUnderTest = replicas.getById(laterId, 0);
+  assert.ok(replicaUnderTest !== undefined && replicaUnderTest.log !== null);
   // The leader has deleted the first record of a three-record batch.
-  hosted.log.truncateFullyAndStartAt(1);
+  replicaUnderTest.log.truncateFullyAndStartAt(1);
   const records = ['a', 'b', 'c'].map((value) => ({ key: null, value: Buffer.from(value) }));
-  replicas.appendAsFollower(hosted, encodeBatch({ records, leaderEpoch: 4 }));
-  assert.deepEqual([hosted.log.logStartOffset, hosted.log.logEndOffset], [1, 3]);
-  assert.throws(() => replicas.appendAsFollower(hosted, encodeBatch({ records, leaderEpoch: 4 })), /cannot follow/);
-  assert.equal(hosted.log.logEndOffset, 3);
+  replicas.appendAsFollower(replicaUnderTest, encodeBatch({ records, leaderEpoch: 4 }));
+  assert.deepEqual([replicaUnderTest.log.logStartOffset, replicaUnderTest.log.logEndOffset], [1, 3]);
+  assert.throws(() => replicas.appendAsFollower(replicaUnderTest, encodeBatch({ records, leaderEpoch: 4 })), /cannot follow/);
+  assert.equal(replicaUnderTest.log.logEndOffset, 3);
 });
 
 test('A5: if a full disk rejects the first batch after a full truncation, the log offsets do not change', async () => {
@@ -294,17 +294,20 @@ test('A5: if a full disk rejects the first batch after a full truncation, the lo
   const state = { leader: 2, leaderEpoch: 4, partitionEpoch: 1, replicas: [nodeId, 2], isr: [2] };
   replicas.update(keyOf(laterId), { ...leading(4), state });
   await settle();
-  const hosted = replicas.getById(laterId, 0);
-  assert.ok(hosted !== undefined && hosted.role.kind === 'follower');
-  hosted.role.follower.truncate({ offset: 1, isFull: true, isBelowHighWatermark: false });
-  assert.equal(hosted.highWatermark, 1);
+  const replicaUnderTest = replicas.getById(laterId, 0);
+  assert.ok(replicaUnderTest !== undefined && replicaUnderTest.role.kind === 'follower');
+  replicaUnderTest.role.follower.truncate({ offset: 1, isFull: true, isBelowHighWatermark: false });
+  assert.equal(replicaUnderTest.highWatermark, 1);
   disk.fs.capacityBytes = 0;
   const records = ['a', 'b', 'c'].map((value) => ({ key: null, value: Buffer.from(value) }));
-  assert.throws(() => replicas.appendAsFollower(hosted, encodeBatch({ records, leaderEpoch: 4 })), { kind: 'noSpace' });
-  assert.deepEqual([hosted.log?.logStartOffset, hosted.log?.logEndOffset, hosted.highWatermark], [1, 1, 1]);
+  assert.throws(() => replicas.appendAsFollower(replicaUnderTest, encodeBatch({ records, leaderEpoch: 4 })), { kind: 'noSpace' });
+  assert.deepEqual(
+    [replicaUnderTest.log?.logStartOffset, replicaUnderTest.log?.logEndOffset, replicaUnderTest.highWatermark],
+    [1, 1, 1],
+  );
   disk.fs.capacityBytes = Number.POSITIVE_INFINITY;
-  replicas.appendAsFollower(hosted, encodeBatch({ records, leaderEpoch: 4 }));
-  assert.equal(hosted.log?.logEndOffset, 3);
+  replicas.appendAsFollower(replicaUnderTest, encodeBatch({ records, leaderEpoch: 4 }));
+  assert.equal(replicaUnderTest.log?.logEndOffset, 3);
 });
 
 test('A9: a decreasing leader epoch in the metadata throws an InvariantError', async () => {

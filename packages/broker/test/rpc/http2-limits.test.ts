@@ -40,9 +40,9 @@ async function serve(context: TestContext): Promise<Served> {
   return { session, answersOthers };
 }
 
-const patience = { timeout: 10_000 };
+const testOptions = { timeout: 10_000 };
 
-function ask(session: ClientHttp2Session, more: Record<string, string> = {}): ClientHttp2Stream {
+function openStream(session: ClientHttp2Session, more: Record<string, string> = {}): ClientHttp2Stream {
   const path = rpcMethods.raftLink.path;
   const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers', ...more };
   const stream = session.request(headers);
@@ -65,25 +65,25 @@ async function endOf(stream: ClientHttp2Stream): Promise<string> {
   return status === undefined ? `reset ${stream.rstCode}` : `status ${status}`;
 }
 
-test('a peer has at most 1,000 streams at a time', patience, async (context) => {
+test('a peer has at most 1,000 streams at a time', testOptions, async (context) => {
   const { session, answersOthers } = await serve(context);
   assert.equal(session.remoteSettings.maxConcurrentStreams, 1_000);
   assert.ok(await answersOthers());
 });
 
-test('a peer that sends oversized headers is disconnected, and others are served', patience, async (context) => {
+test('a peer that sends oversized headers is disconnected, and others are served', testOptions, async (context) => {
   const { session, answersOthers } = await serve(context);
   // This takes nine CONTINUATION frames, which HTTP/2 itself does not limit (CVE-2024-27983).
   const long = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`x-${i}`, 'y'.repeat(10_000)]));
   const closed = new Promise<void>((resolve) => void session.once('close', () => resolve()));
-  assert.match(await endOf(ask(session, long)), /^reset/);
+  assert.match(await endOf(openStream(session, long)), /^reset/);
   await closed;
   assert.ok(await answersOthers());
 });
 
-test('a message that declares more than 128 MiB is rejected before it arrives', patience, async (context) => {
+test('a message that declares more than 128 MiB is rejected before it arrives', testOptions, async (context) => {
   const { session, answersOthers } = await serve(context);
-  const stream = ask(session);
+  const stream = openStream(session);
   const head = Buffer.alloc(5 + 100);
   head.writeUInt32BE(maxMessageBytes + 1, 1);
   stream.write(head);
@@ -91,13 +91,13 @@ test('a message that declares more than 128 MiB is rejected before it arrives', 
   assert.ok(await answersOthers());
 });
 
-test('a peer that rapidly resets streams is disconnected, and others are served', patience, async (context) => {
+test('a peer that rapidly resets streams is disconnected, and others are served', testOptions, async (context) => {
   const { session, answersOthers } = await serve(context);
   const closed = new Promise<void>((resolve) => void session.once('close', () => resolve()));
   let opened = 0;
   // The HTTP/2 library allows a burst of 1,000 resets, then 33 per second (CVE-2023-44487).
   for (; opened < 5_000 && !session.closed && !session.destroyed; opened++) {
-    ask(session).close(constants.NGHTTP2_CANCEL);
+    openStream(session).close(constants.NGHTTP2_CANCEL);
     if (opened % 50 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
   await closed;

@@ -73,14 +73,14 @@ interface Provider {
 
 async function provider(context: TestContext, keys: readonly object[]): Promise<Provider> {
   const server = createServer((_request, response) => {
-    told.asked++;
-    response.end(JSON.stringify({ keys: told.keys }));
+    idp.asked++;
+    response.end(JSON.stringify({ keys: idp.keys }));
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   context.after(() => server.close());
-  const told: Provider = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`, keys, asked: 0, server };
-  return told;
+  const idp: Provider = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`, keys, asked: 0, server };
+  return idp;
 }
 
 interface Checker {
@@ -174,7 +174,7 @@ test('a token must be signed by a provider key with a matching algorithm', async
     const text = `${encoded({ alg: 'HS256', kid })}.${claims}`;
     return `${text}.${createHmac('sha256', key).update(text).digest('base64url')}`;
   };
-  const refused: readonly (readonly [string, string])[] = [
+  const invalidTokens: readonly (readonly [string, string])[] = [
     ['another key of the same name', tokenOf(good, stranger)],
     ['other claims', `${header}.${encoded({ ...good, sub: 'admin' })}.${signature}`],
     ['a weak key', tokenOf(good, signers.weak)],
@@ -189,7 +189,7 @@ test('a token must be signed by a provider key with a matching algorithm', async
     ['text', 'geheim'],
     ['a large token', tokenOf({ ...good, more: 'x'.repeat(70_000) }, signers.rsa)],
   ];
-  for (const [what, token] of refused) {
+  for (const [what, token] of invalidTokens) {
     const reason = await check(token);
     assert.doesNotMatch(reason, /^(alice|admin)/, what);
     assert.ok(!reason.includes('geheim') && reason.length < 200, 'the token is not told');
@@ -197,29 +197,29 @@ test('a token must be signed by a provider key with a matching algorithm', async
 });
 
 test('rotated keys apply immediately, and cached keys are used while the provider is down', async (context) => {
-  const told = await provider(context, [published(signers.rsa)]);
-  const { check, clock, failures } = checker(told.url);
+  const idp = await provider(context, [published(signers.rsa)]);
+  const { check, clock, failures } = checker(idp.url);
   const old = tokenOf(good, signers.rsa);
   const next = { ...rsa('next') };
   assert.match(await check(old), /^alice/);
-  assert.equal(told.asked, 1);
+  assert.equal(idp.asked, 1);
 
   // Made-up key ids cause at most one request to the provider every ten seconds.
   for (let i = 0; i < 20; i++)
     assert.match(await check(tokenOf(good, { ...stranger, kid: `k${i}` })), /does not match any of the provider's keys/);
-  assert.equal(told.asked, 1);
+  assert.equal(idp.asked, 1);
   clock.nowMs += 10_000;
-  told.keys = [published(next), published(signers.rsa, { use: 'enc' })];
+  idp.keys = [published(next), published(signers.rsa, { use: 'enc' })];
   assert.match(await check(tokenOf(good, next)), /^alice/);
-  assert.equal(told.asked, 2);
+  assert.equal(idp.asked, 2);
   assert.match(
     await check(old),
     /does not match any of the provider's keys/,
     'a key that is taken back, or is for something else',
   );
 
-  told.server.close();
-  told.server.closeAllConnections();
+  idp.server.close();
+  idp.server.closeAllConnections();
   clock.nowMs += 3_600_000;
   for (let i = 0; i < 3; i++) assert.match(await check(tokenOf(good, next)), /^alice/);
   while (failures.length === 0) await new Promise(setImmediate);

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { authority, certificateOf, startSecured, tlsSettings } from './secured-brokers.ts';
 
-interface Question {
+interface RequestOptions {
   readonly method?: string;
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: string;
@@ -15,25 +15,25 @@ interface Question {
 
 const api = { 'schema.registry.port': '0', 'schema.registry.security.protocol': 'SSL' };
 
-async function ask(
+async function send(
   port: number,
   path: string,
-  { method = 'GET', headers = {}, body, own }: Question = {},
+  { method = 'GET', headers = {}, body, own }: RequestOptions = {},
 ): Promise<IncomingMessage> {
   const options = {
     ...{ host: '127.0.0.1', port, path, method, headers, agent: false as const, ca: authority.certificate },
     ...(own !== undefined && { key: own.key, cert: own.certificate }),
   };
-  const answer = await new Promise<IncomingMessage>(
+  const response = await new Promise<IncomingMessage>(
     (resolve, reject) => void request(options, resolve).on('error', reject).end(body),
   );
-  await text(answer);
-  return answer;
+  await text(response);
+  return response;
 }
 
 /** Returns the response statuses of the registry and the gateway. */
-async function statuses(port: number, question: Question = {}): Promise<(number | undefined)[]> {
-  return [(await ask(port, '/subjects', question)).statusCode, (await ask(port, '/topics', question)).statusCode];
+async function statuses(port: number, requestOptions: RequestOptions = {}): Promise<(number | undefined)[]> {
+  return [(await send(port, '/subjects', requestOptions)).statusCode, (await send(port, '/topics', requestOptions)).statusCode];
 }
 
 test('a console cookie authenticates allowed origins on the API port until logout', async (context) => {
@@ -58,13 +58,13 @@ test('a console cookie authenticates allowed origins on the API port until logou
 
   const ofConsole = { 'x-jackdaw-console': '1' };
   const body = JSON.stringify({ user: 'alice', password: 'wonder' });
-  const login = await ask(adminPort, '/api/v1/session', { method: 'POST', headers: ofConsole, body });
+  const login = await send(adminPort, '/api/v1/session', { method: 'POST', headers: ofConsole, body });
   const cookie = login.headers['set-cookie']?.[0]?.split(';')[0] ?? '';
   assert.deepEqual(await statuses(port, { headers: { cookie } }), [200, 200]);
-  const allowed = await ask(port, '/topics', { headers: { cookie, origin } });
+  const allowed = await send(port, '/topics', { headers: { cookie, origin } });
   assert.deepEqual([allowed.statusCode, allowed.headers['access-control-allow-credentials']], [200, 'true']);
   assert.deepEqual(await statuses(port, { headers: { cookie, origin: 'https://other.example.com' } }), [403, 403]);
-  await ask(adminPort, '/api/v1/session', { method: 'DELETE', headers: { ...ofConsole, cookie } });
+  await send(adminPort, '/api/v1/session', { method: 'DELETE', headers: { ...ofConsole, cookie } });
   assert.deepEqual(await statuses(port, { headers: { cookie } }), [401, 401]);
 });
 

@@ -14,7 +14,7 @@ function auditLog() {
   const destination = { write: (line: string) => lines.push(JSON.parse(line) as Record<string, unknown>) };
   const logger = createLogger({ nodeId: 1, level: 'info', format: 'json', destination });
   const audit = new AuditLog(() => logger, clock);
-  const refuse = (resourceName: string): void =>
+  const deny = (resourceName: string): void =>
     audit.onDenied({
       subject: { principal: 'User:alice', host: clientHost('10.0.0.7') },
       need: to('WRITE', 'TOPIC'),
@@ -22,27 +22,27 @@ function auditLog() {
       apiKey: ApiKey.Produce,
       decision: { isAllowed: false, because: 'noMatchingAcl', acl: null },
     });
-  return { clock, lines, refuse };
+  return { clock, lines, refuse: deny };
 }
 
 test('a denial logs the principal, host and operation, and repeats are logged later with a count', () => {
-  const { clock, lines, refuse } = auditLog();
-  for (let i = 0; i < 5; i++) refuse('orders');
+  const { clock, lines, refuse: deny } = auditLog();
+  for (let i = 0; i < 5; i++) deny('orders');
   assert.deepEqual(
     lines.map(({ msg }) => msg),
     ['denied: User:alice from 10.0.0.7: WRITE on TOPIC orders'],
   );
   clock.advance(10_000);
-  refuse('orders');
+  deny('orders');
   assert.equal(lines.length, 2);
   assert.equal(lines[1]?.['repeated'], 4);
 });
 
 test('distinct denials are limited to 100 lines per second, and the next line counts those omitted', () => {
-  const { clock, lines, refuse } = auditLog();
-  for (let i = 0; i < 1_000; i++) refuse(`topic-${i}`);
+  const { clock, lines, refuse: deny } = auditLog();
+  for (let i = 0; i < 1_000; i++) deny(`topic-${i}`);
   assert.equal(lines.length, 100);
   clock.advance(1_000);
-  refuse('one-more');
+  deny('one-more');
   assert.equal(lines.at(-1)?.['leftOut'], 900);
 });

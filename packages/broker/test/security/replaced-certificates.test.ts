@@ -57,7 +57,7 @@ function installed(context: TestContext, text: string, { isForLinks = false } = 
 
 const good = textOf(brokers({}));
 const chained = textOf(brokers({}, below), below);
-const refusals: readonly (readonly [what: string, before: string, after: string, RegExp])[] = [
+const rejections: readonly (readonly [what: string, before: string, after: string, RegExp])[] = [
   ['has expired', good, textOf(brokers(days(-9, -2))), /certificate of CN=broker expired on 20.*Z/],
   ['is not valid yet', good, textOf(brokers(days(2, 9))), /certificate of CN=broker is not valid before 20/],
   ['has an issuer that has expired', chained, textOf(brokers({}, past), past), /certificate of CN=past expired on/],
@@ -74,7 +74,7 @@ const refusals: readonly (readonly [what: string, before: string, after: string,
   ['is one of two, and the other one is lost', good + textOf(certificateOf('b', ['b.example'])), good, /lacks DNS:b\.example/],
 ];
 
-for (const [what, before, after, expected] of refusals) {
+for (const [what, before, after, expected] of rejections) {
   test(`a certificate that ${what} does not replace a good one`, (context) => {
     const { contexts, install, shown } = installed(context, before);
     const first = shown();

@@ -117,8 +117,8 @@ async function problemOfServer(contexts: TlsContexts, { key, chain }: Shown): Pr
   return problem;
 }
 
-for (const [what, trusted, chain, isTaken] of cases) {
-  test(`a trust store with ${what} ${isTaken ? 'lets a certificate in' : 'does not'}`, async () => {
+for (const [what, trusted, chain, isAccepted] of cases) {
+  test(`a trust store with ${what} ${isAccepted ? 'lets a certificate in' : 'does not'}`, async () => {
     const contexts = contextsOf(trusted, shown(certificateOf('listener', loopback)));
     const problems = await Promise.all([
       problemOfClient(contexts, chain, {}),
@@ -127,9 +127,9 @@ for (const [what, trusted, chain, isTaken] of cases) {
     ]);
     assert.deepEqual(
       problems.map((problem) => problem === ''),
-      [isTaken, isTaken, isTaken],
+      [isAccepted, isAccepted, isAccepted],
       problems.join('; '),
     );
-    if (!isTaken) assert.doesNotMatch(String(problems[0]), /[A-Z]{4,}_|UNSPECIFIED/, 'it is told in words');
+    if (!isAccepted) assert.doesNotMatch(String(problems[0]), /[A-Z]{4,}_|UNSPECIFIED/, 'it is told in words');
   });
 }

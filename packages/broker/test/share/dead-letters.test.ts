@@ -11,7 +11,7 @@ async function opened({ isOpen = true, topic = 'dlq.jobs' } = {}): Promise<{ bro
   broker.config.deadLetterTopic = topic;
   if (isOpen) open(broker);
   const member = broker.member('one');
-  await member.ask();
+  await member.sendFetch();
   broker.produce(10);
   assert.deepEqual(await member.take(), [[0, 9]]);
   return { broker, member };
@@ -139,7 +139,7 @@ describe('dead-letter records', () => {
     assert.equal(broker.office.letters.length, 0);
     broker.lead(1);
     const next = broker.member('next');
-    await next.ask();
+    await next.sendFetch();
     await settled();
     assert.equal(broker.office.letters.length, 5);
     assert.deepEqual(await next.take(), [[5, 9]]);
@@ -170,7 +170,7 @@ describe('dead-letter records', () => {
     errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await settled();
     broker.lead(1);
-    await broker.member('next').ask();
+    await broker.member('next').sendFetch();
     await settled();
     const offsets = letters.map(({ headers }) => Number(headers['offset']));
     assert.deepEqual(offsets, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);

@@ -15,7 +15,7 @@ import type { DeadLetterContext } from '../../src/share/dead-letter-writer.ts';
 import { FairTaskQueue } from '../../src/time/task-queue.ts';
 import { RecordCopier } from '../../src/share/record-copier.ts';
 
-export interface Letter {
+export interface DeadLetterRecord {
   readonly value: string | null;
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -23,7 +23,7 @@ export interface Letter {
 export class MemoryOffice {
   /** The error codes for the next requests. Later requests succeed. */
   readonly errorCodes: number[] = [];
-  readonly letters: Letter[] = [];
+  readonly letters: DeadLetterRecord[] = [];
   /** The reported reasons why dead-letter records are blocked. */
   readonly reasons: string[] = [];
   readonly created: string[] = [];

@@ -151,7 +151,7 @@ export class ShareBroker {
 }
 
 type Fetched = ShareFetchResponseDraft['responses'][number]['partitions'][number];
-type Words = ShareFetchRequest['topics'][number]['partitions'][number]['acknowledgementBatches'];
+type Acknowledgements = ShareFetchRequest['topics'][number]['partitions'][number]['acknowledgementBatches'];
 
 /** A share group member that tracks its session epoch. */
 export class TestMember {
@@ -167,8 +167,11 @@ export class TestMember {
     this.#names = names;
   }
 
-  async ask(change: Partial<ShareFetchRequest> = {}, words: Words = []): Promise<ShareFetchResponseDraft> {
-    const partitions = [{ partitionIndex: 0, acknowledgementBatches: words }];
+  async sendFetch(
+    change: Partial<ShareFetchRequest> = {},
+    acknowledgements: Acknowledgements = [],
+  ): Promise<ShareFetchResponseDraft> {
+    const partitions = [{ partitionIndex: 0, acknowledgementBatches: acknowledgements }];
     const request: ShareFetchRequest = {
       ...{ ...this.#names, shareSessionEpoch: this.epoch, maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20, maxRecords: 10 },
       ...{ batchSize: 10, shareAcquireMode: 1, isRenewAck: false, topics: [{ topicId, partitions }], forgottenTopicsData: [] },
@@ -180,21 +183,24 @@ export class TestMember {
     return (await shareFetchHandler.handle(this.#services, request, context)) as ShareFetchResponseDraft;
   }
 
-  async acknowledge(words: Words, shareSessionEpoch = this.epoch++): Promise<ShareAcknowledgeResponseDraft> {
-    const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: words }] }];
+  async acknowledge(
+    acknowledgements: Acknowledgements,
+    shareSessionEpoch = this.epoch++,
+  ): Promise<ShareAcknowledgeResponseDraft> {
+    const topics = [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: acknowledgements }] }];
     const context = contextOf(apis.shareAcknowledge.request.versions[1], { connection: this.connection as never });
     const request = { ...this.#names, shareSessionEpoch, isRenewAck: false, topics };
     return (await shareAcknowledgeHandler.handle(this.#services, request, context)) as ShareAcknowledgeResponseDraft;
   }
 
   /** Fetches and returns the partition's response, or undefined if the response omits it. */
-  async fetch(change: Partial<ShareFetchRequest> = {}, words: Words = []): Promise<Fetched | undefined> {
-    return (await this.ask(change, words)).responses[0]?.partitions[0];
+  async fetch(change: Partial<ShareFetchRequest> = {}, acknowledgements: Acknowledgements = []): Promise<Fetched | undefined> {
+    return (await this.sendFetch(change, acknowledgements)).responses[0]?.partitions[0];
   }
 
   /** Fetches and returns the first and last offset of each acquired range. */
-  async take(change: Partial<ShareFetchRequest> = {}, words: Words = []): Promise<number[][]> {
-    const ranges = (await this.fetch(change, words))?.acquiredRecords ?? [];
+  async take(change: Partial<ShareFetchRequest> = {}, acknowledgements: Acknowledgements = []): Promise<number[][]> {
+    const ranges = (await this.fetch(change, acknowledgements))?.acquiredRecords ?? [];
     return ranges.map(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]);
   }
 }

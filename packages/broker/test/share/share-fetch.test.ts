@@ -11,8 +11,8 @@ const accept = [1];
 async function twoMembers(maxSessions?: number): Promise<{ broker: ShareBroker; one: TestMember; other: TestMember }> {
   const broker = new ShareBroker(maxSessions);
   const [one, other] = [broker.member('one'), broker.member('other')];
-  await one.ask();
-  await other.ask();
+  await one.sendFetch();
+  await other.sendFetch();
   broker.produce(10);
   return { broker, one, other };
 }
@@ -29,7 +29,7 @@ describe('ShareFetch', () => {
     const stranger = broker.member('one');
     stranger.connection.owner = 'bob';
     for (const shareSessionEpoch of [one.epoch, -1]) {
-      assert.equal((await stranger.ask({ shareSessionEpoch })).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
+      assert.equal((await stranger.sendFetch({ shareSessionEpoch })).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
       assert.equal((await stranger.acknowledge([], shareSessionEpoch)).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
     }
     assert.deepEqual(await one.take({ maxRecords: 4 }), [[0, 3]]);
@@ -40,7 +40,7 @@ describe('ShareFetch', () => {
     assert.deepEqual(await one.take(), [[0, 9]]);
     const stranger = broker.member('one');
     stranger.connection.owner = 'bob';
-    await stranger.ask({ topics: [] });
+    await stranger.sendFetch({ topics: [] });
     assert.deepEqual(await other.take(), [[0, 9]]);
   });
 
@@ -56,7 +56,7 @@ describe('ShareFetch', () => {
   it('returns an empty response after maxWaitMs', async () => {
     const { broker, one, other } = await twoMembers();
     await one.take();
-    const waiting = other.ask({ maxWaitMs: 500 });
+    const waiting = other.sendFetch({ maxWaitMs: 500 });
     await new Promise(setImmediate);
     broker.timers.advance(500);
     const { errorCode, responses } = await waiting;
@@ -87,7 +87,7 @@ describe('ShareFetch', () => {
     const { connection } = one;
     const other = new TestConnection();
     one.connection = other;
-    const waiting = one.ask({ maxWaitMs: 60_000 });
+    const waiting = one.sendFetch({ maxWaitMs: 60_000 });
     await new Promise(setImmediate);
     other.close();
     assert.deepEqual((await waiting).responses, []);
@@ -109,7 +109,7 @@ describe('ShareFetch', () => {
       },
       notSent: (unsent: number) => void (bytes -= unsent),
     } as unknown as ClientQuota;
-    const { throttleTimeMs, responses } = await one.ask();
+    const { throttleTimeMs, responses } = await one.sendFetch();
     assert.deepEqual([throttleTimeMs, responses], [700, []]);
     pauseMs = 0;
     assert.deepEqual((await one.fetch())?.acquiredRecords, [{ firstOffset: 10, lastOffset: 19, deliveryCount: 1 }]);
@@ -119,34 +119,34 @@ describe('ShareFetch', () => {
   it('applies piggybacked acknowledgements and redelivers released records', async () => {
     const { one, other } = await twoMembers();
     await one.take();
-    const words = [
+    const acknowledgements = [
       { firstOffset: 0, lastOffset: 4, acknowledgeTypes: accept },
       { firstOffset: 5, lastOffset: 9, acknowledgeTypes: [2] },
     ];
-    const answer = await one.fetch({ maxRecords: 0 }, words);
-    assert.equal(answer?.acknowledgeErrorCode, ErrorCode.NONE);
+    const response = await one.fetch({ maxRecords: 0 }, acknowledgements);
+    assert.equal(response?.acknowledgeErrorCode, ErrorCode.NONE);
     assert.deepEqual(await other.take(), [[5, 9]]);
   });
 
   it('reports a failed state write and accepts the retried acknowledgement', async () => {
     const { broker, one } = await twoMembers();
     await one.take();
-    const words = [{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: accept }];
+    const acknowledgements = [{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: accept }];
     broker.persister.errorCode = ErrorCode.NOT_COORDINATOR;
-    assert.equal((await one.fetch({}, words))?.acknowledgeErrorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    assert.equal((await one.fetch({}, acknowledgements))?.acknowledgeErrorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
     broker.persister.errorCode = ErrorCode.NONE;
-    assert.equal((await one.fetch({}, words))?.acknowledgeErrorCode, ErrorCode.NONE);
+    assert.equal((await one.fetch({}, acknowledgements))?.acknowledgeErrorCode, ErrorCode.NONE);
   });
 
   it('renews locks without fetching records', async () => {
     const { broker, one } = await twoMembers();
     await one.take();
     broker.timers.advance(20_000);
-    const words = [{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [4] }];
-    assert.equal((await one.ask({ isRenewAck: true }, words)).errorCode, ErrorCode.INVALID_REQUEST);
+    const acknowledgements = [{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [4] }];
+    assert.equal((await one.sendFetch({ isRenewAck: true }, acknowledgements)).errorCode, ErrorCode.INVALID_REQUEST);
     one.epoch--;
     const none = { maxRecords: 0, maxBytes: 0, minBytes: 0, maxWaitMs: 0 };
-    assert.equal((await one.fetch({ ...none, isRenewAck: true }, words))?.acknowledgeErrorCode, ErrorCode.NONE);
+    assert.equal((await one.fetch({ ...none, isRenewAck: true }, acknowledgements))?.acknowledgeErrorCode, ErrorCode.NONE);
     broker.timers.advance(20_000);
     assert.deepEqual(await broker.member('third').take(), []);
   });
@@ -166,7 +166,7 @@ describe('ShareFetch', () => {
     broker.produce(10);
     broker.config.autoOffsetReset = 'latest';
     const member = broker.member('one');
-    await member.ask();
+    await member.sendFetch();
     await new Promise(setImmediate);
     broker.produce(2);
     assert.deepEqual(await member.take(), [[10, 11]]);
@@ -177,9 +177,9 @@ describe('ShareAcknowledge', () => {
   it('returns an acknowledgement result for each partition', async () => {
     const { one, other } = await twoMembers();
     await one.take();
-    const words = [{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: accept }];
+    const acknowledgements = [{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: accept }];
     const codeOf = async (member: TestMember): Promise<number | undefined> =>
-      (await member.acknowledge(words)).responses[0]?.partitions[0]?.errorCode;
+      (await member.acknowledge(acknowledgements)).responses[0]?.partitions[0]?.errorCode;
     assert.equal(await codeOf(other), ErrorCode.INVALID_RECORD_STATE);
     assert.equal(await codeOf(one), ErrorCode.NONE);
   });
@@ -187,39 +187,39 @@ describe('ShareAcknowledge', () => {
   it('closes a session, and cannot open one', async () => {
     const { broker, one, other } = await twoMembers();
     await one.take();
-    const words = [{ firstOffset: 0, lastOffset: 4, acknowledgeTypes: accept }];
-    assert.equal((await broker.member('third').acknowledge(words)).errorCode, ErrorCode.INVALID_SHARE_SESSION_EPOCH);
-    assert.equal((await one.acknowledge(words, -1)).errorCode, ErrorCode.NONE);
+    const acknowledgements = [{ firstOffset: 0, lastOffset: 4, acknowledgeTypes: accept }];
+    assert.equal((await broker.member('third').acknowledge(acknowledgements)).errorCode, ErrorCode.INVALID_SHARE_SESSION_EPOCH);
+    assert.equal((await one.acknowledge(acknowledgements, -1)).errorCode, ErrorCode.NONE);
     assert.deepEqual(await other.take(), [[5, 9]]);
-    assert.equal((await one.acknowledge(words, -1)).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
+    assert.equal((await one.acknowledge(acknowledgements, -1)).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
   });
 });
 
 describe('a share session', () => {
   it('rejects a wrong session epoch', async () => {
     const { one } = await twoMembers();
-    assert.equal((await one.ask({ shareSessionEpoch: 7 })).errorCode, ErrorCode.INVALID_SHARE_SESSION_EPOCH);
+    assert.equal((await one.sendFetch({ shareSessionEpoch: 7 })).errorCode, ErrorCode.INVALID_SHARE_SESSION_EPOCH);
   });
 
   it('must be opened first, without acknowledgements', async () => {
     const broker = new ShareBroker();
     const member = broker.member('one');
-    assert.equal((await member.ask({ shareSessionEpoch: 1 })).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
-    const words = [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: accept }];
-    assert.equal((await member.ask({ shareSessionEpoch: 0 }, words)).errorCode, ErrorCode.INVALID_REQUEST);
+    assert.equal((await member.sendFetch({ shareSessionEpoch: 1 })).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
+    const acknowledgements = [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: accept }];
+    assert.equal((await member.sendFetch({ shareSessionEpoch: 0 }, acknowledgements)).errorCode, ErrorCode.INVALID_REQUEST);
   });
 
   it('counts toward the session limit until it is closed', async () => {
     const { broker, one } = await twoMembers(2);
-    assert.equal((await broker.member('third').ask()).errorCode, ErrorCode.SHARE_SESSION_LIMIT_REACHED);
-    await one.ask({ shareSessionEpoch: -1 });
-    assert.equal((await broker.member('third').ask()).errorCode, ErrorCode.NONE);
+    assert.equal((await broker.member('third').sendFetch()).errorCode, ErrorCode.SHARE_SESSION_LIMIT_REACHED);
+    await one.sendFetch({ shareSessionEpoch: -1 });
+    assert.equal((await broker.member('third').sendFetch()).errorCode, ErrorCode.NONE);
   });
 
   it('releases its records when it is closed', async () => {
     const { one, other } = await twoMembers();
     await one.take();
-    await one.ask({ shareSessionEpoch: -1 });
+    await one.sendFetch({ shareSessionEpoch: -1 });
     assert.deepEqual(await other.take(), [[0, 9]]);
   });
 });

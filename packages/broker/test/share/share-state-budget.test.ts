@@ -17,7 +17,7 @@ function newBroker(): ShareBroker {
 async function join(broker: ShareBroker, groupId: string, owner = 'alice'): Promise<TestMember> {
   const member = broker.member('member', groupId);
   member.connection.owner = owner;
-  await member.ask({ topics: [] });
+  await member.sendFetch({ topics: [] });
   // An acknowledgement request loads the share partition without acquiring records.
   await member.acknowledge([{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [accept] }]);
   await new Promise(setImmediate);

@@ -10,7 +10,7 @@ import { imageOfTopics } from '../test-images.ts';
 const transaction = { transactionalId: 'id', mayAdd: true };
 
 /** A partition and a fake coordinator whose responses the test triggers. */
-class Scene {
+class Fixture {
   readonly batches = new FirstBatches();
   readonly settled: string[] = [];
   readonly #asked: ((errorCode: number) => void)[] = [];
@@ -77,40 +77,40 @@ class Scene {
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test('later batches queue behind the first and are appended in order', async () => {
-  const scene = new Scene();
-  const all = [scene.produce(0), scene.produce(1), scene.produce(2)];
-  assert.equal(scene.questions, 1);
-  scene.answer(ErrorCode.NONE);
+  const fixture = new Fixture();
+  const all = [fixture.produce(0), fixture.produce(1), fixture.produce(2)];
+  assert.equal(fixture.questions, 1);
+  fixture.answer(ErrorCode.NONE);
   await Promise.all(all);
-  assert.deepEqual(scene.settled, ['0: 0', '1: 0', '2: 0']);
+  assert.deepEqual(fixture.settled, ['0: 0', '1: 0', '2: 0']);
 });
 
 test('a failed first batch also fails the batches queued behind it', async () => {
-  const scene = new Scene();
-  const all = [scene.produce(0), scene.produce(1)];
-  scene.answer(ErrorCode.CONCURRENT_TRANSACTIONS);
+  const fixture = new Fixture();
+  const all = [fixture.produce(0), fixture.produce(1)];
+  fixture.answer(ErrorCode.CONCURRENT_TRANSACTIONS);
   await Promise.all(all);
   const { CONCURRENT_TRANSACTIONS: code } = ErrorCode;
-  assert.deepEqual(scene.settled, [`0: ${code}`, `1: ${code}`]);
+  assert.deepEqual(fixture.settled, [`0: ${code}`, `1: ${code}`]);
 });
 
 test('C7: verification is repeated if a marker arrives while it is in flight', async () => {
-  const scene = new Scene();
-  const all = [scene.produce(0), scene.produce(1)];
-  scene.markerComes();
-  scene.answer(ErrorCode.NONE);
+  const fixture = new Fixture();
+  const all = [fixture.produce(0), fixture.produce(1)];
+  fixture.markerComes();
+  fixture.answer(ErrorCode.NONE);
   await turn();
-  assert.deepEqual(scene.settled, []);
-  scene.answer(ErrorCode.NONE);
+  assert.deepEqual(fixture.settled, []);
+  fixture.answer(ErrorCode.NONE);
   await Promise.all(all);
-  assert.deepEqual(scene.settled, ['0: 0', '1: 0']);
+  assert.deepEqual(fixture.settled, ['0: 0', '1: 0']);
 });
 
 test('C7: in the older protocol, a marker during verification ends the attempt', async () => {
-  const scene = new Scene();
-  const sent = scene.produce(0, { ...transaction, mayAdd: false });
-  scene.markerComes();
-  scene.answer(ErrorCode.NONE);
+  const fixture = new Fixture();
+  const sent = fixture.produce(0, { ...transaction, mayAdd: false });
+  fixture.markerComes();
+  fixture.answer(ErrorCode.NONE);
   await sent;
-  assert.deepEqual(scene.settled, ['0: 0, but over']);
+  assert.deepEqual(fixture.settled, ['0: 0, but over']);
 });

@@ -11,7 +11,7 @@ import { Cors, type CorsSettings } from '../../src/web/cors.ts';
 import { WebCallers, type WebCallersOptions } from '../../src/web/web-callers.ts';
 import { startWebServer, type WebServer, type WebServerOptions } from '../../src/web/web-server.ts';
 
-interface Answer {
+interface TestResponse {
   readonly status: number;
   readonly headers: IncomingMessage['headers'];
   readonly text: string;
@@ -43,12 +43,12 @@ async function start(context: TestContext, options: Options = {}): Promise<WebSe
       {
         name: 'the application',
         takes: (path) => path === '/who',
-        handle: async (asked, response) => {
-          const answer = await callers.userOf(asked).then(
+        handle: async (incoming, response) => {
+          const result = await callers.userOf(incoming).then(
             ({ principal }) => ({ status: 200, body: principal.name }),
             (error: unknown) => problemOf(error) ?? { status: 500, body: String(error) },
           );
-          writeJson(asked, response, answer);
+          writeJson(incoming, response, result);
         },
         close: () => undefined,
       },
@@ -61,10 +61,10 @@ async function start(context: TestContext, options: Options = {}): Promise<WebSe
   return server;
 }
 
-function ask(
+function send(
   { port }: WebServer,
   { path = '/who', method = 'GET', ...headers }: Readonly<Record<string, string>> = {},
-): Promise<Answer> {
+): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     request({ host: '127.0.0.1', port, path, method, headers }, (response) => {
       let text = '';
@@ -99,33 +99,33 @@ function logins(): WebCallersOptions['logins'] & { checks: number; password: str
 test('without authentication callers are anonymous, and unknown host names are rejected', async (context) => {
   const server = await start(context);
   for (const host of ['127.0.0.1:1', '[::1]', 'localhost', 'schemas.example.com', 'broker-1:8081', 'jackdaw.kafka.svc']) {
-    assert.deepEqual((await ask(server, { host })).text, '"ANONYMOUS"\n', host);
+    assert.deepEqual((await send(server, { host })).text, '"ANONYMOUS"\n', host);
   }
-  const refused = await ask(server, { host: 'evil.example.org' });
-  assert.equal(refused.status, 421);
-  assert.match(refused.text, /evil\.example\.org.*schema\.registry\.names/);
+  const rejected = await send(server, { host: 'evil.example.org' });
+  assert.equal(rejected.status, 421);
+  assert.match(rejected.text, /evil\.example\.org.*schema\.registry\.names/);
 });
 
 test('cross-origin requests are rejected unless the origin is configured', async (context) => {
   const page = { origin: 'https://app.example.com', 'sec-fetch-site': 'cross-site' };
   const preflight = { ...page, method: 'OPTIONS', 'access-control-request-method': 'POST' };
   const closed = await start(context);
-  assert.equal((await ask(closed, page)).status, 403);
-  assert.equal((await ask(closed, { 'sec-fetch-site': 'same-site' })).status, 403);
-  assert.equal((await ask(closed, preflight)).headers['access-control-allow-methods'], undefined);
+  assert.equal((await send(closed, page)).status, 403);
+  assert.equal((await send(closed, { 'sec-fetch-site': 'same-site' })).status, 403);
+  assert.equal((await send(closed, preflight)).headers['access-control-allow-methods'], undefined);
 
   const named = await start(context, { cors: { origins: ['https://app.example.com'] } });
-  const answer = await ask(named, page);
+  const result = await send(named, page);
   assert.deepEqual(
-    [answer.status, answer.headers['access-control-allow-origin'], answer.headers['access-control-allow-credentials']],
+    [result.status, result.headers['access-control-allow-origin'], result.headers['access-control-allow-credentials']],
     [200, 'https://app.example.com', 'true'],
   );
-  const allowed = await ask(named, { ...preflight, 'access-control-request-headers': 'content-type' });
+  const allowed = await send(named, { ...preflight, 'access-control-request-headers': 'content-type' });
   assert.deepEqual([allowed.status, allowed.headers['access-control-allow-methods']], [204, 'GET, POST']);
-  assert.equal((await ask(named, { ...page, origin: 'https://evil.example.com' })).status, 403);
+  assert.equal((await send(named, { ...page, origin: 'https://evil.example.com' })).status, 403);
 
   const open = await start(context, { cors: { origins: ['*'] } });
-  const { status, headers } = await ask(open, page);
+  const { status, headers } = await send(open, page);
   assert.deepEqual(
     [status, headers['access-control-allow-origin'], headers['access-control-allow-credentials']],
     [200, '*', undefined],
@@ -135,14 +135,14 @@ test('cross-origin requests are rejected unless the origin is configured', async
 test('a Basic password is verified once and then cached', async (context) => {
   const users = logins();
   const server = await start(context, { callers: { hasUsers: true, logins: users } });
-  const refused = await ask(server);
-  assert.equal(refused.status, 401);
-  assert.match(String(refused.headers['www-authenticate']), /^Basic /);
-  const answers = await Promise.all(Array.from({ length: 50 }, () => ask(server, basic('anna:se:cret'))));
-  assert.deepEqual(new Set(answers.map(({ text }) => text)), new Set(['"anna"\n']));
+  const rejected = await send(server);
+  assert.equal(rejected.status, 401);
+  assert.match(String(rejected.headers['www-authenticate']), /^Basic /);
+  const results = await Promise.all(Array.from({ length: 50 }, () => send(server, basic('anna:se:cret'))));
+  assert.deepEqual(new Set(results.map(({ text }) => text)), new Set(['"anna"\n']));
   assert.equal(users.checks, 1);
-  assert.equal((await ask(server, basic('anna:guess'))).status, 401);
-  assert.equal((await ask(server, { authorization: 'Basic !' })).status, 401);
+  assert.equal((await send(server, basic('anna:guess'))).status, 401);
+  assert.equal((await send(server, { authorization: 'Basic !' })).status, 401);
 });
 
 test('a password change invalidates the cached password immediately', async () => {
@@ -152,14 +152,14 @@ test('a password change invalidates the cached password immediately', async () =
     ...{ hasUsers: true, logins: users, userOfSession: () => null, hostNames: () => [], clock },
     cors: new Cors({ origins: [], methods: [] }),
   });
-  const asked = (login: string): IncomingMessage => ({ headers: basic(login), socket: {} }) as IncomingMessage;
-  await callers.userOf(asked('anna:se:cret'));
+  const incoming = (login: string): IncomingMessage => ({ headers: basic(login), socket: {} }) as IncomingMessage;
+  await callers.userOf(incoming('anna:se:cret'));
   users.password = 'new';
   callers.forget(new Set(['bert']));
-  await callers.userOf(asked('anna:se:cret'));
+  await callers.userOf(incoming('anna:se:cret'));
   callers.forget(new Set(['anna']));
-  await assert.rejects(callers.userOf(asked('anna:se:cret')), { status: 401 });
-  assert.equal((await callers.userOf(asked('anna:new'))).principal.name, 'anna');
+  await assert.rejects(callers.userOf(incoming('anna:se:cret')), { status: 401 });
+  assert.equal((await callers.userOf(incoming('anna:new'))).principal.name, 'anna');
 });
 
 test('concurrent password checks are limited and queued', async (context) => {
@@ -172,22 +172,22 @@ test('concurrent password checks are limited and queued', async (context) => {
     return { principal: { type: 'User', name: user, isTokenAuthenticated: false }, address };
   };
   const server = await start(context, { callers: { hasUsers: true, logins: { logIn, userOfCertificate: () => null } } });
-  const answers = await Promise.all(Array.from({ length: 60 }, (_unused, i) => ask(server, basic(`user-${i}:x`))));
-  assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([200]));
+  const results = await Promise.all(Array.from({ length: 60 }, (_unused, i) => send(server, basic(`user-${i}:x`))));
+  assert.deepEqual(new Set(results.map(({ status }) => status)), new Set([200]));
   assert.ok(most <= 8, `${most} at once`);
 });
 
 test('an unknown path returns 404, and any request before startup returns 503', async (context) => {
-  const { status, text } = await ask(await start(context), { path: '/nothing' });
+  const { status, text } = await send(await start(context), { path: '/nothing' });
   assert.deepEqual([status, JSON.parse(text)], [404, { error_code: 404, message: 'HTTP 404 Not Found' }]);
-  const starting = await ask(await start(context, { server: { isOpen: () => false } }));
+  const starting = await send(await start(context, { server: { isOpen: () => false } }));
   assert.deepEqual([starting.status, starting.headers['retry-after']], [503, '1']);
 });
 
 test('the request timeout applies to the body but not to the response', async (context) => {
   const due: (() => void)[] = [];
   const playedTimers = { setTimer: (_ms: number, fire: () => void) => (due.push(fire), { cancel: () => undefined }) };
-  const answers: (() => void)[] = [];
+  const results: (() => void)[] = [];
   const server = await start(context, {
     server: {
       timers: playedTimers,
@@ -195,17 +195,17 @@ test('the request timeout applies to the body but not to the response', async (c
         {
           name: 'a slow one',
           takes: () => true,
-          handle: (_request, response) => new Promise((resolve) => answers.push(() => resolve(void response.end('late')))),
+          handle: (_request, response) => new Promise((resolve) => results.push(() => resolve(void response.end('late')))),
           close: () => undefined,
         },
       ],
     },
   });
-  const slow = ask(server);
-  while (answers.length === 0) await new Promise((resolve) => setImmediate(resolve));
+  const slow = send(server);
+  while (results.length === 0) await new Promise((resolve) => setImmediate(resolve));
   await new Promise((resolve) => setImmediate(resolve));
   for (const fire of due.splice(0)) fire();
-  answers.pop()?.();
+  results.pop()?.();
   assert.equal((await slow).text, 'late');
   const socket = connect(server.port, '127.0.0.1');
   socket.write('POST / HTTP/1.1\r\nhost: localhost\r\ncontent-length: 9\r\n\r\nx');
@@ -219,8 +219,8 @@ test('the number of connections and the header size are limited', async (context
   const server = await start(context, { server: { connections: new HttpConnections(1) } });
   const first = connect(server.port, '127.0.0.1');
   await new Promise((resolve) => first.once('connect', resolve));
-  await assert.rejects(ask(server));
+  await assert.rejects(send(server));
   first.destroy();
   const other = await start(context);
-  assert.equal((await ask(other, { 'x-long': 'x'.repeat(40_000) })).status, 431);
+  assert.equal((await send(other, { 'x-long': 'x'.repeat(40_000) })).status, 431);
 });

@@ -62,18 +62,18 @@ export function rawBytes({ text, base64 = '' }: Bytes): Uint8Array {
 }
 
 const bytesInLine = 16;
-const mostLines = 512;
+const maxLines = 512;
 
 /** Formats offsets, bytes and ASCII in the style of `hexdump -C`. */
 export function hexDump(value: Bytes): string {
   const all = rawBytes(value);
   const lines: string[] = [];
-  for (let at = 0; at < all.length && lines.length < mostLines; at += bytesInLine) {
+  for (let at = 0; at < all.length && lines.length < maxLines; at += bytesInLine) {
     const part = all.subarray(at, at + bytesInLine);
     const ascii = Array.from(part, (byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.')).join('');
     lines.push(`${at.toString(16).padStart(6, '0')}  ${hexOf(part).padEnd(bytesInLine * 3)} ${ascii}`);
   }
-  if (all.length > mostLines * bytesInLine) lines.push(`… ${all.length - mostLines * bytesInLine} more bytes`);
+  if (all.length > maxLines * bytesInLine) lines.push(`… ${all.length - maxLines * bytesInLine} more bytes`);
   return lines.join('\n');
 }
 
@@ -93,16 +93,16 @@ export interface ConsumeOptions {
 }
 
 /** Builds the `jackdaw consume` arguments that print the same messages. */
-export function consumeWords({ topic, query, messages }: ConsumeOptions): string {
+export function consumeArguments({ topic, query, messages }: ConsumeOptions): string {
   const { partition, contains = '', where = '', isolation } = query;
-  const words = ['consume', ...(topic.startsWith('-') ? [`--topic=${topic}`] : [topic])];
-  if (messages !== null) words.push(`--range=${rangesOf(messages)}`);
-  else if (partition !== undefined) words.push(`--partition=${partition}`);
+  const args = ['consume', ...(topic.startsWith('-') ? [`--topic=${topic}`] : [topic])];
+  if (messages !== null) args.push(`--range=${rangesOf(messages)}`);
+  else if (partition !== undefined) args.push(`--partition=${partition}`);
   // The `--flag=value` form allows a value that starts with a hyphen.
-  if (contains !== '') words.push(`--contains=${contains}`);
-  if (where !== '') words.push(`--where=${where}`);
-  if (isolation === 'read_committed') words.push('--isolation-level=read_committed');
-  return words.map(quoted).join(' ');
+  if (contains !== '') args.push(`--contains=${contains}`);
+  if (where !== '') args.push(`--where=${where}`);
+  if (isolation === 'read_committed') args.push('--isolation-level=read_committed');
+  return args.map(quoted).join(' ');
 }
 
 /**

@@ -29,7 +29,7 @@ function Branch({ value, label, depth }: { value: BranchValue; label: preact.Com
   const entries: readonly (readonly [string, Json])[] =
     value instanceof Map ? [...value] : [...(value as readonly Json[]).entries()].map(([index, one]) => [String(index), one]);
   const [isOpen, setIsOpen] = useState(depth < openDepth && entries.length <= firstChildren);
-  const [most, setMost] = useState(firstChildren);
+  const [limit, setLimit] = useState(firstChildren);
   const isList = !(value instanceof Map);
   if (entries.length === 0) {
     return (
@@ -45,10 +45,10 @@ function Branch({ value, label, depth }: { value: BranchValue; label: preact.Com
         {label}
         <span class="quiet">{isList ? `[${plural(entries.length, 'item')}]` : `{${plural(entries.length, 'key')}}`}</span>
       </summary>
-      {isOpen && entries.slice(0, most).map(([key, one]) => <JsonTree key={key} name={key} value={one} depth={depth + 1} />)}
-      {isOpen && entries.length > most && (
-        <button type="button" class="link" onClick={() => setMost(most * 10)}>
-          {entries.length - most} more
+      {isOpen && entries.slice(0, limit).map(([key, one]) => <JsonTree key={key} name={key} value={one} depth={depth + 1} />)}
+      {isOpen && entries.length > limit && (
+        <button type="button" class="link" onClick={() => setLimit(limit * 10)}>
+          {entries.length - limit} more
         </button>
       )}
     </details>

@@ -5,7 +5,7 @@ import { bytes, clock, exactTime, visible, visibleLine } from '../format.ts';
 import { Copy } from '../parts/texts.tsx';
 import { apiUrl } from '../state/api.ts';
 import { clusterCommand } from '../state/command.ts';
-import { consumeWords, hexDump, jsonOf, keyOfMessage, preview } from './content.ts';
+import { consumeArguments, hexDump, jsonOf, keyOfMessage, preview } from './content.ts';
 import { JsonTree } from './json-tree.tsx';
 
 interface ListProps {
@@ -80,7 +80,7 @@ function Details({ topic, message }: { topic: string; message: Message }) {
           Download
         </a>
         <Copy
-          text={() => clusterCommand(consumeWords({ topic, query: {}, messages: [message] }))}
+          text={() => clusterCommand(consumeArguments({ topic, query: {}, messages: [message] }))}
           label="for this message"
           title="Copy as command"
         />

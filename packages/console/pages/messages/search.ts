@@ -24,23 +24,23 @@ export function useMessages(topic: string, query: MessageQuery | null): Found & 
 
   async function read(start: Found): Promise<void> {
     aborter.current.abort();
-    const own = new AbortController();
-    aborter.current = own;
+    const controller = new AbortController();
+    aborter.current = controller;
     const isFiltered = (query?.contains ?? '') !== '' || (query?.where ?? '') !== '';
-    const wanted = start.messages.length + pageLength;
+    const targetCount = start.messages.length + pageLength;
     let state: Found = { ...start, isRunning: true, error: null };
     setFound(state);
     try {
       do {
         const parameters = { ...query, limit: pageLength, cursor: state.next };
-        const page = await call<MessagePage>(['topics', topic, 'messages'], { query: parameters, signal: own.signal });
+        const page = await call<MessagePage>(['topics', topic, 'messages'], { query: parameters, signal: controller.signal });
         const messages = [...state.messages, ...ordered(page.messages, query?.from)];
         state = { ...state, messages, scanned: state.scanned + page.scanned, next: page.next };
         setFound(state);
-      } while (isFiltered && state.next !== null && state.messages.length < wanted);
+      } while (isFiltered && state.next !== null && state.messages.length < targetCount);
       setFound({ ...state, isRunning: false });
     } catch (error) {
-      if (!own.signal.aborted) setFound({ ...state, isRunning: false, error: messageOf(error) });
+      if (!controller.signal.aborted) setFound({ ...state, isRunning: false, error: messageOf(error) });
     }
   }
 

@@ -19,7 +19,7 @@ export interface Tail {
 }
 
 /** The maximum number of messages kept for display, and of messages buffered while paused. */
-export const mostKept = 10_000;
+export const maxBufferedMessages = 10_000;
 
 const empty: Tail = { messages: [], waiting: 0, arrived: 0, scanned: 0, skipped: 0, isConnected: false };
 
@@ -65,21 +65,21 @@ function follow({ topic, query, held, waiting, flush, setTail }: Following): () 
     const fresh = held.current ? [] : waiting.current.toReversed();
     if (!held.current) waiting.current = [];
     setTail((before) => ({
-      messages: fresh.length === 0 ? before.messages : [...fresh, ...before.messages].slice(0, mostKept),
+      messages: fresh.length === 0 ? before.messages : [...fresh, ...before.messages].slice(0, maxBufferedMessages),
       ...{ waiting: waiting.current.length, arrived, ...progress, isConnected: true },
     }));
   };
-  const soon = (): void => {
+  const scheduleRender = (): void => {
     // A hidden tab gets no animation frames, so messages stay buffered until it is visible again.
     if (frame === 0) frame = requestAnimationFrame(show);
   };
-  flush.current = soon;
+  flush.current = scheduleRender;
   const stop = stream({
     // After a disconnect, resume from the last message's timestamp so that no messages are missed.
     url: () => apiUrl(['topics', topic, 'tail'], { ...query, from: lastAt === null ? 'end' : `@${lastAt}` }),
     onOpen: () => {
       lastAt ??= Date.now();
-      soon();
+      scheduleRender();
     },
     onBreak: () => setTail((before) => ({ ...before, isConnected: false })),
     onMessage: (message) => {
@@ -88,12 +88,12 @@ function follow({ topic, query, held, waiting, flush, setTail }: Following): () 
       lastAt = Math.min(message.timestamp, Date.now());
       arrived++;
       waiting.current.push(message);
-      if (waiting.current.length > mostKept) waiting.current.splice(0, waiting.current.length - mostKept);
-      soon();
+      if (waiting.current.length > maxBufferedMessages) waiting.current.splice(0, waiting.current.length - maxBufferedMessages);
+      scheduleRender();
     },
     onProgress: (next) => {
       progress = next;
-      soon();
+      scheduleRender();
     },
   });
   return () => {

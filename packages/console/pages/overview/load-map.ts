@@ -5,8 +5,8 @@ import type { PartitionMap } from '../../src/contract.ts';
 import { call } from '../state/api.ts';
 
 /** With more topics, the cells would be too small to point at. Users narrow the map with the search field. */
-const mostTopics = 10_000;
+const maxTopics = 10_000;
 
 export async function loadMap(search: string, signal: AbortSignal): Promise<PartitionMap> {
-  return await call<PartitionMap>(['partitions'], { query: { search, limit: mostTopics }, signal });
+  return await call<PartitionMap>(['partitions'], { query: { search, limit: maxTopics }, signal });
 }

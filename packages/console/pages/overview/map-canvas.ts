@@ -10,7 +10,7 @@ export interface MapCanvas {
 }
 
 const glowMs = 1400;
-const stillness = matchMedia('(prefers-reduced-motion: reduce)');
+const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
 
 interface Brush {
   readonly fill: string;
@@ -68,7 +68,7 @@ export function mapCanvas(canvas: HTMLCanvasElement): MapCanvas {
   return {
     draw(states, grid) {
       cancelAnimationFrame(frame);
-      if (before?.length === states.length && !stillness.matches) {
+      if (before?.length === states.length && !reducedMotion.matches) {
         for (let index = 0; index < states.length; index++) {
           if (before[index] !== states[index]) glowing.set(index, performance.now());
         }

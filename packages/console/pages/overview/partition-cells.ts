@@ -8,13 +8,13 @@ import type { BrokerRow, PartitionCell, PartitionMap } from '../../src/contract.
 export const cellStates = ['none', 'leader', 'in-sync', 'lagging', 'offline', 'arriving', 'leaderless'] as const;
 export type CellState = (typeof cellStates)[number];
 
-export interface Place {
+export interface MapPartition {
   readonly topic: string;
   readonly cell: PartitionCell;
 }
 
 export interface Cells {
-  readonly places: readonly Place[];
+  readonly places: readonly MapPartition[];
   readonly brokers: readonly number[];
   /** One array per broker, holding an index into `cellStates` for each partition. */
   readonly states: readonly Uint8Array[];
@@ -23,7 +23,7 @@ export interface Cells {
 /** Builds the cells, with user topics before internal topics. */
 export function cellsOf(topics: PartitionMap['topics'], brokers: readonly Pick<BrokerRow, 'id' | 'state'>[]): Cells {
   const ordered = [...topics.filter(({ name }) => !name.startsWith('__')), ...topics.filter(({ name }) => name.startsWith('__'))];
-  const places = ordered.flatMap(({ name, partitions }) => partitions.map((cell): Place => ({ topic: name, cell })));
+  const places = ordered.flatMap(({ name, partitions }) => partitions.map((cell): MapPartition => ({ topic: name, cell })));
   const gone = new Set(brokers.filter(({ state }) => state === 'offline' || state === 'fenced').map(({ id }) => id));
   const ids = brokers.map(({ id }) => id);
   const rows = new Map(ids.map((id) => [id, new Uint8Array(places.length)]));
@@ -74,7 +74,7 @@ export function gridOf(size: { places: number; brokers: number; width: number })
 }
 
 /** Describes a partition, for example `orders-3: leader 1; in sync 2; lagging 3`. */
-export function describePlace({ topic, cell }: Place, cells: Cells, index: number): string {
+export function describePartition({ topic, cell }: MapPartition, cells: Cells, index: number): string {
   const named: readonly (readonly [CellState, string])[] = [
     ['in-sync', 'in sync'],
     ['lagging', 'lagging'],

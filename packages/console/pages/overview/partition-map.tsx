@@ -9,7 +9,7 @@ import { partitionsVersion } from '../state/live.ts';
 import { go, linkTo } from '../state/route.ts';
 import { loadMap } from './load-map.ts';
 import { mapCanvas, type MapCanvas } from './map-canvas.ts';
-import { cellsOf, describePlace, gridOf, type Cells, type Grid } from './partition-cells.ts';
+import { cellsOf, describePartition, gridOf, type Cells, type Grid } from './partition-cells.ts';
 
 const legend = [
   ['leader', 'leader'],
@@ -84,9 +84,9 @@ interface RowsProps {
 
 function Rows({ brokers, cells, grid, measure }: RowsProps) {
   const [picked, setPicked] = useState<number | null>(null);
-  const place = picked === null ? undefined : cells.places[picked];
+  const selected = picked === null ? undefined : cells.places[picked];
   function open(): void {
-    if (place !== undefined) go(linkTo(['topics', place.topic, 'partitions']));
+    if (selected !== undefined) go(linkTo(['topics', selected.topic, 'partitions']));
   }
   function onKey(event: KeyboardEvent): void {
     const steps: Readonly<Record<string, number>> = {
@@ -117,11 +117,11 @@ function Rows({ brokers, cells, grid, measure }: RowsProps) {
       </div>
       <button type="button" class="map-text" onKeyDown={onKey} onClick={open} title="Use the arrow keys to select a partition">
         <span aria-live="polite">
-          {place === undefined || picked === null
+          {selected === undefined || picked === null
             ? cells.places.length === 0
               ? 'No partitions yet.'
               : `${plural(cells.places.length, 'partition')}. Hover over one to see its replicas.`
-            : describePlace(place, cells, picked)}
+            : describePartition(selected, cells, picked)}
         </span>
       </button>
     </>
@@ -177,26 +177,26 @@ function Row({ states = new Uint8Array(), grid, picked, label, onPick, onOpen }:
 
 const typingMs = 150;
 /** The minimum delay between map requests, which limits reloads during a failover. */
-const breathMs = 120;
+const minReloadIntervalMs = 120;
 
 /** Loads the map and reloads it whenever leaders or replicas may have changed, with one request in flight at a time. */
 function useMap(search: string): { map: MapData | null; error: string | null } {
   const [state, setState] = useState<{ map: MapData | null; error: string | null }>({ map: null, error: null });
   const version = partitionsVersion.value;
-  const wanted = useRef(version);
-  wanted.current = version;
+  const latestVersion = useRef(version);
+  latestVersion.current = version;
   const isRunning = useRef(false);
   const aborter = useRef(new AbortController());
   async function follow(signal: AbortSignal): Promise<void> {
-    for (let had = -1; had !== wanted.current && !signal.aborted;) {
-      had = wanted.current;
+    for (let had = -1; had !== latestVersion.current && !signal.aborted;) {
+      had = latestVersion.current;
       try {
         const map = await loadMap(search, signal);
         if (!signal.aborted) setState({ map, error: null });
       } catch (error) {
         if (!signal.aborted) setState((before) => ({ map: before.map, error: before.map === null ? messageOf(error) : null }));
       }
-      await new Promise((resolve) => setTimeout(resolve, breathMs));
+      await new Promise((resolve) => setTimeout(resolve, minReloadIntervalMs));
     }
     if (!signal.aborted) isRunning.current = false;
   }

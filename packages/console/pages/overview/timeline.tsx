@@ -33,7 +33,7 @@ const tones: Readonly<Record<TimelineKind, string>> = {
 const firstIncidents = 12;
 
 export function Timeline() {
-  const [most, setMost] = useState(firstIncidents);
+  const [limit, setLimit] = useState(firstIncidents);
   const incidents = incidentsOf(timeline.value);
   return (
     <section class="panel timeline" aria-label="Timeline">
@@ -42,14 +42,14 @@ export function Timeline() {
       </header>
       {incidents.length === 0 && <NothingYet />}
       <ol class="incidents">
-        {incidents.slice(0, most).map((incident) => (
+        {incidents.slice(0, limit).map((incident) => (
           <li key={incident.id} class={incident.isFailover ? 'failover' : ''}>
             <IncidentCard incident={incident} />
           </li>
         ))}
       </ol>
-      {incidents.length > most && (
-        <button type="button" onClick={() => setMost(most + 50)}>
+      {incidents.length > limit && (
+        <button type="button" onClick={() => setLimit(limit + 50)}>
           Older events
         </button>
       )}
@@ -74,7 +74,7 @@ function IncidentCard({ incident }: { incident: Incident }) {
       )}
       {incident.events.length > 1 && (
         <ol class="events">
-          {first.sinceMs > 0 && <Silence />}
+          {first.sinceMs > 0 && <LastContact />}
           {incident.events.map((event) => (
             <Event key={event.id} event={event} />
           ))}
@@ -88,7 +88,7 @@ function IncidentCard({ incident }: { incident: Incident }) {
  * Marks the last contact with the broker. The incident is timed from there, because the controller detects a failure only after
  * a delay.
  */
-function Silence() {
+function LastContact() {
   return (
     <li>
       <span class="since">0 ms</span>

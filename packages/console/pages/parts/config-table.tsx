@@ -19,12 +19,12 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
   const [isChangedOnly, setIsChangedOnly] = useState(false);
   const [edited, setEdited] = useState<ConfigEntry | null>(null);
   const entries = data?.entries ?? null;
-  const words = search.toLowerCase();
+  const searchText = search.toLowerCase();
   const found = entries?.filter(
     (entry) =>
-      (!isChangedOnly || entry.source !== 'default') && `${entry.name} ${entry.documentation}`.toLowerCase().includes(words),
+      (!isChangedOnly || entry.source !== 'default') && `${entry.name} ${entry.documentation}`.toLowerCase().includes(searchText),
   );
-  const rows = words === '' ? found : found?.toSorted((a, b) => rankOf(a.name, words) - rankOf(b.name, words));
+  const rows = searchText === '' ? found : found?.toSorted((a, b) => rankOf(a.name, searchText) - rankOf(b.name, searchText));
   const changed = entries?.filter(({ source }) => source !== 'default').length ?? 0;
   return (
     <>
@@ -55,11 +55,11 @@ export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayC
 }
 
 /** Ranks search results: exact matches first, then prefix matches, substring matches and matches in the documentation only. */
-function rankOf(name: string, words: string): number {
-  const at = name.toLowerCase().indexOf(words);
+function rankOf(name: string, searchText: string): number {
+  const at = name.toLowerCase().indexOf(searchText);
   if (at < 0) return 3;
   if (at > 0) return 2;
-  return name.length === words.length ? 0 : 1;
+  return name.length === searchText.length ? 0 : 1;
 }
 
 function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): readonly Column<ConfigEntry>[] {

@@ -1,12 +1,12 @@
 // The banner shown when the broker that serves this page is unreachable. The page keeps its last data and links to the other
 // brokers' consoles.
 import { duration } from '../format.ts';
-import { otherConsoles, thisPageAt } from '../state/elsewhere.ts';
+import { otherConsoles, thisPageAt } from '../state/failover.ts';
 import { lostSince, now } from '../state/live.ts';
 import { session } from '../state/session.ts';
 
 /** The length of an outage is shown only once it exceeds this. */
-const patienceMs = 700;
+const minReportedOutageMs = 700;
 
 export function LostConnection() {
   const since = lostSince.value;
@@ -17,8 +17,8 @@ export function LostConnection() {
     <div class="lost" role="status">
       <p>
         <b>Broker {session.value?.nodeId} is not responding</b>
-        {lostMs > patienceMs && ` since ${duration(Math.round(lostMs / 1000) * 1000)}`}. The page shows its last known data and
-        will update when the broker is back.
+        {lostMs > minReportedOutageMs && ` since ${duration(Math.round(lostMs / 1000) * 1000)}`}. The page shows its last known
+        data and will update when the broker is back.
       </p>
       {others.length > 0 && (
         <p>

@@ -8,7 +8,7 @@ import { Field, Select } from './fields.tsx';
 import { Table, type Column } from './table.tsx';
 import { Problem } from './texts.tsx';
 
-const ways = [
+const strategies = [
   { value: 'start', text: 'Earliest offset' },
   { value: 'end', text: 'Latest offset (skip all records)' },
   { value: 'time', text: 'A time' },
@@ -23,12 +23,12 @@ interface ResetProps {
 }
 
 export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
-  const [way, setWay] = useState('start');
+  const [strategy, setStrategy] = useState('start');
   const [detail, setDetail] = useState('');
   const [topic, setTopic] = useState('');
   const [changes, setChanges] = useState<readonly OffsetChange[] | null>(null);
   const [error, setError] = useState<string | null>(null);
-  const to = targetOf(way, detail);
+  const to = targetOf(strategy, detail);
   const body: OffsetReset = { to: to ?? '', ...(topic === '' ? {} : { topic }) };
   const send = (dryRun: boolean) =>
     call<{ changes: readonly OffsetChange[] }>(['groups', group.id, 'offsets'], { method: 'POST', body, query: { dryRun } });
@@ -67,8 +67,8 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
         </p>
       )}
       <div class="pair">
-        <Select label="Reset to" value={way} choices={ways} onText={change(setWay)} />
-        <Detail way={way} value={detail} onText={change(setDetail)} />
+        <Select label="Reset to" value={strategy} choices={strategies} onText={change(setStrategy)} />
+        <Detail way={strategy} value={detail} onText={change(setDetail)} />
       </div>
       <Select
         label="Topic"
@@ -101,18 +101,18 @@ function Preview({ changes }: { changes: readonly OffsetChange[] }) {
   );
 }
 
-function Detail({ way, value, onText }: { way: string; value: string; onText: (text: string) => void }) {
-  if (way === 'time') return <Field label="Time" type="datetime-local" value={value} onText={onText} />;
-  if (way === 'offset') return <Field label="Offset" inputMode="numeric" value={value} onText={onText} />;
-  if (way === 'shift') return <Field label="Records" value={value} onText={onText} placeholder="-100 or +100" />;
+function Detail({ way: strategy, value, onText }: { way: string; value: string; onText: (text: string) => void }) {
+  if (strategy === 'time') return <Field label="Time" type="datetime-local" value={value} onText={onText} />;
+  if (strategy === 'offset') return <Field label="Offset" inputMode="numeric" value={value} onText={onText} />;
+  if (strategy === 'shift') return <Field label="Records" value={value} onText={onText} placeholder="-100 or +100" />;
   return null;
 }
 
 /** Returns the reset target in the API's format, or null if the input is incomplete. */
-function targetOf(way: string, detail: string): string | null {
-  if (way === 'start' || way === 'end') return way;
-  if (way === 'time') return Number.isFinite(Date.parse(detail)) ? `@${Date.parse(detail)}` : null;
-  if (way === 'offset') return /^\d+$/.test(detail) ? detail : null;
+function targetOf(strategy: string, detail: string): string | null {
+  if (strategy === 'start' || strategy === 'end') return strategy;
+  if (strategy === 'time') return Number.isFinite(Date.parse(detail)) ? `@${Date.parse(detail)}` : null;
+  if (strategy === 'offset') return /^\d+$/.test(detail) ? detail : null;
   if (!/^[+-]?\d+$/.test(detail)) return null;
   return /^[+-]/.test(detail) ? detail : `+${detail}`;
 }

@@ -35,7 +35,7 @@ export function apiUrl(path: readonly string[], query: Query = {}): string {
   return url.href;
 }
 
-export async function call<Answer>(path: readonly string[], options: Call = {}): Promise<Answer> {
+export async function call<Result>(path: readonly string[], options: Call = {}): Promise<Result> {
   const { method = 'GET', body, query, signal } = options;
   const init: RequestInit = { method, headers: { accept: 'application/json' }, credentials: 'same-origin' };
   if (method !== 'GET') init.headers = { 'x-jackdaw-console': '1', 'content-type': 'application/json' };
@@ -48,10 +48,10 @@ export async function call<Answer>(path: readonly string[], options: Call = {}):
     if (signal?.aborted === true) throw error;
     throw new ApiError('UNREACHABLE', 'The broker is not responding.');
   }
-  const answer: unknown = await response.json().catch(() => null);
-  if (response.ok) return answer as Answer;
+  const result: unknown = await response.json().catch(() => null);
+  if (response.ok) return result as Result;
   if (response.status === 401) onLoginRequired.current?.();
-  throw isProblem(answer) ? new ApiError(answer.error.code, answer.error.message) : statusError(response.status);
+  throw isProblem(result) ? new ApiError(result.error.code, result.error.message) : statusError(response.status);
 }
 
 /** Called on any 401 response. The session module sets it. */
@@ -67,8 +67,8 @@ function statusError(status: number): ApiError {
   return new ApiError('BAD_REQUEST', `The broker returned status ${status}.`);
 }
 
-function isProblem(answer: unknown): answer is ApiProblem {
-  if (typeof answer !== 'object' || answer === null || !('error' in answer)) return false;
-  const { error } = answer;
+function isProblem(result: unknown): result is ApiProblem {
+  if (typeof result !== 'object' || result === null || !('error' in result)) return false;
+  const { error } = result;
   return typeof error === 'object' && error !== null && 'message' in error && typeof error.message === 'string';
 }

@@ -8,25 +8,25 @@ import { session } from './session.ts';
 const usualAddresses: ReadonlySet<string> = new Set(['localhost:9092', '127.0.0.1:9092']);
 
 /** `topic list` → `npx jackdaw topic list -b localhost:9192`. */
-export function clusterCommand(words: string): string {
+export function clusterCommand(args: string): string {
   const broker = overview.value?.brokers.find(({ state }) => state === 'online');
   const address = broker === undefined ? null : `${broker.host}:${broker.port}`;
-  const place = address === null || usualAddresses.has(address) ? '' : ` -b ${quoted(address)}`;
-  return `${session.value?.command ?? 'jackdaw'} ${words}${place}`;
+  const bootstrapOption = address === null || usualAddresses.has(address) ? '' : ` -b ${quoted(address)}`;
+  return `${session.value?.command ?? 'jackdaw'} ${args}${bootstrapOption}`;
 }
 
 /** Builds a `jackdaw dev` command such as `kill 2`. Returns null unless `jackdaw dev up` started this cluster. */
-export function devCommand(words: string): string | null {
+export function devCommand(args: string): string | null {
   const current = session.value;
   if (current === null || current.devOptions === null) return null;
-  return `${current.command} dev ${words} ${current.devOptions}`.trimEnd();
+  return `${current.command} dev ${args} ${current.devOptions}`.trimEnd();
 }
 
 /** Quotes an argument for a POSIX shell. Control characters are escaped, because a terminal would interpret them on paste. */
-export function quoted(word: string): string {
-  if (/^[\w@%+:,./=-]+$/.test(word)) return word;
-  if (!/\p{Cc}/u.test(word)) return `'${word.replaceAll("'", `'\\''`)}'`;
-  const written = word.replaceAll(/[\\'\p{Cc}]/gu, (character) => {
+export function quoted(argument: string): string {
+  if (/^[\w@%+:,./=-]+$/.test(argument)) return argument;
+  if (!/\p{Cc}/u.test(argument)) return `'${argument.replaceAll("'", `'\\''`)}'`;
+  const written = argument.replaceAll(/[\\'\p{Cc}]/gu, (character) => {
     const code = character.charCodeAt(0);
     return code < 0x20 || code > 0x7e
       ? `\\${code < 0x80 ? `x${code.toString(16).padStart(2, '0')}` : `u${code.toString(16).padStart(4, '0')}`}`

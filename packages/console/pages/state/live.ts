@@ -126,11 +126,11 @@ async function onOpen(source: EventSource): Promise<void> {
 function onOverview(next: Overview): void {
   const before = overview.value;
   overview.value = next;
-  if (before === null || placesOf(before) !== placesOf(next)) partitionsVersion.value++;
+  if (before === null || mapFingerprintOf(before) !== mapFingerprintOf(next)) partitionsVersion.value++;
 }
 
 /** Returns a fingerprint that changes when the partition map needs reloading. */
-function placesOf({ brokers, offline, underReplicated, underMinIsr, moving, partitions }: Overview): string {
+function mapFingerprintOf({ brokers, offline, underReplicated, underMinIsr, moving, partitions }: Overview): string {
   const ofBrokers = brokers.map(({ id, state, leaders, replicas }) => [id, state, leaders, replicas]);
   return JSON.stringify([ofBrokers, offline, underReplicated, underMinIsr, moving, partitions]);
 }

@@ -30,22 +30,22 @@ export function useApi<Data>(path: readonly string[] | null, { query = {}, every
   const key = pathKey + JSON.stringify(query);
   const latest = useRef({ path, query });
   latest.current = { path, query };
-  const isAsking = useRef(false);
+  const isInFlight = useRef(false);
 
   useEffect(() => {
     const { path: parts, query: parameters } = latest.current;
     if (parts === null) return undefined;
     const aborter = new AbortController();
-    isAsking.current = true;
+    isInFlight.current = true;
     setState((before) => ({ ...before, isLoading: true }));
     call<Data>(parts, { query: parameters, signal: aborter.signal }).then(
       (data) => {
-        isAsking.current = false;
+        isInFlight.current = false;
         setState({ data, error: null, isLoading: false, path: pathKey });
       },
       (error: unknown) => {
         if (aborter.signal.aborted) return;
-        isAsking.current = false;
+        isInFlight.current = false;
         setState((before) => ({
           ...(before.path === pathKey ? before : { data: null }),
           ...{ error: messageOf(error), isLoading: false, path: pathKey },
@@ -60,7 +60,7 @@ export function useApi<Data>(path: readonly string[] | null, { query = {}, every
     if (everyMs === undefined) return undefined;
     const timer = setInterval(() => {
       // Skip the poll while a request is in flight. Otherwise a slow request would always be aborted by the next one.
-      if (!document.hidden && !isAsking.current) reload();
+      if (!document.hidden && !isInFlight.current) reload();
     }, everyMs);
     return () => clearInterval(timer);
   }, [everyMs]);

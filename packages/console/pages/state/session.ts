@@ -26,10 +26,10 @@ export function isLoginMissing(): boolean {
 }
 
 /** Whether the user has the permission. In a read-only console, only the describe permissions apply. */
-export function can(right: keyof Session['rights']): boolean {
+export function can(permission: keyof Session['rights']): boolean {
   const current = session.value;
-  if (current === null || !current.rights[right]) return false;
-  return !current.isReadOnly || right === 'describeCluster' || right === 'describeConfigs';
+  if (current === null || !current.rights[permission]) return false;
+  return !current.isReadOnly || permission === 'describeCluster' || permission === 'describeConfigs';
 }
 
 /** Returns the user's permissions on a topic or group, or none if the console is read-only. */

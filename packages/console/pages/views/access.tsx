@@ -47,8 +47,8 @@ function List<Row>({ kind, columns, keyOf, bodyOf, add, empty, dialog }: ListPro
   const [search, setSearch] = useState('');
   const [removed, setRemoved] = useState<Row | null>(null);
   const [isAdding, setIsAdding] = useState(false);
-  const words = search.toLowerCase();
-  const rows = data?.[kind]?.filter((row) => keyOf(row).toLowerCase().includes(words)) ?? null;
+  const searchText = search.toLowerCase();
+  const rows = data?.[kind]?.filter((row) => keyOf(row).toLowerCase().includes(searchText)) ?? null;
   const mayAlter = can('alterCluster');
   const remove: Column<Row> = {
     ...{ id: 'remove', title: '' },

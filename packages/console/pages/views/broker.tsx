@@ -49,18 +49,18 @@ function Load({ broker }: { broker: BrokerRow }) {
   const { rates, produceMs } = broker;
   return (
     <dl class="figures">
-      <Figure title="Leaders" value={count(broker.leaders)} note={`of ${plural(broker.replicas, 'replica')}`} />
-      <Figure
+      <Metric title="Leaders" value={count(broker.leaders)} note={`of ${plural(broker.replicas, 'replica')}`} />
+      <Metric
         title="Written"
         value={rates === null ? '–' : `${bytes(rates.bytesIn)}/s`}
         note={rates === null ? '' : `${count(rates.recordsIn)} records/s`}
       />
-      <Figure
+      <Metric
         title="Read"
         value={rates === null ? '–' : `${bytes(rates.bytesOut)}/s`}
         note={rates === null ? '' : `${count(rates.requests)} requests/s`}
       />
-      <Figure title="Produce, p99" value={produceMs === null ? '–' : duration(produceMs)} note="last few seconds" />
+      <Metric title="Produce, p99" value={produceMs === null ? '–' : duration(produceMs)} note="last few seconds" />
       <div>
         <dt>Disk</dt>
         <dd>
@@ -71,7 +71,7 @@ function Load({ broker }: { broker: BrokerRow }) {
   );
 }
 
-function Figure({ title, value, note }: { title: string; value: string; note: string }) {
+function Metric({ title, value, note }: { title: string; value: string; note: string }) {
   return (
     <div>
       <dt>{title}</dt>
@@ -84,21 +84,21 @@ function Figure({ title, value, note }: { title: string; value: string; note: st
 }
 
 function Drain({ broker }: { broker: BrokerRow }) {
-  const [isAsking, setIsAsking] = useState(false);
+  const [isConfirming, setIsConfirming] = useState(false);
   const { id, state, leaders } = broker;
   const isDraining = state === 'draining';
   if (state !== 'online' && !isDraining) return null;
   const action = isDraining ? 'restore' : 'drain';
   return (
     <div class="buttons">
-      <button type="button" onClick={() => setIsAsking(true)}>
+      <button type="button" onClick={() => setIsConfirming(true)}>
         {isDraining ? 'Restore' : 'Drain'}
       </button>
-      {isAsking && (
+      {isConfirming && (
         <Dialog
           title={isDraining ? `Restore broker ${id}` : `Drain broker ${id}`}
           action={isDraining ? 'Restore' : 'Drain'}
-          onClose={() => setIsAsking(false)}
+          onClose={() => setIsConfirming(false)}
           onConfirm={() => call(['brokers', String(id), action], { method: 'POST', body: {} })}
         >
           <p>

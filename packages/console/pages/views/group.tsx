@@ -88,13 +88,13 @@ export function Group({ id }: { id: string }) {
 
 function Contents({ group }: { group: GroupDetail | null }) {
   const offsets = group?.offsets.toSorted((a, b) => b.lag - a.lag) ?? null;
-  const most = Math.max(1, ...(offsets ?? []).map(({ lag }) => lag));
+  const maxLag = Math.max(1, ...(offsets ?? []).map(({ lag }) => lag));
   return (
     <>
       <h2>Partitions</h2>
       <Table
         label="Partitions"
-        columns={offsetColumns(most, group?.share ?? null)}
+        columns={offsetColumns(maxLag, group?.share ?? null)}
         rows={offsets}
         keyOf={({ topic, partition }) => `${topic}-${partition}`}
         empty="The group has no assigned partitions and no committed offsets."
@@ -113,7 +113,7 @@ function Contents({ group }: { group: GroupDetail | null }) {
 }
 
 /** Share groups have no member column, because any member may acquire records from any partition. */
-function offsetColumns(most: number, share: ShareDetail | null): readonly Column<OffsetRow>[] {
+function offsetColumns(maxLag: number, share: ShareDetail | null): readonly Column<OffsetRow>[] {
   const columns: readonly Column<OffsetRow>[] = [
     {
       ...{ id: 'partition', title: 'Partition' },
@@ -127,7 +127,7 @@ function offsetColumns(most: number, share: ShareDetail | null): readonly Column
       ...{ id: 'lag', title: 'Lag', isNumber: true },
       cell: ({ lag }) => (
         <span class="lag">
-          <Bar share={lag / most} label={`${lag} records behind`} />
+          <Bar share={lag / maxLag} label={`${lag} records behind`} />
           <Lag value={lag} />
         </span>
       ),

@@ -2,10 +2,10 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { MessageQuery } from '../../src/contract.ts';
 import { count } from '../format.ts';
-import { consumeWords, type ConsumeOptions } from '../messages/content.ts';
+import { consumeArguments, type ConsumeOptions } from '../messages/content.ts';
 import { MessageList } from '../messages/message-list.tsx';
 import { useMessages } from '../messages/search.ts';
-import { mostKept, useTail } from '../messages/tail.ts';
+import { maxBufferedMessages, useTail } from '../messages/tail.ts';
 import { Field, Select } from '../parts/fields.tsx';
 import { Command, Copy, Empty, Problem } from '../parts/texts.tsx';
 import { apiUrl } from '../state/api.ts';
@@ -91,7 +91,7 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
         />
       )}
       {!isLive && start === 'offset' && (
-        <LateField
+        <DebouncedField
           label="Offset"
           name="from"
           inputMode="numeric"
@@ -106,8 +106,8 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
         choices={choices}
         onText={(partition) => changeQuery({ partition })}
       />
-      <LateField label="Contains" name="contains" placeholder="text in key, value, headers" value={query.contains} />
-      <LateField label="JSON field" name="where" placeholder="order.country=DE" value={query.where} />
+      <DebouncedField label="Contains" name="contains" placeholder="text in key, value, headers" value={query.contains} />
+      <DebouncedField label="JSON field" name="where" placeholder="order.country=DE" value={query.where} />
       <label class="check" title="Hides records of open and aborted transactions">
         <input
           type="checkbox"
@@ -120,7 +120,7 @@ function Toolbar({ partitions, isLive, query }: ToolbarProps) {
   );
 }
 
-interface LateFieldProps {
+interface DebouncedFieldProps {
   readonly label: string;
   readonly name: string;
   readonly value: string | undefined;
@@ -129,7 +129,7 @@ interface LateFieldProps {
 }
 
 /** A search field that updates the query after a pause in typing. */
-function LateField({ label, name, value = '', ...rest }: LateFieldProps) {
+function DebouncedField({ label, name, value = '', ...rest }: DebouncedFieldProps) {
   const [text, setText] = useState(value);
   useEffect(() => {
     if (text === value) return undefined;
@@ -163,7 +163,7 @@ function localTime(at: number): string {
 }
 
 /** Buttons that download the displayed messages or copy the equivalent CLI command. */
-function Elsewhere({ topic, query, messages }: ConsumeOptions) {
+function ExportButtons({ topic, query, messages }: ConsumeOptions) {
   return (
     <span class="buttons">
       <a class="button small" href={apiUrl(['topics', topic, 'download'], { ...query })} download={`${topic}.ndjson`}>
@@ -171,7 +171,7 @@ function Elsewhere({ topic, query, messages }: ConsumeOptions) {
       </a>
       {messages?.length !== 0 && (
         <Copy
-          text={() => clusterCommand(consumeWords({ topic, query, messages }))}
+          text={() => clusterCommand(consumeArguments({ topic, query, messages }))}
           label="for these messages"
           title="Copy as command"
         />
@@ -197,7 +197,7 @@ function FoundMessages({ topic, query, mayWrite }: { topic: string; query: Messa
             Stop
           </button>
         )}
-        <Elsewhere topic={topic} query={query} messages={messages} />
+        <ExportButtons topic={topic} query={query} messages={messages} />
       </p>
       {error !== null && <Problem text={error} />}
       <MessageList topic={topic} messages={messages} />
@@ -232,7 +232,7 @@ const firstShown = 200;
 
 function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) {
   const [isHeld, setIsHeld] = useState(false);
-  const [most, setMost] = useState(firstShown);
+  const [limit, setLimit] = useState(firstShown);
   const { from: _from, ...rest } = query;
   const tail = useTail({ topic, query: rest, isOn: true, isHeld });
   const { messages, waiting, arrived, skipped, scanned, isConnected } = tail;
@@ -245,16 +245,16 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
         <span>
           {isConnected ? `${count(arrived)} arrived` : 'Connecting…'}
           {scanned > arrived && `, ${count(scanned)} records scanned`}
-          {arrived > mostKept && `; the newest ${count(mostKept)} are kept`}
+          {arrived > maxBufferedMessages && `; the newest ${count(maxBufferedMessages)} are kept`}
           {skipped > 0 && `; ${count(skipped)} skipped (arrived too fast)`}
         </span>
-        <Elsewhere topic={topic} query={rest} messages={null} />
+        <ExportButtons topic={topic} query={rest} messages={null} />
       </p>
-      <MessageList topic={topic} messages={messages.slice(0, most)} onOpen={() => setIsHeld(true)} />
+      <MessageList topic={topic} messages={messages.slice(0, limit)} onOpen={() => setIsHeld(true)} />
       {messages.length === 0 && <Empty>Waiting for messages. New messages are buffered while the list is paused.</Empty>}
-      {messages.length > most && (
-        <button type="button" class="more" onClick={() => setMost(most + firstShown)}>
-          Earlier messages ({count(messages.length - most)})
+      {messages.length > limit && (
+        <button type="button" class="more" onClick={() => setLimit(limit + firstShown)}>
+          Earlier messages ({count(messages.length - limit)})
         </button>
       )}
     </>

@@ -14,7 +14,7 @@ export function Overview() {
   return (
     <div class="overview">
       <VerdictPanel data={data} />
-      <Figures data={data} />
+      <Metrics data={data} />
       <div class="columns">
         <div class="main-column">
           <PartitionMap brokers={data.brokers} partitions={data.partitions} />
@@ -75,22 +75,22 @@ function VerdictPanel({ data }: { data: OverviewData }) {
   );
 }
 
-function Figures({ data }: { data: OverviewData }) {
+function Metrics({ data }: { data: OverviewData }) {
   const { rates } = data;
   const troubled = data.offline > 0 ? 'bad' : 'warn';
   return (
     <dl class="figures">
-      <Figure title="Written" value={`${bytes(rates.bytesIn)}/s`} note={`${short(rates.recordsIn)} records/s`} />
-      <Figure title="Read" value={`${bytes(rates.bytesOut)}/s`} note={`${short(rates.requests)} requests/s`} />
-      <Figure title="Stored" value={bytes(data.bytes)} note={fullestDisk(data.brokers)} />
-      <Figure
+      <Metric title="Written" value={`${bytes(rates.bytesIn)}/s`} note={`${short(rates.recordsIn)} records/s`} />
+      <Metric title="Read" value={`${bytes(rates.bytesOut)}/s`} note={`${short(rates.requests)} requests/s`} />
+      <Metric title="Stored" value={bytes(data.bytes)} note={fullestDisk(data.brokers)} />
+      <Metric
         title="Under-replicated"
         value={count(data.underReplicated)}
         note={data.underMinIsr === 0 ? 'partitions' : `${count(data.underMinIsr)} under min ISR (acks=all fails)`}
         tone={data.underReplicated === 0 ? '' : 'warn'}
       />
-      <Figure title="Offline" value={count(data.offline)} note="partitions" tone={data.offline === 0 ? '' : troubled} />
-      <Figure
+      <Metric title="Offline" value={count(data.offline)} note="partitions" tone={data.offline === 0 ? '' : troubled} />
+      <Metric
         title="Moving"
         value={count(data.moving)}
         note={data.isBalancePaused ? 'balancing is paused' : 'partitions'}
@@ -100,7 +100,7 @@ function Figures({ data }: { data: OverviewData }) {
   );
 }
 
-interface FigureProps {
+interface MetricProps {
   readonly title: string;
   readonly value: string;
   readonly note: string;
@@ -108,7 +108,7 @@ interface FigureProps {
   readonly href?: string;
 }
 
-function Figure({ title, value, note, tone = '', href }: FigureProps) {
+function Metric({ title, value, note, tone = '', href }: MetricProps) {
   return (
     <div class={tone}>
       <dt>{href === undefined ? title : <a href={href}>{title}</a>}</dt>

@@ -28,8 +28,8 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
       headers: headersOf(headers),
       ...(partition === '' ? {} : { partition: Number(partition) }),
     };
-    const place = await call<Written>(['topics', topic, 'messages'], { method: 'POST', body });
-    setWritten((before) => [place, ...before].slice(0, 10));
+    const position = await call<Written>(['topics', topic, 'messages'], { method: 'POST', body });
+    setWritten((before) => [position, ...before].slice(0, 10));
   }
   const choices = [
     { value: '', text: 'By key' },
@@ -98,11 +98,11 @@ function HeadersField({ value, onText }: { value: string; onText: (text: string)
 function WrittenRecords({ topic, written }: { topic: string; written: readonly Written[] }) {
   return (
     <ul class="written" aria-live="polite">
-      {written.map((place) => (
-        <li key={`${place.partition}:${place.offset}`}>
-          Produced to partition {place.partition} at{' '}
-          <a href={linkTo(['topics', topic, 'messages'], { partition: place.partition, from: String(place.offset) })}>
-            offset {count(place.offset)}
+      {written.map((position) => (
+        <li key={`${position.partition}:${position.offset}`}>
+          Produced to partition {position.partition} at{' '}
+          <a href={linkTo(['topics', topic, 'messages'], { partition: position.partition, from: String(position.offset) })}>
+            offset {count(position.offset)}
           </a>
         </li>
       ))}

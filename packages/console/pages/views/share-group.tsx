@@ -13,17 +13,29 @@ type LockRow = ShareDetail['locks'][number];
 /** Extra columns for the partition table. Partitions without active members have no statistics. */
 export function shareColumns(share: ShareDetail): readonly Column<OffsetRow>[] {
   const known = new Map(share.partitions.map((one) => [`${one.topic}-${one.partition}`, one]));
-  const figure =
+  const statisticCell =
     (of: (row: PartitionRow) => number) =>
     ({ topic, partition }: OffsetRow) => {
       const row = known.get(`${topic}-${partition}`);
       return row === undefined ? <span class="quiet">–</span> : count(of(row));
     };
   return [
-    { id: 'acquired', title: 'Acquired', isNumber: true, cell: figure(({ acquired }) => acquired) },
-    { id: 'released', title: 'Awaiting redelivery', isNumber: true, isMinor: true, cell: figure(({ released }) => released) },
-    { id: 'deliveries', title: 'Max delivery count', isNumber: true, isMinor: true, cell: figure((row) => row.mostDeliveries) },
-    { id: 'archived', title: 'Archived', isNumber: true, isMinor: true, cell: figure(({ archived }) => archived) },
+    { id: 'acquired', title: 'Acquired', isNumber: true, cell: statisticCell(({ acquired }) => acquired) },
+    {
+      id: 'released',
+      title: 'Awaiting redelivery',
+      isNumber: true,
+      isMinor: true,
+      cell: statisticCell(({ released }) => released),
+    },
+    {
+      id: 'deliveries',
+      title: 'Max delivery count',
+      isNumber: true,
+      isMinor: true,
+      cell: statisticCell((row) => row.mostDeliveries),
+    },
+    { id: 'archived', title: 'Archived', isNumber: true, isMinor: true, cell: statisticCell(({ archived }) => archived) },
   ];
 }
 

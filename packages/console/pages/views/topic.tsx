@@ -16,7 +16,7 @@ import { Messages } from './messages.tsx';
 import { Produce } from './produce.tsx';
 import { GroupLag } from './groups.tsx';
 import { topicTones } from './topics.tsx';
-import { Waiting } from './waiting.tsx';
+import { PendingRecords } from './pending-records.tsx';
 
 const refreshMs = 3000;
 
@@ -64,7 +64,7 @@ function Part({ name, part, topic }: { name: string; part: string; topic: TopicD
     case 'produce':
       return <Produce topic={name} partitions={topic?.partitions ?? 0} />;
     case 'waiting':
-      return <Waiting topic={name} mayWrite={usable(topic?.rights).includes('write')} />;
+      return <PendingRecords topic={name} mayWrite={usable(topic?.rights).includes('write')} />;
     case 'groups':
       return <ReadingGroups topic={topic} />;
     case 'configuration':

@@ -55,13 +55,13 @@ const columns: readonly Column<TopicRow>[] = [
   { id: 'retention', title: 'Kept', isMinor: true, cell: ({ retention }) => retention },
 ];
 
-const muchLag = 10_000;
+const highLagThreshold = 10_000;
 
 export function Lag({ value }: { value: number | null }) {
   if (value === null) return <span class="quiet">–</span>;
   return (
-    <span class={value >= muchLag ? 'text-warn' : value === 0 ? 'quiet' : ''} title={`${count(value)} records`}>
-      {value >= muchLag ? short(value) : count(value)}
+    <span class={value >= highLagThreshold ? 'text-warn' : value === 0 ? 'quiet' : ''} title={`${count(value)} records`}>
+      {value >= highLagThreshold ? short(value) : count(value)}
     </span>
   );
 }

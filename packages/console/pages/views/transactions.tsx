@@ -66,7 +66,7 @@ function columnsFor(onAbort: ((row: TransactionRow) => void) | null): readonly C
       cell: (row) => (row.startedAt === null ? '–' : <When at={row.startedAt} />),
     },
     { id: 'timeout', title: 'Timeout', isNumber: true, isMinor: true, cell: ({ timeoutMs }) => duration(timeoutMs) },
-    { id: 'partitions', title: 'Partitions', isMinor: true, cell: ({ partitions }) => <Places partitions={partitions} /> },
+    { id: 'partitions', title: 'Partitions', isMinor: true, cell: ({ partitions }) => <PartitionList partitions={partitions} /> },
     {
       id: 'producerId',
       title: 'Producer',
@@ -91,7 +91,7 @@ function columnsFor(onAbort: ((row: TransactionRow) => void) | null): readonly C
   ];
 }
 
-function Places({ partitions }: { partitions: TransactionRow['partitions'] }) {
+function PartitionList({ partitions }: { partitions: TransactionRow['partitions'] }) {
   if (partitions.length === 0) return <span class="quiet">–</span>;
   const names = partitions.map(({ topic, partition }) => visibleLine(`${topic}-${partition}`));
   return (

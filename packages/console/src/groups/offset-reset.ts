@@ -26,19 +26,19 @@ export interface ResetRequest {
 export async function planReset(cluster: Cluster, groupId: string, request: ResetRequest): Promise<OffsetChange[]> {
   const target = targetOf(request.to);
   const committed = await fetchGroupPositions(cluster, groupId);
-  const wanted = request.topic === null ? committed : await partitionsOf(cluster, request.topic, request.partitions);
-  if (wanted.length === 0) throw notFound(`group ${groupId} has no committed offsets; specify a topic`);
+  const requested = request.topic === null ? committed : await partitionsOf(cluster, request.topic, request.partitions);
+  if (requested.length === 0) throw notFound(`group ${groupId} has no committed offsets; specify a topic`);
   const offsetsAt = async (at: 'earliest' | 'latest' | { readonly timestamp: number }): Promise<number[]> => {
     const found = await listOffsets(
       cluster,
-      wanted.map(({ topic, partition }) => ({ topic, partition, at })),
+      requested.map(({ topic, partition }) => ({ topic, partition, at })),
     );
     return found.map(({ offset }) => offset);
   };
   const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
   const timed = target.kind === 'time' ? await offsetsAt({ timestamp: target.timestamp }) : [];
   const before = new Map(committed.map((one) => [partitionKey(one.topic, one.partition), one.offset]));
-  return wanted.map(({ topic, partition }, i) => {
+  return requested.map(({ topic, partition }, i) => {
     const [start = 0, end = 0, at = -1] = [starts[i], ends[i], timed[i]];
     const current = before.get(partitionKey(topic, partition)) ?? null;
     const offsets = { start, end, time: at < 0 ? end : at, offset: target.number, shift: (current ?? end) + target.number };
@@ -46,7 +46,7 @@ export async function planReset(cluster: Cluster, groupId: string, request: Rese
   });
 }
 
-export async function carryOutReset(cluster: Cluster, groupId: string, changes: readonly OffsetChange[]): Promise<void> {
+export async function applyReset(cluster: Cluster, groupId: string, changes: readonly OffsetChange[]): Promise<void> {
   const offsets = changes.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
   const isShare = (await describeShareGroup(cluster, groupId)) !== null;
   const outcomes = isShare ? alterShareOffsets(cluster, groupId, offsets) : commitOffsets(cluster, groupId, { offsets });
@@ -71,6 +71,6 @@ async function partitionsOf(cluster: Cluster, name: string, chosen: readonly num
   const { partitions } = await cluster.topic(name, { isFresh: true });
   const wrong = chosen?.find((one) => !partitions.some(({ partition }) => partition === one));
   if (wrong !== undefined) throw notFound(`${name} has no partition ${wrong}; its partition count is ${partitions.length}`);
-  const wanted = partitions.filter(({ partition }) => chosen === null || chosen.includes(partition));
-  return wanted.map(({ partition }) => ({ topic: name, partition }));
+  const requested = partitions.filter(({ partition }) => chosen === null || chosen.includes(partition));
+  return requested.map(({ partition }) => ({ topic: name, partition }));
 }

@@ -11,11 +11,11 @@ export async function shareGroupOf(cluster: Cluster, id: string): Promise<Omit<G
   const group = await describeShareGroup(cluster, id);
   if (group === null) return null;
   const found = await fetchShareOffsets(cluster, id);
-  const places = found.map(({ topic, partition }) => ({ topic, partition }));
+  const topicPartitions = found.map(({ topic, partition }) => ({ topic, partition }));
   const ofLog = (at: 'earliest' | 'latest') =>
     listOffsets(
       cluster,
-      places.map((place) => ({ ...place, at })),
+      topicPartitions.map((topicPartition) => ({ ...topicPartition, at })),
     );
   const [starts, ends] = await Promise.all([ofLog('earliest'), ofLog('latest')]);
   const offsets = found.map(({ topic, partition, startOffset, lag }, i) => ({

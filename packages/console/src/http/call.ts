@@ -7,7 +7,7 @@ import type { RequestScope, RoutePattern, UserClients, UserProducers } from '@ja
 import type { ClusterStats } from '../stats/cluster-stats.ts';
 import type { PartitionCounts } from '../stats/partition-counts.ts';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
-import type { Rights } from '../rights.ts';
+import type { Permissions } from '../permissions.ts';
 import type { LogReader } from '../messages/log-reader.ts';
 import type { ChangeFeed } from '../change-feed.ts';
 import type { OverviewFeed } from '../overview-feed.ts';
@@ -32,7 +32,7 @@ export interface Parts {
 
 export interface Call extends Parts {
   readonly user: ConsoleUser;
-  readonly rights: Rights;
+  readonly rights: Permissions;
   /** The value of the `:name` path parameter. */
   readonly name: string;
   readonly query: URLSearchParams;
@@ -42,11 +42,11 @@ export interface Call extends Parts {
   readonly response: ServerResponse;
   readonly scope: RequestScope;
   /** Runs a function with a Kafka client that is authenticated as this user. */
-  readonly ask: <T>(question: (cluster: Cluster) => Promise<T>) => Promise<T>;
+  readonly withClient: <T>(action: (cluster: Cluster) => Promise<T>) => Promise<T>;
 }
 
 /** Returned by a route that has written the response itself. */
-export const isAnswered = Symbol('answered');
+export const responseSent = Symbol('answered');
 
 /** A response body that is already serialized. */
 export class JsonText {
@@ -62,5 +62,5 @@ export interface Route extends RoutePattern {
   /** Set if the route needs no login, in which case `user` may be a placeholder. Only the session routes set it. */
   readonly isOpen?: true;
   /** Handles the request and returns the response body. */
-  readonly answer: (call: Call) => unknown;
+  readonly handle: (call: Call) => unknown;
 }

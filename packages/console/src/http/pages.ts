@@ -48,15 +48,15 @@ export class Pages {
   serve(path: string, request: IncomingMessage, response: ServerResponse): boolean {
     this.#files ??= readFiles(this.#directory);
     const isPage = path === '/' || (extname(path) === '' && (request.headers.accept ?? '').includes('text/html'));
-    const place = this.#files.has(path) ? path : isPage ? entry : null;
-    const file = place === null ? undefined : this.#files.get(place);
+    const filePath = this.#files.has(path) ? path : isPage ? entry : null;
+    const file = filePath === null ? undefined : this.#files.get(filePath);
     if (file === undefined) return false;
     // Asset names contain a content hash, so assets can be cached forever.
-    const isLasting = path.startsWith('/assets/');
+    const isImmutable = path.startsWith('/assets/');
     response.setHeader('etag', file.etag);
     // The response at some of these paths depends on whether the client accepts HTML.
     response.setHeader('vary', 'accept, accept-encoding');
-    response.setHeader('cache-control', isLasting ? 'public, max-age=31536000, immutable' : 'no-cache');
+    response.setHeader('cache-control', isImmutable ? 'public, max-age=31536000, immutable' : 'no-cache');
     if (request.headers['if-none-match'] === file.etag) {
       response.writeHead(304).end();
       return true;
@@ -73,12 +73,12 @@ export class Pages {
 }
 
 function bestForm({ forms }: PageFile, accepted: string | readonly string[]): { encoding: string; body: Buffer } {
-  const words = String(accepted)
+  const acceptedEncodings = String(accepted)
     .split(',')
     .map((word) => word.split(';', 1)[0]?.trim());
   for (const encoding of ['br', 'gzip', '']) {
     const body = forms.get(encoding);
-    if (body !== undefined && (encoding === '' || words.includes(encoding))) return { encoding, body };
+    if (body !== undefined && (encoding === '' || acceptedEncodings.includes(encoding))) return { encoding, body };
   }
   return { encoding: '', body: Buffer.alloc(0) };
 }

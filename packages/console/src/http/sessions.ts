@@ -79,7 +79,7 @@ export class Sessions {
   }
 
   /** Ends the sessions of users whose credentials were changed or deleted. */
-  endThoseOf(names: ReadonlySet<string>): void {
+  endSessionsOf(names: ReadonlySet<string>): void {
     this.#passwordChanges++;
     for (const [token, { user }] of this.#sessions) if (names.has(user.principal.name)) this.#end(token);
   }

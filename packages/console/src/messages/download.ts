@@ -4,7 +4,7 @@
 import type { Cluster } from '@jackdaw/client';
 import { writeAndDrain, writeCostOf, type RequestScope } from '@jackdaw/http';
 import { unreadFirst, type LogReader } from './log-reader.ts';
-import type { Positions, Stretch } from './positions.ts';
+import type { Positions, OffsetRange } from './positions.ts';
 import type { RecordQuery } from './query.ts';
 import type { FoundRecord } from './scan.ts';
 
@@ -32,7 +32,7 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
     'cache-control': 'no-store',
   });
   const step = { topic, terms, isCommittedOnly, isBackward: false, form: 'line', maxText, signal, owner } as const;
-  let open: readonly Stretch[] = positions.stretches;
+  let open: readonly OffsetRange[] = positions.stretches;
   let left = scope.request.method === 'HEAD' ? 0 : limit;
   while (left > 0) {
     const wanted = open.filter(({ from, to }) => from < to).map((stretch) => ({ ...stretch, offset: stretch.from }));

@@ -7,11 +7,11 @@
 import { fetchBatches, listOffsets, type Cluster, type FetchedRange } from '@jackdaw/client';
 import { ApiError, isBatchPrefix } from '@jackdaw/http';
 import type { ConsoleHost } from '../host.ts';
-import type { Stretch } from './positions.ts';
+import type { OffsetRange } from './positions.ts';
 import type { ScannedPart, ScanRequest } from './scan.ts';
 
 /** An offset range and the offset to fetch from in this step. For a tail, the range ends at Infinity. */
-export interface WantedStretch extends Readonly<Stretch> {
+export interface RequestedRange extends Readonly<OffsetRange> {
   readonly offset: number;
 }
 
@@ -22,7 +22,7 @@ export interface SteppedPart extends ScannedPart {
 }
 
 export interface Step extends Omit<ScanRequest, 'parts'> {
-  readonly wanted: readonly WantedStretch[];
+  readonly wanted: readonly RequestedRange[];
   readonly isCommittedOnly: boolean;
   /** The user that the step is scheduled under. */
   readonly owner: string;
@@ -59,7 +59,7 @@ export class LogReader {
       this.#startWaiting();
     });
     try {
-      expectWanted(step);
+      throwIfCancelled(step);
       return await this.#fetch(cluster, step);
     } finally {
       this.#running.splice(this.#running.indexOf(step.owner), 1);
@@ -82,38 +82,38 @@ export class LogReader {
     const isolationLevel = isCommittedOnly ? 'read_committed' : 'read_uncommitted';
     const fetched = await fetchBatches(cluster, { topic, from: wanted, isolationLevel, maxBytes });
     const large = fetched.find(({ bytes }) => isBatchPrefix(bytes));
-    if (large === undefined) return this.#look(cluster, step, fetched);
+    if (large === undefined) return this.#scanFetched(cluster, step, fetched);
     // A step reads at most one large batch. Other leaders' large batches wait for the next step.
     const rest = fetched.map((range): FetchedRange => (isBatchPrefix(range.bytes) ? { ...range, kind: 'later' } : range));
-    const reader = { cluster, owner, expectWanted: () => expectWanted(step) };
+    const reader = { cluster, owner, expectWanted: () => throwIfCancelled(step) };
     return this.#host.largeBatches.read({ ...large, topic, fromOffset: large.offset }, reader, (whole) =>
-      this.#look(cluster, step, rest.with(fetched.indexOf(large), whole)),
+      this.#scanFetched(cluster, step, rest.with(fetched.indexOf(large), whole)),
     );
   }
 
-  async #look(cluster: Cluster, step: Step, fetched: readonly FetchedRange[]): Promise<SteppedPart[]> {
+  async #scanFetched(cluster: Cluster, step: Step, fetched: readonly FetchedRange[]): Promise<SteppedPart[]> {
     const { wanted, isCommittedOnly: _isCommittedOnly, owner, signal: _signal, ...request } = step;
     const { topic, isBackward } = request;
-    const withData = wanted.flatMap((stretch, i) => {
+    const withData = wanted.flatMap((range, i) => {
       const { kind, bytes, aborted } = fetched[i] as FetchedRange;
-      return kind === 'data' ? [{ ...stretch, bytes, aborted }] : [];
+      return kind === 'data' ? [{ ...range, bytes, aborted }] : [];
     });
     const scanned = withData.length === 0 ? [] : await this.#host.scan({ ...request, parts: withData }, owner);
     const byPartition = new Map(scanned.map((part) => [part.partition, part]));
     const within = fetched.some(({ kind }) => kind === 'outside') ? await boundsOf(cluster, topic, wanted) : null;
-    return wanted.map((stretch, i): SteppedPart => {
-      const { partition, from, to, offset } = stretch;
+    return wanted.map((range, i): SteppedPart => {
+      const { partition, from, to, offset } = range;
       const { kind, end } = fetched[i] as FetchedRange;
       const untouched = { partition, found: [], matched: 0, scanned: 0, from, to, missingFrom: null, bytesPerOffset: 0, end };
       if (kind === 'data') return { ...untouched, ...byPartition.get(partition) };
-      if (kind === 'outside') return { ...untouched, ...clamped(stretch, within?.[i]) };
+      if (kind === 'outside') return { ...untouched, ...clamped(range, within?.[i]) };
       if (kind === 'later' || to === Number.POSITIVE_INFINITY) return untouched;
       return { ...untouched, ...(isBackward ? { to: Math.max(from, Math.min(to, offset)) } : { from: to }) };
     });
   }
 }
 
-function expectWanted({ signal }: Step): void {
+function throwIfCancelled({ signal }: Step): void {
   if (!signal.aborted) return;
   const reason: unknown = signal.reason;
   throw reason instanceof ApiError ? reason : new ApiError(503, 'CANCELLED', 'the request was cancelled');
@@ -135,17 +135,17 @@ interface Bounds {
 }
 
 /** Fetches the current start and end offsets, after retention or truncation has removed records during a search. */
-async function boundsOf(cluster: Cluster, topic: string, stretches: readonly WantedStretch[]): Promise<Bounds[]> {
-  const asked = (at: 'earliest' | 'latest') =>
+async function boundsOf(cluster: Cluster, topic: string, stretches: readonly RequestedRange[]): Promise<Bounds[]> {
+  const offsetsAt = (at: 'earliest' | 'latest') =>
     listOffsets(
       cluster,
       stretches.map(({ partition }) => ({ topic, partition, at })),
     );
-  const [starts, ends] = await Promise.all([asked('earliest'), asked('latest')]);
+  const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
   return starts.map(({ offset: start }, i) => ({ start, end: ends[i]?.offset ?? start }));
 }
 
-function clamped({ from, to }: WantedStretch, { start, end }: Bounds = { start: to, end: to }): { from: number; to: number } {
+function clamped({ from, to }: RequestedRange, { start, end }: Bounds = { start: to, end: to }): { from: number; to: number } {
   const first = Math.min(to, Math.max(from, start));
   return { from: first, to: Math.max(first, Math.min(to, end)) };
 }

@@ -9,7 +9,7 @@ import type { RecordQuery } from './query.ts';
 export type StartPosition = number | 'earliest' | 'latest' | { readonly timestamp: number };
 
 /** The offsets of a partition that remain to be read: [from, to). */
-export interface Stretch {
+export interface OffsetRange {
   readonly partition: number;
   from: number;
   to: number;
@@ -18,24 +18,24 @@ export interface Stretch {
 export interface Positions {
   /** True to read newest first, toward the start of the log. */
   readonly isBackward: boolean;
-  readonly stretches: Stretch[];
+  readonly stretches: OffsetRange[];
 }
 
 export async function firstPositions(cluster: Cluster, topic: string, query: RecordQuery): Promise<Positions> {
   const { partitions } = await cluster.topic(topic, { isFresh: true });
-  const wanted = partitions.filter(({ partition }) => query.partition === null || partition === query.partition);
-  if (wanted.length === 0)
+  const requested = partitions.filter(({ partition }) => query.partition === null || partition === query.partition);
+  if (requested.length === 0)
     throw notFound(`${topic} has no partition ${query.partition}; its partition count is ${partitions.length}`);
-  const asked = (at: 'earliest' | 'latest' | { readonly timestamp: number }) =>
+  const offsetsAt = (at: 'earliest' | 'latest' | { readonly timestamp: number }) =>
     listOffsets(
       cluster,
-      wanted.map(({ partition }) => ({ topic, partition, at })),
+      requested.map(({ partition }) => ({ topic, partition, at })),
       { isolationLevel: query.isCommittedOnly ? 'read_committed' : 'read_uncommitted' },
     );
-  const [starts, ends] = await Promise.all([asked('earliest'), asked('latest')]);
+  const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
   const { from } = query;
-  const found = typeof from === 'object' ? await asked(from) : null;
-  const stretches = wanted.map(({ partition }, i): Stretch => {
+  const found = typeof from === 'object' ? await offsetsAt(from) : null;
+  const stretches = requested.map(({ partition }, i): OffsetRange => {
     const start = starts[i]?.offset ?? 0;
     const end = Math.max(start, ends[i]?.offset ?? 0);
     const at = found?.[i]?.offset;
@@ -56,10 +56,10 @@ export function cursorOf({ isBackward, stretches }: Positions): string | null {
 export function positionsOfCursor(cursor: string): Positions {
   const [direction, ...parts] = cursor.split('.');
   const stretches = parts.map((part) => part.split('-').map(Number));
-  const isGood = stretches.every(
+  const isValid = stretches.every(
     (numbers) => numbers.length === 3 && numbers.every((one) => Number.isSafeInteger(one) && one >= 0),
   );
-  if ((direction !== 'b' && direction !== 'f') || !isGood) {
+  if ((direction !== 'b' && direction !== 'f') || !isValid) {
     throw badRequest('invalid cursor; use the `next` value of the previous page');
   }
   return {

@@ -7,8 +7,8 @@
 import type { Clock } from '@jackdaw/base';
 import type { Cluster, SearchTerms } from '@jackdaw/client';
 import type { RequestScope } from '@jackdaw/http';
-import { foundLengthOf, type LogReader, type WantedStretch } from './log-reader.ts';
-import { cursorOf, type Positions, type Stretch } from './positions.ts';
+import { foundLengthOf, type LogReader, type RequestedRange } from './log-reader.ts';
+import { cursorOf, type Positions, type OffsetRange } from './positions.ts';
 import type { FoundRecord, ScannedPart } from './scan.ts';
 
 export interface PageRequest {
@@ -35,9 +35,9 @@ const maxPageText = 4 * 1024 * 1024;
 /** The approximate number of bytes per step when reading backward. */
 const backwardBytes = 768 * 1024;
 
-interface Lane {
+interface PartitionScan {
   /** The range that has not been scanned yet. */
-  rest: Stretch;
+  rest: OffsetRange;
   /** The matches that have not been added to the page yet, in reading order. */
   found: readonly FoundRecord[];
   /** The offset at which the next step starts when reading backward. */
@@ -54,24 +54,32 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
   const { isBackward, stretches } = positions;
   const isFiltered = request.terms.contains !== '' || request.terms.where !== '';
   const first = Math.ceil((2 * limit) / Math.max(1, stretches.length)) + 5;
-  const lanes = stretches.map((rest): Lane => ({ rest, found: [], offset: Math.max(rest.from, rest.to - first), served: 0 }));
-  const page = new Page(lanes, { isBackward, limit });
+  const scans = stretches.map((rest): PartitionScan => ({
+    rest,
+    found: [],
+    offset: Math.max(rest.from, rest.to - first),
+    served: 0,
+  }));
+  const page = new Page(scans, { isBackward, limit });
   const beganMs = clock.monotonicMs();
   let scanned = 0;
   while (!page.isFull && scanned < maxScanned && clock.monotonicMs() - beganMs < maxMs) {
-    const open = lanes.filter(({ rest, found }) => found.length === 0 && rest.from < rest.to);
+    const open = scans.filter(({ rest, found }) => found.length === 0 && rest.from < rest.to);
     if (open.length === 0) break;
     open.sort((a, b) => a.served - b.served);
-    const parts = await logs.take(cluster, { ...stepOf(request), wanted: open.map((lane) => wantedOf(lane, isBackward)) });
+    const parts = await logs.take(cluster, {
+      ...stepOf(request),
+      wanted: open.map((scan) => requestedRangeOf(scan, isBackward)),
+    });
     request.scope.reserve(foundLengthOf(parts));
-    for (const [i, lane] of open.entries()) {
+    for (const [i, scan] of open.entries()) {
       const part = parts[i] as ScannedPart;
       scanned += part.scanned;
-      lane.rest = { partition: part.partition, from: part.from, to: part.to };
-      lane.found = part.found;
-      if (part.bytesPerOffset > 0) lane.served++;
+      scan.rest = { partition: part.partition, from: part.from, to: part.to };
+      scan.found = part.found;
+      if (part.bytesPerOffset > 0) scan.served++;
       const records = isFiltered && part.bytesPerOffset > 0 ? Math.floor(backwardBytes / part.bytesPerOffset) : first;
-      lane.offset = part.missingFrom ?? Math.max(part.from, part.to - Math.max(1, records));
+      scan.offset = part.missingFrom ?? Math.max(part.from, part.to - Math.max(1, records));
     }
     page.merge(false);
   }
@@ -93,19 +101,19 @@ function stepOf({ topic, positions, isCommittedOnly, terms, limit, scope }: Page
   } as const;
 }
 
-function wantedOf({ rest, offset }: Lane, isBackward: boolean): WantedStretch {
+function requestedRangeOf({ rest, offset }: PartitionScan, isBackward: boolean): RequestedRange {
   return { ...rest, offset: isBackward ? offset : rest.from };
 }
 
 class Page {
   readonly messages: string[] = [];
-  readonly #lanes: readonly Lane[];
+  readonly #scans: readonly PartitionScan[];
   readonly #isBackward: boolean;
   readonly #limit: number;
   #text = 0;
 
-  constructor(lanes: readonly Lane[], { isBackward, limit }: { readonly isBackward: boolean; readonly limit: number }) {
-    this.#lanes = lanes;
+  constructor(scans: readonly PartitionScan[], { isBackward, limit }: { readonly isBackward: boolean; readonly limit: number }) {
+    this.#scans = scans;
     this.#isBackward = isBackward;
     this.#limit = limit;
   }
@@ -115,8 +123,8 @@ class Page {
   }
 
   /** The ranges for the next page. They include matches that did not fit on this page, which will be read again. */
-  get rest(): Stretch[] {
-    return this.#lanes.map(({ rest, found }): Stretch => {
+  get rest(): OffsetRange[] {
+    return this.#scans.map(({ rest, found }): OffsetRange => {
       const [next] = found;
       if (next === undefined) return rest;
       return this.#isBackward ? { ...rest, to: next.offset + 1 } : { ...rest, from: next.offset };
@@ -128,21 +136,21 @@ class Page {
    * come first.
    */
   merge(isLast: boolean): void {
-    const places = new Map(this.#lanes.map((lane) => [lane, 0]));
-    const nextOf = (lane: Lane): FoundRecord | undefined => lane.found[places.get(lane) ?? 0];
+    const positions = new Map(this.#scans.map((scan) => [scan, 0]));
+    const nextOf = (scan: PartitionScan): FoundRecord | undefined => scan.found[positions.get(scan) ?? 0];
     while (!this.isFull) {
-      if (!isLast && this.#lanes.some((lane) => nextOf(lane) === undefined && lane.rest.from < lane.rest.to)) break;
-      let best: Lane | null = null;
-      for (const lane of this.#lanes) {
-        if (isBefore(nextOf(lane), best === null ? undefined : nextOf(best), this.#isBackward)) best = lane;
+      if (!isLast && this.#scans.some((scan) => nextOf(scan) === undefined && scan.rest.from < scan.rest.to)) break;
+      let best: PartitionScan | null = null;
+      for (const scan of this.#scans) {
+        if (isBefore(nextOf(scan), best === null ? undefined : nextOf(best), this.#isBackward)) best = scan;
       }
       const found = best === null ? undefined : nextOf(best);
       if (best === null || found === undefined) break;
-      places.set(best, (places.get(best) ?? 0) + 1);
+      positions.set(best, (positions.get(best) ?? 0) + 1);
       this.messages.push(found.json);
       this.#text += found.json.length;
     }
-    for (const lane of this.#lanes) lane.found = lane.found.slice(places.get(lane));
+    for (const scan of this.#scans) scan.found = scan.found.slice(positions.get(scan));
   }
 }
 

@@ -76,11 +76,11 @@ export interface ScannedPart {
 }
 
 /** The size of the cache of decompressed batches. A page often starts in the batch where the previous page ended. */
-const maxKeptBytes = 8 * 1024 * 1024;
+const maxCachedBytes = 8 * 1024 * 1024;
 /** The default of `max.decompressed.message.bytes`. */
 const maxScannedBatchBytes = 100 * 1024 * 1024;
 /** A scan stops once it has decompressed this many bytes, so that other users get their turn. */
-const maxInflatedPerScan = 32 * 1024 * 1024;
+const maxDecompressedPerScan = 32 * 1024 * 1024;
 /**
  * Filters search only this many bytes each of the key, the value and the headers, because the decoded text must fit in the
  * worker's heap.
@@ -95,7 +95,7 @@ interface Batch {
 }
 
 /** A matching record's byte position in its batch, its offset, and the number of records scanned before it. */
-interface Place {
+interface MatchPosition {
   readonly start: number;
   readonly offset: number;
   readonly ordinal: number;
@@ -105,8 +105,8 @@ export class Scanner {
   readonly #codecs: Codecs;
   readonly #release: (bytes: Buffer) => void;
   /** An LRU cache of decompressed batches. The most recently used one is last and is kept regardless of its size. */
-  readonly #inflated = new Map<string, Buffer>();
-  #inflatedBytes = 0;
+  readonly #decompressed = new Map<string, Buffer>();
+  #decompressedBytes = 0;
 
   /** `release` is called with each buffer that is evicted from the cache. */
   constructor(codecs: Codecs, release: (bytes: Buffer) => void = () => undefined) {
@@ -117,7 +117,7 @@ export class Scanner {
   /** Throws CorruptRecordError or a codec's error. */
   scan(request: ScanRequest): ScannedPart[] {
     const search = recordSearch(request.terms);
-    const room = { text: request.maxText, inflatedBytes: maxInflatedPerScan };
+    const room = { text: request.maxText, inflatedBytes: maxDecompressedPerScan };
     return request.parts.map((part) => this.#scanPart(part, { request, search, room }));
   }
 
@@ -135,7 +135,7 @@ export class Scanner {
       if (!isHidden) {
         const batch = { header, records: this.#recordsOf(part, topic, header) };
         scan.room.inflatedBytes -= batch.records.length;
-        const next = lookThrough(batch, { ...scan, part }, result);
+        const next = scanBatch(batch, { ...scan, part }, result);
         if (next !== null) return { ...result, ...(isBackward ? { to: next + 1 } : { from: next }) };
       }
       if (isBackward) result.to = Math.max(part.from, Math.min(result.to, header.baseOffset));
@@ -153,18 +153,18 @@ export class Scanner {
     const limits = { maxDecompressedBytes: maxScannedBatchBytes };
     if (header.codec === 0) return bufferOf(uncompressedRecords(batch, this.#codecs, limits));
     const key = JSON.stringify([topic, partition, header.baseOffset, header.crc, header.sizeInBytes]);
-    const known = this.#inflated.get(key);
+    const known = this.#decompressed.get(key);
     // Evict before decompressing, so that two huge batches are never in memory together.
-    for (const [oldest, unused] of known === undefined ? this.#inflated : []) {
-      if (this.#inflatedBytes <= maxKeptBytes) break;
-      this.#inflated.delete(oldest);
-      this.#inflatedBytes -= unused.length;
+    for (const [oldest, unused] of known === undefined ? this.#decompressed : []) {
+      if (this.#decompressedBytes <= maxCachedBytes) break;
+      this.#decompressed.delete(oldest);
+      this.#decompressedBytes -= unused.length;
       this.#release(unused);
     }
     const records = known ?? bufferOf(uncompressedRecords(batch, this.#codecs, limits));
-    if (known === undefined) this.#inflatedBytes += records.length;
-    this.#inflated.delete(key);
-    this.#inflated.set(key, records);
+    if (known === undefined) this.#decompressedBytes += records.length;
+    this.#decompressed.delete(key);
+    this.#decompressed.set(key, records);
     return records;
   }
 }
@@ -206,22 +206,22 @@ function batchesWithin({ partition, bytes, aborted, from, to }: ScanPart, topic:
 }
 
 /** Adds the batch's matches to the result. Returns the offset of the first match that does not fit, or null if all fit. */
-function lookThrough(
+function scanBatch(
   batch: Batch,
   scan: Scan & { readonly part: ScanPart },
   result: { readonly found: FoundRecord[]; matched: number; scanned: number },
 ): number | null {
   const { request, part, room } = scan;
   const { isBackward, limit, isCounting = false } = request;
-  const { places, scanned, matched } = matchesIn(batch, scan, limit - result.found.length);
-  for (const place of places) {
+  const { places: positions, scanned, matched } = matchesIn(batch, scan, limit - result.found.length);
+  for (const position of positions) {
     const isFull = result.found.length >= limit || (room.text <= 0 && result.found.length > 0);
     if (isFull && isCounting) break;
     if (isFull) {
-      result.scanned += isBackward ? scanned - place.ordinal - 1 : place.ordinal;
-      return place.offset;
+      result.scanned += isBackward ? scanned - position.ordinal - 1 : position.ordinal;
+      return position.offset;
     }
-    const { record, cursor } = recordAt(batch, place.start, { topic: request.topic, partition: part.partition });
+    const { record, cursor } = recordAt(batch, position.start, { topic: request.topic, partition: part.partition });
     const json = request.form === 'message' ? JSON.stringify(shownMessage(record)) : lineOf(record, cursor, request);
     room.text -= json.length;
     result.found.push({ offset: record.offset, timestamp: record.timestamp, json });
@@ -257,7 +257,7 @@ function hasReadableHeaders({ headersCount, headersPosition, recordEnd }: Record
 
 interface Matches {
   /** The matches in reading order, at most one more than requested. */
-  readonly places: readonly Place[];
+  readonly places: readonly MatchPosition[];
   readonly matched: number;
   readonly scanned: number;
 }
@@ -265,19 +265,19 @@ interface Matches {
 function matchesIn(
   { header, records }: Batch,
   { request, search, part }: Scan & { readonly part: ScanPart },
-  wanted: number,
+  requestedCount: number,
 ): Matches {
   const { isBackward, isCounting = false } = request;
   const { from, to } = part;
-  const most = Math.max(0, wanted) + 1;
-  const findPlace = search?.candidatesIn(records) ?? null;
-  let next = findPlace?.(0) ?? 0;
+  const maxMatches = Math.max(0, requestedCount) + 1;
+  const findCandidate = search?.candidatesIn(records) ?? null;
+  let next = findCandidate?.(0) ?? 0;
   // Fast path: most batches contain no candidate, so their records need not be decoded.
   if (next < 0 && header.baseOffset >= from && header.lastOffset < to) {
     return { places: [], matched: 0, scanned: header.recordsCount };
   }
   const cursor = new RecordCursor(records);
-  let places: Place[] = [];
+  let positions: MatchPosition[] = [];
   let [scanned, matched] = [0, 0];
   for (let index = 0; index < header.recordsCount; index++) {
     cursor.advance();
@@ -285,16 +285,16 @@ function matchesIn(
     if (offset < from) continue;
     if (offset >= to) break;
     const ordinal = scanned++;
-    if (findPlace !== null && next >= 0 && next < cursor.recordStart) next = findPlace(cursor.recordStart);
-    const isPossible = findPlace === null || (next >= 0 && next < cursor.recordEnd);
+    if (findCandidate !== null && next >= 0 && next < cursor.recordStart) next = findCandidate(cursor.recordStart);
+    const isPossible = findCandidate === null || (next >= 0 && next < cursor.recordEnd);
     if (!isPossible || search?.matches(searched(cursor)) === false) continue;
     matched++;
-    if (isBackward || places.length < most) places.push({ start: cursor.recordStart, offset, ordinal });
-    if (!isBackward && !isCounting && places.length >= most) break;
+    if (isBackward || positions.length < maxMatches) positions.push({ start: cursor.recordStart, offset, ordinal });
+    if (!isBackward && !isCounting && positions.length >= maxMatches) break;
     // A backward scan needs only the last matches, which are not known until the batch ends.
-    if (isBackward && places.length > 2 * most) places = places.slice(-most);
+    if (isBackward && positions.length > 2 * maxMatches) positions = positions.slice(-maxMatches);
   }
-  return { places: isBackward ? places.slice(-most).reverse() : places, matched, scanned };
+  return { places: isBackward ? positions.slice(-maxMatches).reverse() : positions, matched, scanned };
 }
 
 function searched(cursor: RecordCursor): Pick<ConsumedRecord, 'key' | 'value' | 'headers'> {
@@ -312,13 +312,13 @@ function headersOf(cursor: RecordCursor): ConsumedRecord['headers'] {
 function recordAt(
   { header, records }: Batch,
   start: number,
-  place: { readonly topic: string; readonly partition: number },
+  position: { readonly topic: string; readonly partition: number },
 ): { readonly record: ConsumedRecord; readonly cursor: RecordCursor } {
   const cursor = new RecordCursor(records, start);
   cursor.advance();
   const isTimeOfLog = header.timestampType === 'LogAppendTime';
   const record = {
-    ...place,
+    ...position,
     offset: header.baseOffset + cursor.offsetDelta,
     timestamp: isTimeOfLog ? header.maxTimestamp : header.baseTimestamp + cursor.timestampDelta,
     ...{ timestampType: header.timestampType, leaderEpoch: header.leaderEpoch },

@@ -23,7 +23,7 @@ export interface TailRequest {
 const maxPerSecond = 100;
 const progressMs = 1_000;
 /** The polling interval once the tail has caught up. */
-const pauseMs = 250;
+const pollIntervalMs = 250;
 const maxText = 1024 * 1024;
 /** A tail that lags by more than this many records skips to the end of the log. */
 const maxBehind = 100_000;
@@ -35,12 +35,12 @@ export async function tail(cluster: Cluster, logs: LogReader, request: TailReque
   const { terms, isCommittedOnly } = query;
   const step = { topic, terms, isCommittedOnly, isBackward: false, form: 'message', maxText, isCounting: true, signal } as const;
   const { stretches } = await firstPositions(cluster, topic, query);
-  let places = stretches.map(({ partition, from, to }) => ({ partition, from: query.from === 'latest' ? to : from }));
+  let positions = stretches.map(({ partition, from, to }) => ({ partition, from: query.from === 'latest' ? to : from }));
   let progress: TailProgress = { scanned: 0, skipped: 0 };
   let second = { beganMs: clock.monotonicMs(), sent: 0 };
   stream.send('progress', progress);
   while (!signal.aborted) {
-    const wanted = places.map(({ partition, from }) => ({ partition, from, offset: from, to: Number.POSITIVE_INFINITY }));
+    const wanted = positions.map(({ partition, from }) => ({ partition, from, offset: from, to: Number.POSITIVE_INFINITY }));
     const parts = await logs.take(cluster, { ...step, owner, wanted, limit: maxPerSecond - second.sent });
     const foundLength = foundLengthOf(parts);
     scope.reserve(foundLength);
@@ -55,7 +55,7 @@ export async function tail(cluster: Cluster, logs: LogReader, request: TailReque
     }
     scope.release(foundLength);
     const isBehind = parts.some(({ from, end }) => end > from);
-    places = unreadFirst(parts).map(({ partition, from, end }) => {
+    positions = unreadFirst(parts).map(({ partition, from, end }) => {
       if (end - from <= maxBehind) return { partition, from };
       progress = { ...progress, skipped: progress.skipped + end - from };
       return { partition, from: end };
@@ -64,6 +64,6 @@ export async function tail(cluster: Cluster, logs: LogReader, request: TailReque
       second = { beganMs: clock.monotonicMs(), sent: 0 };
       stream.send('progress', progress);
     }
-    if (!isBehind) await sleepUnlessAborted(timers, pauseMs, signal);
+    if (!isBehind) await sleepUnlessAborted(timers, pollIntervalMs, signal);
   }
 }

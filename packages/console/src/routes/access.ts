@@ -18,7 +18,7 @@ import { AclOperation, AclResource, type AclOperationName, type AclResourceName 
 import { badRequest, type Fields, fieldsOf, notFound, optionalText, textOf } from '@jackdaw/http';
 import type { AclRow, QuotaRow, UserRow } from '../contract.ts';
 import type { Route } from '../http/call.ts';
-import { done } from './topics.ts';
+import { expectSuccess } from './topics.ts';
 
 /** The SCRAM iteration count for new passwords. */
 const iterations = 8_192;
@@ -27,21 +27,21 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/acls',
-    answer: async ({ ask }) => ({ acls: (await ask((cluster) => listAcls(cluster))).map(rowOfAcl) }),
+    handle: async ({ withClient: ask }) => ({ acls: (await ask((cluster) => listAcls(cluster))).map(rowOfAcl) }),
   },
   {
     method: 'POST',
     path: '/acls',
-    answer: async ({ ask, body }) => {
+    handle: async ({ withClient: ask, body }) => {
       const acl = aclOf(fieldsOf(body));
-      done(await ask((cluster) => createAcls(cluster, [acl])));
+      expectSuccess(await ask((cluster) => createAcls(cluster, [acl])));
       return rowOfAcl(acl);
     },
   },
   {
     method: 'DELETE',
     path: '/acls',
-    answer: async ({ ask, body }) => {
+    handle: async ({ withClient: ask, body }) => {
       const acls = await ask((cluster) => deleteAcls(cluster, [aclOf(fieldsOf(body))]));
       if (acls.length === 0) throw notFound('no matching ACL was found; nothing was deleted');
       return { acls: acls.map(rowOfAcl) };
@@ -50,7 +50,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/users',
-    answer: async ({ ask }) => {
+    handle: async ({ withClient: ask }) => {
       const users = await ask((cluster) => listUsers(cluster));
       return { users: users.map(({ name, mechanisms }): UserRow => ({ name, mechanisms: Object.keys(mechanisms) })) };
     },
@@ -58,13 +58,13 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/users',
-    answer: async ({ ask, body }): Promise<UserRow> => {
+    handle: async ({ withClient: ask, body }): Promise<UserRow> => {
       const fields = fieldsOf(body);
       const [name, password] = [textOf(fields, 'name'), textOf(fields, 'password')];
-      const wanted = optionalText(fields, 'mechanism') ?? 'SCRAM-SHA-512';
-      const mechanism = scramMechanismNames.find((one) => one === wanted);
+      const requested = optionalText(fields, 'mechanism') ?? 'SCRAM-SHA-512';
+      const mechanism = scramMechanismNames.find((one) => one === requested);
       if (mechanism === undefined)
-        throw badRequest(`unsupported mechanism ${wanted}; supported mechanisms are ${scramMechanismNames.join(' and ')}`);
+        throw badRequest(`unsupported mechanism ${requested}; supported mechanisms are ${scramMechanismNames.join(' and ')}`);
       await ask((cluster) => setPassword(cluster, name, { password, mechanisms: [mechanism], iterations }));
       return { name, mechanisms: [mechanism] };
     },
@@ -72,12 +72,12 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/users',
-    answer: async ({ ask, body }) => {
+    handle: async ({ withClient: ask, body }) => {
       const name = textOf(fieldsOf(body), 'name');
       await ask(async (cluster) => {
         const [user] = await listUsers(cluster, [name]);
         if (user === undefined) throw notFound(`user ${name} not found`);
-        done([await deleteUser(cluster, user)]);
+        expectSuccess([await deleteUser(cluster, user)]);
       });
       return { name };
     },
@@ -85,7 +85,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/quotas',
-    answer: async ({ ask }) => {
+    handle: async ({ withClient: ask }) => {
       const quotas = await ask((cluster) => listQuotas(cluster));
       return { quotas: quotas.map(({ entity, values }) => ({ entity, quotas: values })) };
     },
@@ -93,23 +93,25 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/quotas',
-    answer: async ({ ask, body }) => {
+    handle: async ({ withClient: ask, body }) => {
       const fields = fieldsOf(body);
       const entity = entityOf(fields);
       const values = valuesOf(fieldsOf(fields['quotas'], 'quotas'));
-      done([await ask((cluster) => alterQuotas(cluster, entity, values))]);
+      expectSuccess([await ask((cluster) => alterQuotas(cluster, entity, values))]);
       return { entity, quotas: values };
     },
   },
   {
     method: 'DELETE',
     path: '/quotas',
-    answer: async ({ ask, body }) => {
+    handle: async ({ withClient: ask, body }) => {
       const entity = entityOf(fieldsOf(body));
       await ask(async (cluster) => {
         const found = (await listQuotas(cluster)).find((one) => isSameEntity(one.entity, entity));
         if (found === undefined) throw notFound('no quota was found for this entity; nothing was deleted');
-        done([await alterQuotas(cluster, entity, Object.fromEntries(Object.keys(found.values).map((key) => [key, null])))]);
+        expectSuccess([
+          await alterQuotas(cluster, entity, Object.fromEntries(Object.keys(found.values).map((key) => [key, null]))),
+        ]);
       });
       return { entity };
     },
@@ -117,13 +119,18 @@ export const accessRoutes: readonly Route[] = [
 ];
 
 /** `DESCRIBE_CONFIGS` → `describe-configs` */
-function wordOf(name: string): string {
+function kebabCaseOf(name: string): string {
   return name.toLowerCase().replaceAll('_', '-');
 }
 
 function rowOfAcl(acl: Acl): AclRow {
   return {
-    ...{ principal: acl.principal, host: acl.host, operation: wordOf(acl.operation), resourceType: wordOf(acl.resourceType) },
+    ...{
+      principal: acl.principal,
+      host: acl.host,
+      operation: kebabCaseOf(acl.operation),
+      resourceType: kebabCaseOf(acl.resourceType),
+    },
     permission: acl.permission === 'DENY' ? 'deny' : 'allow',
     resourceName: acl.resourceName,
     patternType: acl.patternType === 'PREFIXED' ? 'prefixed' : 'literal',
@@ -133,23 +140,23 @@ function rowOfAcl(acl: Acl): AclRow {
 function aclOf(fields: Fields): Acl {
   const permission = choiceOf(fields, 'permission', { allow: 'ALLOW', deny: 'DENY' } as const);
   const patternType = choiceOf(fields, 'patternType', { literal: 'LITERAL', prefixed: 'PREFIXED' } as const);
-  const operation = choiceOf(fields, 'operation', wordsFor<AclOperationName>(AclOperation));
-  const resourceType = choiceOf(fields, 'resourceType', wordsFor<AclResourceName>(AclResource));
+  const operation = choiceOf(fields, 'operation', choicesFor<AclOperationName>(AclOperation));
+  const resourceType = choiceOf(fields, 'resourceType', choicesFor<AclResourceName>(AclResource));
   const [principal, host, resourceName] = [textOf(fields, 'principal'), textOf(fields, 'host'), textOf(fields, 'resourceName')];
   return { principal, host, operation, permission, resourceType, resourceName, patternType };
 }
 
 /** Maps lowercase names to enum names, excluding ANY and UNKNOWN, which are not valid in an ACL binding. */
-function wordsFor<Name extends string>(names: Readonly<Record<Name, number>>): Readonly<Record<string, Name>> {
+function choicesFor<Name extends string>(names: Readonly<Record<Name, number>>): Readonly<Record<string, Name>> {
   const definite = (Object.keys(names) as Name[]).filter((name) => name !== 'ANY' && name !== 'UNKNOWN');
-  return Object.fromEntries(definite.map((name) => [wordOf(name), name]));
+  return Object.fromEntries(definite.map((name) => [kebabCaseOf(name), name]));
 }
 
 function choiceOf<Value>(fields: Fields, name: string, choices: Readonly<Record<string, Value>>): Value {
-  const word = textOf(fields, name);
-  const value = Object.hasOwn(choices, word) ? choices[word] : undefined;
+  const text = textOf(fields, name);
+  const value = Object.hasOwn(choices, text) ? choices[text] : undefined;
   if (value === undefined)
-    throw badRequest(`${name} is ${word.slice(0, 40)}; it must be one of ${Object.keys(choices).join(', ')}`);
+    throw badRequest(`${name} is ${text.slice(0, 40)}; it must be one of ${Object.keys(choices).join(', ')}`);
   return value;
 }
 
@@ -158,10 +165,10 @@ const entityTypes = ['user', 'client-id', 'ip'] as const;
 function entityOf(fields: Fields): QuotaEntity {
   const entity = fieldsOf(fields['entity'], 'entity');
   const entries = Object.entries(entity);
-  const isGood = entries.every(([type, name]) => {
+  const isValid = entries.every(([type, name]) => {
     return entityTypes.some((one) => one === type) && (name === null || (typeof name === 'string' && name !== ''));
   });
-  if (isGood && entries.length > 0) return entity;
+  if (isValid && entries.length > 0) return entity;
   throw badRequest(`entity must map one or more of ${entityTypes.join(', ')} to a name, or to null for the default entity`);
 }
 

@@ -13,23 +13,23 @@ export function brokerRows({ host, stats, counts }: Pick<Parts, 'host' | 'stats'
     .sort((a, b) => a.brokerId - b.brokerId)
     .map((broker): BrokerRow => {
       const known = stats.brokers.get(broker.brokerId);
-      const told = known?.stats;
+      const reported = known?.stats;
       return {
         id: broker.brokerId,
-        ...placeOf(broker, host.shownListener),
+        ...endpointOf(broker, host.shownListener),
         rack: broker.rack,
         state: stateOf(broker, draining),
         isController: broker.brokerId === leaderId,
         isVoter: voters.includes(broker.brokerId),
-        version: told?.version ?? null,
-        startedAt: told?.startedAt ?? null,
+        version: reported?.version ?? null,
+        startedAt: reported?.startedAt ?? null,
         ...counts.ofBroker(broker.brokerId),
-        bytes: told?.bytes ?? 0,
-        disk: told === undefined || told.diskTotal === 0 ? null : diskOf(told),
-        failedDirectories: told?.failedDirectories ?? [],
+        bytes: reported?.bytes ?? 0,
+        disk: reported === undefined || reported.diskTotal === 0 ? null : diskOf(reported),
+        failedDirectories: reported?.failedDirectories ?? [],
         rates: known?.rates ?? null,
-        consoleUrl: told === undefined || told.consoleUrl === '' ? null : told.consoleUrl,
-        produceMs: told === undefined || told.produceMs < 0 ? null : told.produceMs,
+        consoleUrl: reported === undefined || reported.consoleUrl === '' ? null : reported.consoleUrl,
+        produceMs: reported === undefined || reported.produceMs < 0 ? null : reported.produceMs,
       };
     });
 }
@@ -45,7 +45,7 @@ function stateOf(broker: BrokerState, draining: ReadonlySet<number>): BrokerRow[
   return broker.inControlledShutdown || draining.has(broker.brokerId) ? 'draining' : 'online';
 }
 
-function placeOf({ endPoints }: BrokerState, listener: string | null): { host: string; port: number } {
+function endpointOf({ endPoints }: BrokerState, listener: string | null): { host: string; port: number } {
   const { host, port } = endPoints.find(({ name }) => name === listener) ?? endPoints[0] ?? { host: '', port: 0 };
   return { host, port };
 }

@@ -5,7 +5,7 @@ import { alterConfigs, describeConfigs, type ConfigChange, type ConfigResource, 
 import { ApiError, badRequest, fieldsOf, isOn, notFound, textsOf } from '@jackdaw/http';
 import type { ConfigEntry } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
-import { done } from './topics.ts';
+import { expectSuccess } from './topics.ts';
 
 export const configRoutes: readonly Route[] = [
   ...routesFor('/topics/:name/config', ({ name }) => ({ type: 'topic', name })),
@@ -21,18 +21,18 @@ export function brokerIdOf({ host, name }: Pick<Call, 'host' | 'name'>): number 
 
 function routesFor(path: string, resourceOf: (call: Call) => ConfigResource): Route[] {
   return [
-    { method: 'GET', path, answer: (call) => read(call, resourceOf(call)) },
-    { method: 'PATCH', path, answer: (call) => change(call, resourceOf(call)) },
+    { method: 'GET', path, handle: (call) => read(call, resourceOf(call)) },
+    { method: 'PATCH', path, handle: (call) => change(call, resourceOf(call)) },
   ];
 }
 
-async function read({ ask, host }: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
+async function read({ withClient: ask, host }: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
   // Only the broker itself knows its static config. Fail fast if it is fenced, instead of waiting for a timeout.
   if (resource.type === 'broker' && host.cluster().brokers.get(Number(resource.name))?.fenced === true) {
     const message = `broker ${resource.name} is offline, so its configuration cannot be read`;
     throw new ApiError(503, 'BROKER_NOT_AVAILABLE', message);
   }
-  const { entries } = done(await ask((cluster) => describeConfigs(cluster, [resource], { withDocumentation: true })));
+  const { entries } = expectSuccess(await ask((cluster) => describeConfigs(cluster, [resource], { withDocumentation: true })));
   return {
     entries: entries.map(({ name, value, source, isReadOnly, isSensitive, documentation, type }) => ({
       name,
@@ -72,6 +72,6 @@ async function change(call: Call, resource: ConfigResource): Promise<{ entries: 
   ];
   if (changes.length === 0) throw badRequest('set and reset are both empty; nothing was changed');
   const validateOnly = isOn(call.query, 'dryRun');
-  done([await call.ask((cluster) => alterConfigs(cluster, resource, changes, { validateOnly }))]);
+  expectSuccess([await call.withClient((cluster) => alterConfigs(cluster, resource, changes, { validateOnly }))]);
   return await read(call, resource);
 }

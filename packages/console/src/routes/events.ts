@@ -6,8 +6,8 @@ import type { Timer } from '@jackdaw/base';
 import { badRequest, type EventStream } from '@jackdaw/http';
 import type { ConsoleEvent } from '../contract.ts';
 import type { ClusterChange } from '../host.ts';
-import { mayKnow } from '../rights.ts';
-import { isAnswered, type Call, type Route } from '../http/call.ts';
+import { canSeeEvent } from '../permissions.ts';
+import { responseSent, type Call, type Route } from '../http/call.ts';
 import { gatherMs } from '../overview-feed.ts';
 import { cellsOf } from './partitions.ts';
 
@@ -18,13 +18,13 @@ export const eventRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/events',
-    answer: (call) => {
+    handle: (call) => {
       const topics = (call.query.get('topics') ?? '').split(',').filter((name) => name !== '');
       if (topics.length > maxTopics) throw badRequest(`topics lists ${topics.length} topics; the limit is ${maxTopics}`);
       const feed = new PageFeed(call, new Set(topics.filter((name) => call.rights.on('TOPIC', name, 'DESCRIBE'))));
       feed.begin(call.streams.open(call.scope));
       call.scope.onAbort(() => feed.close());
-      return isAnswered;
+      return responseSent;
     },
   },
 ];
@@ -50,7 +50,7 @@ class PageFeed {
       ...(rights.onCluster('DESCRIBE')
         ? [
             changes.onEvent((event) => {
-              if (rights.onCluster('DESCRIBE') && mayKnow(rights, event)) this.#send({ type: 'timeline', data: event });
+              if (rights.onCluster('DESCRIBE') && canSeeEvent(rights, event)) this.#send({ type: 'timeline', data: event });
             }),
             overviews.follow((type, json) => {
               if (rights.onCluster('DESCRIBE')) stream.sendText(type, json);
@@ -78,10 +78,10 @@ class PageFeed {
       ...[...deletedTopics.values()].map(({ name }) => name),
     ];
     for (const name of names) if (this.#topics.has(name)) this.#changed.add(name);
-    if (this.#changed.size > 0) this.#timer ??= host.scheduler.setTimer(gatherMs, () => this.#tellChanges());
+    if (this.#changed.size > 0) this.#timer ??= host.scheduler.setTimer(gatherMs, () => this.#sendChanges());
   }
 
-  #tellChanges(): void {
+  #sendChanges(): void {
     this.#timer = null;
     for (const name of this.#changed) {
       if (!this.#call.rights.on('TOPIC', name, 'DESCRIBE')) continue;

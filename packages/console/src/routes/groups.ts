@@ -27,9 +27,9 @@ import type { GroupDetail, GroupRow, ShareDetail } from '../contract.ts';
 import type { ClusterStats, KnownGroup } from '../stats/cluster-stats.ts';
 import type { Lag } from '../stats/topic-table.ts';
 import type { Call, Route } from '../http/call.ts';
-import { carryOutReset, planReset } from '../groups/offset-reset.ts';
+import { applyReset, planReset } from '../groups/offset-reset.ts';
 import { locksOf, membersOf, shareGroupOf } from '../groups/share-groups.ts';
-import { done } from './topics.ts';
+import { expectSuccess } from './topics.ts';
 
 const maxPartition = { min: 0, max: 1_000_000 };
 
@@ -37,7 +37,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/groups',
-    answer: async ({ scope, stats, rights, query }) => {
+    handle: async ({ scope, stats, rights, query }) => {
       await stats.whenListed();
       await scope.nextTurn();
       const visible = [...stats.groups]
@@ -57,22 +57,22 @@ export const groupRoutes: readonly Route[] = [
       });
     },
   },
-  { method: 'GET', path: '/groups/:name', answer: detailOf },
+  { method: 'GET', path: '/groups/:name', handle: detailOf },
   {
     method: 'DELETE',
     path: '/groups/:name',
-    answer: async ({ ask, body, name }) => {
+    handle: async ({ withClient: ask, body, name }) => {
       const repeated = textOf(fieldsOf(body), 'name');
       if (repeated !== name)
         throw badRequest(`the name in the body (${repeated}) does not match the path (${name}); nothing was deleted`);
-      done(await ask((cluster) => deleteGroups(cluster, [name])));
+      expectSuccess(await ask((cluster) => deleteGroups(cluster, [name])));
       return { name };
     },
   },
   {
     method: 'POST',
     path: '/groups/:name/offsets',
-    answer: async ({ ask, body, name, query }) => {
+    handle: async ({ withClient: ask, body, name, query }) => {
       const fields = fieldsOf(body);
       const topic = optionalText(fields, 'topic') ?? null;
       const partitions = fields['partitions'] === undefined ? null : wholesOf(fields, 'partitions', maxPartition);
@@ -80,7 +80,7 @@ export const groupRoutes: readonly Route[] = [
       return await ask(async (cluster) => {
         await expectNoMembers(cluster, name);
         const changes = await planReset(cluster, name, { topic, partitions, to: textOf(fields, 'to') });
-        if (!isOn(query, 'dryRun')) await carryOutReset(cluster, name, changes);
+        if (!isOn(query, 'dryRun')) await applyReset(cluster, name, changes);
         return { changes };
       });
     },
@@ -101,7 +101,7 @@ function rowOf(stats: ClusterStats, id: string, group: KnownGroup): GroupRow {
 }
 
 async function detailOf(call: Call): Promise<GroupDetail> {
-  const { ask, host, stats, rights, name: id } = call;
+  const { withClient: ask, host, stats, rights, name: id } = call;
   if (!rights.authorize('GROUP', id, 'DESCRIBE'))
     throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `not authorized to describe group ${id}`);
   await stats.whenListed();

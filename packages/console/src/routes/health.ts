@@ -9,7 +9,7 @@ import type { Parts } from '../http/call.ts';
 import { brokerRows } from './broker-rows.ts';
 
 /** The fraction of free disk space below which the cluster is reported as degraded. */
-const scarceShare = 0.1;
+const lowDiskFraction = 0.1;
 
 export function overviewOf(parts: Pick<Parts, 'host' | 'stats' | 'counts'>): Overview {
   const { host } = parts;
@@ -62,7 +62,7 @@ function healthOf({ counts, brokers, hasController }: Situation): { verdict: Ver
       ? [`${partitions(underMinIsr)} fewer in-sync replicas than min.insync.replicas, so acks=all writes fail: ${start}.`]
       : []),
     ...(gone.length > 0 ? [`Broker ${gone.join(', ')} is offline. Restart it, or reassign its replicas.`] : []),
-    ...brokers.flatMap(diskTroubles),
+    ...brokers.flatMap(diskWarnings),
     ...(underReplicated > 0 && gone.length === 0
       ? [`${partitions(underReplicated)} out-of-sync replicas, which should catch up automatically.`]
       : []),
@@ -75,11 +75,11 @@ function partitions(count: number): string {
   return count === 1 ? '1 partition has' : `${count} partitions have`;
 }
 
-function diskTroubles({ id, disk, failedDirectories }: BrokerRow): string[] {
+function diskWarnings({ id, disk, failedDirectories }: BrokerRow): string[] {
   const failed = failedDirectories.map(
     (path) => `Log directory ${path} on broker ${id} has failed. Replace the disk, then restart the broker.`,
   );
-  if (disk === null || disk.free >= disk.total * scarceShare) return failed;
+  if (disk === null || disk.free >= disk.total * lowDiskFraction) return failed;
   const percent = Math.floor((100 * disk.free) / disk.total);
   return [
     ...failed,

@@ -4,7 +4,7 @@
 import { Slices } from '@jackdaw/base';
 import type { ProducerRecord } from '@jackdaw/client';
 import { ApiError, badRequest, type Fields, fieldsOf, optionalWhole, textOf, wholeIn } from '@jackdaw/http';
-import { isAnswered, JsonText, type Call, type Route } from '../http/call.ts';
+import { responseSent, JsonText, type Call, type Route } from '../http/call.ts';
 import { download } from '../messages/download.ts';
 import { firstPositions, positionsOfCursor } from '../messages/positions.ts';
 import { recordQueryOf } from '../messages/query.ts';
@@ -19,41 +19,41 @@ const maxDecodedPageLength = 4 * 1024 * 1024;
 const maxDecodeMs = 10_000;
 
 export const messageRoutes: readonly Route[] = [
-  { method: 'GET', path: '/topics/:name/messages', answer: pageOfMessages },
-  { method: 'POST', path: '/topics/:name/messages', answer: produce },
-  { method: 'GET', path: '/topics/:name/tail', answer: follow },
+  { method: 'GET', path: '/topics/:name/messages', handle: pageOfMessages },
+  { method: 'POST', path: '/topics/:name/messages', handle: produce },
+  { method: 'GET', path: '/topics/:name/tail', handle: follow },
   {
     method: 'GET',
     path: '/topics/:name/download',
-    answer: async (call) => {
-      const { ask, query, scope, logs } = call;
+    handle: async (call) => {
+      const { withClient: ask, query, scope, logs } = call;
       const { name: topic } = topicOf(call, call.name);
-      const wanted = recordQueryOf(query);
+      const recordQuery = recordQueryOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
       // Authorize now. The status is sent before the first Fetch, so a later denial could only close the connection.
       if (!call.rights.authorize('TOPIC', topic, 'READ')) {
         throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to read topic ${topic}`);
       }
       // A download always reads forward, so a query for the newest records downloads the whole log.
-      const from = wanted.from === 'latest' ? 'earliest' : wanted.from;
+      const from = recordQuery.from === 'latest' ? 'earliest' : recordQuery.from;
       await ask(async (cluster) => {
-        const positions = await firstPositions(cluster, topic, { ...wanted, from });
-        await download(cluster, logs, { topic, query: wanted, positions, limit, scope });
+        const positions = await firstPositions(cluster, topic, { ...recordQuery, from });
+        await download(cluster, logs, { topic, query: recordQuery, positions, limit, scope });
       });
-      return isAnswered;
+      return responseSent;
     },
   },
 ];
 
 async function pageOfMessages(call: Call): Promise<JsonText> {
-  const { ask, query, host, logs, scope } = call;
+  const { withClient: ask, query, host, logs, scope } = call;
   const { name: topic } = topicOf(call, call.name);
-  const wanted = recordQueryOf(query);
+  const recordQuery = recordQueryOf(query);
   const limit = wholeIn(query, 'limit', { min: 1, max: maxPage, fallback: 50 });
   const cursor = query.get('cursor') ?? '';
   const { messages, scanned, next } = await ask(async (cluster) => {
-    const positions = cursor === '' ? await firstPositions(cluster, topic, wanted) : positionsOfCursor(cursor);
-    return await readPage(cluster, logs, { ...wanted, topic, positions, limit, clock: host.clock, scope });
+    const positions = cursor === '' ? await firstPositions(cluster, topic, recordQuery) : positionsOfCursor(cursor);
+    return await readPage(cluster, logs, { ...recordQuery, topic, positions, limit, clock: host.clock, scope });
   });
   const shown: string[] = [];
   const slices = new Slices('messages with schemas', host, { owner: scope.owner });
@@ -71,17 +71,17 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
   return new JsonText(`{"messages":[${shown.join(',')}],"scanned":${scanned},"next":${JSON.stringify(next)}}`);
 }
 
-function follow(call: Call): typeof isAnswered {
-  const { ask, query, host, streams, request, scope, user, logs } = call;
+function follow(call: Call): typeof responseSent {
+  const { withClient: ask, query, host, streams, request, scope, user, logs } = call;
   const { name: topic } = topicOf(call, call.name);
-  const wanted = recordQueryOf(query);
+  const recordQuery = recordQueryOf(query);
   const stream = streams.open(scope);
-  if (request.method === 'HEAD') return isAnswered;
+  if (request.method === 'HEAD') return responseSent;
   const { clock, scheduler: timers } = host;
   const following = ask((cluster) =>
     tail(cluster, logs, {
       topic,
-      query: wanted,
+      query: recordQuery,
       stream,
       clock,
       timers,
@@ -91,11 +91,11 @@ function follow(call: Call): typeof isAnswered {
   );
   // On an error, end the stream. The page reconnects automatically and gets the error then.
   following.catch(() => undefined).finally(() => stream.end());
-  return isAnswered;
+  return responseSent;
 }
 
 async function produce(call: Call): Promise<{ partition: number; offset: number }> {
-  const { ask, body, rights, producers } = call;
+  const { withClient: ask, body, rights, producers } = call;
   const { name: topic, partitions } = topicOf(call, call.name);
   const fields = fieldsOf(body);
   const partition = optionalWhole(fields, 'partition', { min: 0, max: partitions.size - 1 });

@@ -15,36 +15,36 @@ import { ApiError, badRequest, fieldsOf, notFound, pageOf } from '@jackdaw/http'
 import { grouped } from '@jackdaw/base';
 import type { MirroredTopicRow, MirrorRow, Mirrors } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
-import { done } from './topics.ts';
+import { expectSuccess } from './topics.ts';
 
 /** Config resource type codes: Kafka's for topics, and Jackdaw's custom one for mirrors. */
 const resources = { topic: 2, mirror: 64 } as const;
 
 export const mirrorRoutes: readonly Route[] = [
-  { method: 'GET', path: '/mirrors', answer: mirrorsOf },
+  { method: 'GET', path: '/mirrors', handle: mirrorsOf },
   {
     method: 'PUT',
     path: '/mirrors/:name',
-    answer: async (call) => {
+    handle: async (call) => {
       const { isPaused } = fieldsOf(call.body);
       if (typeof isPaused !== 'boolean') throw badRequest('isPaused must be true or false');
       const { name } = mirrorOf(call);
       const change = { key: 'mirror.state', operation: 'set', value: isPaused ? 'paused' : 'running' } as const;
-      done([await call.ask((cluster) => alterConfigs(cluster, { type: 'mirror', name }, [change]))]);
+      expectSuccess([await call.withClient((cluster) => alterConfigs(cluster, { type: 'mirror', name }, [change]))]);
       return { name, isPaused };
     },
   },
-  { method: 'POST', path: '/mirrors/:name/promote', answer: promote },
+  { method: 'POST', path: '/mirrors/:name/promote', handle: promote },
 ];
 
-interface CopiedTopic {
+interface MirrorTopic {
   readonly topic: string;
   readonly mirror: string;
   readonly state: string;
 }
 
-function copiedTopics({ host }: Pick<Call, 'host'>): CopiedTopic[] {
-  const copied: CopiedTopic[] = [];
+function copiedTopics({ host }: Pick<Call, 'host'>): MirrorTopic[] {
+  const copied: MirrorTopic[] = [];
   for (const { resourceType, resourceName: topic, overrides } of host.cluster().configs.values()) {
     const mirror = resourceType === resources.topic ? overrides.get('mirror.name') : undefined;
     if (mirror === undefined || mirror === '') continue;
@@ -53,7 +53,7 @@ function copiedTopics({ host }: Pick<Call, 'host'>): CopiedTopic[] {
   return copied;
 }
 
-function allMirrors({ host }: Pick<Call, 'host'>, copied: readonly CopiedTopic[]): MirrorRow[] {
+function allMirrors({ host }: Pick<Call, 'host'>, copied: readonly MirrorTopic[]): MirrorRow[] {
   const topics = grouped(copied, ({ mirror }) => mirror);
   const mirrors: MirrorRow[] = [];
   for (const { resourceType, resourceName: name, overrides } of host.cluster().configs.values()) {
@@ -73,7 +73,7 @@ async function mirrorsOf(call: Call): Promise<Mirrors> {
   const copied = copiedTopics(call).filter(({ topic }) => call.rights.on('TOPIC', topic, 'DESCRIBE'));
   const mirrors = allMirrors(call, copied);
   const progress =
-    copied.length === 0 ? new Map<string, MirroredPartition[]>() : await call.ask((one) => progressOf(one, copied, call));
+    copied.length === 0 ? new Map<string, MirroredPartition[]>() : await call.withClient((one) => progressOf(one, copied, call));
   const topics = copied.map(({ topic, ...rest }): MirroredTopic => {
     const partitionCount = call.host.cluster().topicByName(topic)?.partitions.size ?? 0;
     return { topic, ...rest, partitionCount, partitions: progress.get(topic) ?? [] };
@@ -100,7 +100,7 @@ async function mirrorsOf(call: Call): Promise<Mirrors> {
 /** Fetches the mirroring progress by topic. The partitions of unresponsive brokers are omitted. */
 async function progressOf(
   cluster: Cluster,
-  copied: readonly CopiedTopic[],
+  copied: readonly MirrorTopic[],
   { host }: Call,
 ): Promise<Map<string, MirroredPartition[]>> {
   const topics = copied.map(({ topic }) => ({
@@ -148,7 +148,7 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
   }
   const topics = named ?? copied;
   const change = { key: 'mirror.topic.state', operation: 'set', value: isNow ? 'promoting' : 'finishing' } as const;
-  const outcomes = await call.ask((cluster) =>
+  const outcomes = await call.withClient((cluster) =>
     Promise.all(topics.map((name) => alterConfigs(cluster, { type: 'topic', name }, [change]))),
   );
   for (const { error } of outcomes) if (error !== undefined) throw error;

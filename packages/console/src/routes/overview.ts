@@ -6,7 +6,7 @@ import type { History, HistoryPoint } from '../contract.ts';
 import type { HistoryStats } from '../stats/stats.ts';
 import { historyStepMs } from '../stats/history.ts';
 import type { Route } from '../http/call.ts';
-import { mayKnow } from '../rights.ts';
+import { canSeeEvent } from '../permissions.ts';
 import { brokerRows } from './broker-rows.ts';
 import { overviewOf } from './health.ts';
 
@@ -14,7 +14,7 @@ export const overviewRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/overview',
-    answer: async (call) => {
+    handle: async (call) => {
       call.rights.expectOnCluster('DESCRIBE');
       await Promise.all([call.stats.whenKnown(), call.counts.whenKnown()]);
       return overviewOf(call);
@@ -23,7 +23,7 @@ export const overviewRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/brokers',
-    answer: async (call) => {
+    handle: async (call) => {
       call.rights.expectOnCluster('DESCRIBE');
       await Promise.all([call.stats.whenKnown(), call.counts.whenKnown()]);
       return { brokers: brokerRows(call) };
@@ -32,15 +32,15 @@ export const overviewRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/timeline',
-    answer: ({ timeline, rights }) => {
+    handle: ({ timeline, rights }) => {
       rights.expectOnCluster('DESCRIBE');
-      return { events: timeline.events.filter((event) => mayKnow(rights, event)) };
+      return { events: timeline.events.filter((event) => canSeeEvent(rights, event)) };
     },
   },
   {
     method: 'GET',
     path: '/history',
-    answer: async ({ host, stats, rights, query }): Promise<History> => {
+    handle: async ({ host, stats, rights, query }): Promise<History> => {
       const topic = query.get('topic');
       if (topic === null) rights.expectOnCluster('DESCRIBE');
       else if (!rights.authorize('TOPIC', topic, 'DESCRIBE')) {

@@ -8,7 +8,7 @@ import { eventRoutes } from './events.ts';
 import { groupRoutes } from './groups.ts';
 import { messageRoutes } from './messages.ts';
 import { mirrorRoutes } from './mirrors.ts';
-import { moveRoutes } from './moves.ts';
+import { reassignmentRoutes } from './reassignments.ts';
 import { overviewRoutes } from './overview.ts';
 import { partitionRoutes } from './partitions.ts';
 import { schemaRoutes } from './schemas.ts';
@@ -27,7 +27,7 @@ export const routes: readonly Route[] = [
   ...groupRoutes,
   ...schemaRoutes,
   ...transactionRoutes,
-  ...moveRoutes,
+  ...reassignmentRoutes,
   ...mirrorRoutes,
   ...accessRoutes,
 ];

@@ -4,7 +4,7 @@
 import { fieldsOf, optionalText, pageOf, textOf } from '@jackdaw/http';
 import type { Page, SchemaCheck, SubjectDetail, SubjectRow } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
-import { askRegistry } from '../schemas/registry.ts';
+import { callRegistry } from '../schemas/registry.ts';
 
 /** A schema version as the registry's REST API returns it. */
 interface Version {
@@ -22,30 +22,30 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/subjects',
-    answer: async (call): Promise<Page<SubjectRow>> => {
-      const subjects = await askRegistry<readonly string[]>(call, { url: '/subjects' });
+    handle: async (call): Promise<Page<SubjectRow>> => {
+      const subjects = await callRegistry<readonly string[]>(call, { url: '/subjects' });
       const page = await pageOf(call, subjects, { nameOf: (subject) => subject, sorts: {}, rowOf: (subject) => subject });
       return { total: page.total, items: await Promise.all(page.items.map((subject) => rowOf(call, subject))) };
     },
   },
-  { method: 'GET', path: '/subjects/:name', answer: detailOf },
+  { method: 'GET', path: '/subjects/:name', handle: detailOf },
   {
     method: 'POST',
     path: '/subjects/:name/check',
-    answer: async (call): Promise<SchemaCheck> => {
+    handle: async (call): Promise<SchemaCheck> => {
       const url = `/compatibility/subjects/${encodeURIComponent(call.name)}/versions?verbose=true`;
-      const answer = await askRegistry<{ readonly is_compatible: boolean; readonly messages?: readonly string[] }>(call, {
+      const response = await callRegistry<{ readonly is_compatible: boolean; readonly messages?: readonly string[] }>(call, {
         ...{ method: 'POST', url, body: newSchemaOf(call) },
       });
-      return { isCompatible: answer.is_compatible, problems: answer.messages ?? [] };
+      return { isCompatible: response.is_compatible, problems: response.messages ?? [] };
     },
   },
   {
     method: 'POST',
     path: '/subjects/:name/versions',
-    answer: async (call): Promise<{ id: number }> => {
+    handle: async (call): Promise<{ id: number }> => {
       const url = `/subjects/${encodeURIComponent(call.name)}/versions`;
-      const { id } = await askRegistry<{ readonly id: number }>(call, { method: 'POST', url, body: newSchemaOf(call) });
+      const { id } = await callRegistry<{ readonly id: number }>(call, { method: 'POST', url, body: newSchemaOf(call) });
       return { id };
     },
   },
@@ -53,16 +53,16 @@ export const schemaRoutes: readonly Route[] = [
 
 async function rowOf(call: Call, subject: string): Promise<SubjectRow> {
   const path = `/subjects/${encodeURIComponent(subject)}/versions`;
-  const { version, id, schemaType = 'AVRO' } = await askRegistry<Version>(call, { url: `${path}/latest` });
+  const { version, id, schemaType = 'AVRO' } = await callRegistry<Version>(call, { url: `${path}/latest` });
   return { name: subject, version, id, type: schemaType };
 }
 
 async function detailOf(call: Call): Promise<SubjectDetail> {
   const subject = encodeURIComponent(call.name);
-  const numbers = await askRegistry<readonly number[]>(call, { url: `/subjects/${subject}/versions` });
+  const numbers = await callRegistry<readonly number[]>(call, { url: `/subjects/${subject}/versions` });
   const shown = numbers.toReversed().slice(0, maxVersions);
-  const versions = shown.map((number) => askRegistry<Version>(call, { url: `/subjects/${subject}/versions/${number}` }));
-  const config = await askRegistry<{ readonly compatibilityLevel: string }>(call, {
+  const versions = shown.map((number) => callRegistry<Version>(call, { url: `/subjects/${subject}/versions/${number}` }));
+  const config = await callRegistry<{ readonly compatibilityLevel: string }>(call, {
     url: `/config/${subject}?defaultToGlobal=true`,
   });
   return {

@@ -6,15 +6,15 @@ import type { Session } from '../contract.ts';
 import type { ConsoleUser } from '../host.ts';
 import { addressOf } from '../http/sessions.ts';
 import type { Call, Route } from '../http/call.ts';
-import { rightsOf } from '../rights.ts';
+import { permissionsOf } from '../permissions.ts';
 
 export const sessionRoutes: readonly Route[] = [
-  { method: 'GET', path: '/session', isOpen: true, answer: (call) => sessionOf(call, call.sessions.userOf(call.request)) },
+  { method: 'GET', path: '/session', isOpen: true, handle: (call) => sessionOf(call, call.sessions.userOf(call.request)) },
   {
     method: 'POST',
     path: '/session',
     isOpen: true,
-    answer: async (call) => {
+    handle: async (call) => {
       const { host, sessions, request, response } = call;
       const fields = fieldsOf(call.body);
       const login = { user: textOf(fields, 'user'), password: textOf(fields, 'password'), address: addressOf(request) };
@@ -33,7 +33,7 @@ export const sessionRoutes: readonly Route[] = [
     method: 'DELETE',
     path: '/session',
     isOpen: true,
-    answer: (call) => {
+    handle: (call) => {
       call.sessions.end(call.request, call.response);
       return sessionOf(call, null);
     },
@@ -41,7 +41,7 @@ export const sessionRoutes: readonly Route[] = [
 ];
 
 function sessionOf({ host, sessions, request }: Call, user: ConsoleUser | null): Session {
-  const rights = user === null ? null : rightsOf(host, user);
+  const rights = user === null ? null : permissionsOf(host, user);
   return {
     isLoginRequired: host.hasUsers,
     isKnownEverywhere: user !== null && sessions.isKnownEverywhere(request),

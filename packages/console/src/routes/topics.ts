@@ -35,12 +35,12 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/topics',
-    answer: async ({ host, scope, stats, rights, query }) => {
+    handle: async ({ host, scope, stats, rights, query }) => {
       await stats.whenListed();
       await scope.nextTurn();
       const { topics } = stats;
-      const isWanted = isOn(query, 'internal') ? () => true : ({ name }: TopicState) => !isInternal(name);
-      return await pageOf({ query, scope }, visibleTopics(host, rights).filter(isWanted), {
+      const isIncluded = isOn(query, 'internal') ? () => true : ({ name }: TopicState) => !isInternal(name);
+      return await pageOf({ query, scope }, visibleTopics(host, rights).filter(isIncluded), {
         nameOf: ({ name }) => name,
         sorts: {
           partitions: ({ partitions }) => partitions.size,
@@ -60,7 +60,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics',
-    answer: async ({ ask, body, query }) => {
+    handle: async ({ withClient: ask, body, query }) => {
       const fields = fieldsOf(body);
       const name = textOf(fields, 'name');
       const partitions = optionalWhole(fields, 'partitions', partitionCounts);
@@ -70,37 +70,41 @@ export const topicRoutes: readonly Route[] = [
         ...(partitions !== undefined && { partitions }),
         ...(replicationFactor !== undefined && { replicationFactor }),
       };
-      const created = done(await ask((cluster) => createTopics(cluster, [topic], { validateOnly: isOn(query, 'dryRun') })));
+      const created = expectSuccess(
+        await ask((cluster) => createTopics(cluster, [topic], { validateOnly: isOn(query, 'dryRun') })),
+      );
       return { name, partitions: created.partitions, replicationFactor: created.replicationFactor };
     },
   },
-  { method: 'GET', path: '/topics/:name', answer: detailOf },
-  { method: 'GET', path: '/topics/:name/waiting', answer: waitingIn },
-  { method: 'POST', path: '/topics/:name/waiting', answer: decideOnWaiting },
+  { method: 'GET', path: '/topics/:name', handle: detailOf },
+  { method: 'GET', path: '/topics/:name/waiting', handle: listPendingRecords },
+  { method: 'POST', path: '/topics/:name/waiting', handle: alterPendingRecord },
   {
     method: 'DELETE',
     path: '/topics/:name',
-    answer: async ({ ask, body, name }) => {
+    handle: async ({ withClient: ask, body, name }) => {
       const repeated = textOf(fieldsOf(body), 'name');
       if (repeated !== name)
         throw badRequest(`the name in the body (${repeated}) does not match the path (${name}); nothing was deleted`);
-      done(await ask((cluster) => deleteTopics(cluster, [name])));
+      expectSuccess(await ask((cluster) => deleteTopics(cluster, [name])));
       return { name };
     },
   },
   {
     method: 'POST',
     path: '/topics/:name/partitions',
-    answer: async ({ ask, body, name, query }) => {
+    handle: async ({ withClient: ask, body, name, query }) => {
       const partitions = wholeOf(fieldsOf(body), 'count', partitionCounts);
-      done(await ask((cluster) => createPartitions(cluster, [{ name, partitions }], { validateOnly: isOn(query, 'dryRun') })));
+      expectSuccess(
+        await ask((cluster) => createPartitions(cluster, [{ name, partitions }], { validateOnly: isOn(query, 'dryRun') })),
+      );
       return { name, partitions };
     },
   },
 ];
 
 /** Returns the only outcome of a single-resource request, or throws its error. */
-export function done<T extends Outcome>(outcomes: readonly T[]): T {
+export function expectSuccess<T extends Outcome>(outcomes: readonly T[]): T {
   const [outcome] = outcomes;
   if (outcome === undefined)
     throw new ApiError(503, 'UNKNOWN_SERVER_ERROR', "the broker's response contains no result for the resource");
@@ -154,14 +158,16 @@ function stateOf({ partitions }: TopicState, { minInsyncReplicas }: TopicSetting
 }
 
 /** The maximum number of pending records to return, which is as many as the page shows. */
-const maxWaiting = 100;
+const maxPendingRecords = 100;
 
-async function waitingIn(call: Call): Promise<{ readonly records: readonly WaitingRecord[] }> {
+async function listPendingRecords(call: Call): Promise<{ readonly records: readonly WaitingRecord[] }> {
   const { name } = topicOf(call, call.name);
-  return { records: await call.ask((cluster) => listScheduledRecords(cluster, { topic: name, limit: maxWaiting })) };
+  return {
+    records: await call.withClient((cluster) => listScheduledRecords(cluster, { topic: name, limit: maxPendingRecords })),
+  };
 }
 
-async function decideOnWaiting(call: Call): Promise<{ readonly partition: number; readonly offset: number }> {
+async function alterPendingRecord(call: Call): Promise<{ readonly partition: number; readonly offset: number }> {
   const { name: topic, partitions } = topicOf(call, call.name);
   const fields = fieldsOf(call.body);
   const action = textOf(fields, 'action');
@@ -170,7 +176,7 @@ async function decideOnWaiting(call: Call): Promise<{ readonly partition: number
     partition: wholeOf(fields, 'partition', { min: 0, max: partitions.size - 1 }),
     offset: wholeOf(fields, 'offset', { min: 0, max: Number.MAX_SAFE_INTEGER }),
   };
-  done(await call.ask((cluster) => alterScheduledRecords(cluster, { action, topic, records: [record] })));
+  expectSuccess(await call.withClient((cluster) => alterScheduledRecords(cluster, { action, topic, records: [record] })));
   return record;
 }
 

@@ -20,7 +20,7 @@ export const transactionRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/transactions',
-    answer: async ({ ask, query, scope }): Promise<Page<TransactionRow>> =>
+    handle: async ({ withClient: ask, query, scope }): Promise<Page<TransactionRow>> =>
       await ask(async (cluster) => {
         const listed = await listTransactions(cluster);
         const open = query.get('sort') === 'startedAt' ? listed.filter(isOpen).slice(0, maxDescribed) : [];
@@ -42,7 +42,7 @@ export const transactionRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/transactions/:name/abort',
-    answer: async ({ ask, name: id }) =>
+    handle: async ({ withClient: ask, name: id }) =>
       await ask(async (cluster) => {
         // Describe first, because fencing an unknown transactional id would create it.
         const { state, timeoutMs } = await describeTransaction(cluster, id);

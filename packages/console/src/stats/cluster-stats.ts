@@ -59,7 +59,7 @@ export class ClusterStats {
   readonly topics = new TopicTable();
   readonly #shares = new ShareProgress();
   #timer: Timer | null = null;
-  #wantedUntilMs = 0;
+  #pollUntilMs = 0;
   #firstRound: Promise<void> | null = null;
   #listing: Promise<void> | null = null;
   /** The start time of the last poll that included topics and groups. */
@@ -87,35 +87,35 @@ export class ClusterStats {
   }
 
   async historyOf(topic: string): Promise<ReadonlyMap<number, readonly HistoryStats[]>> {
-    const asked = [...this.#watched].map(async ([id, { source }]) => [id, await source.historyOf(topic)] as const);
-    const answers = await Promise.allSettled(asked);
-    return new Map(answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : [])));
+    const requests = [...this.#watched].map(async ([id, { source }]) => [id, await source.historyOf(topic)] as const);
+    const results = await Promise.allSettled(requests);
+    return new Map(results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])));
   }
 
   /** Fetches a share group's in-flight records from the partition leaders. */
   async sharePartitionsOf(groupId: string): Promise<readonly SharePartitionStats[]> {
-    const asked = [...this.#watched.values()].map(({ source }) => source.sharePartitionsOf(groupId));
-    const answers = await Promise.allSettled(asked);
-    return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
+    const requests = [...this.#watched.values()].map(({ source }) => source.sharePartitionsOf(groupId));
+    const results = await Promise.allSettled(requests);
+    return results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   }
 
   /** Resolves once every broker has reported its totals, or after a timeout. */
   async whenKnown(): Promise<void> {
-    this.#want();
+    this.#keepPolling();
     if (this.#firstRound !== null) await this.#within(firstWaitMs, this.#firstRound);
   }
 
   /** Resolves once `topics` and `groups` are fresh, or after a timeout. */
   async whenListed(): Promise<void> {
-    this.#want();
+    this.#keepPolling();
     const now = this.#options.clock.monotonicMs();
     if (this.#listing === null && now - this.#listedMs < freshMs) return;
     const isFirst = this.#listedMs === Number.NEGATIVE_INFINITY;
     await this.#within(isFirst ? firstWaitMs : updateWaitMs, this.#list());
   }
 
-  #want(): void {
-    this.#wantedUntilMs = this.#options.clock.monotonicMs() + lingerMs;
+  #keepPolling(): void {
+    this.#pollUntilMs = this.#options.clock.monotonicMs() + lingerMs;
     if (this.#timer === null) this.#begin();
   }
 
@@ -130,7 +130,7 @@ export class ClusterStats {
   }
 
   #list(): Promise<void> {
-    this.#listing ??= this.#askAll(true).then(() => {
+    this.#listing ??= this.#pollAll(true).then(() => {
       this.#listing = null;
     });
     return this.#listing;
@@ -156,35 +156,35 @@ export class ClusterStats {
   #begin(): void {
     const { clock, scheduler } = this.#options;
     const round = (): void => {
-      if (this.#listeners.size > 0) this.#wantedUntilMs = clock.monotonicMs() + lingerMs;
-      if (clock.monotonicMs() > this.#wantedUntilMs) {
+      if (this.#listeners.size > 0) this.#pollUntilMs = clock.monotonicMs() + lingerMs;
+      if (clock.monotonicMs() > this.#pollUntilMs) {
         this.close();
         return;
       }
       this.#timer = scheduler.setTimer(intervalMs, round);
       // Prefetch topics and groups once, so that the topic list opens quickly.
       const isFirst = this.#listedMs === Number.NEGATIVE_INFINITY;
-      void (isFirst ? this.#list() : this.#askAll(false)).then(() => this.#tell());
+      void (isFirst ? this.#list() : this.#pollAll(false)).then(() => this.#notifyListeners());
     };
     this.#timer = scheduler.setTimer(intervalMs, round);
-    this.#firstRound = this.#askAll(false).then(() => {
+    this.#firstRound = this.#pollAll(false).then(() => {
       this.#firstRound = null;
-      this.#tell();
+      this.#notifyListeners();
     });
   }
 
-  #tell(): void {
+  #notifyListeners(): void {
     for (const listener of this.#listeners) listener();
   }
 
-  async #askAll(hasLists: boolean): Promise<void> {
+  async #pollAll(hasLists: boolean): Promise<void> {
     if (hasLists) this.#listedMs = this.#options.clock.monotonicMs();
     const ids = new Set(this.#options.brokerIds());
     for (const id of this.#watched.keys()) if (!ids.has(id)) this.#forget(id);
-    await Promise.all([...ids].map((id) => this.#ask(id, hasLists)));
+    await Promise.all([...ids].map((id) => this.#poll(id, hasLists)));
   }
 
-  async #ask(id: number, hasLists: boolean): Promise<void> {
+  async #poll(id: number, hasLists: boolean): Promise<void> {
     const watched = this.#watched.get(id) ?? { source: this.#options.sourceOf(id), asking: null, listedMs: null };
     this.#watched.set(id, watched);
     if (watched.asking !== null) {
@@ -194,13 +194,13 @@ export class ClusterStats {
       await answered;
       if (this.#watched.get(id) !== watched || watched.asking !== null) return;
     }
-    const answered = this.#answerOf(id, watched, hasLists);
+    const answered = this.#fetchStats(id, watched, hasLists);
     watched.asking = { answered, sinceMs: this.#options.clock.monotonicMs() };
     await answered;
     watched.asking = null;
   }
 
-  async #answerOf(id: number, watched: Watched, hasLists: boolean): Promise<void> {
+  async #fetchStats(id: number, watched: Watched, hasLists: boolean): Promise<void> {
     try {
       const stats = await watched.source.next(hasLists);
       if (this.#watched.get(id) === watched) {
@@ -276,7 +276,7 @@ export class ClusterStats {
     this.#watched.delete(id);
     this.#brokers.delete(id);
     this.#history.delete(id);
-    this.topics.silence(id);
+    this.topics.markUnreachable(id);
   }
 }
 

@@ -102,7 +102,7 @@ export class PartitionCounts {
   }
 
   #count(): Counted {
-    const counted = nothing();
+    const counted = emptyCounts();
     for (const topic of this.#host.cluster().topicsById.values()) this.#add(counted, topic);
     return counted;
   }
@@ -110,7 +110,7 @@ export class PartitionCounts {
   /** Gives up if `min.insync.replicas` changes or the metadata image is replaced. */
   async #countInSlices(): Promise<void> {
     const slices = new Slices('partitions for a page', this.#host);
-    const counted = nothing();
+    const counted = emptyCounts();
     this.#partial = counted;
     const { topicsById } = this.#host.cluster();
     for (const topic of topicsById.values()) {
@@ -130,7 +130,7 @@ export class PartitionCounts {
   }
 }
 
-function nothing(): Counted {
+function emptyCounts(): Counted {
   const all = { partitions: 0, offline: 0, underReplicated: 0, underMinIsr: 0, moving: 0 };
   return { all, brokers: new Map(), minIsrs: new Map() };
 }

@@ -6,24 +6,24 @@ import type { GroupStats, ShareGroupStats } from './stats.ts';
 
 export class ShareProgress {
   /** The reported progress, by broker id and group id. */
-  readonly #told = new Map<number, Map<string, GroupStats['topics']>>();
+  readonly #reported = new Map<number, Map<string, GroupStats['topics']>>();
 
   take(brokerId: number, { id, topics }: ShareGroupStats): void {
-    const ofBroker = this.#told.get(brokerId) ?? new Map<string, GroupStats['topics']>();
-    this.#told.set(brokerId, ofBroker);
+    const ofBroker = this.#reported.get(brokerId) ?? new Map<string, GroupStats['topics']>();
+    this.#reported.set(brokerId, ofBroker);
     if (topics.length === 0) ofBroker.delete(id);
     else ofBroker.set(id, topics);
   }
 
   /** Returns the groups that the broker had reported. */
   forget(brokerId: number): readonly string[] {
-    const groups = [...(this.#told.get(brokerId)?.keys() ?? [])];
-    this.#told.delete(brokerId);
+    const groups = [...(this.#reported.get(brokerId)?.keys() ?? [])];
+    this.#reported.delete(brokerId);
     return groups;
   }
 
   clear(): void {
-    this.#told.clear();
+    this.#reported.clear();
   }
 
   /**
@@ -32,7 +32,7 @@ export class ShareProgress {
    */
   topicsOf(groupId: string): GroupStats['topics'] {
     const found = new Map<string, Map<number, number>>();
-    for (const ofBroker of this.#told.values()) {
+    for (const ofBroker of this.#reported.values()) {
       for (const { topic, partitions, offsets } of ofBroker.get(groupId) ?? []) {
         const ofTopic = found.get(topic) ?? new Map<number, number>();
         found.set(topic, ofTopic);

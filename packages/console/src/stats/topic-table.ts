@@ -38,7 +38,7 @@ interface KnownTopic {
   totals: TopicTotals | null;
 }
 
-const nothing: TopicTotals = { records: 0, bytes: 0, lag: null };
+const emptyTotals: TopicTotals = { records: 0, bytes: 0, lag: null };
 
 export class TopicTable {
   readonly #topics = new Map<string, KnownTopic>();
@@ -60,7 +60,7 @@ export class TopicTable {
       topic.totals = null;
       if (stats.partitions.length === 0) topic.leaders.delete(brokerId);
       else {
-        const now = before === undefined || seconds <= 0 ? standstill : rates(stats, before, seconds);
+        const now = before === undefined || seconds <= 0 ? zeroRates : rates(stats, before, seconds);
         topic.leaders.set(brokerId, { stats, rates: now, round });
       }
       this.#dropEmpty(stats.name, topic);
@@ -96,7 +96,7 @@ export class TopicTable {
   }
 
   /** Marks a broker as unreachable, so that its traffic counts as zero. */
-  silence(brokerId: number): void {
+  markUnreachable(brokerId: number): void {
     this.#rounds.delete(brokerId);
   }
 
@@ -108,7 +108,7 @@ export class TopicTable {
 
   totalsOf(name: string): TopicTotals {
     const topic = this.#topics.get(name);
-    if (topic === undefined) return nothing;
+    if (topic === undefined) return emptyTotals;
     topic.totals ??= this.#sum(name, topic);
     return topic.totals;
   }
@@ -178,7 +178,7 @@ export class TopicTable {
   }
 }
 
-const standstill: Rates = { bytesIn: 0, bytesOut: 0, recordsIn: 0, requests: 0 };
+const zeroRates: Rates = { bytesIn: 0, bytesOut: 0, recordsIn: 0, requests: 0 };
 
 /** Merges the leaders' reports. During a leader change, two brokers may report a partition, and the higher end offset wins. */
 function partitionsIn({ leaders }: KnownTopic): ReadonlyMap<number, PartitionStats> {

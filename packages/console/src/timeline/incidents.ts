@@ -2,16 +2,16 @@
  * Groups events into incidents. An incident runs from a broker's failure until its last replica is back in sync. Failures of
  * different brokers are separate incidents, however close in time.
  */
-import type { Happening } from './happening.ts';
+import type { ClusterEvent } from './cluster-event.ts';
 
 /**
  * An incident is closed after this long without events. The first timeout applies while its cause is unresolved, the second
  * afterward.
  */
-const brokenPatienceMs = 5 * 60_000;
-const wholePatienceMs = 10_000;
+const unresolvedTimeoutMs = 5 * 60_000;
+const resolvedTimeoutMs = 10_000;
 
-export interface PlaceInIncident {
+export interface IncidentPosition {
   readonly story: number;
   readonly sinceMs: number;
   readonly lastMs: number;
@@ -20,7 +20,7 @@ export interface PlaceInIncident {
 interface Incident {
   readonly number: number;
   readonly beganAt: number;
-  readonly last: Happening;
+  readonly last: ClusterEvent;
   readonly hasReturned: boolean;
 }
 
@@ -30,9 +30,9 @@ export class Incidents {
   #next = 1;
 
   /** Assigns an event to an incident. Events must be passed in chronological order, and an updated event is passed again. */
-  place(event: Happening): PlaceInIncident {
+  assign(event: ClusterEvent): IncidentPosition {
     const known = event.cause === '' ? undefined : this.#incidents.get(event.cause);
-    const open = known !== undefined && goesOn(known, event) ? known : null;
+    const open = known !== undefined && continuesIncident(known, event) ? known : null;
     const beganAt = open?.beganAt ?? Math.min(event.at, event.firstSignAt ?? event.at);
     const number = open?.number ?? this.#next++;
     const hasReturned = event.kind === 'broker-unfenced' || open?.hasReturned === true;
@@ -41,7 +41,7 @@ export class Incidents {
   }
 }
 
-function goesOn({ last, hasReturned }: Incident, event: Happening): boolean {
+function continuesIncident({ last, hasReturned }: Incident, event: ClusterEvent): boolean {
   if (event.kind === 'broker-fenced' && hasReturned) return false;
-  return event.at - last.lastAt <= (last.isBroken ? brokenPatienceMs : wholePatienceMs);
+  return event.at - last.lastAt <= (last.isBroken ? unresolvedTimeoutMs : resolvedTimeoutMs);
 }

@@ -21,12 +21,12 @@ const resources: ReadonlyMap<number, string> = new Map([
   [32, 'group'],
 ]);
 /** The number of items listed in a long description. The rest are only counted. */
-const mostNamed = 3;
+const maxListed = 3;
 
 export function settingsChanges(change: ClusterChange, cluster: ClusterState, isSecret: IsSecret): SettingsChange[] {
   const { acls, removedAcls, users, quotas } = change.access;
-  const added = [...acls.values()].flatMap((acl) => (acl === null ? [] : [rightText(acl)]));
-  const removed = removedAcls.map((acl) => rightText(acl));
+  const added = [...acls.values()].flatMap((acl) => (acl === null ? [] : [aclText(acl)]));
+  const removed = removedAcls.map((acl) => aclText(acl));
   return [
     ...configChanges(change, cluster, isSecret),
     ...(added.length > 0 ? [{ kind: 'rights-changed' as const, text: listed(added) }] : []),
@@ -66,7 +66,7 @@ function configChanges(change: ClusterChange, cluster: ClusterState, isSecret: I
   return changes;
 }
 
-function rightText({ principal, permissionType, operation, resourceType, resourceName, patternType, host }: AclState): string {
+function aclText({ principal, permissionType, operation, resourceType, resourceName, patternType, host }: AclState): string {
   const may = permissionType === AclPermission.DENY ? 'may not' : 'may';
   const verb = nameOf(AclOperation, operation);
   const resource = `${nameOf(AclResource, resourceType)} ${resourceName}${patternType === AclPattern.PREFIXED ? '…' : ''}`;
@@ -96,6 +96,6 @@ function shown(value: string): string {
 }
 
 function listed(texts: readonly string[]): string {
-  const more = texts.length - mostNamed;
-  return more > 1 ? `${texts.slice(0, mostNamed).join(', ')}, and ${more} more` : texts.join(', ');
+  const more = texts.length - maxListed;
+  return more > 1 ? `${texts.slice(0, maxListed).join(', ')}, and ${more} more` : texts.join(', ');
 }

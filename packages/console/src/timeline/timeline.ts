@@ -8,8 +8,8 @@
 import type { BrokerState, ClusterState } from '@jackdaw/http';
 import type { TimelineEvent } from '../contract.ts';
 import type { ClusterChange, QuorumState } from '../host.ts';
-import type { Happening } from './happening.ts';
-import { PartitionTroubles, type PartitionUpdate } from './partition-troubles.ts';
+import type { ClusterEvent } from './cluster-event.ts';
+import { PartitionHealthTracker, type PartitionUpdate } from './partition-health.ts';
 import { settingsChanges, type IsSecret } from './settings-changes.ts';
 import { Incidents } from './incidents.ts';
 
@@ -25,28 +25,28 @@ export interface TimelineOptions {
 /** The maximum number of events retained. */
 export const maxEvents = 1_000;
 /** Changes of the same kind within this interval are coalesced into one event. */
-const breathMs = 500;
+const coalesceWindowMs = 500;
 /** A connection loss older than this is considered unrelated to the broker's failure. */
-const maxDoubtMs = 30_000;
+const maxDetectionDelayMs = 30_000;
 /** The tolerance for matching controller events, which brokers observe at different times. */
 const quorumToleranceMs = 10_000;
 
-type ChangeFeed = Pick<Happening, 'kind'> & {
+type EventParams = Pick<ClusterEvent, 'kind'> & {
   readonly text: string | ((count: number) => string);
   readonly cause?: string;
   readonly brokerId?: number | null;
   readonly count?: number;
 };
 
-interface Told {
-  readonly happening: Happening;
+interface RecordedEvent {
+  readonly happening: ClusterEvent;
   readonly event: TimelineEvent;
 }
 
 export class Timeline {
   readonly #options: TimelineOptions;
-  readonly #troubles = new PartitionTroubles();
-  #told: Told[] = [];
+  readonly #partitionHealth = new PartitionHealthTracker();
+  #recorded: RecordedEvent[] = [];
   /** Lower ids are reserved for earlier events that are imported later. */
   #nextId = maxEvents + 1;
   #incidents = new Incidents();
@@ -63,12 +63,12 @@ export class Timeline {
 
   /** Newest first. */
   get events(): readonly TimelineEvent[] {
-    return this.#told.map(({ event }) => event).reverse();
+    return this.#recorded.map(({ event }) => event).reverse();
   }
 
   /** The events to send to another broker, oldest first. */
-  get happenings(): readonly Happening[] {
-    return this.#told.map(({ happening }) => happening);
+  get happenings(): readonly ClusterEvent[] {
+    return this.#recorded.map(({ happening }) => happening);
   }
 
   /** The metadata index at which this broker started recording events, or null before `begin`. */
@@ -84,9 +84,9 @@ export class Timeline {
   }
 
   /** Imports another broker's events, given oldest first. Only those from before this timeline began are kept. */
-  takeOver(seen: readonly Happening[]): void {
-    const own = this.#told;
-    const isKnown = (one: Happening): boolean =>
+  importEvents(seen: readonly ClusterEvent[]): void {
+    const own = this.#recorded;
+    const isKnown = (one: ClusterEvent): boolean =>
       one.kind.startsWith('controller-') &&
       own.some(({ happening: { kind, brokerId, at } }) => {
         return kind === one.kind && brokerId === one.brokerId && Math.abs(at - one.at) < quorumToleranceMs;
@@ -97,14 +97,14 @@ export class Timeline {
     // Regroup all events, because local events may continue an imported incident.
     this.#incidents = new Incidents();
     const firstId = maxEvents + 1 - before.length;
-    const taken = before.map((happening, i) => this.#place(happening, firstId + i));
+    const taken = before.map((happening, i) => this.#assignIncident(happening, firstId + i));
     const wasGone = new Set(before.flatMap(({ kind, brokerId }) => (kind === 'broker-fenced' ? [brokerId] : [])));
-    const corrected = ({ happening }: Told): Happening => {
+    const corrected = ({ happening }: RecordedEvent): ClusterEvent => {
       const isReturn = happening.kind === 'broker-unfenced' && wasGone.has(happening.brokerId);
       return isReturn ? { ...happening, text: `broker ${happening.brokerId} is back` } : happening;
     };
-    this.#told = [...taken, ...own.map((one) => this.#place(corrected(one), one.event.id))];
-    for (const { event } of this.#told) this.#options.onEvent(event);
+    this.#recorded = [...taken, ...own.map((one) => this.#assignIncident(corrected(one), one.event.id))];
+    for (const { event } of this.#recorded) this.#options.onEvent(event);
   }
 
   onQuorum({ leaderId }: Pick<QuorumState, 'leaderId'>): void {
@@ -114,107 +114,108 @@ export class Timeline {
     this.#lostControllerId = leaderId === null ? before : null;
     this.#controllerId = leaderId;
     if (leaderId === null) {
-      this.#tell({
+      this.#record({
         kind: 'controller-lost',
         cause,
         brokerId: before,
         text: `the controller on broker ${before} is not responding`,
       });
     } else {
-      this.#tell({ kind: 'controller-elected', cause, brokerId: leaderId, text: `broker ${leaderId} is now the controller` });
+      this.#record({ kind: 'controller-elected', cause, brokerId: leaderId, text: `broker ${leaderId} is now the controller` });
     }
   }
 
   onChange(change: ClusterChange, cluster: ClusterState): void {
     this.#brokers = cluster.brokers;
     this.#appliedIndex = cluster.appliedIndex;
-    const movingBefore = this.#troubles.moving;
-    const changes = this.#troubles.onChange(change, cluster.brokers);
+    const movingBefore = this.#partitionHealth.moving;
+    const changes = this.#partitionHealth.onChange(change, cluster.brokers);
     if (this.#beganIndex === null) return;
     for (const [id, { before, after }] of change.changedBrokers) this.#onBroker(id, before, after);
     this.#onLosses(changes);
     this.#onMoves(movingBefore);
-    for (const name of change.createdTopics.values()) this.#tell({ kind: 'topic-created', text: `topic ${name} was created` });
+    for (const name of change.createdTopics.values()) this.#record({ kind: 'topic-created', text: `topic ${name} was created` });
     for (const { name } of change.deletedTopics.values())
-      this.#tell({ kind: 'topic-deleted', text: `topic ${name} was deleted` });
-    for (const one of settingsChanges(change, cluster, this.#options.isSecret)) this.#tell(one);
+      this.#record({ kind: 'topic-deleted', text: `topic ${name} was deleted` });
+    for (const one of settingsChanges(change, cluster, this.#options.isSecret)) this.#record(one);
     for (const brokerId of changes.restored) {
-      const text = this.#troubles.hasMissing
+      const text = this.#partitionHealth.hasMissing
         ? `all replicas of broker ${brokerId} are in sync again`
         : 'all replicas are in sync again';
-      this.#tell({ kind: 'isr-restored', cause: causeOf(brokerId), brokerId, text });
+      this.#record({ kind: 'isr-restored', cause: causeOf(brokerId), brokerId, text });
     }
   }
 
   #onBroker(brokerId: number, before: BrokerState | null, after: BrokerState | null): void {
-    const tell = (kind: Happening['kind'], what: string): void =>
-      this.#tell({ kind, cause: causeOf(brokerId), brokerId, text: `broker ${brokerId} ${what}` });
-    if (after === null) return tell('broker-removed', 'is no longer part of the cluster');
-    if (before === null) return tell('broker-registered', 'has joined the cluster');
-    if (!before.fenced && after.fenced) return tell('broker-fenced', before.inControlledShutdown ? 'has stopped' : 'is offline');
-    const wasGone = this.#told.some(({ event }) => event.kind === 'broker-fenced' && event.brokerId === brokerId);
-    if (before.fenced && !after.fenced) tell('broker-unfenced', wasGone ? 'is back' : 'has started');
+    const record = (kind: ClusterEvent['kind'], what: string): void =>
+      this.#record({ kind, cause: causeOf(brokerId), brokerId, text: `broker ${brokerId} ${what}` });
+    if (after === null) return record('broker-removed', 'is no longer part of the cluster');
+    if (before === null) return record('broker-registered', 'has joined the cluster');
+    if (!before.fenced && after.fenced)
+      return record('broker-fenced', before.inControlledShutdown ? 'has stopped' : 'is offline');
+    const wasGone = this.#recorded.some(({ event }) => event.kind === 'broker-fenced' && event.brokerId === brokerId);
+    if (before.fenced && !after.fenced) record('broker-unfenced', wasGone ? 'is back' : 'has started');
   }
 
   #onLosses({ moved, shrunk, offline, online }: PartitionUpdate): void {
     for (const { from: brokerId, cause, count } of moved) {
       const text = (n: number): string => `${n === 1 ? '1 leader' : `${n} leaders`} moved from broker ${brokerId}`;
-      this.#tell({ kind: 'leaders-moved', cause: causeOf(cause), brokerId, count, text });
+      this.#record({ kind: 'leaders-moved', cause: causeOf(cause), brokerId, count, text });
     }
     for (const [brokerId, count] of shrunk) {
       const text = (n: number): string => `ISR shrank for ${amount(n)}`;
-      this.#tell({ kind: 'isr-shrunk', cause: causeOf(brokerId), brokerId, count, text });
+      this.#record({ kind: 'isr-shrunk', cause: causeOf(brokerId), brokerId, count, text });
     }
     for (const [brokerId, count] of offline) {
       const text = (n: number): string => `${amount(n)} without a leader`;
-      this.#tell({ kind: 'partitions-offline', cause: causeOf(brokerId), brokerId, count, text });
+      this.#record({ kind: 'partitions-offline', cause: causeOf(brokerId), brokerId, count, text });
     }
     for (const brokerId of online) {
-      const text = `${this.#troubles.hasLeaderless ? 'each of these partitions' : 'every partition'} has a leader again`;
-      this.#tell({ kind: 'partitions-online', cause: causeOf(brokerId), text });
+      const text = `${this.#partitionHealth.hasLeaderless ? 'each of these partitions' : 'every partition'} has a leader again`;
+      this.#record({ kind: 'partitions-online', cause: causeOf(brokerId), text });
     }
   }
 
   #onMoves(before: number): void {
-    const { moving } = this.#troubles;
+    const { moving } = this.#partitionHealth;
     const more = moving - before;
     const text = (n: number): string => `reassigning ${amount(n)}`;
-    if (more > 0) this.#tell({ kind: 'moves-begun', cause: movesCause, count: more, text });
+    if (more > 0) this.#record({ kind: 'moves-begun', cause: movesCause, count: more, text });
     if (before > 0 && moving === 0) {
-      this.#tell({ kind: 'moves-done', cause: movesCause, text: 'all reassignments have completed' });
+      this.#record({ kind: 'moves-done', cause: movesCause, text: 'all reassignments have completed' });
     }
   }
 
-  #tell({ kind, text, cause = '', brokerId = null, count }: ChangeFeed): void {
+  #record({ kind, text, cause = '', brokerId = null, count }: EventParams): void {
     const at = this.#options.wallMs();
     const common = { kind, cause, brokerId, lastAt: at, isBroken: this.#isBroken(cause), index: this.#appliedIndex };
-    const last = count === undefined ? -1 : this.#told.findLastIndex(({ happening }) => isOneBreath(happening, common));
-    const earlier = this.#told[last];
+    const last = count === undefined ? -1 : this.#recorded.findLastIndex(({ happening }) => canCoalesce(happening, common));
+    const earlier = this.#recorded[last];
     const total = (earlier?.happening.count ?? 0) + (count ?? 0);
     const sentence = typeof text === 'string' ? text : text(total);
     const isSign = kind === 'broker-fenced' || kind === 'controller-lost';
     const firstSignAt = isSign ? this.#firstSignOf(brokerId) : null;
-    const happening: Happening =
+    const happening: ClusterEvent =
       earlier === undefined
         ? { ...common, at, firstSignAt, count: count ?? null, text: sentence }
         : { ...earlier.happening, lastAt: at, isBroken: common.isBroken, count: total, text: sentence };
-    const told = this.#place(happening, earlier?.event.id ?? this.#nextId++);
-    if (earlier === undefined) this.#told.push(told);
-    else this.#told[last] = told;
-    if (this.#told.length > maxEvents) this.#told.shift();
-    this.#options.onEvent(told.event);
+    const recorded = this.#assignIncident(happening, earlier?.event.id ?? this.#nextId++);
+    if (earlier === undefined) this.#recorded.push(recorded);
+    else this.#recorded[last] = recorded;
+    if (this.#recorded.length > maxEvents) this.#recorded.shift();
+    this.#options.onEvent(recorded.event);
   }
 
-  #place(happening: Happening, id: number): Told {
+  #assignIncident(happening: ClusterEvent, id: number): RecordedEvent {
     const { kind, at, brokerId, count, text } = happening;
-    return { happening, event: { id, at, kind, ...this.#incidents.place(happening), brokerId, count, text } };
+    return { happening, event: { id, at, kind, ...this.#incidents.assign(happening), brokerId, count, text } };
   }
 
   #isBroken(cause: string): boolean {
-    if (cause === movesCause) return this.#troubles.moving > 0;
+    if (cause === movesCause) return this.#partitionHealth.moving > 0;
     const id = Number(cause.slice(causeOf('').length));
     if (cause === '') return false;
-    return this.#brokers.get(id)?.fenced !== false || this.#lostControllerId === id || this.#troubles.isMissingSome(id);
+    return this.#brokers.get(id)?.fenced !== false || this.#lostControllerId === id || this.#partitionHealth.isMissingSome(id);
   }
 
   /**
@@ -223,7 +224,7 @@ export class Timeline {
    */
   #firstSignOf(brokerId: number | null): number | null {
     const since = brokerId === null ? null : this.#options.silentSince(brokerId);
-    return since !== null && this.#options.wallMs() - since < maxDoubtMs ? since : null;
+    return since !== null && this.#options.wallMs() - since < maxDetectionDelayMs ? since : null;
   }
 }
 
@@ -233,12 +234,12 @@ function causeOf(brokerId: number | string): string {
   return `broker ${brokerId}`;
 }
 
-function isOneBreath(
-  earlier: Happening,
-  { kind, cause, brokerId, lastAt }: Pick<Happening, 'kind' | 'cause' | 'brokerId' | 'lastAt'>,
+function canCoalesce(
+  earlier: ClusterEvent,
+  { kind, cause, brokerId, lastAt }: Pick<ClusterEvent, 'kind' | 'cause' | 'brokerId' | 'lastAt'>,
 ): boolean {
   const isSame = earlier.kind === kind && earlier.cause === cause && earlier.brokerId === brokerId;
-  return isSame && earlier.count !== null && lastAt - earlier.lastAt <= breathMs;
+  return isSame && earlier.count !== null && lastAt - earlier.lastAt <= coalesceWindowMs;
 }
 
 function amount(count: number): string {

@@ -6,11 +6,11 @@ import { fieldsOf, onClosed, optionalText, textOf, wholeIn, wholeOf, type Fields
 import { expectTopicAcl, groupDenial } from '../http/authorization.ts';
 import { baseUrlOf } from '../http/base-url.ts';
 import { readFields } from '../http/bodies.ts';
-import { isAnswered, noContent, ok, type Answer, type Call, type Route } from '../http/call.ts';
-import { mediaTypeOf, wantedFormat } from '../http/media-types.ts';
+import { responseSent, noContent, ok, type RouteResponse, type Call, type Route } from '../http/call.ts';
+import { mediaTypeOf, acceptedFormat } from '../http/media-types.ts';
 import { timeOf } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import { maxAnswerBytes, maxTimeoutMs } from '../records/read-partition.ts';
+import { maxResponseBytes, maxTimeoutMs } from '../records/read-partition.ts';
 import { rowsOf } from '../records/record-rows.ts';
 import { firstPositions, type ConsumerInstance, type RecordPosition, type Subscription } from './consumer-instance.ts';
 import { instanceOptionsOf } from './instance-options.ts';
@@ -20,33 +20,33 @@ const maxOffset = Number.MAX_SAFE_INTEGER;
 const maxPartition = 1_000_000;
 
 export const consumerRoutes: readonly Route[] = [
-  { method: 'POST', path: '/consumers/:group', answer: create },
+  { method: 'POST', path: '/consumers/:group', handle: create },
   {
     method: 'DELETE',
     path: base,
-    answer: async (call) => {
+    handle: async (call) => {
       await call.consumers.delete(instanceOf(call));
       return noContent;
     },
   },
-  { method: 'GET', path: `${base}/subscription`, answer: (call) => ok({ topics: instanceOf(call).subscription }) },
-  { method: 'POST', path: `${base}/subscription`, answer: subscribe },
-  { method: 'DELETE', path: `${base}/subscription`, answer: inTurn((_call, instance) => instance.unsubscribe()) },
-  { method: 'GET', path: `${base}/assignments`, answer: (call) => ok({ partitions: instanceOf(call).assignment }) },
+  { method: 'GET', path: `${base}/subscription`, handle: (call) => ok({ topics: instanceOf(call).subscription }) },
+  { method: 'POST', path: `${base}/subscription`, handle: subscribe },
+  { method: 'DELETE', path: `${base}/subscription`, handle: inTurn((_call, instance) => instance.unsubscribe()) },
+  { method: 'GET', path: `${base}/assignments`, handle: (call) => ok({ partitions: instanceOf(call).assignment }) },
   {
     method: 'POST',
     path: `${base}/assignments`,
-    answer: inTurn((_call, instance, fields) => instance.assign(partitionsIn(fields))),
+    handle: inTurn((_call, instance, fields) => instance.assign(partitionsIn(fields))),
   },
-  { method: 'GET', path: `${base}/records`, answer: readRecords },
-  { method: 'GET', path: `${base}/offsets`, answer: describeCommitted },
-  { method: 'POST', path: `${base}/offsets`, answer: commit },
-  { method: 'POST', path: `${base}/positions`, answer: inTurn(seek) },
-  { method: 'POST', path: `${base}/positions/beginning`, answer: inTurn((call, ...rest) => seekTo(call, 'earliest', rest)) },
-  { method: 'POST', path: `${base}/positions/end`, answer: inTurn((call, ...rest) => seekTo(call, 'latest', rest)) },
+  { method: 'GET', path: `${base}/records`, handle: readRecords },
+  { method: 'GET', path: `${base}/offsets`, handle: describeCommitted },
+  { method: 'POST', path: `${base}/offsets`, handle: commit },
+  { method: 'POST', path: `${base}/positions`, handle: inTurn(seek) },
+  { method: 'POST', path: `${base}/positions/beginning`, handle: inTurn((call, ...rest) => seekTo(call, 'earliest', rest)) },
+  { method: 'POST', path: `${base}/positions/end`, handle: inTurn((call, ...rest) => seekTo(call, 'latest', rest)) },
 ];
 
-async function create(call: Call): Promise<Answer> {
+async function create(call: Call): Promise<RouteResponse> {
   const { group = '' } = call.parameters;
   const options = instanceOptionsOf(call, await readFields(call));
   await call.consumers.create(options, call.scope);
@@ -59,7 +59,7 @@ function instanceOf({ consumers, parameters, user }: Call): ConsumerInstance {
   return consumers.find({ group, name }, user);
 }
 
-function inTurn(change: (call: Call, instance: ConsumerInstance, fields: Fields) => Promise<void>): Route['answer'] {
+function inTurn(change: (call: Call, instance: ConsumerInstance, fields: Fields) => Promise<void>): Route['handle'] {
   return async (call) => {
     const instance = instanceOf(call);
     const fields = await readFields(call);
@@ -68,12 +68,12 @@ function inTurn(change: (call: Call, instance: ConsumerInstance, fields: Fields)
   };
 }
 
-async function subscribe(call: Call): Promise<Answer> {
+async function subscribe(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
   const subscription = subscriptionOf(call, await readFields(call));
   for (const topic of subscription.topics) {
     // Let the broker deny the request, so that the denial is written to the audit log.
-    if (!call.may('DESCRIBE', topic)) await call.ask((cluster) => cluster.topic(topic, { isFresh: true }));
+    if (!call.may('DESCRIBE', topic)) await call.withClient((cluster) => cluster.topic(topic, { isFresh: true }));
   }
   await instance.inTurn(() => instance.subscribe(subscription));
   return noContent;
@@ -93,22 +93,25 @@ function subscriptionOf({ host }: Call, fields: Fields): Subscription {
   return { topics: [], matches: pattern.matches };
 }
 
-async function readRecords(call: Call): Promise<Answer | typeof isAnswered> {
+async function readRecords(call: Call): Promise<RouteResponse | typeof responseSent> {
   const { query, request, response, scope } = call;
   const instance = instanceOf(call);
-  const { format, timeoutMs: usualMs } = instance.options;
-  if ((wantedFormat(request) ?? format) !== format) {
+  const { format, timeoutMs: defaultTimeoutMs } = instance.options;
+  if ((acceptedFormat(request) ?? format) !== format) {
     const message = 'The requested embedded data format does not match the deserializer for this consumer instance';
     throw new RestError(restCodes.formatMismatch, `${message}, which is ${format}`);
   }
-  const timeoutMs = wholeIn(query, 'timeout', { min: 0, max: maxTimeoutMs, fallback: usualMs });
-  const maxBytes = Math.min(maxAnswerBytes, wholeIn(query, 'max_bytes', { min: 1, max: maxOffset, fallback: maxAnswerBytes }));
+  const timeoutMs = wholeIn(query, 'timeout', { min: 0, max: maxTimeoutMs, fallback: defaultTimeoutMs });
+  const maxBytes = Math.min(
+    maxResponseBytes,
+    wholeIn(query, 'max_bytes', { min: 1, max: maxOffset, fallback: maxResponseBytes }),
+  );
   const denial = groupDenial(call.host, instance.options);
   if (denial !== null) throw denial;
   // HEAD must not change anything (RFC 9110, section 9.2.1), and a read advances the consumer's position.
   if (request.method === 'HEAD') {
     response.writeHead(200, { 'content-type': mediaTypeOf(format), 'cache-control': 'no-store' });
-    return isAnswered;
+    return responseSent;
   }
   return instance.inTurn(async () => {
     const records = await instance.read({ timeoutMs, maxBytes, scope });
@@ -138,11 +141,11 @@ function rewindUnlessSent({ request, response }: Call, instance: ConsumerInstanc
 }
 
 /** Commits the offsets in the body or, if there are none, everything that has been read. */
-async function commit(call: Call): Promise<Answer> {
+async function commit(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
   const { offsets } = await readFields(call);
-  const places = offsets === undefined || offsets === null ? null : listIn(offsets, 'offsets').map(commitOf);
-  await instance.inTurn(() => instance.commit(places));
+  const positions = offsets === undefined || offsets === null ? null : listIn(offsets, 'offsets').map(commitOf);
+  await instance.inTurn(() => instance.commit(positions));
   return ok([]);
 }
 
@@ -154,7 +157,7 @@ function commitOf(fields: Fields): OffsetToCommit {
 }
 
 /** Returns the committed offsets of the partitions in the body, or of all assigned partitions. */
-async function describeCommitted(call: Call): Promise<Answer> {
+async function describeCommitted(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
   const fields = await readFields(call);
   const partitions = fields['partitions'] === undefined ? instance.assignment : partitionsIn(fields);
@@ -168,16 +171,16 @@ async function seek(_call: Call, instance: ConsumerInstance, { offsets, timestam
   for (const fields of listIn(offsets ?? [], 'offsets')) {
     instance.seek(partitionOf(fields), wholeOf(fields, 'offset', { min: 0, max: maxOffset }));
   }
-  const places = listIn(timestamps ?? [], 'timestamps').map((fields) => {
+  const positions = listIn(timestamps ?? [], 'timestamps').map((fields) => {
     const timestamp = timeOf(textOf(fields, 'timestamp'));
     if (timestamp === null) throw new RestError(restCodes.badRequest, 'timestamp must be a time such as 2026-01-31T12:00:00Z');
     return { ...partitionOf(fields), at: { timestamp } };
   });
-  const found = await listOffsets(instance.cluster, places);
-  for (const place of found) {
+  const found = await listOffsets(instance.cluster, positions);
+  for (const position of found) {
     // No record has this timestamp or a later one, so seek to the end.
-    const [end] = place.offset < 0 ? await listOffsets(instance.cluster, [{ ...place, at: 'latest' }]) : [place];
-    instance.seek(place, end?.offset ?? 0);
+    const [end] = position.offset < 0 ? await listOffsets(instance.cluster, [{ ...position, at: 'latest' }]) : [position];
+    instance.seek(position, end?.offset ?? 0);
   }
 }
 
@@ -187,8 +190,8 @@ async function seekTo(
   [instance, fields]: readonly [ConsumerInstance, Fields],
 ): Promise<void> {
   const partitions = partitionsIn(fields);
-  const places = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
-  for (const place of await listOffsets(instance.cluster, places)) instance.seek(place, place.offset);
+  const positions = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+  for (const position of await listOffsets(instance.cluster, positions)) instance.seek(position, position.offset);
 }
 
 function partitionsIn(fields: Fields): TopicPartition[] {

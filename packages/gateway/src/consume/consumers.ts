@@ -77,8 +77,8 @@ export class Consumers {
   }
 
   /** Looks up a consumer. Throws if it does not exist or belongs to another user. */
-  find(place: { readonly group: string; readonly name: string }, { principal }: HttpUser): ConsumerInstance {
-    const instance = this.#entries.get(keyOf(place))?.instance;
+  find(id: { readonly group: string; readonly name: string }, { principal }: HttpUser): ConsumerInstance {
+    const instance = this.#entries.get(keyOf(id))?.instance;
     const owner = instance?.options.user.principal;
     if (instance !== undefined && owner?.name === principal.name && owner.type === principal.type) return instance;
     const remedy = `send requests to its base_uri; it is deleted after ${idleMs / 60_000} minutes without a request`;

@@ -19,8 +19,8 @@ import {
 } from '@jackdaw/client';
 import { ApiError, writeAndDrain, writeCostOf, type TopicState } from '@jackdaw/http';
 import { expectTopicAcl } from '../http/authorization.ts';
-import { isAnswered, type Call, type Route } from '../http/call.ts';
-import { refusalOf } from '../http/rest-error.ts';
+import { responseSent, type Call, type Route } from '../http/call.ts';
+import { restProblemOf } from '../http/rest-error.ts';
 import { isPrefetchFull, type PrefetchBuffer, type RecordPosition } from '../records/prefetch-buffers.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
@@ -43,13 +43,13 @@ const minTurnLength = 1024 * 1024;
 /** Every large write waits briefly for the socket. Only a longer wait means that the client is behind. */
 const slowWriteMs = 100;
 
-export const eventRoutes: readonly Route[] = [{ method: 'GET', path: '/topics/:topic/events', answer: follow }];
+export const eventRoutes: readonly Route[] = [{ method: 'GET', path: '/topics/:topic/events', handle: follow }];
 
-async function follow(call: Call): Promise<typeof isAnswered> {
-  const { request, response, streams, scope, ask, host } = call;
+async function follow(call: Call): Promise<typeof responseSent> {
+  const { request, response, streams, scope, withClient: offsetsAt, host } = call;
   const topic = await topicOf(call);
   const query = eventQueryOf(call.query, request, topic);
-  await ask(async (cluster) => {
+  await offsetsAt(async (cluster) => {
     await expectReadable(call, cluster, topic);
     if (request.method !== 'HEAD') streams.take(scope);
     // Browsers do not reconnect after a non-200 status, so retriable errors must not cause one.
@@ -71,13 +71,13 @@ async function follow(call: Call): Promise<typeof isAnswered> {
       else if (!isRetriable(error) && !(error instanceof KafkaError) && !(error instanceof TimeoutError)) host.onError(error);
     }
   });
-  return isAnswered;
+  return responseSent;
 }
 
 /** Writes the error as an SSE comment. Browsers just reconnect, but curl users can see why the stream ended. */
 function writeReason({ response }: Call, error: ApiError): void {
   if (response.destroyed || response.writableEnded) return;
-  response.write(`: ${JSON.stringify({ error_code: refusalOf(error)?.code, message: error.message })}\n\n`);
+  response.write(`: ${JSON.stringify({ error_code: restProblemOf(error)?.code, message: error.message })}\n\n`);
 }
 
 /** If the user lacks READ, sends a fetch before the stream starts, so that the broker denies and audits it. */
@@ -204,16 +204,16 @@ class Following {
     const { name: topic } = this.#topic;
     const { isolationLevel } = this.#query;
     const missing = this.#partitions.filter((partition) => !this.#offsets.has(partition));
-    const ask = (wanted: EventQuery['from'], partitions: readonly number[]) =>
+    const offsetsAt = (target: EventQuery['from'], partitions: readonly number[]) =>
       listOffsets(
         this.#cluster,
-        partitions.map((partition) => ({ topic, partition, at: wanted })),
+        partitions.map((partition) => ({ topic, partition, at: target })),
         { isolationLevel },
       );
-    const found = await ask(at, missing);
+    const found = await offsetsAt(at, missing);
     // No record has this timestamp or a later one, so start at the end.
-    const tooYoung = found.filter(({ offset }) => offset < 0).map(({ partition }) => partition);
-    for (const { partition, offset } of [...found, ...(await ask('latest', tooYoung))]) this.#offsets.set(partition, offset);
+    const pastEnd = found.filter(({ offset }) => offset < 0).map(({ partition }) => partition);
+    for (const { partition, offset } of [...found, ...(await offsetsAt('latest', pastEnd))]) this.#offsets.set(partition, offset);
   }
 
   #assign(consumer: Consumer): void {

@@ -8,6 +8,6 @@ export function baseUrlOf({ host: { publicUrl }, request }: Pick<Call, 'host' | 
   if (publicUrl !== null) return publicUrl;
   const { socket, headers } = request;
   const { localAddress = 'localhost', localPort = 0 } = socket;
-  const place = headers.host ?? `${localAddress.includes(':') ? `[${localAddress}]` : localAddress}:${localPort}`;
-  return `${socket instanceof TLSSocket ? 'https' : 'http'}://${place}`;
+  const authority = headers.host ?? `${localAddress.includes(':') ? `[${localAddress}]` : localAddress}:${localPort}`;
+  return `${socket instanceof TLSSocket ? 'https' : 'http'}://${authority}`;
 }

@@ -35,10 +35,10 @@ export interface Call extends Parts {
   /** The signal of `scope`. */
   readonly signal: AbortSignal;
   /** Runs a function with a Kafka client that is authenticated as this user. */
-  readonly ask: <T>(question: (cluster: Cluster) => Promise<T>) => Promise<T>;
+  readonly withClient: <T>(action: (cluster: Cluster) => Promise<T>) => Promise<T>;
 }
 
-export interface Answer {
+export interface RouteResponse {
   readonly status: number;
   /** The JSON body, or '' for no content. */
   readonly text: string;
@@ -47,17 +47,17 @@ export interface Answer {
 }
 
 /** Returned by a route that has written the response itself. */
-export const isAnswered = Symbol('answered');
+export const responseSent = Symbol('answered');
 
 export interface Route {
   readonly method: 'GET' | 'POST' | 'DELETE';
   /** The path pattern, in which `:name` matches one segment. */
   readonly path: string;
-  readonly answer: (call: Call) => Promise<Answer | typeof isAnswered> | Answer;
+  readonly handle: (call: Call) => Promise<RouteResponse | typeof responseSent> | RouteResponse;
 }
 
-export function ok(body: unknown, status = 200): Answer {
+export function ok(body: unknown, status = 200): RouteResponse {
   return { status, text: JSON.stringify(body) };
 }
 
-export const noContent: Answer = { status: 204, text: '' };
+export const noContent: RouteResponse = { status: 204, text: '' };

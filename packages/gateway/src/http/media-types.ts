@@ -38,7 +38,7 @@ export function expectJson({ headers }: IncomingMessage): void {
 }
 
 /** Returns the record format in the Accept header, or null if any format is acceptable. */
-export function wantedFormat({ headers }: IncomingMessage): DataFormat | null {
+export function acceptedFormat({ headers }: IncomingMessage): DataFormat | null {
   const types = (headers.accept ?? '').split(',', 20).map(typeIn);
   const named = types.flatMap((type) => embedded.exec(type)?.[1] ?? []);
   if (named.length === 0) return null;
@@ -52,7 +52,7 @@ export function mediaTypeOf(format: DataFormat): string {
 }
 
 /** Chooses plain JSON only if the client does not accept a Kafka media type. */
-export function answerType({ headers }: IncomingMessage): string {
+export function responseContentType({ headers }: IncomingMessage): string {
   const accepted = headers.accept ?? '';
   return accepted.includes(plainJson) && !accepted.includes('vnd.kafka') ? plainJson : restJson;
 }

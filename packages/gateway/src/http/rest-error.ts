@@ -32,7 +32,7 @@ export const restCodes = {
   retriableKafka: 50003,
 } as const;
 
-export interface Refusal {
+export interface RestProblem {
   readonly code: number;
   readonly message: string;
 }
@@ -52,7 +52,7 @@ export function statusOf(code: number): number {
 }
 
 /** Converts an error to the REST format. Returns null for an unexpected error, which the caller should log. */
-export function refusalOf(error: unknown): Refusal | null {
+export function restProblemOf(error: unknown): RestProblem | null {
   if (error instanceof RestError) return { code: error.code, message: error.message };
   if (error instanceof ApiError) {
     return { code: error.code.endsWith('_AUTHORIZATION_FAILED') ? restCodes.forbidden : error.status, message: error.message };

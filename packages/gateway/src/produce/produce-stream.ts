@@ -8,13 +8,13 @@ import { Slices } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
 import { chunksOf, expectIdentityEncoding } from '@jackdaw/http';
 import { expectTopicAcl } from '../http/authorization.ts';
-import { isAnswered, type Call, type Route } from '../http/call.ts';
+import { responseSent, type Call, type Route } from '../http/call.ts';
 import { expectJson, plainJson } from '../http/media-types.ts';
-import { refusalOf, restCodes, RestError } from '../http/rest-error.ts';
+import { restProblemOf, restCodes, RestError } from '../http/rest-error.ts';
 import { JsonStream } from '../json/json-stream.ts';
 import { expectCluster } from '../topics/clusters.ts';
 import { noPartition, writablePartitions } from '../topics/find-topic.ts';
-import { OrderedAnswers } from './ordered-answers.ts';
+import { OrderedResponses } from './ordered-responses.ts';
 import { sendCostOf } from './producers.ts';
 import { streamedRecordOf, type StreamedData, type StreamedRecord } from './streamed-record.ts';
 
@@ -24,7 +24,7 @@ const maxStreamedRecordBytes = 4 * 1024 * 1024;
 const headerOverheadBytes = 200;
 
 export const streamRoutes: readonly Route[] = [
-  { method: 'POST', path: '/v3/clusters/:cluster/topics/:topic/records', answer: produceStream },
+  { method: 'POST', path: '/v3/clusters/:cluster/topics/:topic/records', handle: produceStream },
 ];
 
 /** Whether the path is the streaming produce route, whose body is unbounded. */
@@ -32,8 +32,8 @@ export function isEndlessPath(path: string): boolean {
   return /^\/v3\/clusters\/[^/]+\/topics\/[^/]+\/records\/?$/.test(path);
 }
 
-async function produceStream(call: Call): Promise<typeof isAnswered> {
-  const { request, response, host, may, parameters, ask, scope } = call;
+async function produceStream(call: Call): Promise<typeof responseSent> {
+  const { request, response, host, may, parameters, withClient: ask, scope } = call;
   const topic = parameters['topic'] ?? '';
   expectJson(request);
   expectIdentityEncoding(request);
@@ -47,7 +47,7 @@ async function produceStream(call: Call): Promise<typeof isAnswered> {
     begin(call);
     scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
   }
-  const answers = new OrderedAnswers(scope);
+  const answers = new OrderedResponses(scope);
   await ask(async (cluster) => {
     const stream = new JsonStream(maxStreamedRecordBytes, scope);
     const slices = new Slices('records of a stream over HTTP', host, { owner: call.scope.owner });
@@ -65,7 +65,7 @@ async function produceStream(call: Call): Promise<typeof isAnswered> {
           }
           isEmpty = false;
           answers.add(
-            sent.answer.catch((error: unknown) => refusalText(call, error)),
+            sent.answer.catch((error: unknown) => errorText(call, error)),
             sent.reservedBytes,
           );
           await answers.whenRoom();
@@ -75,11 +75,11 @@ async function produceStream(call: Call): Promise<typeof isAnswered> {
       if (isEmpty) throw noRecords();
     } catch (error) {
       if (!response.headersSent) throw error;
-      answers.add(Promise.resolve(refusalText(call, error)), 0);
+      answers.add(Promise.resolve(errorText(call, error)), 0);
     }
     await answers.whenWritten();
   });
-  return isAnswered;
+  return responseSent;
 }
 
 function noRecords(): RestError {
@@ -102,7 +102,7 @@ interface NextRecord {
   /** The topic's partition count. */
   readonly count: number;
   readonly slices: Slices;
-  readonly answers: OrderedAnswers;
+  readonly answers: OrderedResponses;
 }
 
 /** Resolves when the record was handed to the producer, or was rejected. Throws if the stream cannot continue. */
@@ -155,9 +155,9 @@ function described({ type, subject, schemaId, bytes }: StreamedData): object {
   return { type, ...schema, size: bytes?.length ?? 0 };
 }
 
-function refusalText({ host }: Call, error: unknown): string {
-  const refusal = refusalOf(error);
-  if (refusal === null) host.onError(error);
-  const { code, message } = refusal ?? { code: 500, message: "internal error; see the broker's log" };
+function errorText({ host }: Call, error: unknown): string {
+  const problem = restProblemOf(error);
+  if (problem === null) host.onError(error);
+  const { code, message } = problem ?? { code: 500, message: "internal error; see the broker's log" };
   return `${JSON.stringify({ error_code: code, message })}\r\n`;
 }

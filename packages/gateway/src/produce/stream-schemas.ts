@@ -48,13 +48,16 @@ export async function streamWriter(
   { topic, schemas }: StreamContext,
 ): Promise<StreamWriter> {
   const [type, id, text] = ['type', 'schema_id', 'schema'].map((name) => named.get(name));
-  const wanted = type === undefined ? null : textIn(type);
-  const simple = plain.get(wanted ?? '');
-  if (simple !== undefined && wanted !== null) return { type: wanted, subject: null, writer: simple };
-  const schemaType = withSchema.get(wanted ?? 'AVRO');
+  const requestedType = type === undefined ? null : textIn(type);
+  const simple = plain.get(requestedType ?? '');
+  if (simple !== undefined && requestedType !== null) return { type: requestedType, subject: null, writer: simple };
+  const schemaType = withSchema.get(requestedType ?? 'AVRO');
   if (schemaType === undefined) {
     const types = [...plain.keys(), ...withSchema.keys()].join(', ');
-    throw new RestError(restCodes.badRequest, `${part} has the unknown type ${shownName(wanted ?? '')}; use one of ${types}`);
+    throw new RestError(
+      restCodes.badRequest,
+      `${part} has the unknown type ${shownName(requestedType ?? '')}; use one of ${types}`,
+    );
   }
   if (id !== undefined) {
     const schemaId = wholeIn(id, 'schema_id');

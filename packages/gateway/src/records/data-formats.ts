@@ -56,8 +56,8 @@ export async function decodeData(format: DataFormat, bytes: Uint8Array | null, s
 async function dataWithSchema(id: number, bytes: Uint8Array, { what, schemas }: DataSource): Promise<string> {
   const schema = await schemas.withId(id);
   if (schema === null) throw otherFormat(what, `data with the unregistered schema id ${id}`);
-  const refuse = (problem: string): RestError => otherFormat(what, `not valid for its schema ${id} (${problem})`);
-  return textOf(await schemas.convert({ schema, to: 'read', bytes }, refuse));
+  const toError = (problem: string): RestError => otherFormat(what, `not valid for its schema ${id} (${problem})`);
+  return textOf(await schemas.convert({ schema, to: 'read', bytes }, toError));
 }
 
 function otherFormat(what: string, is: string): RestError {

@@ -31,11 +31,11 @@ async function plainBytes(format: PlainFormat, value: Buffer, slices: Slices): P
 }
 
 export function schemaWriter(schema: StoredSchema, schemas: SchemaCodecs): DataWriter {
-  const refuse = (problem: string): RestError =>
+  const toError = (problem: string): RestError =>
     new RestError(restCodes.jsonConversion, `Conversion of JSON to Object failed: ${problem}`);
   return {
     schema,
-    write: async (value) => (isNull(value) ? null : schemas.convert({ schema, to: 'write', bytes: value }, refuse)),
+    write: async (value) => (isNull(value) ? null : schemas.convert({ schema, to: 'write', bytes: value }, toError)),
   };
 }
 

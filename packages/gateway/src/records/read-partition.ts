@@ -4,27 +4,27 @@
  */
 import { fetchBatches, KafkaError, listOffsets, sleepUnlessAborted, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import { wholeIn } from '@jackdaw/http';
-import { type Answer, type Call, type Route } from '../http/call.ts';
-import { wantedFormat } from '../http/media-types.ts';
+import { type RouteResponse, type Call, type Route } from '../http/call.ts';
+import { acceptedFormat } from '../http/media-types.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { partitionIn, topicOf } from '../topics/find-topic.ts';
 import { rowsOf } from './record-rows.ts';
 
 const defaultBytes = 1024 * 1024;
-export const maxAnswerBytes = 4 * 1024 * 1024;
+export const maxResponseBytes = 4 * 1024 * 1024;
 /** The decoder returns no more of one partition at a time. A larger first batch is fetched whole. */
 const maxFetchBytes = 1024 * 1024;
 /** The memory for one fetch, its decompressed and decoded records, and their JSON. */
 const readCostBytes = 4 * maxFetchBytes;
 export const maxTimeoutMs = 60_000;
 /** The interval for polling the log end offset. */
-const pauseMs = 100;
+const pollIntervalMs = 100;
 
 export const partitionReadRoutes: readonly Route[] = [
-  { method: 'GET', path: '/topics/:topic/partitions/:partition/records', answer: readPartition },
+  { method: 'GET', path: '/topics/:topic/partitions/:partition/records', handle: readPartition },
 ];
 
-interface Place {
+interface ReadParams {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -32,35 +32,40 @@ interface Place {
   readonly timeoutMs: number;
 }
 
-async function readPartition(call: Call): Promise<Answer> {
-  const { query, request, ask } = call;
-  const format = wantedFormat(request) ?? 'binary';
+async function readPartition(call: Call): Promise<RouteResponse> {
+  const { query, request, withClient: ask } = call;
+  const format = acceptedFormat(request) ?? 'binary';
   const { name: topic, partitions } = await topicOf(call);
-  const place: Place = {
+  const params: ReadParams = {
     topic,
     partition: partitionIn(call.parameters['partition'] ?? '', partitions.size),
     offset: wholeIn(query, 'offset', { min: 0, max: Number.MAX_SAFE_INTEGER, fallback: 0 }),
     maxBytes: wholeIn(query, 'max_bytes', { min: 1, max: 2 ** 31 - 1, fallback: defaultBytes }),
     timeoutMs: wholeIn(query, 'timeout', { min: 0, max: maxTimeoutMs, fallback: 0 }),
   };
-  const records = await ask((cluster) => readFrom(call, cluster, place));
+  const records = await ask((cluster) => readFrom(call, cluster, params));
   return (await rowsOf(call, records, format)).answer;
 }
 
-async function readFrom(call: Call, cluster: Cluster, place: Place): Promise<ConsumedRecord[]> {
+async function readFrom(call: Call, cluster: Cluster, params: ReadParams): Promise<ConsumedRecord[]> {
   const { host, decoder, scope } = call;
-  const { topic, partition, timeoutMs } = place;
+  const { topic, partition, timeoutMs } = params;
   const endMs = host.clock.monotonicMs() + timeoutMs;
   const expectWanted = (): void => scope.signal.throwIfAborted();
-  let { offset } = place;
-  const maxBytes = Math.min(place.maxBytes, maxAnswerBytes);
+  let { offset } = params;
+  const maxBytes = Math.min(params.maxBytes, maxResponseBytes);
   for (;;) {
     const fetchBytes = Math.min(maxBytes, maxFetchBytes);
-    const wanted = { topic, from: [{ partition, offset }], isolationLevel: 'read_uncommitted', maxBytes: fetchBytes } as const;
+    const fetchParams = {
+      topic,
+      from: [{ partition, offset }],
+      isolationLevel: 'read_uncommitted',
+      maxBytes: fetchBytes,
+    } as const;
     // The size of the response is not known until it is in memory.
     await scope.admit(readCostBytes);
-    const [found] = await fetchBatches(cluster, wanted);
-    if (found === undefined || found.kind === 'outside') throw outside(place);
+    const [found] = await fetchBatches(cluster, fetchParams);
+    if (found === undefined || found.kind === 'outside') throw outside(params);
     if (found.kind === 'data') {
       const { bytes, aborted } = found;
       let reservedBytes = 0;
@@ -86,10 +91,10 @@ async function readFrom(call: Call, cluster: Cluster, place: Place): Promise<Con
 async function waitForRecords(
   { host, signal }: Call,
   cluster: Cluster,
-  { topic, partition, offset, endMs }: Pick<Place, 'topic' | 'partition' | 'offset'> & { readonly endMs: number },
+  { topic, partition, offset, endMs }: Pick<ReadParams, 'topic' | 'partition' | 'offset'> & { readonly endMs: number },
 ): Promise<boolean> {
   while (host.clock.monotonicMs() < endMs) {
-    await sleepUnlessAborted(host.scheduler, pauseMs, signal).catch(() => undefined);
+    await sleepUnlessAborted(host.scheduler, pollIntervalMs, signal).catch(() => undefined);
     signal.throwIfAborted();
     const [end] = await listOffsets(cluster, [{ topic, partition, at: 'latest' }], { isolationLevel: 'read_uncommitted' });
     if (end?.offset !== offset) return true;
@@ -107,7 +112,7 @@ function within(records: readonly ConsumedRecord[], maxBytes: number): ConsumedR
   return records.slice(0, fitting < 0 ? records.length : fitting);
 }
 
-function outside({ topic, partition, offset }: Place): RestError {
+function outside({ topic, partition, offset }: ReadParams): RestError {
   const { message } = new KafkaError(1);
   const remedy = `GET /topics/${topic}/partitions/${partition}/offsets returns the valid range`;
   return new RestError(restCodes.badKafkaRequest, `offset=${offset}: ${message}; ${remedy}`);

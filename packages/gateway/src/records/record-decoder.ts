@@ -38,7 +38,7 @@ const maxBytes = 1024 * 1024;
 /** A batch that decompresses to more than this goes to the worker thread. */
 const maxInflatedBytes = 1024 * 1024;
 /** The number of records decoded between checks of the time slice. */
-const recordsPerLook = 64;
+const recordsPerClockCheck = 64;
 
 export interface DecodeMemory {
   /** The user whose share of the worker thread is charged. */
@@ -116,7 +116,7 @@ export class RecordDecoder {
     if (header.codec !== 0) memory.reserve(bytes.length);
     const cursor = new RecordCursor(bytes);
     for (let i = 0; i < header.recordsCount; i++) {
-      if (i % recordsPerLook === 0 && slices.isOver) await new Promise<void>(slices.next);
+      if (i % recordsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
       cursor.advance();
       const offset = header.baseOffset + cursor.offsetDelta;
       if (offset < found.nextOffset) continue;
@@ -135,8 +135,8 @@ export class RecordDecoder {
     const { topic, partition } = fetched;
     const to = header.lastOffset + 1;
     const limits = { maxRecords: Math.max(1, maxRecords - found.records.length), maxText: maxBytes, maxRecordText };
-    const place = { topic, partition, from: found.nextOffset, to };
-    const { records, next } = await this.#host.decodeLarge({ ...place, ...limits, bytes: batch, owner: memory.owner });
+    const range = { topic, partition, from: found.nextOffset, to };
+    const { records, next } = await this.#host.decodeLarge({ ...range, ...limits, bytes: batch, owner: memory.owner });
     for (const { json, ...at } of records) {
       const { timestampType, leaderEpoch } = header;
       const record = json === '' ? { topic, partition, ...at, timestampType, leaderEpoch, ...noData } : recordOf(json);

@@ -3,7 +3,7 @@
  */
 import { Slices } from '@jackdaw/base';
 import type { ConsumedRecord } from '@jackdaw/client';
-import type { Answer, Call } from '../http/call.ts';
+import type { RouteResponse, Call } from '../http/call.ts';
 import { mediaTypeOf } from '../http/media-types.ts';
 import { decodeData, type DataFormat } from './data-formats.ts';
 
@@ -11,7 +11,7 @@ import { decodeData, type DataFormat } from './data-formats.ts';
 const maxRowsBytes = 8 * 1024 * 1024;
 
 export interface Rows {
-  readonly answer: Answer;
+  readonly answer: RouteResponse;
   /** The number of records in the response, which is at least one if there are any. */
   readonly count: number;
 }
@@ -33,10 +33,10 @@ async function fittingRows(call: Call, records: readonly ConsumedRecord[], forma
   let length = 0;
   for (const { topic, partition, offset, key, value } of records) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    const place = `of ${topic}-${partition} at offset ${offset}`;
-    const source = { record: `the record ${place}`, slices, schemas };
-    const keyText = await decodeData(format, key, { what: `the key ${place}`, ...source });
-    const valueText = await decodeData(format, value, { what: `the value ${place}`, ...source });
+    const location = `of ${topic}-${partition} at offset ${offset}`;
+    const source = { record: `the record ${location}`, slices, schemas };
+    const keyText = await decodeData(format, key, { what: `the key ${location}`, ...source });
+    const valueText = await decodeData(format, value, { what: `the value ${location}`, ...source });
     const data = `"key":${keyText},"value":${valueText}`;
     const row = `{"topic":${JSON.stringify(topic)},${data},"partition":${partition},"offset":${offset}}`;
     const size = Buffer.byteLength(row) + 1;

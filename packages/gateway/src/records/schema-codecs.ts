@@ -86,12 +86,12 @@ export class SchemaCodecs {
    * Converts between JSON and the schema wire format. If the data does not match the schema, throws the error that the callback
    * builds.
    */
-  async convert(task: ConversionTask, refuse: (problem: string) => RestError): Promise<Uint8Array> {
+  async convert(task: ConversionTask, toError: (problem: string) => RestError): Promise<Uint8Array> {
     const { converter } = this.#shared;
     const owner = ownerOf(expectDefined(this.#user, 'data is converted through forUser'));
     const { bytes, problem, isOfSchema } = converter.convert(task) ?? (await this.#host.convertLarge(task, owner));
     if (bytes !== null) return bytes;
-    throw isOfSchema ? new RestError(restCodes.invalidSchema, `Invalid schema: ${task.schema.id}: ${problem}`) : refuse(problem);
+    throw isOfSchema ? new RestError(restCodes.invalidSchema, `Invalid schema: ${task.schema.id}: ${problem}`) : toError(problem);
   }
 
   /** Runs a lookup through the cache. Failures are not kept in the shared cache. */

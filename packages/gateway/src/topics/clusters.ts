@@ -12,7 +12,7 @@ import {
   type PartitionState,
   type TopicState,
 } from '@jackdaw/http';
-import { noContent, ok, type Answer, type Call, type Route } from '../http/call.ts';
+import { noContent, ok, type RouteResponse, type Call, type Route } from '../http/call.ts';
 import { baseUrlOf } from '../http/base-url.ts';
 import { readFields } from '../http/bodies.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
@@ -22,23 +22,23 @@ import { liveBrokers, topicNames } from './topic-routes.ts';
 const root = '/v3/clusters';
 
 export const clusterRoutes: readonly Route[] = [
-  { method: 'GET', path: root, answer: (call) => ok(listOf(call, 'KafkaCluster', [clusterOf(call)])) },
-  { method: 'GET', path: `${root}/:cluster`, answer: within((call) => ok(clusterOf(call))) },
+  { method: 'GET', path: root, handle: (call) => ok(listOf(call, 'KafkaCluster', [clusterOf(call)])) },
+  { method: 'GET', path: `${root}/:cluster`, handle: within((call) => ok(clusterOf(call))) },
   {
     method: 'GET',
     path: `${root}/:cluster/brokers`,
-    answer: within((call) => {
+    handle: within((call) => {
       const brokers = liveBrokers(call.host).map((broker) => brokerOf(call, broker));
       return ok(listOf(call, 'KafkaBroker', brokers));
     }),
   },
-  { method: 'GET', path: `${root}/:cluster/brokers/:broker`, answer: within(describeBroker) },
-  { method: 'GET', path: `${root}/:cluster/topics`, answer: within(listTopics) },
-  { method: 'POST', path: `${root}/:cluster/topics`, answer: within(createTopic) },
-  { method: 'GET', path: `${root}/:cluster/topics/:topic`, answer: within(describeTopic) },
-  { method: 'DELETE', path: `${root}/:cluster/topics/:topic`, answer: within(deleteTopic) },
-  { method: 'GET', path: `${root}/:cluster/topics/:topic/partitions`, answer: within(listPartitions) },
-  { method: 'GET', path: `${root}/:cluster/topics/:topic/partitions/:partition`, answer: within(describePartition) },
+  { method: 'GET', path: `${root}/:cluster/brokers/:broker`, handle: within(describeBroker) },
+  { method: 'GET', path: `${root}/:cluster/topics`, handle: within(listTopics) },
+  { method: 'POST', path: `${root}/:cluster/topics`, handle: within(createTopic) },
+  { method: 'GET', path: `${root}/:cluster/topics/:topic`, handle: within(describeTopic) },
+  { method: 'DELETE', path: `${root}/:cluster/topics/:topic`, handle: within(deleteTopic) },
+  { method: 'GET', path: `${root}/:cluster/topics/:topic/partitions`, handle: within(listPartitions) },
+  { method: 'GET', path: `${root}/:cluster/topics/:topic/partitions/:partition`, handle: within(describePartition) },
 ];
 
 export function expectCluster({ host, parameters }: Call): void {
@@ -47,7 +47,7 @@ export function expectCluster({ host, parameters }: Call): void {
   throw new RestError(404, `Cluster ${cluster.slice(0, 60)} cannot be found. This one is ${host.clusterId()}.`);
 }
 
-function within(answer: Route['answer']): Route['answer'] {
+function within(answer: Route['handle']): Route['handle'] {
   return (call) => {
     expectCluster(call);
     return answer(call);
@@ -76,7 +76,7 @@ async function listInSlices<Item>(
   call: Call,
   kind: string,
   { items, rowOf }: { readonly items: readonly Item[]; readonly rowOf: (item: Item) => object },
-): Promise<Answer> {
+): Promise<RouteResponse> {
   const rows: string[] = [];
   for (const item of items) {
     if (call.scope.isTurnOver) await call.scope.nextTurn('continue');
@@ -101,15 +101,15 @@ function clusterOf(call: Call): object {
 
 function brokerOf(call: Call, { brokerId, rack, endPoints }: BrokerState): object {
   const { shownListener } = call.host;
-  const place = endPoints.find(({ name }) => name === shownListener) ?? endPoints[0];
+  const endpoint = endPoints.find(({ name }) => name === shownListener) ?? endPoints[0];
   return {
     ...resource(call, 'KafkaBroker', { path: `/brokers/${brokerId}`, names: `/broker=${brokerId}` }),
     ...{ cluster_id: call.host.clusterId(), broker_id: brokerId },
-    ...{ host: place?.host ?? null, port: place?.port ?? null, rack },
+    ...{ host: endpoint?.host ?? null, port: endpoint?.port ?? null, rack },
   };
 }
 
-function describeBroker(call: Call): Answer {
+function describeBroker(call: Call): RouteResponse {
   const { broker = '' } = call.parameters;
   const found = liveBrokers(call.host).find(({ brokerId }) => String(brokerId) === broker);
   if (found === undefined) throw new RestError(404, `Broker ${broker.slice(0, 40)} cannot be found.`);
@@ -135,12 +135,12 @@ function countsOf({ partitions }: TopicState): TopicCounts {
   return { partitions: partitions.size, replicationFactor: partitions.get(0)?.replicas.length ?? 0 };
 }
 
-async function describeTopic(call: Call): Promise<Answer> {
+async function describeTopic(call: Call): Promise<RouteResponse> {
   const topic = await topicOf(call);
   return ok(topicResource(call, topic.name, countsOf(topic)));
 }
 
-async function listTopics(call: Call): Promise<Answer> {
+async function listTopics(call: Call): Promise<RouteResponse> {
   const names = await topicNames(call);
   const topics = names.flatMap((name) => call.host.cluster().topicByName(name) ?? []);
   return listInSlices(call, 'KafkaTopic', { items: topics, rowOf: (topic) => topicResource(call, topic.name, countsOf(topic)) });
@@ -155,26 +155,26 @@ function partitionResource(call: Call, topic: string, [partition, { leader }]: r
   };
 }
 
-async function listPartitions(call: Call): Promise<Answer> {
+async function listPartitions(call: Call): Promise<RouteResponse> {
   const { name, partitions } = await topicOf(call);
   const items = [...partitions].sort(([a], [b]) => a - b);
   return listInSlices(call, 'KafkaPartition', { items, rowOf: (partition) => partitionResource(call, name, partition) });
 }
 
-async function describePartition(call: Call): Promise<Answer> {
+async function describePartition(call: Call): Promise<RouteResponse> {
   const { name, partitions } = await topicOf(call);
   const partition = partitionIn(call.parameters['partition'] ?? '', partitions.size);
   return ok(partitionResource(call, name, [partition, partitions.get(partition) as PartitionState]));
 }
 
-async function createTopic(call: Call): Promise<Answer> {
+async function createTopic(call: Call): Promise<RouteResponse> {
   const fields = await readFields(call);
   const topic = newTopicOf(fields);
-  const isTrial = fields['validate_only'] === true;
-  const [created] = await call.ask((cluster) => createTopics(cluster, [topic], { validateOnly: isTrial }));
+  const isValidateOnly = fields['validate_only'] === true;
+  const [created] = await call.withClient((cluster) => createTopics(cluster, [topic], { validateOnly: isValidateOnly }));
   if (created?.error !== undefined) throw created.error;
   const counts = { partitions: created?.partitions ?? 0, replicationFactor: created?.replicationFactor ?? 0 };
-  return ok(topicResource(call, topic.name, counts), isTrial ? 200 : 201);
+  return ok(topicResource(call, topic.name, counts), isValidateOnly ? 200 : 201);
 }
 
 function newTopicOf(fields: Fields): NewTopic {
@@ -205,9 +205,9 @@ function assignmentsOf(fields: Fields): number[][] {
   });
 }
 
-async function deleteTopic(call: Call): Promise<Answer> {
+async function deleteTopic(call: Call): Promise<RouteResponse> {
   const { topic = '' } = call.parameters;
-  const [outcome] = await call.ask((cluster) => deleteTopics(cluster, [topic]));
+  const [outcome] = await call.withClient((cluster) => deleteTopics(cluster, [topic]));
   if (outcome?.error !== undefined) throw outcome.error;
   return noContent;
 }

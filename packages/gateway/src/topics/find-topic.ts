@@ -7,7 +7,7 @@ import { restCodes, RestError } from '../http/rest-error.ts';
 import type { Call } from '../http/call.ts';
 
 export async function topicOf(call: Call): Promise<TopicState> {
-  const { host, may, ask, parameters } = call;
+  const { host, may, withClient: ask, parameters } = call;
   const { topic: name = '' } = parameters;
   const known = may('DESCRIBE', name) ? host.cluster().topicByName(name) : null;
   if (known !== null) return known;
@@ -17,7 +17,7 @@ export async function topicOf(call: Call): Promise<TopicState> {
 
 /** Returns the topic's partition count, auto-creating the topic if the broker's config and the user's ACLs allow it. */
 export async function writablePartitions(call: Call): Promise<number> {
-  const { host, may, ask, parameters } = call;
+  const { host, may, withClient: ask, parameters } = call;
   const { topic: name = '' } = parameters;
   const known = may('DESCRIBE', name) ? host.cluster().topicByName(name) : null;
   if (known !== null) return known.partitions.size;

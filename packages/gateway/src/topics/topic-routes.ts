@@ -3,16 +3,16 @@
  */
 import { describeConfigs, KafkaError, listOffsets } from '@jackdaw/client';
 import type { PartitionState } from '@jackdaw/http';
-import { ok, type Answer, type Call, type Route } from '../http/call.ts';
+import { ok, type RouteResponse, type Call, type Route } from '../http/call.ts';
 import { partitionIn, topicOf } from './find-topic.ts';
 
 export const topicRoutes: readonly Route[] = [
-  { method: 'GET', path: '/topics', answer: async (call) => ok(await topicNames(call)) },
-  { method: 'GET', path: '/topics/:topic', answer: describeTopic },
-  { method: 'GET', path: '/topics/:topic/partitions', answer: listPartitions },
-  { method: 'GET', path: '/topics/:topic/partitions/:partition', answer: describePartition },
-  { method: 'GET', path: '/topics/:topic/partitions/:partition/offsets', answer: describeOffsets },
-  { method: 'GET', path: '/brokers', answer: ({ host }) => ok({ brokers: liveBrokers(host).map(({ brokerId }) => brokerId) }) },
+  { method: 'GET', path: '/topics', handle: async (call) => ok(await topicNames(call)) },
+  { method: 'GET', path: '/topics/:topic', handle: describeTopic },
+  { method: 'GET', path: '/topics/:topic/partitions', handle: listPartitions },
+  { method: 'GET', path: '/topics/:topic/partitions/:partition', handle: describePartition },
+  { method: 'GET', path: '/topics/:topic/partitions/:partition/offsets', handle: describeOffsets },
+  { method: 'GET', path: '/brokers', handle: ({ host }) => ok({ brokers: liveBrokers(host).map(({ brokerId }) => brokerId) }) },
 ];
 
 /** Returns the sorted names of the topics that the user may describe. */
@@ -30,19 +30,19 @@ export function liveBrokers({ cluster }: Pick<Call['host'], 'cluster'>) {
   return [...cluster().brokers.values()].filter(({ fenced }) => !fenced).sort((a, b) => a.brokerId - b.brokerId);
 }
 
-async function describeTopic(call: Call): Promise<Answer> {
+async function describeTopic(call: Call): Promise<RouteResponse> {
   const topic = await topicOf(call);
   const configs = await configsOf(call, topic.name);
   return ok({ name: topic.name, configs, partitions: partitionsOf(topic) });
 }
 
-async function listPartitions(call: Call): Promise<Answer> {
+async function listPartitions(call: Call): Promise<RouteResponse> {
   const topic = await topicOf(call);
   return ok(partitionsOf(topic));
 }
 
 /** Returns the topic's configs, or none if the user lacks DESCRIBE_CONFIGS. */
-async function configsOf({ ask }: Call, name: string): Promise<Record<string, string | null>> {
+async function configsOf({ withClient: ask }: Call, name: string): Promise<Record<string, string | null>> {
   const [described] = await ask((cluster) => describeConfigs(cluster, [{ type: 'topic', name }]));
   if (described?.error instanceof KafkaError && described.error.codeName.endsWith('_AUTHORIZATION_FAILED')) return {};
   if (described?.error !== undefined) throw described.error;
@@ -58,16 +58,16 @@ function described(partition: number, { leader, replicas, isr }: PartitionState)
   return { partition, leader, replicas: rows };
 }
 
-async function describePartition(call: Call): Promise<Answer> {
+async function describePartition(call: Call): Promise<RouteResponse> {
   const { partitions } = await topicOf(call);
   const partition = partitionIn(call.parameters['partition'] ?? '', partitions.size);
   return ok(described(partition, partitions.get(partition) as PartitionState));
 }
 
-async function describeOffsets(call: Call): Promise<Answer> {
+async function describeOffsets(call: Call): Promise<RouteResponse> {
   const { name: topic, partitions } = await topicOf(call);
   const partition = partitionIn(call.parameters['partition'] ?? '', partitions.size);
-  const places = [{ topic, partition, at: 'earliest' } as const, { topic, partition, at: 'latest' } as const];
-  const [first, last] = await call.ask((cluster) => listOffsets(cluster, places));
+  const queries = [{ topic, partition, at: 'earliest' } as const, { topic, partition, at: 'latest' } as const];
+  const [first, last] = await call.withClient((cluster) => listOffsets(cluster, queries));
   return ok({ beginning_offset: first?.offset, end_offset: last?.offset });
 }

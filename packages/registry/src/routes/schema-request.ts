@@ -11,7 +11,7 @@ import {
   type SchemaReference,
   type SchemaRequest,
 } from '@jackdaw/schemas';
-import { expectMay, expectReadableReferences } from '../authorization.ts';
+import { expectAuthorized, expectReadableReferences } from '../authorization.ts';
 import { isTrue, subjectOf, type Call } from '../call.ts';
 
 const maxVersion = 2 ** 31 - 1;
@@ -35,7 +35,7 @@ export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest
     isNormalized: isTrue(call, 'normalize'),
   };
   // Responses can reveal referenced schemas, so the caller must be allowed to read them.
-  for (const reference of request.references) expectMay(call, 'read', referredSubject(subject, reference.subject));
+  for (const reference of request.references) expectAuthorized(call, 'read', referredSubject(subject, reference.subject));
   expectReadableReferences(state, request, call.caller);
   return request;
 }

@@ -24,24 +24,24 @@ const maxListed = 1000;
 export const schemaRoutes: readonly Route[] = [
   { method: 'GET', path: '/schemas', read: listSchemas },
   { method: 'GET', path: '/schemas/types', read: (state) => state.schemas.types },
-  { method: 'GET', path: '/schemas/ids/:id', read: readById, isLasting: true },
+  { method: 'GET', path: '/schemas/ids/:id', read: readById, isImmutable: true },
   {
     method: 'GET',
     path: '/schemas/ids/:id/schema',
     read: (state, call) => new PlainText(textOf(state, call, withId(state, call))),
-    isLasting: true,
+    isImmutable: true,
   },
   {
     method: 'GET',
     path: '/schemas/ids/:id/subjects',
-    read: (...asked) => [...new Set(listUses(...asked).map(({ subject }) => subject))],
+    read: (...args) => [...new Set(listUses(...args).map(({ subject }) => subject))],
   },
   {
     method: 'GET',
     path: '/schemas/ids/:id/versions',
-    read: (...asked) => listUses(...asked).map(({ subject, version }) => ({ subject, version })),
+    read: (...args) => listUses(...args).map(({ subject, version }) => ({ subject, version })),
   },
-  { method: 'GET', path: '/schemas/guids/:guid', read: readByGuid, isLasting: true },
+  { method: 'GET', path: '/schemas/guids/:guid', read: readByGuid, isImmutable: true },
   { method: 'GET', path: '/schemas/guids/:guid/ids', read: listIdsOfGuid },
   { method: 'GET', path: '/contexts', read: listContexts },
 ];

@@ -19,9 +19,9 @@ import {
   type RegistryState,
   type Scope,
 } from '@jackdaw/schemas';
-import { expectMay, expectMayImport } from '../authorization.ts';
+import { expectAuthorized, expectImportAuthorized } from '../authorization.ts';
 import { isTrue, subjectOf, type Call, type Route } from '../call.ts';
-import type { Right } from '../host.ts';
+import type { RegistryPermission } from '../host.ts';
 
 export const settingRoutes: readonly Route[] = ['', '/:subject'].flatMap((scope): readonly Route[] => [
   { method: 'GET', path: `/config${scope}`, read: readConfig },
@@ -38,9 +38,9 @@ export const settingRoutes: readonly Route[] = ['', '/:subject'].flatMap((scope)
 ]);
 
 /** Returns the request's scope after authorizing it. Null is the default context's global scope. */
-function scopeIn(call: Call, right: Right): Scope {
+function scopeIn(call: Call, right: RegistryPermission): Scope {
   const scope = scopeOf(subjectOf(call));
-  expectMay(call, right, scope);
+  expectAuthorized(call, right, scope);
   return scope;
 }
 
@@ -76,7 +76,7 @@ function changeMode(state: RegistryState, call: Call): Decision<object> {
   const { mode } = fieldsOf(call.body);
   const change = { mode: typeof mode === 'string' ? mode : '', isForced: isTrue(call, 'force') };
   const scope = scopeIn(call, 'configure');
-  if (change.mode.toUpperCase() === 'IMPORT') expectMayImport(call);
+  if (change.mode.toUpperCase() === 'IMPORT') expectImportAuthorized(call);
   const { records, result: answer } = setMode(state, scope, change);
   return { records, result: { mode: answer } };
 }

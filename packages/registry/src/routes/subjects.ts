@@ -23,7 +23,7 @@ import {
   type SchemaVersion,
   type Steps,
 } from '@jackdaw/schemas';
-import { expectMay, expectMayImport, unreadableReference } from '../authorization.ts';
+import { expectAuthorized, expectImportAuthorized, unreadableReference } from '../authorization.ts';
 import { isTrue, pageOf, PlainText, subjectOf, textOf, type Call, type Route } from '../call.ts';
 import { describeVersion } from '../described.ts';
 import { nameIn } from '../paths.ts';
@@ -75,12 +75,12 @@ function listSubjects(state: RegistryState, call: Call): readonly string[] {
 
 function findSchema(state: RegistryState, call: Call): object {
   const subject = subjectOf(call);
-  expectMay(call, 'read', subject);
+  expectAuthorized(call, 'read', subject);
   const request = schemaRequestOf(state, call);
   const withDeleted = isTrue(call, 'deleted');
   const found = inAnyContext(state, subject, (name) => lookUp(state, { ...request, subject: name }, { withDeleted }));
   if (found !== null) {
-    expectMay(call, 'read', found.subject);
+    expectAuthorized(call, 'read', found.subject);
     return describeVersion(found);
   }
   throw state.hasSubjects(subject, { withDeleted }) ? registryErrors.schemaNotFound() : registryErrors.subjectNotFound(subject);
@@ -88,7 +88,7 @@ function findSchema(state: RegistryState, call: Call): object {
 
 function findWithMetadata(state: RegistryState, call: Call): object {
   const subject = subjectOf(call);
-  expectMay(call, 'read', subject);
+  expectAuthorized(call, 'read', subject);
   const values = call.query.getAll('value');
   const pairs = call.query.getAll('key').flatMap((key, i) => (values[i] === undefined ? [] : [[key, values[i]] as const]));
   const found = latestWith(state, subject, { properties: new Map(pairs), deleted: deletedIn(call) });
@@ -99,7 +99,7 @@ function findWithMetadata(state: RegistryState, call: Call): object {
 
 function listVersions(state: RegistryState, call: Call): readonly number[] {
   const subject = subjectOf(call);
-  expectMay(call, 'read', subject);
+  expectAuthorized(call, 'read', subject);
   const deleted = deletedIn(call);
   if (!state.hasSubjects(subject, { withDeleted: deleted !== 'without' })) throw registryErrors.subjectNotFound(subject);
   return pageOf(
@@ -109,9 +109,9 @@ function listVersions(state: RegistryState, call: Call): readonly number[] {
 }
 
 function* registerSchema(state: RegistryState, call: Call): Steps<Decision<object>> {
-  expectMay(call, 'write', subjectOf(call));
+  expectAuthorized(call, 'write', subjectOf(call));
   const request = schemaRequestOf(state, call);
-  if (request.id !== null && registeredAs(state, request) === null) expectMayImport(call);
+  if (request.id !== null && registeredAs(state, request) === null) expectImportAuthorized(call);
   try {
     const { records, result: answer } = yield* register(state, request);
     return { records, result: describeVersion(answer) };
@@ -123,30 +123,30 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
 }
 
 function findRegistered(state: RegistryState, call: Call): object | null {
-  expectMay(call, 'write', subjectOf(call));
+  expectAuthorized(call, 'write', subjectOf(call));
   const found = registeredAs(state, schemaRequestOf(state, call));
   return found === null ? null : describeVersion(found);
 }
 
 function removeSubject(state: RegistryState, call: Call): Decision<readonly number[]> {
   const subject = subjectOf(call);
-  expectMay(call, 'delete', subject);
+  expectAuthorized(call, 'delete', subject);
   return deleteSubject(state, subject, { isPermanent: isTrue(call, 'permanent') });
 }
 
 function removeVersion(state: RegistryState, call: Call): Decision<number> {
   const subject = subjectOf(call);
-  expectMay(call, 'delete', subject);
+  expectAuthorized(call, 'delete', subject);
   const version = versionIn(call.parameters['version'] ?? '');
   return deleteVersion(state, { subject, version }, { isPermanent: isTrue(call, 'permanent') });
 }
 
 function readVersion(state: RegistryState, call: Call): SchemaVersion {
-  const place = { subject: subjectOf(call), version: versionIn(call.parameters['version'] ?? '') };
-  expectMay(call, 'read', place.subject);
-  const found = versionOf(state, place, { withDeleted: isTrue(call, 'deleted') });
+  const requested = { subject: subjectOf(call), version: versionIn(call.parameters['version'] ?? '') };
+  expectAuthorized(call, 'read', requested.subject);
+  const found = versionOf(state, requested, { withDeleted: isTrue(call, 'deleted') });
   // Authorize again, because the version may have been found in another context.
-  expectMay(call, 'read', found.subject);
+  expectAuthorized(call, 'read', found.subject);
   return found;
 }
 
@@ -158,9 +158,9 @@ function describeOne(state: RegistryState, call: Call): object {
 /** Lists the ids of the schemas that reference a version. */
 function listReferrers(state: RegistryState, call: Call): readonly number[] {
   const withDeleted = isTrue(call, 'deleted');
-  const place = { subject: subjectOf(call), version: versionIn(call.parameters['version'] ?? '') };
-  expectMay(call, 'read', place.subject);
-  const { subject, version } = versionOf(state, place, { withDeleted: true });
+  const requested = { subject: subjectOf(call), version: versionIn(call.parameters['version'] ?? '') };
+  expectAuthorized(call, 'read', requested.subject);
+  const { subject, version } = versionOf(state, requested, { withDeleted: true });
   const referrers = state
     .referrersOf(subject, version)
     .filter((referrer) => (withDeleted || !referrer.isDeleted) && call.caller.may('read', referrer.subject));
@@ -172,13 +172,13 @@ function listReferrers(state: RegistryState, call: Call): readonly number[] {
 
 function checkWithAll(state: RegistryState, call: Call): Steps<object> {
   const subject = subjectOf(call);
-  expectMay(call, 'read', subject);
+  expectAuthorized(call, 'read', subject);
   return checked(state, call, versionsOf(state, subject, 'without'));
 }
 
 function checkWithOne(state: RegistryState, call: Call): Steps<object> {
   const subject = subjectOf(call);
-  expectMay(call, 'read', subject);
+  expectAuthorized(call, 'read', subject);
   const version = versionIn(call.parameters['version'] ?? '');
   const latest = state.latest(subject);
   // Everything is compatible with a subject that has no version yet.

@@ -27,7 +27,7 @@ interface Change {
 /** The cause recorded for a partition that had no leader when it was first seen. */
 const unknownCause = -1;
 
-export class PartitionTroubles {
+export class PartitionHealthTracker {
   /** The number of out-of-sync replicas on each broker. */
   readonly #missing = new Map<number, number>();
   /** Maps each offline partition to its last leader. */

@@ -15,19 +15,19 @@ import { ApiError, badRequest, fieldsOf, notFound, textOf, wholeIn, wholesOf, ty
 import type { Moves } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { brokerIdOf } from './configs.ts';
-import { done, topicOf } from './topics.ts';
+import { expectSuccess, topicOf } from './topics.ts';
 
 const anyNumber = { min: 0, max: 2 ** 31 - 1 };
 const keys = { paused: 'jackdaw.balance.paused', drain: 'jackdaw.balance.drain', fill: 'jackdaw.balance.fill' } as const;
 
-export const moveRoutes: readonly Route[] = [
-  { method: 'GET', path: '/moves', answer: movesOf },
+export const reassignmentRoutes: readonly Route[] = [
+  { method: 'GET', path: '/moves', handle: movesOf },
   {
     method: 'POST',
     path: '/moves',
-    answer: async (call) => {
-      const moves = wantedMoves(call);
-      const outcomes = await call.ask((cluster) => alterReassignments(cluster, moves));
+    handle: async (call) => {
+      const moves = requestedReassignments(call);
+      const outcomes = await call.withClient((cluster) => alterReassignments(cluster, moves));
       for (const { error } of outcomes) if (error !== undefined) throw error;
       return { moves: moves.map(({ topic, partition, replicas }) => ({ topic, partition, to: replicas })) };
     },
@@ -35,22 +35,22 @@ export const moveRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/moves',
-    answer: async (call) => {
-      const { query, ask } = call;
+    handle: async (call) => {
+      const { query, withClient: ask } = call;
       const topic = query.get('topic');
       const partition = query.has('partition') ? wholeIn(query, 'partition', { ...anyNumber, fallback: 0 }) : null;
       const isMeant = (one: TopicPartition): boolean =>
         (topic === null || one.topic === topic) && (partition === null || one.partition === partition);
-      const moving = movingPartitions(call).filter(isMeant);
+      const moving = reassigningPartitions(call).filter(isMeant);
       if (moving.length === 0) throw notFound('none of these partitions is being reassigned');
-      await callOff(ask, moving);
+      await cancelReassignments(ask, moving);
       return { cancelled: moving.map(({ topic: name, partition: number }) => ({ topic: name, partition: number })) };
     },
   },
   {
     method: 'PUT',
     path: '/balance',
-    answer: async ({ ask, body }) => {
+    handle: async ({ withClient: ask, body }) => {
       const { isPaused } = fieldsOf(body);
       if (typeof isPaused !== 'boolean') throw badRequest('isPaused must be true or false');
       await change(ask, [{ key: keys.paused, operation: 'set', value: String(isPaused) }]);
@@ -60,12 +60,12 @@ export const moveRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/brokers/:name/drain',
-    answer: async (call) => {
+    handle: async (call) => {
       // Authorize before validating, because validation errors reveal topic names.
       call.rights.expectOnCluster('ALTER_CONFIGS');
       const id = brokerIdOf(call);
-      expectRoomElsewhere(call, id);
-      await change(call.ask, [
+      expectEnoughOtherBrokers(call, id);
+      await change(call.withClient, [
         { key: keys.drain, operation: 'append', value: String(id) },
         { key: keys.fill, operation: 'subtract', value: String(id) },
       ]);
@@ -75,16 +75,16 @@ export const moveRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/brokers/:name/restore',
-    answer: async (call) => {
+    handle: async (call) => {
       call.rights.expectOnCluster('ALTER_CONFIGS');
       const id = brokerIdOf(call);
       if (!call.host.draining().includes(id)) throw notFound(`broker ${id} is not being drained`);
-      await change(call.ask, [
+      await change(call.withClient, [
         { key: keys.drain, operation: 'subtract', value: String(id) },
         { key: keys.fill, operation: 'append', value: String(id) },
       ]);
-      const leaving = movingPartitions(call).filter(({ state }) => state.removingReplicas.includes(id));
-      if (leaving.length > 0) await callOff(call.ask, leaving);
+      const leaving = reassigningPartitions(call).filter(({ state }) => state.removingReplicas.includes(id));
+      if (leaving.length > 0) await cancelReassignments(call.withClient, leaving);
       return { id };
     },
   },
@@ -92,7 +92,7 @@ export const moveRoutes: readonly Route[] = [
 
 type Moving = TopicPartition & { readonly state: PartitionState };
 
-function movingPartitions({ host, rights }: Pick<Call, 'host' | 'rights'>): Moving[] {
+function reassigningPartitions({ host, rights }: Pick<Call, 'host' | 'rights'>): Moving[] {
   const moving: Moving[] = [];
   for (const { name: topic, partitions } of host.cluster().topicsById.values()) {
     for (const [partition, state] of partitions) {
@@ -104,10 +104,10 @@ function movingPartitions({ host, rights }: Pick<Call, 'host' | 'rights'>): Movi
 }
 
 async function movesOf(call: Call): Promise<Moves> {
-  const { host, rights, stats, ask } = call;
+  const { host, rights, stats, withClient: ask } = call;
   rights.expectOnCluster('DESCRIBE');
   await stats.whenListed();
-  const moving = movingPartitions(call);
+  const moving = reassigningPartitions(call);
   // Skip fenced brokers, because requests to them would have to time out.
   const { brokers } = host.cluster();
   const targets = [...new Set(moving.flatMap(({ state }) => state.addingReplicas))].filter(
@@ -133,9 +133,9 @@ async function movesOf(call: Call): Promise<Moves> {
 
 /** Fetches the replica sizes on the given brokers. Unresponsive brokers are omitted. */
 async function sizesOn(cluster: Cluster, brokers: readonly number[]): Promise<Map<number, ReadonlyMap<string, number>>> {
-  const told = await storageFanOut(cluster).ask(brokers, () => undefined);
+  const responses = await storageFanOut(cluster).ask(brokers, () => undefined);
   return new Map(
-    [...told].map(([id, { directories }]) => {
+    [...responses].map(([id, { directories }]) => {
       const partitions = directories.flatMap((directory) => directory.partitions);
       return [id, new Map(partitions.map(({ topic, partition, sizeBytes }) => [partitionKey(topic, partition), sizeBytes]))];
     }),
@@ -143,7 +143,7 @@ async function sizesOn(cluster: Cluster, brokers: readonly number[]): Promise<Ma
 }
 
 /** Parses the requested reassignments. With several partitions, the replica list is rotated to spread the preferred leaders. */
-function wantedMoves(call: Call): Reassignment[] {
+function requestedReassignments(call: Call): Reassignment[] {
   const fields = fieldsOf(call.body);
   const { name: topic, partitions } = topicOf(call, textOf(fields, 'topic'));
   const to = wholesOf(fields, 'to', anyNumber);
@@ -158,17 +158,18 @@ function wantedMoves(call: Call): Reassignment[] {
   });
 }
 
-async function callOff(ask: Call['ask'], moving: readonly TopicPartition[]): Promise<void> {
-  const calledOff = moving.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
-  for (const { error } of await ask((cluster) => alterReassignments(cluster, calledOff))) if (error !== undefined) throw error;
+async function cancelReassignments(ask: Call['withClient'], moving: readonly TopicPartition[]): Promise<void> {
+  const cancellations = moving.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
+  for (const { error } of await ask((cluster) => alterReassignments(cluster, cancellations)))
+    if (error !== undefined) throw error;
 }
 
-async function change(ask: Call['ask'], changes: readonly ConfigChange[]): Promise<void> {
-  done([await ask((cluster) => alterConfigs(cluster, { type: 'broker', name: '' }, changes))]);
+async function change(ask: Call['withClient'], changes: readonly ConfigChange[]): Promise<void> {
+  expectSuccess([await ask((cluster) => alterConfigs(cluster, { type: 'broker', name: '' }, changes))]);
 }
 
 /** Throws if too few other brokers can take this broker's replicas, because the drain would never finish. */
-function expectRoomElsewhere({ host }: Call, id: number): void {
+function expectEnoughOtherBrokers({ host }: Call, id: number): void {
   const { brokers, topicsById } = host.cluster();
   const draining = host.draining();
   const others = [...brokers.values()].filter((one) => one.brokerId !== id && !one.fenced && !draining.includes(one.brokerId));
@@ -177,7 +178,7 @@ function expectRoomElsewhere({ host }: Call, id: number): void {
       // During a reassignment, the replica list contains both the old and the new replicas.
       const replicas = all.filter((one) => !removingReplicas.includes(one));
       if (!replicas.includes(id) || replicas.length <= others.length) continue;
-      const problem = `${name}-${partition} has ${replicas.length} replicas, but only ${others.length} other brokers are available`;
+      const problem = `${name}-${partition} has ${replicas.length} replicas, but only ${others.length} other brokers are up`;
       throw new ApiError(409, 'NOT_ENOUGH_BROKERS', `${problem}: add a broker first, or reduce the topic's replication factor`);
     }
   }

@@ -7,7 +7,7 @@ import { ApiError } from '@jackdaw/http';
 import type { TimelineEvent } from './contract.ts';
 import type { ConsoleHost, ConsoleUser } from './host.ts';
 
-export interface Rights {
+export interface Permissions {
   onCluster(operation: AclOperationName): boolean;
   on(resource: AclResourceName, name: string, operation: AclOperationName): boolean;
   /** Like `on`, but denials are logged and counted. Use it for checks that decide a request's outcome. */
@@ -17,17 +17,17 @@ export interface Rights {
 }
 
 /** Whether the user may see a timeline event. Config and quota changes contain values, so they also require DESCRIBE_CONFIGS. */
-export function mayKnow(rights: Rights, { kind }: Pick<TimelineEvent, 'kind'>): boolean {
+export function canSeeEvent(rights: Permissions, { kind }: Pick<TimelineEvent, 'kind'>): boolean {
   return (kind !== 'config-changed' && kind !== 'quotas-changed') || rights.onCluster('DESCRIBE_CONFIGS');
 }
 
 const clusterName = 'kafka-cluster';
 
-export function rightsOf(host: ConsoleHost, user: ConsoleUser): Rights {
+export function permissionsOf(host: ConsoleHost, user: ConsoleUser): Permissions {
   const mayDo = host.mayDo(user);
-  const on: Rights['on'] = (resource, name, operation) => mayDo(AclOperation[operation], AclResource[resource], name);
-  const onCluster: Rights['onCluster'] = (operation) => on('CLUSTER', clusterName, operation);
-  const authorize: Rights['authorize'] = (resource, name, operation) =>
+  const on: Permissions['on'] = (resource, name, operation) => mayDo(AclOperation[operation], AclResource[resource], name);
+  const onCluster: Permissions['onCluster'] = (operation) => on('CLUSTER', clusterName, operation);
+  const authorize: Permissions['authorize'] = (resource, name, operation) =>
     host.authorize(user)(AclOperation[operation], AclResource[resource], name);
   return {
     on,

@@ -52,7 +52,7 @@ interface Decision {
   readonly record: WaitingRecord;
 }
 
-export function Waiting({ topic, mayWrite }: { topic: string; mayWrite: boolean }) {
+export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: boolean }) {
   const [decision, setDecision] = useState<Decision | null>(null);
   const { data, error, reload } = useApi<{ records: readonly WaitingRecord[] }>(['topics', topic, 'waiting'], {
     everyMs: refreshMs,
@@ -68,7 +68,7 @@ export function Waiting({ topic, mayWrite }: { topic: string; mayWrite: boolean 
         error={error}
       />
       {data?.records.length === maxRecords && <p class="quiet">Showing the first {maxRecords}.</p>}
-      {decision !== null && <Question {...{ topic, decision }} onDone={reload} onClose={() => setDecision(null)} />}
+      {decision !== null && <ConfirmDialog {...{ topic, decision }} onDone={reload} onClose={() => setDecision(null)} />}
     </>
   );
 }
@@ -89,7 +89,7 @@ function actionsColumn(decide: (decision: Decision) => void): Column<WaitingReco
   };
 }
 
-function Question(props: { topic: string; decision: Decision; onDone: () => void; onClose: () => void }) {
+function ConfirmDialog(props: { topic: string; decision: Decision; onDone: () => void; onClose: () => void }) {
   const { action, record } = props.decision;
   const { partition, offset, target } = record;
   const isDrop = action === 'drop';

@@ -3,7 +3,7 @@
  * other subject to the topic of the same name. READ or WRITE on `_schemas` grants access to all subjects, because they are all
  * stored there.
  */
-import type { Caller, Right } from '@jackdaw/registry';
+import type { Caller, RegistryPermission } from '@jackdaw/registry';
 import { clusterResourceName, type AclOperationName } from '@jackdaw/protocol';
 import type { AccessControl } from '../security/access-control.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
@@ -11,7 +11,7 @@ import type { Principal } from '../security/principal.ts';
 import { schemasTopic } from './schema-topic.ts';
 
 /** The ACL operations that grant each permission; any one suffices. WRITE grants `read`, because producers look up schema ids. */
-const operations: Readonly<Record<Right, readonly [AclOperationName, ...AclOperationName[]]>> = {
+const operations: Readonly<Record<RegistryPermission, readonly [AclOperationName, ...AclOperationName[]]>> = {
   read: ['READ', 'WRITE'],
   write: ['WRITE'],
   delete: ['DELETE'],
@@ -37,7 +37,7 @@ export function callerOf({ principal, address }: RegistryUser, access: AccessCon
   };
 }
 
-function may(guard: AccessGuard, right: Right, subject: string | null): boolean {
+function may(guard: AccessGuard, right: RegistryPermission, subject: string | null): boolean {
   const hasAll = guard.wouldAllow(to(right === 'read' ? 'READ' : 'WRITE', 'TOPIC'), schemasTopic);
   if (hasAll) return true;
   const topic = topicOf(subject ?? '');

@@ -7,8 +7,8 @@ import { lostSince, now, overview } from './live.ts';
 import { session } from './session.ts';
 
 /** The delay before redirecting, which is long enough for a broker to restart. */
-const patienceMs = 8_000;
-const answerMs = 3_000;
+const redirectDelayMs = 8_000;
+const probeTimeoutMs = 3_000;
 
 export interface OtherConsole {
   readonly id: number;
@@ -26,27 +26,27 @@ export function thisPageAt(url: string): string {
   return url + location.hash;
 }
 
-export function goOnElsewhere(): void {
-  let isLooking = false;
+export function enableConsoleFailover(): void {
+  let isProbing = false;
   effect(() => {
     const since = lostSince.value;
-    if (since === null || now.value - since < patienceMs || isLooking || session.value?.isKnownEverywhere !== true) return;
-    isLooking = true;
-    void firstThatAnswers().then((url) => {
-      isLooking = false;
-      if (url !== null && lostSince.value !== null && !document.hidden && !isWriting()) location.assign(thisPageAt(url));
+    if (since === null || now.value - since < redirectDelayMs || isProbing || session.value?.isKnownEverywhere !== true) return;
+    isProbing = true;
+    void firstReachableConsole().then((url) => {
+      isProbing = false;
+      if (url !== null && lostSince.value !== null && !document.hidden && !hasUnsavedInput()) location.assign(thisPageAt(url));
     });
   });
 }
 
-async function firstThatAnswers(): Promise<string | null> {
+async function firstReachableConsole(): Promise<string | null> {
   for (const { url } of otherConsoles()) {
     // A no-cors request reveals only whether the server responds, which is all that is needed.
     const options: RequestInit = {
       mode: 'no-cors',
       credentials: 'omit',
       cache: 'no-store',
-      signal: AbortSignal.timeout(answerMs),
+      signal: AbortSignal.timeout(probeTimeoutMs),
     };
     const isThere = await fetch(new URL('favicon.svg', url), options).then(
       () => true,
@@ -58,7 +58,7 @@ async function firstThatAnswers(): Promise<string | null> {
 }
 
 /** Whether a dialog is open or a field holds input that a redirect would discard. */
-function isWriting(): boolean {
+function hasUnsavedInput(): boolean {
   const fields = document.querySelectorAll<HTMLInputElement | HTMLTextAreaElement>('textarea, input:not([type=search])');
   return (
     document.querySelector('dialog[open]') !== null || [...fields].some(({ type, value }) => type !== 'checkbox' && value !== '')

@@ -16,7 +16,7 @@ const stuckMs = 60_000;
 /** The memory that Node allocates for each pending socket write. */
 const writeOverheadBytes = 256;
 
-export class OrderedAnswers {
+export class OrderedResponses {
   readonly #response: ServerResponse;
   readonly #scope: RequestScope;
   #pending = 0;
@@ -27,8 +27,8 @@ export class OrderedAnswers {
   constructor(scope: RequestScope) {
     this.#response = scope.response;
     this.#scope = scope;
-    scope.response.on('drain', () => this.#maybeTellRoom());
-    scope.onAbort(() => this.#maybeTellRoom());
+    scope.response.on('drain', () => this.#maybeResume());
+    scope.onAbort(() => this.#maybeResume());
   }
 
   /** Reserves memory for the next record. If there is none, first waits for this stream's own records. Throws status 503. */
@@ -39,11 +39,11 @@ export class OrderedAnswers {
   }
 
   /** Queues a response, whose promise must not reject. `reservedBytes` are released once the client has read it. */
-  add(answer: Promise<string>, reservedBytes: number): void {
+  add(result: Promise<string>, reservedBytes: number): void {
     this.#pending++;
     this.#pendingBytes += reservedBytes;
     this.#last = this.#last.then(async () => {
-      const text = await answer;
+      const text = await result;
       this.#pending--;
       this.#pendingBytes -= reservedBytes;
       const unreadBytes = Math.min(reservedBytes, text.length + writeOverheadBytes);
@@ -52,7 +52,7 @@ export class OrderedAnswers {
       if (!this.#response.destroyed && !this.#response.writableEnded) {
         this.#response.write(text, () => this.#scope.release(unreadBytes));
       }
-      this.#maybeTellRoom();
+      this.#maybeResume();
     });
   }
 
@@ -77,10 +77,10 @@ export class OrderedAnswers {
     return this.#pending < maxPending && this.#pendingBytes < maxPendingBytes && !isUnread;
   }
 
-  #maybeTellRoom(): void {
+  #maybeResume(): void {
     if (this.#onRoom === null || !this.#hasRoom()) return;
-    const tell = this.#onRoom;
+    const resume = this.#onRoom;
     this.#onRoom = null;
-    tell();
+    resume();
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { TimelineKind } from '../contract.ts';
 
-export interface Happening {
+export interface ClusterEvent {
   readonly kind: TimelineKind;
   readonly at: number;
   /** Later than `at` if the event spans some time, such as a series of leader elections. */

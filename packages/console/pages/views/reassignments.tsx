@@ -63,7 +63,7 @@ export function Moves() {
         error={error}
         empty="No reassignments are in progress. The balancer starts them when a broker joins, leaves or is overloaded."
       />
-      {isMoving && <MoveDialog onClose={() => setIsMoving(false)} reload={reload} />}
+      {isMoving && <ReassignDialog onClose={() => setIsMoving(false)} reload={reload} />}
     </>
   );
 }
@@ -106,7 +106,7 @@ function cancelColumn(change: (action: () => Promise<unknown>) => void): Column<
   };
 }
 
-function MoveDialog({ onClose, reload }: { onClose: () => void; reload: () => void }) {
+function ReassignDialog({ onClose, reload }: { onClose: () => void; reload: () => void }) {
   const [topic, setTopic] = useState('');
   const [partitions, setPartitions] = useState('');
   const [to, setTo] = useState('');
@@ -156,6 +156,6 @@ function MoveDialog({ onClose, reload }: { onClose: () => void; reload: () => vo
 
 /** Parses a list of integers. Returns null if the text contains anything else. */
 function numbersOf(text: string): readonly number[] | null {
-  const words = text.split(/[\s,]+/).filter((word) => word !== '');
-  return words.every((word) => /^\d+$/.test(word)) ? words.map(Number) : null;
+  const tokens = text.split(/[\s,]+/).filter((token) => token !== '');
+  return tokens.every((token) => /^\d+$/.test(token)) ? tokens.map(Number) : null;
 }
