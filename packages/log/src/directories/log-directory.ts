@@ -182,6 +182,8 @@ export class LogDirectory {
 
   /** Whether corruption may have lost records, log start offsets or due offsets in this directory. */
   get hasLostState(): boolean {
+    // After a crash, the saved high watermarks are the only evidence that a log's tail was more than a torn write.
+    if (!this.wasCleanlyShutDown && this.damagedCheckpoints.has(highWatermarkFile)) return true;
     return (
       this.journaled.isDamaged || this.damagedCheckpoints.has(logStartOffsetFile) || this.damagedCheckpoints.has(dueOffsetFile)
     );

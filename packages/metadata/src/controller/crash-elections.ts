@@ -117,7 +117,9 @@ export class CrashElections {
     }
     if (missing.length > 0 && canWait) {
       const isRunning = (id: NodeId): boolean => this.#heartbeats.metadataIndexOf(id) >= 0;
-      const waitsForStopped = needsAllReplicas || (hasJustRestarted && (!isEligible || reported.length === 0));
+      // A replica outside the ELR may lack the same records as the candidate, so it cannot stand in for a missing ELR member.
+      const lacksWitness = reported.length === 0 || missing.some((id) => registration.elr.includes(id));
+      const waitsForStopped = needsAllReplicas || (hasJustRestarted && (!isEligible || lacksWitness));
       if (waitsForStopped || missing.some(isRunning)) return noLeader;
     }
     const best = mostCompleteLog({ brokerId: candidate, position, isEligible }, reported);

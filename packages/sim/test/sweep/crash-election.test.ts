@@ -171,6 +171,33 @@ test('A30: a replica that had fallen behind is not elected while an intact one i
   }
 });
 
+/** Crashes brokers 1 and 2 after they have acknowledged records that broker 3 lacks, and shortens broker 1's log. */
+function shortenLogBehindLaggingReplica(sweep: SweepCluster): void {
+  sweep.cluster.node(3).kill('killed', 'processOnly');
+  produce(sweep, values(10, 10));
+  sweep.run(1_500);
+  crashAll(sweep);
+  rewrite(sweep.victim.disk, (bytes) => bytes.subarray(0, batchesIn(sweep.victim.disk, segment)[12]));
+}
+
+test('A30: a replica with a damaged high watermark checkpoint waits for all others after a crash', () =>
+  withCluster(2, (sweep) => {
+    shortenLogBehindLaggingReplica(sweep);
+    sweep.victim.disk.flipBit('/data/replication-offset-checkpoint', 6 * 8);
+    startInOrder(sweep, [4, 1, 3]);
+    sweep.run(15_000);
+    startInOrder(sweep, [2]);
+    assert.deepEqual(readAll(sweep), values(20));
+  }));
+
+test('A30: an election waits for a missing ELR member even if a lagging replica has reported', () =>
+  withCluster(2, (sweep) => {
+    shortenLogBehindLaggingReplica(sweep);
+    sweep.victim.disk.unlink('/data/replication-offset-checkpoint');
+    startInOrder(sweep, [4, 1, 3, 2]);
+    assert.deepEqual(readAll(sweep), values(20));
+  }));
+
 test('A30: damage that a clean shutdown leaves no evidence of is found by comparing the logs', () =>
   withCluster(2, (sweep) => {
     for (const node of [3, 2, 1].map((id) => sweep.cluster.node(id))) {
