@@ -109,7 +109,7 @@ test('a mirror with topics cannot be removed, and a topic cannot name an unknown
   const result = await alterConfigs(to, { type: 'mirror', name: 'old' }, changes);
   assert.match(result.error?.message ?? '', /still copying topic orders/);
   const [created] = await createTopics(to, [{ name: 'other', partitions: 1, configs: { 'mirror.name': 'none' } }]);
-  assert.match(created?.error?.message ?? '', /no mirror none/);
+  assert.match(created?.error?.message ?? '', /Mirror none does not exist/);
 });
 
 test('a topic that cannot be created does not block others, and groups get their final offsets', async (context) => {

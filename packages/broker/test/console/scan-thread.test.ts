@@ -72,7 +72,7 @@ test('a scan that times out is aborted, and the next search gets a new thread', 
   const late = thread.scan(request('1'), 'anna');
   const next = offsetsFor(thread, 'record 500');
   due[0]?.();
-  await assert.rejects(late, /a batch of t took more than 10000 ms to look through/);
+  await assert.rejects(late, /scanning a batch of t timed out after 10000 ms/);
   assert.deepEqual(await next, [500]);
 });
 

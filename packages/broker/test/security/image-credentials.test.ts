@@ -66,7 +66,7 @@ test('a malformed user definition is rejected without revealing its password', a
     ['SCRAM-SHA-256=[password=hunter2]', /name is missing/],
     ['SCRAM-SHA-256=[name=a]', /one of password, password-file and saltedpassword/],
     ['SCRAM-SHA-256=[name=a,password=x,hunter2]', /unknown field in the brackets/],
-    ['SCRAM-SHA-256=[name=a,password=hunter2,iterations=100]', /iterations=100 of a is outside 4096\.\.16384/],
+    ['SCRAM-SHA-256=[name=a,password=hunter2,iterations=100]', /iterations=100 for a is outside the range 4096\.\.16384/],
     ['SCRAM-SHA-256=[name=a,saltedpassword=aHVudGVyMg==]', /saltedpassword requires salt/],
     ['SCRAM-SHA-256=[name=a,password=hunter2,salt=%]', /salt is not valid base64/],
   ];
