@@ -55,7 +55,7 @@ export class Gateway {
   readonly #host: GatewayHost;
   readonly #parts: Parts;
   readonly #scopes: RequestScopes;
-  /** Counts changes of users' credentials. */
+  /** Incremented whenever a user's credentials change. */
   #credentialChanges = 0;
 
   constructor(host: GatewayHost) {
@@ -127,7 +127,7 @@ export class Gateway {
     this.#parts.clients.close();
   }
 
-  /** A password that was correct when its check began may be revoked by the time the check ends. */
+  /** The password may be revoked while it is being verified. */
   async #authenticate(request: IncomingMessage): Promise<HttpUser> {
     for (;;) {
       const changes = this.#credentialChanges;

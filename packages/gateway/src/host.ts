@@ -67,7 +67,7 @@ export interface GatewayHost extends ClientsHost {
 }
 
 export interface LargeBatch {
-  /** The user whose share of the worker thread is charged. */
+  /** The user who is charged for the worker thread's time. */
   readonly owner: string;
   readonly topic: string;
   readonly partition: number;

@@ -76,7 +76,7 @@ export class BodyBuffer {
   #buffer = Buffer.alloc(0);
   #length = 0;
 
-  /** The buffer does not grow beyond `maxBytes` in advance. */
+  /** `maxBytes` caps how much capacity the buffer allocates ahead of need. */
   constructor(scope: Pick<RequestScope, 'reserve' | 'release'>, maxBytes: number) {
     this.#scope = scope;
     this.#maxBytes = maxBytes;

@@ -18,7 +18,7 @@ const maxQueuedBytes = 4 * 1024 * 1024;
 /** The memory that Node allocates for each pending socket write. */
 const writeOverheadBytes = 256;
 
-/** The stream ends when the scope is aborted. The response to HEAD ends at once. */
+/** Starts a stream that ends when the scope is aborted. A response to HEAD ends immediately. */
 export function openEventStream(scope: RequestScope): EventStream {
   const { request, response, timers } = scope;
   response.writeHead(200, {
@@ -46,12 +46,15 @@ export function openEventStream(scope: RequestScope): EventStream {
   return { sendText, send: (event, data) => sendText(event, JSON.stringify(data)), end };
 }
 
-/** The caller of `writeAndDrain` holds the text while its bytes wait for the socket. */
+/** The string is referenced until its bytes are flushed, so both count against the budget. */
 export function writeCostOf(text: string): number {
   return text.length + Buffer.byteLength(text);
 }
 
-/** Resolves when the client can take more. Rejects if there is no memory for the text, or the scope is aborted. */
+/**
+ * Writes the text and resolves once the socket can accept more. Rejects if there is no memory for the text, or the scope is
+ * aborted.
+ */
 export async function writeAndDrain(scope: RequestScope, text: string): Promise<void> {
   const { response, signal } = scope;
   const size = writeCostOf(text);

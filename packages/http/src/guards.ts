@@ -15,7 +15,7 @@ export interface OwnNames {
 
 /** Describes an application for error messages. */
 export interface NamedApplication {
-  /** For example, "the console". */
+  /** The application's name in error messages, such as "the console". */
   readonly name: string;
   /** How to make the application accept another host name. */
   readonly remedy: string;
@@ -54,7 +54,7 @@ export function expectOwnPage(request: IncomingMessage, { publicUrl }: Pick<OwnN
   if (isForeign || !isOwn) throw new ApiError(403, 'BAD_REQUEST', 'cross-origin requests to this API are not allowed');
 }
 
-/** `[::1]:9644` → `::1` */
+/** Strips the port and brackets from a Host header: `[::1]:9644` becomes `::1`. */
 function nameIn(host: string): string {
   const match = /^(?:\[([^\]]*)\]|([^:]*))(?::\d+)?$/.exec(host.toLowerCase());
   return match?.[1] ?? match?.[2] ?? '';

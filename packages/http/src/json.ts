@@ -36,7 +36,7 @@ export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes)
 
 const [quote, backslash, comma, openBrace, openBracket, closeBrace, closeBracket] = Buffer.from('"\\,{[}]');
 
-/** `values` is an upper bound: every value but the outermost follows a comma or an opening bracket. */
+/** Returns an upper bound on the number of values: each one except the outermost follows a comma or an opening bracket. */
 function measure(bytes: Buffer): { readonly values: number; readonly levels: number } {
   let values = 1;
   let depth = 0;

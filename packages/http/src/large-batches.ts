@@ -1,9 +1,9 @@
 /**
- * Lets the HTTP applications of a broker fetch large record batches one at a time.
+ * Ensures that a broker's HTTP applications fetch large record batches one at a time.
  *
- * A Kafka fetch returns its first batch whole, so a reader cannot know in advance how much memory it needs. For these
- * applications, a leader returns only the offset and the length of a batch above {@link maxDirectBatchBytes}, unless the fetch
- * allows that many bytes. The reader then waits for its turn here, and fetches again. Users take turns.
+ * A Kafka fetch always returns its first batch in full, so a reader cannot predict how much memory it needs. For these
+ * applications, the leader therefore returns only the offset and length of a batch larger than {@link maxDirectBatchBytes},
+ * unless the fetch explicitly allows that size. The reader then queues here and fetches again. Users are served round-robin.
  */
 import type { Timers } from '@jackdaw/base';
 import { fetchBatches, type Cluster, type FetchedBytes, type FetchedRange } from '@jackdaw/client';
@@ -28,7 +28,7 @@ export function isBatchPrefix(bytes: Uint8Array): boolean {
   return bytes.length === prefixBytes;
 }
 
-/** The broker's memory budget, which a batch counts against while it is read. */
+/** The broker's memory budget, which is charged for a batch while it is being read. */
 export interface BatchMemory {
   overdraw(bytes: number): void;
   release(bytes: number): void;
@@ -53,7 +53,7 @@ export class LargeBatches {
     this.#memory = memory;
   }
 
-  /** Fetches the batch whose prefix is in `fetched`. The result of `use` must not refer to its bytes. */
+  /** Fetches the batch whose prefix is in `fetched` and passes it to `use`, which must not retain its bytes. */
   async read<T>(fetched: FetchedBytes, reader: LargeBatchReader, use: (range: FetchedRange) => Promise<T>): Promise<T> {
     const { topic, partition, fromOffset: offset, bytes, aborted } = fetched;
     const maxBytes = prefixBytes + new DataView(bytes.buffer, bytes.byteOffset).getInt32(lengthPosition);
@@ -67,7 +67,7 @@ export class LargeBatches {
       const range = (await fetching)[0] as FetchedRange;
       countedBytes = range.bytes.length;
       this.#memory.overdraw(countedBytes);
-      // Compaction or a new leader may have put a larger batch there.
+      // After compaction or a leader change, the batch at this offset may be larger than announced.
       return await use(isBatchPrefix(range.bytes) ? { ...range, kind: 'later', bytes: new Uint8Array(0) } : range);
     } catch (error) {
       if (!(error instanceof RangeError) || !error.message.includes('allocation failed')) throw error;

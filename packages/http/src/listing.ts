@@ -31,7 +31,7 @@ export async function pageOf<Item, Row>(
   const search = (query.get('search') ?? '').toLowerCase();
   const found = search === '' ? [...items] : items.filter((item) => nameOf(item).toLowerCase().includes(search));
   const sort = query.get('sort') ?? 'name';
-  // For groups and transactions, the name is called `id`.
+  // Groups and transactions use `id` as their name field.
   const valueOf = sort === 'name' || sort === 'id' ? nameOf : Object.hasOwn(sorts, sort) ? sorts[sort] : undefined;
   if (valueOf === undefined) {
     throw badRequest(`invalid sort=${sort.slice(0, 40)}; use one of ${['name', ...Object.keys(sorts)].join(', ')}`);

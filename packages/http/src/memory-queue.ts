@@ -1,4 +1,4 @@
-/** Requests that wait for memory. Each waits on its own connection, so the limits on connections bound the queue. */
+/** A queue of requests that are waiting for memory. Each occupies a connection, so the connection limits bound its length. */
 import { setRepeating, type Timer, type Timers } from '@jackdaw/base';
 
 interface Waiter {
@@ -11,7 +11,7 @@ const retryMs = 10;
 export class MemoryQueue {
   readonly #timers: Timers;
   readonly #maxWaitMs: number;
-  /** Oldest first. */
+  /** The waiting requests, oldest first. */
   readonly #waiters = new Set<Waiter>();
   #timer: Timer | null = null;
 

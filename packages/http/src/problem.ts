@@ -41,7 +41,7 @@ export function unavailable(message: string, code = 'BROKER_NOT_AVAILABLE'): Api
   return new ApiError(503, code, message).withHeader('retry-after', '1');
 }
 
-/** `served` are the methods of the path's routes. Every GET route also serves HEAD. */
+/** Builds a 405 error. `served` lists the methods that the path supports; GET implies HEAD. */
 export function methodNotAllowed(message: string, served: readonly string[]): ApiError {
   const allowed = new Set(served.flatMap((method) => (method === 'GET' ? ['GET', 'HEAD'] : [method])));
   return new ApiError(405, 'BAD_REQUEST', message).withHeader('allow', [...allowed].join(', '));

@@ -1,12 +1,12 @@
 /**
- * What one HTTP request holds while it is in progress: memory from its application's budget, and the user's authorization.
+ * Tracks the resources of one HTTP request: its share of the application's memory budget, and the user's authorization.
  *
- * Every route of the gateway, the registry and the console runs in a scope, which schedules its steps (`RequestTurns`) and
- * admits its response (`respond`). A route needs no admission control of its own.
+ * Every gateway, registry and console route runs in a scope, which schedules its steps (`RequestTurns`) and reserves memory for
+ * its response (`respond`). Routes therefore need no admission control of their own.
  *
- * A scope ends when the handler has returned and the response is closed, in either order, so a client that disconnects cannot
- * leave anything behind. A scope is aborted when the client disconnects, when another user reclaims its fair share of the
- * memory, when the user's session ends, and when the user is deleted or loses the ACL that the request needs.
+ * A scope ends when the handler has returned and the response is closed, in either order, so a disconnect cannot leak
+ * resources. It is aborted if the client disconnects, another user reclaims a fair share of the memory, the session ends, or
+ * the user is deleted or loses the required ACL.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { FairBudget, setRepeating, type Clock, type Lease, type Scheduler, type Timers } from '@jackdaw/base';
@@ -22,7 +22,7 @@ export interface Exchange {
 }
 
 export interface RequestScopesOptions {
-  /** For error messages: "the HTTP gateway". */
+  /** The application's name in error messages, such as "the HTTP gateway". */
   readonly name: string;
   readonly maxBytes: number;
   readonly clock: Clock;
@@ -31,19 +31,19 @@ export interface RequestScopesOptions {
   readonly maxWaitMs?: number;
 }
 
-/** What the requests of one application share. */
+/** The state that all requests of one application share. */
 interface Shared extends RequestScopesOptions {
   readonly budget: FairBudget;
   readonly queue: MemoryQueue;
   readonly turns: RequestTurns;
   readonly progress: SendProgress;
-  /** By owner: requests whose client has read nothing for `stalledMs`. */
+  /** The requests whose client has not read anything for `stalledMs`, by owner. */
   readonly stalled: Map<string, Set<RequestScope>>;
-  /** The open requests that `admitStep` has admitted. */
+  /** The requests that currently hold an admission from `admitStep`. */
   readonly admitted: Set<RequestScope>;
 }
 
-/** Charged for every request. Covers its headers, its objects and a small response. */
+/** The base charge for every request, which covers its headers, its objects and a small response. */
 const requestOverheadBytes = 16 * 1024;
 /** How long the client of an aborted request has to read the rest of the response before the connection is closed. */
 const abortGraceMs = 2_000;
@@ -51,9 +51,9 @@ const authorizationCheckMs = 1_000;
 const maxMemoryWaitMs = 20_000;
 const stalledMs = 5_000;
 const progressCheckMs = 1_000;
-/** New work is admitted up to this fraction of the memory. The rest lets admitted requests finish. */
+/** New work is admitted until this fraction of the memory is used. The rest is headroom for admitted requests to finish. */
 const admissionFraction = 5 / 8;
-/** A user who holds less than this fraction is admitted whatever the others hold. */
+/** A user who holds less than this fraction of the memory is always admitted. */
 const lightUserFraction = 1 / 4;
 
 export class RequestScopes {
@@ -74,7 +74,9 @@ export class RequestScopes {
     };
   }
 
-  /** Runs `handle` in a new scope, in the user's turn. Rejects with status 503 if there is no memory for another request. */
+  /**
+   * Runs `handle` in a new scope once the user is scheduled. Rejects with status 503 if there is no memory for another request.
+   */
   async run<T>(exchange: Exchange, user: HttpUser, handle: (scope: RequestScope) => Promise<T>): Promise<T> {
     const scope = new RequestScope(exchange, ownerOf(user), this.#shared);
     this.#open.set(scope, user.principal.name);
@@ -115,7 +117,7 @@ export class RequestScope {
   readonly #shared: Shared;
   readonly #lease: Lease;
   readonly #aborted = new AbortController();
-  /** The part of the lease that was reserved ahead and is not used yet. */
+  /** The bytes of the lease that were reserved in advance and are still unused. */
   #aheadBytes = 0;
   #turnEndMs = 0;
 
@@ -129,23 +131,25 @@ export class RequestScope {
     onClosed(exchange, () => this.#aborted.abort(connectionClosed));
   }
 
-  /** Also aborted once the response is complete. The reason is an `ApiError`. */
+  /** Aborted with an `ApiError` when the request is cancelled or its response is complete. */
   get signal(): AbortSignal {
     return this.#aborted.signal;
   }
 
-  /** A long loop checks this, and then waits for `nextTurn('continue')`. */
+  /** Whether the request should yield. Long loops check this and then await `nextTurn('continue')`. */
   get isTurnOver(): boolean {
     return this.#shared.clock.monotonicMs() >= this.#turnEndMs;
   }
 
-  /** Call after waiting for something that many requests may get at the same moment. */
+  /**
+   * Yields to the scheduler. Call it after an event that can wake many requests at once, so that they do not all run together.
+   */
   async nextTurn(kind: StepKind = 'resume'): Promise<void> {
     await this.#shared.turns.wait(this.owner, kind);
     this.#turnEndMs = this.#shared.clock.monotonicMs() + turnMs;
   }
 
-  /** Resolves with the result of `pending` in the user's next turn. */
+  /** Waits for `pending`, then for the user's next scheduling turn, and returns the result. */
   async resumeAfter<T>(pending: Promise<T>): Promise<T> {
     const result = await pending;
     await this.nextTurn();
@@ -193,7 +197,7 @@ export class RequestScope {
     await this.#waitFor(bytes, () => this.tryReserve(bytes));
   }
 
-  /** Sets aside exactly this much for the following reservations. Zero returns what they have not used. */
+  /** Sets the amount reserved in advance for later `reserve` calls. Passing 0 releases whatever is unused. */
   tryReserveAhead(bytes: number): boolean {
     const missing = bytes - this.#aheadBytes;
     if (missing <= 0) this.release(-missing);
@@ -202,20 +206,24 @@ export class RequestScope {
     return true;
   }
 
-  /** Waits once for all that a step needs. Requests that each waited with a part of it could block each other. */
+  /**
+   * Reserves all the memory for a step at once, waiting if necessary. Reserving it piecemeal could deadlock requests against
+   * each other.
+   */
   async reserveAhead(bytes: number): Promise<void> {
     await this.#waitFor(bytes, () => this.tryReserveAhead(bytes));
   }
 
-  /** `reserveAhead` for the first step of a request. It leaves room for the later steps of those in progress. */
+  /** Like `reserveAhead`, for the first step of a request. It leaves headroom for requests that are already running. */
   async admit(bytes: number): Promise<void> {
     await this.#waitFor(bytes, () => this.#hasRoom(bytes) && this.tryReserveAhead(bytes));
   }
 
   /**
-   * `admit` for a step that needs much more than the request's body. If one user's requests took all of the memory, any request
-   * of another user would abort some of them. One step of each user is always admitted, because the waiting bodies alone may
-   * fill the room.
+   * Like `admit`, for a step that needs much more memory than the request body.
+   *
+   * It keeps one user from filling the budget, which would force other users' requests to abort theirs. Each user may always
+   * run one step, because the queued bodies alone could otherwise block every admission.
    */
   async admitStep(bytes: number): Promise<void> {
     const { admitted } = this.#shared;
@@ -240,8 +248,8 @@ export class RequestScope {
   }
 
   /**
-   * Call when output waits for the client, and call the result once it was read. If the client stops reading and another request
-   * of the same user needs memory, the connection is closed.
+   * Marks the response as waiting for the client, and returns a function to call once the client has read it. A stalled
+   * response is closed if another request from the same user needs its memory.
    */
   watchUnread(): () => void {
     const { stalled, progress, clock } = this.#shared;
@@ -298,8 +306,9 @@ export class RequestScope {
   }
 
   /**
-   * Replaces everything that the request has reserved with the size of its response, which stays in memory until the client has
-   * read it. False if a read has no memory. The result of a write is always sent, because the write has happened.
+   * Replaces the request's reservation with the size of its response, which stays in memory until the client has read it.
+   * Returns false if the response to a read does not fit. The response to a write is always sent, because the write has already
+   * happened.
    */
   #tryReserveResponse(bytes: number): boolean {
     this.#shared.admitted.delete(this);

@@ -1,13 +1,13 @@
 /**
- * Shares the event loop between the users of an HTTP application, round-robin.
+ * Schedules the requests of an HTTP application round-robin by user.
  *
- * A step is what a request runs until it next waits. Each step starts in a callback of its own, so the scheduler can time it.
- * Many short steps run in one turn of the event loop. After a long step its user pauses, because the requests of other users
- * need several turns each and would otherwise wait for one long step in every one of them.
+ * A step is the synchronous work that a request does between two awaits. Each step runs in its own callback, so that the
+ * scheduler can time it, and many short steps share one event loop iteration. After a long step, its user is paused. Otherwise,
+ * other users' requests, which need several iterations each, would wait for a long step in every one of them.
  */
 import type { Clock, Scheduler } from '@jackdaw/base';
 
-/** A user's requests in progress go before new ones, so that few half-built responses are in memory at a time. */
+/** A user's running requests take priority over new ones, which limits the number of partial responses in memory. */
 export type StepKind = 'start' | 'resume' | 'continue';
 
 interface UserSteps {
@@ -15,13 +15,13 @@ interface UserSteps {
   readonly starting: (() => void)[];
   isPaused: boolean;
   /**
-   * A burst of requests is still arriving, so none of them starts in this round. Node accepts one connection per turn of the
-   * event loop, and another user's connection may be queued behind the burst.
+   * While a burst of connections is arriving, none of its requests starts. Node accepts one connection per event loop
+   * iteration, and another user's connection may be queued behind the burst.
    */
   isBursting: boolean;
 }
 
-/** The callbacks that are deferred to one turn of the event loop. */
+/** The number of callbacks that are scheduled per event loop iteration. */
 interface Round {
   callbacks: number;
   endMs: number | null;
@@ -30,7 +30,7 @@ interface Round {
 export const turnMs = 8;
 const maxCallbacksPerRound = 64;
 const minBurstRequests = 8;
-/** The pause after a step that took longer than a turn, relative to the step. */
+/** After a long step, its user is paused for this fraction of the step's duration. */
 const pauseFraction = 1 / 2;
 
 export class RequestTurns {
@@ -46,7 +46,7 @@ export class RequestTurns {
     this.#scheduler = scheduler;
   }
 
-  /** Resolves when the step may run. Each request waits on its own connection, so the connection limits bound the queue. */
+  /** Resolves when the step may run. Each request occupies a connection, so the connection limits bound the queue. */
   wait(owner: string, kind: StepKind): Promise<void> {
     return new Promise((resolve) => {
       const steps = this.#stepsOf(owner);
@@ -66,7 +66,7 @@ export class RequestTurns {
 
   #schedule(steps: number): void {
     if (steps === 0) return;
-    // The last callback of a round only times the step before it.
+    // The final callback of a round runs no step. It only measures the duration of the previous one.
     const wanted = (this.#nextRound?.callbacks ?? 1) + steps;
     const round = (this.#nextRound ??= { callbacks: 0, endMs: null });
     for (; round.callbacks < Math.min(wanted, maxCallbacksPerRound); round.callbacks++) {

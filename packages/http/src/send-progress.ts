@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 import type { Clock } from '@jackdaw/base';
 
 const socketTables = ['/proc/self/net/tcp', '/proc/self/net/tcp6'];
-/** The local port, remote port and send queue of an established connection whose send queue is not empty. */
+/** Matches an established connection with a non-empty send queue, capturing its local port, remote port and queue size. */
 const sendingSocket = /:([\dA-F]{4}) [\dA-F]+:([\dA-F]{4}) 01 (?!0{8})([\dA-F]{8}):/g;
 const maxTableAgeMs = 900;
 
@@ -21,7 +21,7 @@ export class SendProgress {
     this.#clock = clock;
   }
 
-  /** A value that changes when the client has received more. */
+  /** Returns a value that changes whenever the client has received more data. */
   async markOf(socket: Socket): Promise<string> {
     const readMs = this.#clock.monotonicMs();
     if (this.#table === null || readMs - this.#table.readMs > maxTableAgeMs) this.#table = { readMs, queues: readSendQueues() };
@@ -32,7 +32,10 @@ export class SendProgress {
   }
 }
 
-/** Unacknowledged bytes by "local port/remote port". Empty on other systems. Clients with the same ports are added up. */
+/**
+ * Reads the unacknowledged bytes per "local port/remote port" from Linux's socket table. The result is empty on other
+ * platforms. Connections with the same port pair are summed.
+ */
 async function readSendQueues(): Promise<Map<string, number>> {
   const queues = new Map<string, number>();
   for (const path of socketTables) {

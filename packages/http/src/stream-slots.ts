@@ -1,6 +1,6 @@
 /**
- * Limits the number of open event streams. One user may open all of them, but when they are all taken, a user below an equal
- * share gets a slot, and the newest stream of the user with the most is ended.
+ * Limits the number of open event streams. One user may use all slots. When none is free, a user with less than an equal share
+ * still gets one, and the user with the most streams loses the newest.
  */
 import { FairBudget } from '@jackdaw/base';
 import { unavailable, type ApiError } from './problem.ts';

@@ -1,6 +1,7 @@
 /**
- * One producer for each user, shared by all of the user's requests. Small records are batched, and a request needs no producer id
- * of its own. Quotas depend on it too: a broker throttles a connection, so a new producer for each request would never wait.
+ * Keeps one producer per user, shared by all of that user's requests. This batches small records and avoids allocating a
+ * producer ID per request. It also makes quotas effective: brokers throttle connections, so a new producer per request would
+ * never be throttled.
  */
 import { Producer, type Cluster, type Delivery, type ProducerOptions, type ProducerRecord } from '@jackdaw/client';
 

@@ -62,8 +62,8 @@ function withIdentities(voters: Voters, identities: Identities): Voters {
 }
 
 /**
- * Adds the voters that have no recorded identity yet. They can share one entry, because each only restricts which directory
- * counts.
+ * Adds the voters that have no recorded identity yet. They can all go in one entry, because recording an identity never
+ * enlarges a quorum.
  */
 function withNewVoters(core: RaftCore, leader: LeaderState): Identities | null {
   const { identities: recorded, ids } = core.log.votersInForce();

@@ -39,7 +39,7 @@ export interface PendingChange {
 
 /** State that exists only while this node is the leader. */
 export interface LeaderState {
-  /** The other voters, including those whose identity does not count. */
+  /** The replication progress of every other voter, including those with a wiped disk that are not counted toward a quorum. */
   readonly peers: Map<NodeId, Progress>;
   /** The recently active observers. They never count toward a quorum. */
   readonly observers: Map<NodeId, Progress>;
@@ -79,7 +79,7 @@ export interface RaftCore {
   electionElapsedTicks: number;
   /** The randomized election timeout. A new one is chosen at each role change. */
   electionTimeoutTicks: number;
-  /** The votes received in the current election, from voters whose identity counts. */
+  /** The votes received in the current election from voters with the expected directory ID. */
   readonly votes: Map<NodeId, boolean>;
   /** The voters that have replied to any pre-vote since startup (see `genesisGraceElections`). */
   readonly preVoteResponders: Set<NodeId>;

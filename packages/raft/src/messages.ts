@@ -23,7 +23,10 @@ interface OfTerm extends Addressed {
   readonly term: Term;
 }
 
-/** "Would you vote for me in `term`?", which is one above the sender's own. Changes nobody's term (thesis §9.6). */
+/**
+ * Asks whether the receiver would vote for the sender in `term`, which is one above the sender's own. It changes no node's term
+ * (thesis §9.6).
+ */
 export interface PreVote extends OfTerm {
   readonly kind: 'preVote';
   readonly directoryId: string;

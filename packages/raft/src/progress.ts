@@ -41,7 +41,7 @@ class Inflights {
     if (buggify('raft: one append in flight')) this.#window = 1;
   }
 
-  /** Frees everything up to an acknowledged index: acknowledgements are cumulative. */
+  /** Releases all appends up to the acknowledged index, since acknowledgements are cumulative. */
   freeTo(index: RaftIndex): void {
     let freed = 0;
     for (const { lastIndex, bytes } of this.#sent) {

@@ -23,7 +23,7 @@ export function becomePreCandidate(core: RaftCore): void {
   resetElection(core);
   core.role = 'preCandidate';
   core.leaderId = null;
-  // A pre-vote is not binding, so this node's own one counts without being persisted.
+  // A pre-vote is not binding, so the node counts its own pre-vote without persisting it.
   core.votes.set(core.id, true);
 }
 

@@ -17,7 +17,7 @@ export interface RaftStorage {
   /** Returns the term of an entry in [firstIndex − 1, lastIndex], or null outside that range. */
   term(index: RaftIndex): Term | null;
   firstIndex(): RaftIndex;
-  /** firstIndex − 1 when the log is empty. */
+  /** Returns the last index, which is firstIndex − 1 if the log is empty. */
   lastIndex(): RaftIndex;
   snapshotMetadata(): SnapshotMetadata;
   /** Returns the latest snapshot, or null if there is none. */

@@ -51,15 +51,17 @@ export interface InstanceContext {
 
 /** The longest single poll, which bounds how long a disconnected client goes unnoticed. */
 const pollMs = 1_000;
-/** The backoff before refetching records for which there was no memory. */
+/** The backoff before refetching records that were dropped for lack of memory. */
 const memoryBackoffMs = 100;
-/** How long a read continues after its timeout while records are there but have not been fetched yet. */
+/** How long a read may exceed its timeout if records are available but have not been fetched yet. */
 const maxOverdueMs = 10_000;
 const overduePollMs = 250;
 const busyRemedy = 'retry, read with fewer consumers and streams at a time, or use another broker';
 /** The interval between searches for new topics that match a pattern. */
 const patternMs = 5_000;
-/** `max_bytes` counts only keys and values. This also counts headers and objects, so it limits a read of empty records. */
+/**
+ * The total size limit of a read. Unlike `max_bytes`, it includes headers and object overhead, so it also limits empty records.
+ */
 const maxReadBytes = 8 * 1024 * 1024;
 
 export type RecordPosition = Pick<ConsumedRecord, 'topic' | 'partition' | 'offset'>;
@@ -262,7 +264,7 @@ export class ConsumerInstance {
     if (this.#isClosed) throw new RestError(restCodes.consumerNotFound, 'Consumer instance not found; it was deleted');
   }
 
-  /** Seeking to the current position drops the records that were fetched ahead. The next read fetches them again. */
+  /** Seeking to the current position discards the prefetched records. The next read fetches them again. */
   #dropPrefetched(): void {
     for (const { topic, partition } of this.assignment) {
       const offset = this.#source?.position(topic, partition);

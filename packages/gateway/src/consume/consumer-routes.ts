@@ -116,7 +116,7 @@ async function readRecords(call: Call): Promise<RouteResponse | typeof responseS
   return instance.inTurn(async () => {
     const records = await instance.read({ timeoutMs, maxBytes, scope });
     try {
-      // The records may have been fetched ahead, before the ACL was removed.
+      // Check again, because the records may have been prefetched before the ACL was removed.
       for (const topic of new Set(records.map((record) => record.topic))) expectTopicAcl(call, 'READ', topic);
       const { answer, count } = await rowsOf(call, records, format);
       instance.giveBack(records.slice(count));

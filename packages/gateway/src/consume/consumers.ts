@@ -1,7 +1,8 @@
 /**
- * The consumers that clients have created on this broker, by group and name. A consumer is deleted after five minutes without a
- * request, and when its user is deleted, gets a new password or loses the ACL on the group. One user may create all consumers,
- * but when the limit is reached, a user below an equal share displaces the newest consumer of the user with the most.
+ * Tracks the REST consumers on this broker, by group and name.
+ *
+ * A consumer is deleted after five idle minutes, or when its user is deleted, changes password or loses the group ACL. One user
+ * may use all slots. At the limit, a user with less than an equal share evicts the newest consumer of the user with the most.
  */
 import { FairBudget, setRepeating, type Timer } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';

@@ -1,9 +1,9 @@
 /**
- * `GET /topics/T/events`: the records of a topic as server-sent events, as they come.
+ * `GET /topics/T/events` streams a topic's records as server-sent events.
  *
- * The id of each event is the position of the stream in all partitions, so brokers keep no state: after a broken connection, a
- * client continues at any broker with `Last-Event-ID` or `?last-event-id=`. While the client does not read, nothing is
- * fetched, and what was fetched ahead is dropped if another reader needs the memory.
+ * Each event's ID is the stream's position in all partitions, so brokers keep no state. After a disconnect, a client can resume
+ * at any broker with `Last-Event-ID` or `?last-event-id=`. Fetching pauses while the client is not reading, and prefetched
+ * records are dropped if another reader needs the memory.
  */
 import { Slices } from '@jackdaw/base';
 import {
@@ -35,12 +35,12 @@ const maxPartitionBytes = 64 * 1024;
 const maxWaitMs = 2_000;
 /** Events are written together, up to this length. */
 const maxWriteLength = 64 * 1024;
-/** Many streams may fetch the same large batch at once. Those without memory for it wait for the others, instead of ending. */
+/** How long a stream waits for memory before it fails. Many streams may need the same large batch at once. */
 const memoryBackoffMs = 100;
 const maxPrefetchWaitMs = 60_000;
-/** A busy stream is not evicted before it has written this much, because it would fetch the same batch again for each write. */
+/** A busy stream cannot be evicted until it has written this much. Otherwise it would refetch the same batch for every write. */
 const minTurnLength = 1024 * 1024;
-/** Every large write waits briefly for the socket. Only a longer wait means that the client is behind. */
+/** A client counts as slow only after a write has waited this long, since every large write waits briefly. */
 const slowWriteMs = 100;
 
 export const eventRoutes: readonly Route[] = [{ method: 'GET', path: '/topics/:topic/events', handle: follow }];
@@ -58,7 +58,7 @@ async function follow(call: Call): Promise<typeof responseSent> {
       'cache-control': 'no-store',
       'x-accel-buffering': 'no',
     });
-    // The end of a request is noticed only if its body is read.
+    // Node reports the end of a request only if its body is consumed.
     request.resume();
     response.write('retry: 1000\n\n');
     if (request.method === 'HEAD') return;
@@ -66,7 +66,7 @@ async function follow(call: Call): Promise<typeof responseSent> {
     try {
       await new Following(call, cluster, { topic, query }).run();
     } catch (error) {
-      // The client reconnects, and then gets the error as a status.
+      // Just end the stream. The client reconnects and then gets the error as an HTTP status.
       if (error instanceof ApiError) writeReason(call, error);
       else if (!isRetriable(error) && !(error instanceof KafkaError) && !(error instanceof TimeoutError)) host.onError(error);
     }
@@ -139,12 +139,13 @@ class Following {
         }
         const polled = await this.#poll(consumer, buffer);
         if (polled.length === 0) await this.#writePosition();
-        // Many streams get their records at the same moment. They queue like new requests, so that they cannot starve those.
+        // Many streams receive records at the same moment. Schedule them like new requests, so that they cannot starve other
+        // requests.
         else await scope.nextTurn('start');
         const missingBytes = await this.#writePending();
         buffer.onDelivered(polled);
         if (missingBytes === 0) continue;
-        // The stream holds nothing while it waits, and then fetches the records again.
+        // Release the records while waiting for memory, and refetch them afterwards.
         buffer.clear();
         this.#rewind(consumer);
         await scope.reserveAhead(missingBytes);
@@ -164,7 +165,7 @@ class Following {
       try {
         const rewinds = this.#rewinds;
         const records = await consumer.poll(heartbeatMs);
-        // These records may be from before an eviction, and would then be fetched a second time.
+        // Records polled before an eviction are fetched again, so they must not be sent twice.
         if (rewinds !== this.#rewinds && records.length > 0) {
           this.#rewind(consumer);
           continue;
@@ -222,7 +223,7 @@ class Following {
     consumer.assign(known.map((partition) => ({ topic, partition, start: this.#offsets.get(partition) ?? 0 })));
   }
 
-  /** Drops what was fetched. The next poll continues after the last event. */
+  /** Discards the prefetched records. The next poll resumes after the last event that was sent. */
   #rewind(consumer: Consumer): void {
     this.#pending = [];
     this.#turnLength = 0;

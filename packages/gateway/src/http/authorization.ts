@@ -17,7 +17,10 @@ export interface GroupAccess {
   readonly source: { readonly autoCommit: boolean };
 }
 
-/** Null if the user may have this consumer. As in Kafka, one that neither joins its group nor commits needs only DESCRIBE. */
+/**
+ * Returns null if the user may use this consumer. As in Kafka, DESCRIBE is enough for a consumer that neither joins nor
+ * commits.
+ */
 export function groupDenial(host: GatewayHost, { user, group, source }: GroupAccess): ApiError | null {
   const operation = source.autoCommit ? 'READ' : 'DESCRIBE';
   if (host.authorize(user, { operation, resourceType: 'GROUP', name: group })) return null;

@@ -1,6 +1,6 @@
 /**
- * Checks whether bytes are JSON, and removes the white space between tokens. `JSON.parse` would create millions of objects from a
- * hostile megabyte, in one turn of the event loop, and round large numbers. This works in steps and creates no objects.
+ * Validates JSON and removes its whitespace incrementally, without creating objects. `JSON.parse` would block the event loop
+ * while it creates millions of objects from a hostile megabyte, and would round large numbers.
  */
 import { isSpace } from './json-cursor.ts';
 
@@ -99,7 +99,7 @@ function scalar(end: number, expected: Expected): Token | null {
   return end < 0 ? null : { end, expected };
 }
 
-/** This and the functions below return −1 for a syntax error. */
+/** Like the functions below, this returns −1 on a syntax error. */
 function endOfText(bytes: Uint8Array, start: number): number {
   const { length } = bytes;
   for (let at = start + 1; at < length; at++) {

@@ -15,7 +15,7 @@ const closeBrace = 0x7d;
 const openBracket = 0x5b;
 const closeBracket = 0x5d;
 
-/** Enough for a megabyte in base64. A value is scanned without yielding. */
+/** The maximum size of a value, which is scanned without yielding. It allows a megabyte in base64. */
 const maxValueBytes = 2 * 1024 * 1024;
 /** The API's objects have a few fields, but a body could repeat one a million times. */
 const maxMembers = 100;
@@ -136,7 +136,7 @@ export function textIn(value: Buffer): string {
     const text: unknown = JSON.parse(value.toString());
     if (typeof text === 'string') return text;
   } catch {
-    // Reported below.
+    // The error is reported below.
   }
   throw new RestError(restCodes.badRequest, `${value.toString('utf8', 0, 60)} is not a JSON string`);
 }

@@ -19,7 +19,7 @@ export async function compactJson(value: Uint8Array, slices: Slices): Promise<Ui
   }
 }
 
-/** Null when the bytes are not UTF-8. */
+/** Returns null if the bytes are not valid UTF-8. */
 export function utf8Text(bytes: Uint8Array): string | null {
   try {
     return strictUtf8.decode(bytes);

@@ -20,7 +20,7 @@ import { streamedRecordOf, type StreamedData, type StreamedRecord } from './stre
 
 /** Enough for a value of a few megabytes in base64. */
 const maxStreamedRecordBytes = 4 * 1024 * 1024;
-/** The memory of the objects for one header. */
+/** The estimated object overhead of one header. */
 const headerOverheadBytes = 200;
 
 export const streamRoutes: readonly Route[] = [
@@ -105,7 +105,7 @@ interface NextRecord {
   readonly answers: OrderedResponses;
 }
 
-/** Resolves when the record was handed to the producer, or was rejected. Throws if the stream cannot continue. */
+/** Resolves once the record has been passed to the producer or rejected. Throws if the stream cannot continue. */
 async function send(call: Call, cluster: Cluster, { bytes, count, slices, answers }: NextRecord): Promise<Sent> {
   let reservedBytes = sendCostOf(bytes.length);
   await answers.reserve(reservedBytes);

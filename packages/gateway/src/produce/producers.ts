@@ -1,4 +1,4 @@
-/** The gateway's producers, and the memory that a record takes in them. */
+/** Creates the gateway's producers and estimates the memory of in-flight records. */
 import type { Cluster, Delivery, ProducerRecord } from '@jackdaw/client';
 import { UserProducers } from '@jackdaw/http';
 import type { MayDo } from '../host.ts';
@@ -7,10 +7,10 @@ import type { MayDo } from '../host.ts';
 const maxRequestSizeBytes = 8 * 1024 * 1024;
 const deliveryTimeoutMs = 30_000;
 
-/** The memory of one record's promises, callbacks and result. */
+/** The estimated memory for one record's promises, callbacks and result. */
 const recordOverheadBytes = 768;
 
-/** The memory that a record of this size takes until it is acknowledged. */
+/** Returns the memory that a record of this size occupies until it is acknowledged. */
 export function sendCostOf(recordBytes: number): number {
   return recordBytes + recordOverheadBytes;
 }

@@ -20,9 +20,9 @@ export interface RequestedRecord {
   readonly partition: number | null;
 }
 
-/** Limited because each record has an entry in the response. */
+/** The maximum number of records per request. Each one adds an entry to the response. */
 const maxRequestRecords = 10_000;
-/** The memory of a parsed record's views into the body. */
+/** The estimated overhead of a parsed record, which holds views into the body. */
 const parsedRecordBytes = 256;
 const schemaFields = new Set(['key_schema', 'key_schema_id', 'value_schema', 'value_schema_id']);
 

@@ -36,7 +36,7 @@ async function writerFor(
     const subject = `${parameters['topic']}-${part}`;
     return schemaWriter(await schemas.withText({ subject, type, text: textIn(text) }), schemas);
   }
-  // Null needs no schema.
+  // A null key or value needs no schema.
   if (request.records.every((record) => record[part] === null)) return plainWriter('binary');
   const code = part === 'key' ? restCodes.keySchemaMissing : restCodes.valueSchemaMissing;
   throw new RestError(

@@ -38,7 +38,7 @@ const withSchema: ReadonlyMap<string, SchemaType> = new Map<string, SchemaType>(
   ['PROTOBUF', 'PROTOBUF'],
 ]);
 
-/** Limited because lookups are cached by subject name. */
+/** The maximum length of a subject name, which is used as a cache key. */
 const maxSubjectLength = 4_096;
 
 /** Creates the writer for a key or value. `named` holds the raw JSON of the fields other than `data`. */

@@ -1,6 +1,8 @@
 /**
- * Converts records with a schema to JSON, and back. A quick converter runs on the event loop and gives up as soon as the work may
- * take long. A full converter then repeats the task in a worker thread, which limits its time and memory.
+ * Converts records with a schema to and from JSON.
+ *
+ * The quick converter runs on the event loop and gives up as soon as the work could be expensive. The task is then repeated by
+ * the full converter, in a worker thread with time and memory limits.
  */
 import {
   dataCodecOf,
@@ -93,7 +95,7 @@ export class DataConverter {
   }
 }
 
-/** A record that exceeds the limits for reading would stop every HTTP consumer of its partition. */
+/** Verify that the record can be read back. An unreadable record would block every HTTP consumer of its partition. */
 function expectReadable(codec: DataCodec, record: Uint8Array, effort: Effort): void {
   if (effort === 'quick' && record.length > maxQuickBytes) throw new NotQuickError();
   try {

@@ -23,9 +23,9 @@ export const schemaTypes: ReadonlyMap<DataFormat, SchemaType> = new Map<DataForm
 ]);
 
 export interface DataSource {
-  /** For errors: "the value of orders-0 at offset 12". */
+  /** Describes a key or value in error messages, such as "the value of orders-0 at offset 12". */
   readonly what: string;
-  /** For errors: "the record of orders-0 at offset 12". */
+  /** Describes a record in error messages, such as "the record of orders-0 at offset 12". */
   readonly record: string;
   readonly slices: Slices;
   readonly schemas: SchemaCodecs;

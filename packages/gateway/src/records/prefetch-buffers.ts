@@ -11,7 +11,7 @@ import { ApiError, largeBatchBusy, unavailable } from '@jackdaw/http';
 import type { RecordDecoder } from './record-decoder.ts';
 
 const maxPrefetchBytes = 32 * 1024 * 1024;
-/** A reader that holds this much skips its other partitions until it has delivered some. */
+/** A reader that holds this many bytes skips its other partitions until it has delivered some records. */
 const maxReaderBytes = 2 * 1024 * 1024;
 
 /** Extra memory for the record objects, which are reserved after the fetched bytes. */
@@ -20,13 +20,13 @@ const decodeMarginBytes = 256 * 1024;
 export interface PrefetchReader {
   readonly owner: string;
   readonly cluster: Cluster;
-  /** True while the client does not ask for records or does not read them, so the buffer is only a cache. */
+  /** True while the client is not requesting or reading records, so the buffer can be evicted like a cache. */
   readonly isIdle: () => boolean;
-  /** When the client last took records. The idle reader that has waited longest is evicted first. */
+  /** When the client last received records. The reader that has been idle longest is evicted first. */
   readonly lastActiveMs: () => number;
-  /** True if the reader has had its turn: it has delivered a fair amount since it was last evicted. */
+  /** True if the reader has delivered enough since its last eviction that it may be evicted again. */
   readonly hasProgressed?: () => boolean;
-  /** Must drop the records that the consumer holds. The buffer is already empty. */
+  /** Called on eviction, after the buffer has been emptied. It must discard the records that the consumer holds. */
   readonly onEvicted: () => void;
 }
 
@@ -45,7 +45,7 @@ export class PrefetchBuffers {
     this.#pool = { budget: new FairBudget(maxPrefetchBytes), decoder, buffers: new Set() };
   }
 
-  /** The caller must close the buffer. */
+  /** Opens a buffer, which the caller must close. */
   open(reader: PrefetchReader): PrefetchBuffer {
     const buffer = new PrefetchBuffer(this.#pool, reader);
     this.#pool.buffers.add(buffer);
@@ -64,9 +64,12 @@ export class PrefetchBuffer {
   readonly #reader: PrefetchReader;
   readonly #held = new Map<string, Held>();
   #heldBytes = 0;
-  /** The last fetch found no memory. The next one may also evict busy readers, so that all take turns. */
+  /**
+   * True if the last fetch ran out of memory. The next one may then evict busy readers too, so that every reader makes
+   * progress.
+   */
   #isStarved = false;
-  /** What the last fetch would have needed, and the lease that holds it for the next one. */
+  /** The bytes that the last fetch needed, and the lease that reserves them for the next fetch. */
   #neededBytes = 0;
   #ahead: Lease | null = null;
 
@@ -75,7 +78,10 @@ export class PrefetchBuffer {
     this.#reader = reader;
   }
 
-  /** For `ConsumerOptions`. Rejects with status 503 if a client is waiting and there is no memory for any of its records. */
+  /**
+   * The `decode` hook for `ConsumerOptions`. Rejects with status 503 if a client is waiting and none of its records fit in
+   * memory.
+   */
   readonly decode = async (fetched: FetchedBytes): Promise<FetchedRecords> => {
     const { owner, cluster, isIdle } = this.#reader;
     const skipped = { records: [], nextOffset: fetched.fromOffset };
@@ -105,14 +111,14 @@ export class PrefetchBuffer {
     }
   };
 
-  /** After a fetch has found no memory: sets memory aside for the next one, so that it is not wasted as well. */
+  /** Reserves memory for the next fetch after one has run out, so that the next one is not wasted too. */
   tryReserveAhead(): boolean {
     this.#ahead?.release();
     this.#ahead = this.#pool.budget.open(this.#reader.owner, () => undefined);
     return this.#tryGrow(this.#ahead, this.#neededBytes);
   }
 
-  /** Takes the result of a poll. An empty result means that the consumer holds nothing. */
+  /** Accounts for the result of a poll. An empty result means that the consumer holds no more records. */
   onDelivered(records: readonly RecordPosition[]): void {
     if (records.length === 0) this.clear();
     for (const record of records) if (this.#held.get(keyOf(record))?.lastOffset === record.offset) this.discard(record);

@@ -12,7 +12,7 @@ import { rowsOf } from './record-rows.ts';
 
 const defaultBytes = 1024 * 1024;
 export const maxResponseBytes = 4 * 1024 * 1024;
-/** The decoder returns no more of one partition at a time. A larger first batch is fetched whole. */
+/** The most that the decoder returns per partition and call. A larger first batch is still fetched in full. */
 const maxFetchBytes = 1024 * 1024;
 /** The memory for one fetch, its decompressed and decoded records, and their JSON. */
 const readCostBytes = 4 * maxFetchBytes;
@@ -87,7 +87,7 @@ async function readFrom(call: Call, cluster: Cluster, params: ReadParams): Promi
   }
 }
 
-/** Watches the end of the log, which needs no memory for records. False if it has not moved by `endMs`. */
+/** Waits for the log end offset to advance, without reserving memory for records. Returns false if it has not by `endMs`. */
 async function waitForRecords(
   { host, signal }: Call,
   cluster: Cluster,

@@ -41,25 +41,27 @@ const maxInflatedBytes = 1024 * 1024;
 const recordsPerClockCheck = 64;
 
 export interface DecodeMemory {
-  /** The user whose share of the worker thread is charged. */
+  /** The user who is charged for the worker thread's time. */
   readonly owner: string;
   /** Used to fetch a large batch for which the leader sent only the size. */
   readonly cluster: Cluster;
   /** Throws if the request has been cancelled. */
   readonly expectWanted: () => void;
-  /** Called for the memory that the result keeps alive. Throws if there is none. */
+  /** Reserves the memory that the result retains. Throws if it is not available. */
   readonly reserve: (bytes: number) => void;
-  /** No further batch is decoded once the records take this much. */
+  /** Decoding stops once the records take this much memory. */
   readonly targetBytes?: number;
 }
 
-/** The memory that a decoded record takes. */
+/** Returns the estimated memory of a decoded record. */
 export function retainedBytesOf({ key, value, headers }: ConsumedRecord): number {
   const own = objectBytes + (key?.length ?? 0) + (value?.length ?? 0);
   return headers.reduce((sum, header) => sum + objectBytes + header.key.length + (header.value?.length ?? 0), own);
 }
 
-/** Throws error 413 for a record that would stop every HTTP consumer of its partition. */
+/**
+ * Throws error 413 if the record is too large to be read over HTTP, since it would block every HTTP consumer of its partition.
+ */
 export function expectReadableSize({ key, value, headers }: Pick<ConsumedRecord, 'key' | 'value' | 'headers'>): void {
   const [keyBytes, valueBytes] = [key?.length ?? 0, value?.length ?? 0];
   const headerBytes = headers.reduce((sum, header) => sum + Buffer.byteLength(header.key) + (header.value?.length ?? 0), 0);
@@ -163,7 +165,7 @@ interface Source {
   readonly memory: DecodeMemory;
 }
 
-/** The records of a large batch are copied, so that the few that are returned do not keep all of it in memory. */
+/** Copy the records of a large batch, so that a few returned records do not keep the whole batch in memory. */
 function isLarge({ bytes }: FetchedBytes): boolean {
   return bytes.length > maxDirectBatchBytes;
 }

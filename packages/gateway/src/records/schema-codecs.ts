@@ -10,7 +10,7 @@ import { restCodes, RestError } from '../http/rest-error.ts';
 import type { GatewayHost } from '../host.ts';
 import { DataConverter, type ConversionTask } from './data-conversion.ts';
 
-/** A schema that is registered under the subject unless it already is. */
+/** A schema to register under the subject if it is not registered yet. */
 export interface SchemaText {
   readonly subject: string;
   readonly type: SchemaType;
@@ -28,7 +28,7 @@ interface CacheEntry {
 /** The state that all requests share. */
 interface Shared {
   readonly converter: DataConverter;
-  /** Keyed by user and lookup, oldest first. */
+  /** The cached lookups by user and query, oldest first. */
   readonly cache: Map<string, CacheEntry>;
 }
 
@@ -40,7 +40,7 @@ export class SchemaCodecs {
   readonly #user: HttpUser | null;
   readonly #userKey: string;
   readonly #shared: Shared;
-  /** Lookups of this request that were denied, so that a stream of such records does not query the registry for each. */
+  /** The lookups that were denied for this request. Caching them avoids a registry query for every record of a stream. */
   readonly #denied = new Map<string, CacheEntry>();
 
   constructor(
@@ -77,7 +77,7 @@ export class SchemaCodecs {
   async latestOf(subject: string): Promise<StoredSchema | null> {
     const lookup = `latest ${digestOf(subject)}`;
     const schema = await this.#cached(lookup, (user) => this.#host.schemas.latestOf(subject, user));
-    // Not cached: the client may register a schema now, and try again.
+    // Do not cache a missing schema, because the client may register it and retry.
     if (schema === null) this.#shared.cache.delete(this.#userKey + lookup);
     return schema;
   }
@@ -114,7 +114,7 @@ export class SchemaCodecs {
   }
 }
 
-/** Clients choose texts and subjects, and their length must not determine the size of a cache key. */
+/** Hash the key, because clients control the length of schema texts and subjects. */
 function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('base64');
 }

@@ -1,6 +1,5 @@
 /**
- * `/v3/clusters` and the paths below: the cluster, its brokers, topics and partitions as resources with links. Topics can be
- * created and deleted.
+ * The `/v3/clusters` routes, which describe the cluster, brokers, topics and partitions, and create and delete topics.
  */
 import { createTopics, deleteTopics, type NewTopic } from '@jackdaw/client';
 import {
@@ -59,7 +58,7 @@ interface Resource {
   readonly metadata: { readonly self: string; readonly resource_name?: string };
 }
 
-/** `path` is relative to the cluster, `names` is the end of the resource's name. */
+/** Builds a resource's links. `path` is relative to the cluster, and `names` is the suffix of its resource name. */
 function resource(call: Call, kind: string, { path, names }: { readonly path: string; readonly names: string }): Resource {
   const id = call.host.clusterId();
   const metadata = { self: `${baseUrlOf(call)}${root}/${id}${path}`, resource_name: `crn:///kafka=${id}${names}` };
@@ -195,7 +194,7 @@ function newTopicOf(fields: Fields): NewTopic {
   };
 }
 
-/** `{"0": [1, 2], "1": [2, 3]}` */
+/** Parses a replica assignment such as `{"0": [1, 2], "1": [2, 3]}`. */
 function assignmentsOf(fields: Fields): number[][] {
   const count = Object.keys(fields).length;
   return Array.from({ length: count }, (_, partition) => {
