@@ -62,7 +62,7 @@ const failing = handlers.map((handler) => ({
 const services = {
   clock: { monotonicMs: () => 0, wallMs: () => 0 },
   access: { guardFor: () => openGuard },
-  budgets: { of: () => null },
+  quotas: { of: () => null },
   admission: { maxElements: 200_000, costOf: () => null },
 } as unknown as BrokerServices;
 const dispatcher = new Dispatcher(services, failing, {

@@ -40,7 +40,7 @@ async function dispatch(options: { handle: () => Response | Promise<Response>; r
     {
       clock: { monotonicMs: () => 0, wallMs: () => 0 },
       access: { guardFor: () => openGuard },
-      budgets: { of: () => null },
+      quotas: { of: () => null },
       admission: { maxElements: 200_000, costOf: () => null },
     } as unknown as BrokerServices,
     [handler],
@@ -124,7 +124,7 @@ test('a large response is encoded in time slices, and encoding errors are still 
       clock: { monotonicMs: () => (nowMs += 5), wallMs: () => 0 },
       scheduler: { defer: (callback: () => void) => (turns++, setImmediate(callback)) },
       access: { guardFor: () => openGuard },
-      budgets: { of: () => null },
+      quotas: { of: () => null },
       admission: { maxElements: 200_000, costOf: () => null },
       responseMemory: { isFull: false },
     };
@@ -156,11 +156,11 @@ test('a producer over its quota is muted before the response, so pipelined reque
     handle: () => new Promise(() => events.push('handled')),
     errorResponse: () => ({ responses: [] }),
   });
-  const budget = { produced: (bytes: number) => (events.push(`${bytes > 0 ? 'counted' : 'empty'}`), 700) };
+  const budget = { recordProduce: (bytes: number) => (events.push(`${bytes > 0 ? 'counted' : 'empty'}`), 700) };
   const broker = {
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     access: { guardFor: () => openGuard },
-    budgets: { of: () => budget },
+    quotas: { of: () => budget },
     admission: { maxElements: 200_000, costOf: () => null },
     timers: { setTimer: (delayMs: number, callback: () => void) => (events.push(`for ${delayMs} ms`), callback()) },
   };

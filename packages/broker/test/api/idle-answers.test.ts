@@ -28,7 +28,7 @@ const image = imageOfTopics([{ name: 't', topicId: 'AAAAAAAAAAAAAAAAAAAABA', par
 const logged: string[] = [];
 const broker = {
   image: () => image,
-  transactions: { tellRefusal: (reason: string) => logged.push(reason) },
+  transactions: { reportRejection: (reason: string) => logged.push(reason) },
   access: { isEnabled: false },
   tokens: { hmacOf: null },
   clock: { monotonicMs: () => 0 },

@@ -22,7 +22,7 @@ function partition(fake: FakeLeader, isRecovering = false): Partition {
       return fake.proposal;
     },
     maybeSettle: () => fake.isSettled,
-    onIsrAnswer: () => void (fake.proposal = null),
+    onAlterPartitionResponse: () => void (fake.proposal = null),
   } as unknown as PartitionLeader;
   return { leader, topicId: 'AAAAAAAAAAAAAAAAAAAAAA', partition: 0, desired: { isRecovering } } as unknown as Partition;
 }

@@ -15,7 +15,11 @@ function exactly(ms: number | null) {
 
 function throttleWith(options: { readonly limitBytes?: number } = {}) {
   const at = { nowMs: 0, p99Ms: 5 as number | null };
-  const limit = { allowedBytes: () => options.limitBytes ?? Number.POSITIVE_INFINITY, pauseMs: () => 0, record: () => undefined };
+  const limit = {
+    allowedBytes: () => options.limitBytes ?? Number.POSITIVE_INFINITY,
+    throttleTimeMs: () => 0,
+    record: () => undefined,
+  };
   const clock = { monotonicMs: () => at.nowMs, wallMs: () => at.nowMs };
   return { at, throttle: new PacedThrottle({ clock, limit, produceP99: () => exactly(at.p99Ms) }) };
 }

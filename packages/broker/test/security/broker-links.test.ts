@@ -101,7 +101,7 @@ test('brokers trust an intermediate CA, and reject a broker from another cluster
   const [port = 0] = controllerPorts;
   const theirs = withIssuer(certificateOf('b', loopback, below));
   await linkOf(port, { certificate: theirs, method: rpcMethods.raftLink, clusterId: 'theirs' });
-  assert.equal(nodes[0]?.lines('cluster id theirs is not secured').length, 1);
+  assert.equal(nodes[0]?.lines('cluster id theirs does not match secured').length, 1);
 });
 
 test('with SASL_PLAINTEXT, brokers authenticate with their shared password', async (context) => {

@@ -49,7 +49,7 @@ test('client and inter-broker TLS listeners reveal nothing to plaintext clients'
   const client = await RawClient.open(kafka, { ca: authority.certificate });
   client.sendBytes(metadata);
   assert.equal((await client.rest()).length, 0);
-  assert.ok(lines('Metadata before the login').length > 0);
+  assert.ok(lines('Metadata before authentication').length > 0);
 });
 
 test('TLS renegotiation is rejected', async (context) => {

@@ -63,9 +63,9 @@ test('an unsupported mechanism and a client without SASL or TLS are rejected wit
   const plain = topicsOf({ bootstrapServers, tls, sasl: { mechanism: 'PLAIN', username: 'a', password: 'b' } });
   await assert.rejects(plain, /supports SCRAM-SHA-256/);
   await assert.rejects(topicsOf({ bootstrapServers, tls, deadlineMs: 500 }));
-  assert.ok(lines('Metadata before the login').length > 0);
+  assert.ok(lines('Metadata before authentication').length > 0);
   await assert.rejects(topicsOf({ bootstrapServers, deadlineMs: 500 }));
-  assert.ok(lines('speaks without TLS').length > 0);
+  assert.ok(lines('is not using TLS').length > 0);
   await assert.rejects(topicsOf({ bootstrapServers, tls: {}, deadlineMs: 500 }));
 });
 

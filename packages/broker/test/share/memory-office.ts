@@ -52,7 +52,7 @@ export class MemoryOffice {
       topicConfigs: { of: () => ({ maxMessageBytes: this.maxMessageBytes, maxDecompressedMessageBytes: 1 << 20 }) },
       nextProducerId: () => Promise.resolve(this.#nextProducerId++),
       createTopic: (name: string) => Promise.resolve(void this.created.push(name)),
-      onWaiting: (_group: string, _topic: string, reason: string) => void this.reasons.push(reason),
+      onBlocked: (_group: string, _topic: string, reason: string) => void this.reasons.push(reason),
     };
     return office as DeadLetterContext;
   }

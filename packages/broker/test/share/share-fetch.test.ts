@@ -102,12 +102,12 @@ describe('ShareFetch', () => {
     let bytes = 0;
     let pauseMs = 700;
     one.budget = {
-      mostFetchBytes: Infinity,
-      fetched: (bytesOf: () => number) => {
+      maxFetchBytes: Infinity,
+      recordFetch: (bytesOf: () => number) => {
         if (pauseMs === 0) bytes += bytesOf();
         return pauseMs;
       },
-      notSent: (unsent: number) => void (bytes -= unsent),
+      refundFetch: (unsent: number) => void (bytes -= unsent),
     } as unknown as ClientQuota;
     const { throttleTimeMs, responses } = await one.sendFetch();
     assert.deepEqual([throttleTimeMs, responses], [700, []]);

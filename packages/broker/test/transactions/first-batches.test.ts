@@ -41,7 +41,7 @@ class Fixture {
   } as unknown as BrokerServices;
 
   readonly #led = {
-    hosted: { topicName: 't', partition: 0, name: 't-0' },
+    replica: { topicName: 't', partition: 0, name: 't-0' },
     log: {
       hasOpenTransaction: () => this.isOpen,
       beginVerification: ({ producerEpoch, baseSequence }: { producerEpoch: number; baseSequence: number }) => {

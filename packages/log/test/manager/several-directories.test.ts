@@ -133,7 +133,7 @@ test('new logs go to the directory with the fewest logs, weighted by disk size',
       path,
       logs: new Map(Array.from({ length: count }, (_, i) => [String(i), null])),
       copies: new Map(),
-      upcoming: 0,
+      pendingCreations: 0,
     }) as never;
   const chosen = (disks: readonly (readonly [path: string, count: number, totalBytes: number])[]): string | undefined => {
     const sizes = new Map(disks.map(([path, , totalBytes]) => [path, totalBytes]));

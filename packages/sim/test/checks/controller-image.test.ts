@@ -14,7 +14,7 @@ function controller(lastIndex: number): { readonly live: LiveNode; readonly deci
   stubProperty(committed, 'appliedIndex', 4);
   stubProperty(committed, 'appliedTerm', 2);
   const quorum = { softState: { role: 'leader' }, status: { role: 'leader', lastIndex, term: 2 } };
-  const services = { quorum, image: () => committed, decidedImage: () => decided };
+  const services = { quorum, image: () => committed, controllerImage: () => decided };
   return { live: { services, label: 'node 1' } as unknown as LiveNode, decided };
 }
 

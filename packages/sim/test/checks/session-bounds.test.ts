@@ -14,12 +14,12 @@ interface Conditions {
   /** The virtual time in ms since which the leader's disk has been healthy. */
   readonly diskSinceMs?: number;
   /** The virtual time in ms since which the leader has been connected to the controller. */
-  readonly wellSinceMs?: number;
+  readonly healthySinceMs?: number;
   readonly stragglerMs?: number;
 }
 
 /** Simulates follower 2 staying in the ISR without progress until `untilMs`. Node 3 is the leader and node 1 the controller. */
-function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, wellSinceMs = 0, stragglerMs = 0 }: Conditions = {}): void {
+function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, healthySinceMs = 0, stragglerMs = 0 }: Conditions = {}): void {
   const loop = { nowMs: 0 };
   const network = { meanDelayMs: 0.5, stragglers: stragglerMs > 0 ? 0.1 : 0, stragglerMs };
   const knobs = { network, disk: { meanSyncMs: 0.5, stalls: 0, stallMs: 0 } };
@@ -30,7 +30,7 @@ function keepsStuckFollower(untilMs: number, { diskSinceMs = 0, wellSinceMs = 0,
     quorumSinceMs: zero,
     upSinceMs: zero,
     silentSinceMs: () => Infinity,
-    wellSinceMs: () => wellSinceMs,
+    healthySinceMs: () => healthySinceMs,
     diskSinceMs: () => diskSinceMs,
   };
   const leader = { committedIsr: [2, 3], follower: () => ({ durableOffset: 0 }) };
@@ -53,26 +53,30 @@ test('a stuck follower that stays in the ISR too long is detected (StuckFollower
 });
 
 test('a possibly deposed leader gets time to receive and persist the new metadata (seeds 400145, 412472)', () => {
-  keepsStuckFollower(4_900, { wellSinceMs: 4_000 });
-  assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { wellSinceMs: 4_000 }));
+  keepsStuckFollower(4_900, { healthySinceMs: 4_000 });
+  assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { healthySinceMs: 4_000 }));
   keepsStuckFollower(4_900, { diskSinceMs: 4_000 });
   assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(5_100, { diskSinceMs: 4_000 }));
 });
 
 test("the deadline after a link recovers allows for the run's longest message delay", () => {
-  keepsStuckFollower(9_900, { wellSinceMs: 4_000, stragglerMs: 5_000 });
-  assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(10_100, { wellSinceMs: 4_000, stragglerMs: 5_000 }));
+  keepsStuckFollower(9_900, { healthySinceMs: 4_000, stragglerMs: 5_000 });
+  assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(10_100, { healthySinceMs: 4_000, stragglerMs: 5_000 }));
 });
 
 /** Simulates the controller, node 1, fencing a broker at 10,000 ms. `times` says since when the brokers were up and connected. */
-function endsSession(times: { readonly upSinceMs: number; readonly wellSinceMs?: number; readonly isStopping?: boolean }): void {
-  const { upSinceMs, wellSinceMs, isStopping = false } = times;
-  const ids = wellSinceMs === undefined ? [1] : [1, 2];
+function endsSession(times: {
+  readonly upSinceMs: number;
+  readonly healthySinceMs?: number;
+  readonly isStopping?: boolean;
+}): void {
+  const { upSinceMs, healthySinceMs, isStopping = false } = times;
+  const ids = healthySinceMs === undefined ? [1] : [1, 2];
   const zeroKnobs = { rpc: { loss: 0, reordering: 0 }, network: { stragglers: 0 }, disk: { stalls: 0 } };
   const plan = { knobs: zeroKnobs, faults: [], buggify: 0, settings: { 'broker.session.timeout.ms': '1000' } };
   const loop = { nowMs: 0 };
   const cluster = { world: { loop }, plan, nodes: ids.map((id) => ({ id, isBroker: true, starts: 1, isStopping })) };
-  const reach = { upSinceMs: () => upSinceMs, wellSinceMs: () => Math.max(upSinceMs, wellSinceMs ?? 0) };
+  const reach = { upSinceMs: () => upSinceMs, healthySinceMs: () => Math.max(upSinceMs, healthySinceMs ?? 0) };
   const brokers = new Map(ids.map((id) => [id, { brokerEpoch: id, fenced: false }]));
   const bounds = new SessionBounds(reach as unknown as Reach, { image: { brokers } } as unknown as MetadataSafety);
   bounds.onTime(cluster as unknown as SimCluster);
@@ -82,8 +86,8 @@ function endsSession(times: { readonly upSinceMs: number; readonly wellSinceMs?:
 }
 
 test('a session that expires although all brokers were connected is detected (LivelyBrokerIsNotFenced, B19)', () => {
-  assertCheckFails('LivelyBrokerIsNotFenced', () => endsSession({ upSinceMs: 0, wellSinceMs: 7_000 }));
-  endsSession({ upSinceMs: 0, wellSinceMs: 7_001 });
+  assertCheckFails('LivelyBrokerIsNotFenced', () => endsSession({ upSinceMs: 0, healthySinceMs: 7_000 }));
+  endsSession({ upSinceMs: 0, healthySinceMs: 7_001 });
 });
 
 test("fencing the controller's own broker is detected, unless the process was paused (seed 702736)", () => {
@@ -93,5 +97,5 @@ test("fencing the controller's own broker is detected, unless the process was pa
 });
 
 test('the session of a broker that is shutting down may expire while it is still running (seed 5786)', () => {
-  endsSession({ upSinceMs: 0, wellSinceMs: 7_000, isStopping: true });
+  endsSession({ upSinceMs: 0, healthySinceMs: 7_000, isStopping: true });
 });
