@@ -6,15 +6,21 @@
  * blocks until the other members have joined.
  */
 import type { Timer } from '@jackdaw/base';
-import { ErrorCode, type JoinGroupResponse } from '@jackdaw/protocol';
-import { commitOffsets, fetchStableOffsets, readAssignment, type CommitMember } from './admin/groups.ts';
+import { ElementBudget, ErrorCode, type JoinGroupResponse } from '@jackdaw/protocol';
+import { commitOffsets, fetchStableOffsets, type CommitMember } from './admin/groups.ts';
 import { apis } from '@jackdaw/protocol';
 import { assignPartitions, type AssignorName } from './assignors.ts';
 import type { Cluster } from './cluster.ts';
 import { Consumer } from './consumer.ts';
 import type { GroupConsumerOptions } from './consumer-options.ts';
 import { expectSuccess, isRetriable, KafkaError } from './errors.ts';
-import { decodeSubscription, encodeAssignment, encodeSubscription } from './group-protocol.ts';
+import {
+  decodeSubscription,
+  encodeAssignment,
+  encodeSubscription,
+  maxSubscriptionElements,
+  readAssignment,
+} from './group-protocol.ts';
 import type { ClientPlatform } from './platform.ts';
 import type { ConsumedRecord, TopicPartition } from './records.ts';
 import { sleepUnlessAborted } from './sleep.ts';
@@ -283,11 +289,14 @@ export class GroupConsumer {
   }
 
   async #computeAssignments(joined: JoinGroupResponse): Promise<{ memberId: string; assignment: Uint8Array }[]> {
-    const members = joined.members.map(({ memberId, metadata }) => ({ memberId, topics: decodeSubscription(metadata) }));
+    const budget = new ElementBudget(maxSubscriptionElements);
+    const members = joined.members.map(({ memberId, metadata }) => ({ memberId, topics: decodeSubscription(metadata, budget) }));
     const topics = [...new Set(members.flatMap((member) => member.topics))];
     const counts = await this.#countPartitions(topics);
     this.#assignmentSnapshot = { topics, counts, comparedMs: this.#nowMs() };
     const assignor: AssignorName = joined.protocolName === 'roundrobin' ? 'roundrobin' : 'range';
+    // The assignors search each member's topics, so leave out duplicates and topics that do not exist.
+    for (const member of members) member.topics = [...new Set(member.topics)].filter((topic) => counts.has(topic));
     const assignment = assignPartitions(assignor, members, counts);
     return [...assignment].map(([memberId, partitions]) => ({ memberId, assignment: encodeAssignment(partitions) }));
   }

@@ -117,7 +117,6 @@ export {
   fetchOffsets,
   fetchStableOffsets,
   listGroups,
-  readAssignment,
   type CommitMember,
   type CommittedOffset,
   type DescribedGroup,
@@ -195,6 +194,7 @@ export {
 export { Producer } from './producer.ts';
 export { TransactionalProducer } from './transactional-producer.ts';
 export { Consumer } from './consumer.ts';
+export { maxAssignmentElements, readAssignment } from './group-protocol.ts';
 export { GroupConsumer } from './group-consumer.ts';
 export { ShareConsumer, type AcknowledgementFailure } from './share-consumer.ts';
 export type { SharedRecord } from './share-session.ts';

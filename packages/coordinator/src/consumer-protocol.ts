@@ -11,9 +11,11 @@ import {
   consumerProtocolSubscription,
   type ConsumerProtocolSubscription,
   decodeBody,
+  ElementBudget,
   encodeBody,
+  MessageLimitError,
   ProtocolError,
-  Reader,
+  type Reader,
 } from '@jackdaw/protocol';
 import { withPrefix } from './record-prefix.ts';
 
@@ -23,9 +25,12 @@ export const consumerProtocolType = 'consumer';
 /** The latest version that we understand. Newer ones are decoded as this version. */
 const newestVersion = 3;
 
-/** Returns the subscribed topics, or null if the subscription is malformed. */
-export function subscribedTopicsOf(metadata: Uint8Array): string[] | null {
-  return readVersioned(metadata, (reader) => decodeBody(consumerProtocolSubscription, 0, reader).topics);
+/** The most elements that are decoded from the subscriptions and assignments of one group. */
+export const maxEmbeddedElements = 500_000;
+
+/** Returns the subscribed topics, or null if the subscription is malformed or too large. */
+export function subscribedTopicsOf(metadata: Uint8Array, budget = new ElementBudget(maxEmbeddedElements)): string[] | null {
+  return readVersioned(metadata, budget, (reader) => decodeBody(consumerProtocolSubscription, 0, reader).topics);
 }
 
 export interface VersionedSubscription {
@@ -33,18 +38,24 @@ export interface VersionedSubscription {
   readonly subscription: ConsumerProtocolSubscription;
 }
 
-/** Decodes a subscription. Returns null if it is malformed. */
-export function subscriptionOf(metadata: Uint8Array): VersionedSubscription | null {
-  return readVersioned(metadata, (reader, version) => ({
+/** Decodes a subscription. Returns null if it is malformed or too large. */
+export function subscriptionOf(
+  metadata: Uint8Array,
+  budget = new ElementBudget(maxEmbeddedElements),
+): VersionedSubscription | null {
+  return readVersioned(metadata, budget, (reader, version) => ({
     version,
     subscription: decodeBody(consumerProtocolSubscription, version, reader),
   }));
 }
 
-/** Decodes an assignment. Returns null if it is malformed. Empty bytes mean an empty assignment. */
-export function assignmentOf(bytes: Uint8Array): ConsumerProtocolAssignment | null {
+/** Decodes an assignment. Returns null if it is malformed or too large. Empty bytes mean an empty assignment. */
+export function assignmentOf(
+  bytes: Uint8Array,
+  budget = new ElementBudget(maxEmbeddedElements),
+): ConsumerProtocolAssignment | null {
   if (bytes.length === 0) return { assignedPartitions: [], userData: null };
-  return readVersioned(bytes, (reader, version) => decodeBody(consumerProtocolAssignment, version, reader));
+  return readVersioned(bytes, budget, (reader, version) => decodeBody(consumerProtocolAssignment, version, reader));
 }
 
 export function assignmentBytes(
@@ -54,13 +65,18 @@ export function assignmentBytes(
   return withPrefix(version, encodeBody(consumerProtocolAssignment, version, { assignedPartitions, userData: null }));
 }
 
-function readVersioned<Value>(bytes: Uint8Array, read: (reader: Reader, version: number) => Value): Value | null {
+function readVersioned<Value>(
+  bytes: Uint8Array,
+  budget: ElementBudget,
+  read: (reader: Reader, version: number) => Value,
+): Value | null {
   try {
-    const reader = new Reader(bytes);
-    const version = reader.int16();
-    return version < 0 ? null : read(reader, Math.min(version, newestVersion));
+    return budget.decode(bytes, (reader) => {
+      const version = reader.int16();
+      return version < 0 ? null : read(reader, Math.min(version, newestVersion));
+    });
   } catch (error) {
-    if (error instanceof ProtocolError) return null;
+    if (error instanceof ProtocolError || error instanceof MessageLimitError) return null;
     throw error;
   }
 }

@@ -36,6 +36,7 @@ export {
   type RequestHeader,
   type ResponseFrame,
 } from './headers.ts';
+export { ElementBudget } from './element-budget.ts';
 export { ProtocolError } from './protocol-error.ts';
 export { maxElementsPerMessage, maxStringBytes, Reader } from './reader.ts';
 export { errorOnlyResponse, longNameBytes, MessageLimitError, repeatedNameElements } from './request-limits.ts';

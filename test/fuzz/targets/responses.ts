@@ -4,7 +4,7 @@
  */
 import type { Prng } from '@jackdaw/base';
 import { nodeCodecs } from '@jackdaw/broker';
-import { ConnectionError } from '@jackdaw/client';
+import { ConnectionError, KafkaError } from '@jackdaw/client';
 import {
   apis,
   apiDefinitions,
@@ -28,7 +28,6 @@ import type * as WireModule from '../../../packages/client/src/wire.ts';
 import type * as MetadataModule from '../../../packages/client/src/metadata.ts';
 import type * as FetchedBatchesModule from '../../../packages/client/src/fetched-batches.ts';
 import type * as GroupProtocolModule from '../../../packages/client/src/group-protocol.ts';
-import type * as AdminGroupsModule from '../../../packages/client/src/admin/groups.ts';
 import type * as ConsumerProtocolModule from '../../../packages/coordinator/src/consumer-protocol.ts';
 
 type AnyApi = WireModule.AnyApi;
@@ -37,8 +36,7 @@ const { FrameDecoder } = await internal<typeof FramingModule>('client/framing');
 const wire = await internal<typeof WireModule>('client/wire');
 const { toMetadata } = await internal<typeof MetadataModule>('client/metadata');
 const { readFetched } = await internal<typeof FetchedBatchesModule>('client/fetched-batches');
-const { decodeSubscription } = await internal<typeof GroupProtocolModule>('client/group-protocol');
-const { readAssignment } = await internal<typeof AdminGroupsModule>('client/admin/groups');
+const { decodeSubscription, readAssignment } = await internal<typeof GroupProtocolModule>('client/group-protocol');
 const { subscribedTopicsOf } = await internal<typeof ConsumerProtocolModule>('coordinator/consumer-protocol');
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(
@@ -106,6 +104,7 @@ function outcomeOf(run: () => boolean): Outcome {
     return run() ? 'accepted' : 'refused';
   } catch (error) {
     if (error instanceof ProtocolError || error instanceof ConnectionError || isDeclared(error)) return 'refused';
+    if (error instanceof KafkaError && error.codeName === 'POLICY_VIOLATION') return 'refused';
     throw error;
   }
 }

@@ -3,14 +3,15 @@
  */
 import {
   apis,
-  consumerProtocolAssignment,
-  decodeBody,
+  ElementBudget,
   ErrorCode,
   isRetriable as isRetriableCode,
+  maxElementsPerMessage,
   type ConsumerGroupDescribeResponse,
 } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { KafkaError, expectSuccess, UnsupportedError } from '../errors.ts';
+import { readAssignment } from '../group-protocol.ts';
 import type { TopicPartition } from '../records.ts';
 import { askBrokers, type OnUnreachable } from './broker-fan-out.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
@@ -96,10 +97,14 @@ export interface DescribedGroup extends Outcome {
 
 /**
  * Describes a classic or KIP-848 group. An unknown group yields an error or the state "Dead", depending on the broker's
- * version.
+ * version. The leader of a classic group can assign anything, so `maxElements` limits the assignments of all members together.
  */
-export async function describeGroup(cluster: Cluster, groupId: string): Promise<DescribedGroup> {
-  const classic = await describeClassicGroup(cluster, groupId);
+export async function describeGroup(
+  cluster: Cluster,
+  groupId: string,
+  maxElements = maxElementsPerMessage,
+): Promise<DescribedGroup> {
+  const classic = await describeClassicGroup(cluster, groupId, maxElements);
   const isFound = classic.error === undefined && classic.group?.state !== 'Dead';
   if (isFound || (classic.error !== undefined && classic.error.codeName !== 'GROUP_ID_NOT_FOUND')) return classic;
   return (await describeConsumerGroup(cluster, groupId)) ?? classic;
@@ -159,19 +164,20 @@ function partitionsIn({ topicPartitions }: WireGroup['members'][number]['assignm
   return topicPartitions.flatMap(({ topicName: topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 }
 
-function describeClassicGroup(cluster: Cluster, groupId: string): Promise<DescribedGroup> {
+function describeClassicGroup(cluster: Cluster, groupId: string, maxElements: number): Promise<DescribedGroup> {
   return atCoordinator(cluster, groupId, async (nodeId) => {
     const body = await cluster.callNode(nodeId, apis.describeGroups, { groups: [groupId] });
     const group = body.groups[0];
     if (group === undefined) throw new KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR);
     throwIfRetriable(group.errorCode);
     if (group.errorCode !== 0) return { ...outcomeOf(groupId, group.errorCode, group.errorMessage), group: undefined };
+    const budget = new ElementBudget(maxElements);
     const members = group.members.map((member) => ({
       memberId: member.memberId,
       groupInstanceId: member.groupInstanceId,
       clientId: member.clientId,
       host: member.clientHost,
-      partitions: group.protocolType === 'consumer' ? readAssignment(member.memberAssignment) : [],
+      partitions: group.protocolType === 'consumer' ? readAssignment(member.memberAssignment, budget) : [],
       assigned: null,
     }));
     const { groupState: state, protocolType, protocolData: protocol } = group;
@@ -182,17 +188,6 @@ function describeClassicGroup(cluster: Cluster, groupId: string): Promise<Descri
       group: { groupId, type: 'classic', state, ...epochs, protocolType, protocol, coordinatorId: nodeId, members },
     };
   });
-}
-
-/** Decodes a member's assignment: an int16 version followed by the body. It is empty during a rebalance. */
-export function readAssignment(bytes: Uint8Array): TopicPartition[] {
-  if (bytes.length < 2) return [];
-  const version = Math.min(
-    Math.max(((bytes[0] as number) << 8) | (bytes[1] as number), 0),
-    consumerProtocolAssignment.versions[1],
-  );
-  const body = decodeBody(consumerProtocolAssignment, version, bytes.subarray(2));
-  return body.assignedPartitions.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 }
 
 export interface CommittedOffset extends TopicPartition {

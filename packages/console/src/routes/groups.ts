@@ -6,6 +6,7 @@ import {
   describeGroup,
   describeShareGroup,
   fetchOffsets,
+  maxAssignmentElements,
   partitionKey,
   type Cluster,
   type GroupDescription,
@@ -108,7 +109,10 @@ async function detailOf(call: Call): Promise<GroupDetail> {
   const shared = stats.groups.get(id)?.isShare === true ? await ask((cluster) => shareGroupOf(cluster, id)) : null;
   if (shared !== null) return { ...shared, rights: groupRights(rights, id), share: await shareDetailOf(call) };
   const { group, committed } = await ask(async (cluster) => {
-    const [described, offsets] = await Promise.all([describeGroup(cluster, id), fetchOffsets(cluster, id)]);
+    const [described, offsets] = await Promise.all([
+      describeGroup(cluster, id, maxAssignmentElements),
+      fetchOffsets(cluster, id),
+    ]);
     if (described.error !== undefined) throw described.error;
     return { group: described.group, committed: offsets };
   });
@@ -204,7 +208,8 @@ function offsetsOf({ topics, groups }: ClusterStats, { group, committed, cluster
 /** Throws if the group has members, because their next commit would overwrite the reset offsets. */
 async function expectNoMembers(cluster: Cluster, id: string): Promise<void> {
   const shared = await describeShareGroup(cluster, id);
-  const { group, error } = shared === null ? await describeGroup(cluster, id) : { group: shared, error: undefined };
+  const { group, error } =
+    shared === null ? await describeGroup(cluster, id, maxAssignmentElements) : { group: shared, error: undefined };
   // Offsets may be set for a group that does not exist yet.
   if (error !== undefined && error.codeName !== 'GROUP_ID_NOT_FOUND') throw error;
   const members = group?.members.length ?? 0;

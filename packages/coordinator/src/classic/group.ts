@@ -6,9 +6,9 @@
  * This class keeps its indexes consistent and completes parked requests. `rebalance.ts` and the request handlers decide when
  * the state changes. Members are kept in join order.
  */
-import { ErrorCode } from '@jackdaw/protocol';
+import { ElementBudget, ErrorCode } from '@jackdaw/protocol';
 import { assert, expectDefined, sometimes } from '@jackdaw/base';
-import { consumerProtocolType, subscribedTopicsOf } from '../consumer-protocol.ts';
+import { consumerProtocolType, maxEmbeddedElements, subscribedTopicsOf } from '../consumer-protocol.ts';
 import type { Deadline, Deadlines } from '../deadlines.ts';
 import type { Committer, ExpiryBase, Group } from '../group.ts';
 import type { JoinGroupProtocol, JoinGroupResponse, JoinGroupResponseMember, SyncGroupResponse } from '../messages.ts';
@@ -324,9 +324,10 @@ export class ClassicGroup implements Group {
     if (this.#members.size === 0) return new Set();
     if (this.protocolName === null) return null;
     const all = new Set<string>();
+    const budget = new ElementBudget(maxEmbeddedElements);
     for (const member of this.#members.values()) {
       const metadata = metadataFor(member, this.protocolName);
-      const topics = metadata === null ? null : subscribedTopicsOf(metadata);
+      const topics = metadata === null ? null : subscribedTopicsOf(metadata, budget);
       if (topics === null) return null;
       for (const topic of topics) all.add(topic);
     }

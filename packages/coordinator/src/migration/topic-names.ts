@@ -13,7 +13,10 @@ export function byTopicId(topics: TopicResolver, list: readonly Named[]): Partit
   const all = new Map<string, Set<number>>();
   for (const { topic, partitions } of list) {
     const topicId = topics.topicIdOf(topic);
-    if (topicId !== null) all.set(topicId, new Set([...(all.get(topicId) ?? []), ...partitions]));
+    if (topicId === null) continue;
+    const ofTopic = all.get(topicId) ?? new Set();
+    for (const partition of partitions) ofTopic.add(partition);
+    all.set(topicId, ofTopic);
   }
   return all;
 }

@@ -4,10 +4,10 @@
  * Existing members keep their assignments, and their generation becomes the first group epoch. They are asked to rejoin when
  * there is a new assignment for them.
  */
-import { ErrorCode } from '@jackdaw/protocol';
+import { ElementBudget, ErrorCode } from '@jackdaw/protocol';
 import type { ClassicGroup } from '../classic/group.ts';
 import { type ClassicMember, metadataFor } from '../classic/member.ts';
-import { assignmentOf, type VersionedSubscription, subscriptionOf } from '../consumer-protocol.ts';
+import { assignmentOf, maxEmbeddedElements, type VersionedSubscription, subscriptionOf } from '../consumer-protocol.ts';
 import type { Partitions } from '../consumer/assignor.ts';
 import { GroupChange } from '../consumer/change.ts';
 import { ConsumerGroup } from '../consumer/group.ts';
@@ -26,6 +26,8 @@ interface Upgraded {
   readonly claims: Partitions;
 }
 
+const maxConvertedPartitions = 100_000;
+
 export function upgrade(state: ShardState, classic: ClassicGroup): GroupChange | GroupError {
   const { groupId, members } = classic;
   const { migrationPolicy, maxSize } = state.consumerConfigOf(groupId);
@@ -35,12 +37,31 @@ export function upgrade(state: ShardState, classic: ClassicGroup): GroupChange |
   if (!classic.usesConsumerProtocol()) return reject(`its protocol type is ${classic.protocolType ?? 'none'}, not consumer`);
   if (members.size > maxSize) return reject(`has ${members.size} members; the limit of consumer groups is ${maxSize}`);
   const upgraded: Upgraded[] = [];
+  const budget = new ElementBudget(maxEmbeddedElements);
   for (const member of members.values()) {
-    const one = upgradeMember(state.topics, classic, member);
+    const one = upgradeMember(state.topics, member, { group: classic, budget });
+    if (budget.isExceeded) {
+      return reject(
+        `its subscriptions and assignments have at least ${budget.usedElements} elements, but at most ${maxEmbeddedElements} ` +
+          'can be converted; stop its classic members first',
+      );
+    }
     if (typeof one === 'string') return reject(`member ${member.memberId} ${one}`);
     upgraded.push(one);
   }
+  const count = Math.max(countOf(upgraded, 'partitions'), countOf(upgraded, 'claims'));
+  if (count > maxConvertedPartitions) {
+    return reject(
+      `has ${count} partitions, but at most ${maxConvertedPartitions} can be converted; stop its classic members first`,
+    );
+  }
   return applyUpgrade(state, classic, upgraded);
+}
+
+function countOf(members: readonly Upgraded[], kind: 'partitions' | 'claims'): number {
+  let count = 0;
+  for (const member of members) for (const ofTopic of member[kind].values()) count += ofTopic.size;
+  return count;
 }
 
 function applyUpgrade(state: ShardState, classic: ClassicGroup, members: readonly Upgraded[]): GroupChange {
@@ -69,10 +90,14 @@ function isAssigned(topics: TopicResolver, group: ConsumerGroup, members: readon
 }
 
 /** Converts a classic member, or returns the reason why it cannot be converted. */
-function upgradeMember(topics: TopicResolver, group: ClassicGroup, member: ClassicMember): Upgraded | string {
+function upgradeMember(
+  topics: TopicResolver,
+  member: ClassicMember,
+  { group, budget }: { readonly group: ClassicGroup; readonly budget: ElementBudget },
+): Upgraded | string {
   const metadata = group.protocolName === null ? null : metadataFor(member, group.protocolName);
-  const versioned = subscriptionOf(metadata ?? member.protocols[0]?.metadata ?? new Uint8Array(0));
-  const assignment = assignmentOf(member.assignment);
+  const versioned = subscriptionOf(metadata ?? member.protocols[0]?.metadata ?? new Uint8Array(0), budget);
+  const assignment = assignmentOf(member.assignment, budget);
   if (versioned === null || assignment === null) return 'uses an unrecognized consumer protocol format';
   // A custom assignor's user data would be lost in the upgrade.
   if ((assignment.userData?.length ?? 0) > 0) return 'uses a custom assignor';
