@@ -51,6 +51,8 @@ const maxQueueMs = 30_000;
  */
 const maxThreadHeapBytes = 64 * 1024 * 1024;
 const youngGenerationMb = 6;
+/** By default, Node 24 reserves 512 MiB for the compiled code of each thread, and `ulimit -d` counts all of it. */
+const codeRangeSizeMb = 32;
 /** A request submits its tasks one by one. The thread waits this long for the next before it turns to a much heavier user. */
 const anticipationMs = 20;
 const heavierByMs = 100;
@@ -149,7 +151,11 @@ export class TaskThread<Task, Result> {
 
   #startWorker(): Worker | TaskProcess {
     const { program, isIsolated = false } = this.#options;
-    const resourceLimits = { maxOldGenerationSizeMb: maxThreadHeapBytes / 2 ** 20, maxYoungGenerationSizeMb: youngGenerationMb };
+    const resourceLimits = {
+      maxOldGenerationSizeMb: maxThreadHeapBytes / 2 ** 20,
+      maxYoungGenerationSizeMb: youngGenerationMb,
+      codeRangeSizeMb,
+    };
     // Do not inherit this process's options. Under a test runner they would make the worker load the runner.
     const worker = isIsolated
       ? new TaskProcess(program, resourceLimits)
