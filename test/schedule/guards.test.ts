@@ -10,6 +10,7 @@ import {
   createAcls,
   deleteTopics,
   listOffsets,
+  listScheduledRecords,
   TransactionalProducer,
 } from '@jackdaw/client';
 import { startCluster } from '@jackdaw/testing';
@@ -166,6 +167,32 @@ test('records beyond jackdaw.schedule.max.bytes are rejected, and a cancellation
       () => false,
     ),
   );
+});
+
+test('a partition whose records do not fit in memory waits, and delivers them once there is room', async (context) => {
+  const jackdaw = await cluster(context, { 'jackdaw.schedule.max.bytes': '100000' });
+  const client = await jackdaw.client();
+  const setEnabled = (value: string) =>
+    alterConfigs(client, { type: 'topic', name: 'later' }, [{ key: 'jackdaw.schedule.enable', operation: 'set', value }]);
+  const records = (delay: string, length: number) =>
+    Array.from({ length }, (_, index) => ({
+      value: 'v',
+      headers: later(delay, { 'deliver-id': String(index).padEnd(200, '.') }),
+    }));
+  const errorOf = (topic: string, batch: ReturnType<typeof records>): Promise<string> =>
+    jackdaw.produce(topic, batch).then(() => '', String);
+  await jackdaw.produce('later', records('1h', 250));
+  await setEnabled('false');
+  await jackdaw.createTopic('other', { configs: { 'jackdaw.schedule.enable': 'true' } });
+  await jackdaw.waitFor('room for the other topic', async () => (await errorOf('other', records('1h', 250))) === '');
+  await setEnabled('true');
+  const waiting = /later-0 is not loaded: .* need at least \d+ bytes.* limit is 100000\..* Raise jackdaw\.schedule\.max\.bytes/;
+  await jackdaw.waitFor('the partition to wait', async () => waiting.test(await errorOf('later', records('1h', 250))));
+  await deleteTopics(client, ['other']);
+  await jackdaw.waitFor('the partition to load', async () => (await errorOf('later', records('1h', 1))) === '');
+  const pending = await listScheduledRecords(client, { topic: 'later', limit: 1_000 });
+  await alterScheduledRecords(client, { action: 'deliver', topic: 'later', records: pending });
+  assert.equal((await jackdaw.values('orders', { count: 250 })).length, 250);
 });
 
 test('transactions work if transaction.state.log.segment.bytes is below the smallest segment size', async (context) => {

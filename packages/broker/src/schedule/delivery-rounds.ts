@@ -24,7 +24,9 @@ import { peerApis } from '../peers/peer-apis.ts';
 import { PeerError } from '../peers/peer-client.ts';
 import { ControllerError } from '../quorum/controller-driver.ts';
 import { retriableProduceErrors } from '../share/dead-letter-writer.ts';
+import type { CopyTask } from '../share/record-copier.ts';
 import { findTarget, type Target } from './delivery-targets.ts';
+import { userOf } from './schedule-budget.ts';
 import type { ScheduleLeaderOptions } from './schedule-leader.ts';
 import { PendingRecords } from './pending-records.ts';
 
@@ -84,7 +86,9 @@ export class DeliveryRounds {
     const key = JSON.stringify([route.name, found.topicId]);
     const producer = await this.#producerFor(key);
     if (producer === null) return retryBackoffMs;
-    return await broker.copier.read(found.maxMessageBytes, () => this.#beginRound(work, found, { key, producer, atMs }));
+    return await broker.copier.read(this.#copyTask(route.name, found.maxMessageBytes), () =>
+      this.#beginRound(work, found, { key, producer, atMs }),
+    );
   }
 
   async #beginRound(
@@ -174,7 +178,7 @@ export class DeliveryRounds {
     if (leader < 0) return `${topic}-${partition} has no leader`;
     const { maxMessageBytes } = broker.topicConfigs.of(topic);
     const outcome = await broker.copier.copy(
-      maxMessageBytes,
+      this.#copyTask(round.route, maxMessageBytes),
       () => this.#buildBatch(round, shipment, maxMessageBytes),
       (bytes) => this.#produce(leader, { topicId, partition, bytes }),
     );
@@ -184,6 +188,10 @@ export class DeliveryRounds {
     if (retriableProduceErrors.has(errorCode)) return `${topic}-${partition} is not accepting writes: ${errorName(errorCode)}`;
     const detail = errorMessage === null ? errorName(errorCode) : `${errorName(errorCode)}, ${errorMessage}`;
     return { offsets, reason: `${topic} rejected the record: ${detail}`, isFinal: !sequenceErrors.has(errorCode) };
+  }
+
+  #copyTask({ writer }: Route['name'], maxRecordBytes: number): CopyTask {
+    return { user: userOf(writer), source: this.#options.replica.topicName, maxRecordBytes };
   }
 
   async #buildBatch(round: RoundNote, shipment: Shipment, maxMessageBytes: number): Promise<Uint8Array | { skipped: Rejection }> {

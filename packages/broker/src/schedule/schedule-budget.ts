@@ -1,8 +1,8 @@
 /**
  * Bounds the memory of the pending records in all schedule and retry partitions that a broker leads.
  *
- * Only produce requests are rejected: records that are already in a log are counted but always loaded. The last part of the limit
- * is reserved for users who hold little.
+ * Produce requests are rejected at the limit, the last part of which is reserved for users who hold little. Loading a partition
+ * may exceed the limit slightly, so that what was accepted before a restart fits again in any order.
  */
 import type { Clock } from '@jackdaw/base';
 import type { Writer } from '@jackdaw/schedule';
@@ -22,6 +22,9 @@ export interface ScheduledBatch {
 }
 
 const reserveShare = 1 / 16;
+/** How far loading may exceed the limit. A small partition may go twice as far, so that large ones cannot keep it out. */
+const loadingShare = 1 / 8;
+const smallPartitionShare = 1 / 64;
 const measureIntervalMs = 100;
 
 export class ScheduleBudget {
@@ -29,6 +32,10 @@ export class ScheduleBudget {
   readonly #bytesByUser = new Map<string, number>();
   #unmeasured: ScheduledBatch[] = [];
   #usedBytes = 0;
+  /** The memory of the records that the leaders hold, without batches that they have yet to read. */
+  #loadedBytes = 0;
+  /** What single users have loaded beyond the unreserved part of the limit. It does not use up the reserve of others. */
+  #excessBytes = 0;
   #measuredMs = -Infinity;
 
   constructor(options: ScheduleBudgetOptions) {
@@ -42,7 +49,7 @@ export class ScheduleBudget {
     this.#measure();
     const { maxBytes } = this.#options;
     const ownBytes = this.#bytesByUser.get(userOf(writer)) ?? 0;
-    const freeBytes = maxBytes - this.#usedBytes - bytes;
+    const freeBytes = maxBytes - (this.#usedBytes - this.#excessBytes) - bytes;
     if (freeBytes < Math.min(maxBytes * reserveShare, ownBytes + bytes)) {
       return (
         `Scheduled records use ${Math.round(this.#usedBytes)} bytes of this broker's memory, ${Math.round(ownBytes)} of them ` +
@@ -55,15 +62,50 @@ export class ScheduleBudget {
     return null;
   }
 
+  /**
+   * Counts `addedBytes` that a loading partition has just read, which brings it to `partitionBytes`. Returns null, or the reason
+   * why the partition must release its records and wait.
+   */
+  tryLoad(addedBytes: number, partitionBytes: number): string | null {
+    if (addedBytes <= 0) return null;
+    this.#measure();
+    this.#loadedBytes += addedBytes;
+    const maxLoadedBytes = this.#maxLoadedBytes(partitionBytes);
+    if (this.#loadedBytes <= maxLoadedBytes) return null;
+    this.#measuredMs = -Infinity;
+    this.#measure();
+    if (this.#loadedBytes <= maxLoadedBytes) return null;
+    this.#measuredMs = -Infinity;
+    return (
+      `its pending records need at least ${Math.round(partitionBytes)} bytes of memory, other partitions use ` +
+      `${Math.round(this.#loadedBytes - partitionBytes)}, and the limit is ${this.#options.maxBytes}. It is loaded when there ` +
+      'is room. Raise jackdaw.schedule.max.bytes, move leaders to other brokers, or delete unused schedule topics.'
+    );
+  }
+
+  /** Whether a partition of this size could be loaded now. */
+  hasRoomFor(partitionBytes: number): boolean {
+    this.#measure();
+    return this.#loadedBytes + partitionBytes <= this.#maxLoadedBytes(partitionBytes);
+  }
+
+  #maxLoadedBytes(partitionBytes: number): number {
+    const { maxBytes } = this.#options;
+    return maxBytes * (1 + (partitionBytes <= maxBytes * smallPartitionShare ? 2 : 1) * loadingShare);
+  }
+
   #measure(): void {
-    const { clock, sizes } = this.#options;
+    const { clock, sizes, maxBytes } = this.#options;
     if (clock.monotonicMs() - this.#measuredMs < measureIntervalMs) return;
     this.#measuredMs = clock.monotonicMs();
     this.#usedBytes = 0;
     this.#bytesByUser.clear();
     this.#unmeasured = this.#unmeasured.filter(({ isMeasured }) => !isMeasured());
-    for (const { writer, bytes } of this.#unmeasured) this.#add(writer, bytes);
     for (const [writer, bytes] of sizes()) this.#add(writer, bytes);
+    this.#loadedBytes = this.#usedBytes;
+    this.#excessBytes = 0;
+    for (const bytes of this.#bytesByUser.values()) this.#excessBytes += Math.max(0, bytes - maxBytes * (1 - reserveShare));
+    for (const { writer, bytes } of this.#unmeasured) this.#add(writer, bytes);
   }
 
   #add(writer: Writer, bytes: number): void {
@@ -73,6 +115,6 @@ export class ScheduleBudget {
   }
 }
 
-function userOf({ principal, host }: Writer): string {
+export function userOf({ principal, host }: Writer): string {
   return principal === 'User:ANONYMOUS' ? host : principal;
 }

@@ -10,6 +10,7 @@ import { whenCommitted } from '../coordinators/state-log.ts';
 import type { Partition } from '../replica/partition.ts';
 import { sleep } from '../time/sleep.ts';
 import { DeliveryRounds } from './delivery-rounds.ts';
+import type { ScheduleBudget } from './schedule-budget.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
 import { WaitingRecords } from './waiting-records.ts';
 
@@ -35,14 +36,22 @@ const maxAppendDelayMs = 30_000;
 const errorBackoffMs = 1_000;
 /** The longest sleep while records are pending, because timers do not react to wall-clock changes. */
 const maxWaitMs = 1_000;
+/** The longest backoff between attempts to load a partition that did not fit, and the interval of its warning. */
+const maxLoadBackoffMs = 60_000;
 
 export class ScheduleLeader {
   /** Lets operators list and alter the pending records. */
   readonly waiting: WaitingRecords;
   readonly #options: ScheduleLeaderOptions;
-  readonly #state = new SchedulePartition(limits);
+  readonly #budget: ScheduleBudget;
+  #state = new SchedulePartition(limits);
   readonly #rounds: DeliveryRounds;
   #position: Offset;
+  /** False until the log has been replayed up to the high watermark. Nothing is delivered before that. */
+  #isLoaded = false;
+  #loadedBytes = 0;
+  #loadBackoffMs = maxWaitMs;
+  #unloadedReason: string | null = null;
   #running = 0;
   #isClosed = false;
   /** Wakes the main loop while it is sleeping. */
@@ -51,13 +60,14 @@ export class ScheduleLeader {
   #isWoken = false;
   #nextUpkeepMs: number;
 
-  constructor(options: ScheduleLeaderOptions) {
+  constructor(options: ScheduleLeaderOptions, budget: ScheduleBudget) {
     this.#options = options;
+    this.#budget = budget;
     const { replica, broker } = options;
     this.#rounds = new DeliveryRounds(options);
     const { leader } = options;
     const isKnown = (): boolean => leader.isHighWatermarkReady && this.#position >= leader.highWatermark;
-    this.waiting = new WaitingRecords({ ...options, state: this.#state, isKnown });
+    this.waiting = new WaitingRecords({ ...options, state: () => this.#state, isKnown });
     this.#position = replica.log?.logStartOffset ?? 0;
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
     void this.#run();
@@ -66,6 +76,11 @@ export class ScheduleLeader {
   get stats(): ScheduleStats {
     const lateMs = this.#options.broker.clock.wallMs() - this.#state.earliestDueMs;
     return { waitingRecords: this.#state.waiting, lateMs: Math.max(0, lateMs) };
+  }
+
+  /** Explains why the partition is waiting for memory, or is null if it is not. */
+  get unloadedReason(): string | null {
+    return this.#unloadedReason;
   }
 
   sizes(): Iterable<readonly [writer: Writer, bytes: number]> {
@@ -110,6 +125,8 @@ export class ScheduleLeader {
       try {
         await this.#catchUp();
         if (this.#isOver) break;
+        this.#isLoaded = true;
+        this.#unloadedReason = null;
         this.#begin();
         if (broker.clock.monotonicMs() >= this.#nextUpkeepMs) await this.#deleteDelivered();
         if (!this.#isWoken) await this.#waitUntilDue();
@@ -137,8 +154,34 @@ export class ScheduleLeader {
         this.#position = read.nextOffset;
       }
       if (this.#position === fetchOffset) return;
+      const reason = this.#isLoaded ? null : this.#chargeLoaded();
+      if (reason !== null) await this.#unloadUntilRoom(reason);
       if (slices.isOver) await new Promise<void>(slices.next);
     }
+  }
+
+  /** Returns null if the records replayed so far fit in memory, and otherwise the reason. */
+  #chargeLoaded(): string | null {
+    const beforeBytes = this.#loadedBytes;
+    this.#loadedBytes = 0;
+    for (const [, bytes] of this.#state.sizes()) this.#loadedBytes += bytes;
+    return this.#budget.tryLoad(this.#loadedBytes - beforeBytes, this.#loadedBytes);
+  }
+
+  /** Starts over once there is room. Partitions that kept what they had read could block each other forever. */
+  async #unloadUntilRoom(reason: string): Promise<void> {
+    const { replica, broker } = this.#options;
+    const neededBytes = this.#loadedBytes;
+    this.#state = new SchedulePartition(limits);
+    this.#loadedBytes = 0;
+    this.#position = replica.log?.logStartOffset ?? 0;
+    this.#unloadedReason = `${replica.name} is not loaded: ${reason}`;
+    for (let waitedMs = 0; !this.#isOver; waitedMs += maxWaitMs) {
+      if (waitedMs >= this.#loadBackoffMs && this.#budget.hasRoomFor(neededBytes)) break;
+      if (waitedMs % maxLoadBackoffMs === 0) broker.onBlocked(replica.topicName, this.#unloadedReason);
+      await sleep(broker.timers, maxWaitMs);
+    }
+    this.#loadBackoffMs = Math.min(2 * this.#loadBackoffMs, maxLoadBackoffMs);
   }
 
   #replay(chunks: readonly Uint8Array[], fetchOffset: Offset): void {

@@ -30,7 +30,10 @@ export class ScheduleService {
 
   /** Reserves memory for a batch that is about to be appended. Returns null, or the reason to reject the batch. */
   tryReserve(replica: Partition, writer: Writer, bytes: number): string | null {
-    const isMeasured = this.#replicas.get(replica)?.scheduleLeader?.watchNextAppend() ?? ((): boolean => true);
+    const scheduleLeader = this.#replicas.get(replica)?.scheduleLeader;
+    const unloadedReason = scheduleLeader?.unloadedReason ?? null;
+    if (unloadedReason !== null && bytes > 0) return unloadedReason;
+    const isMeasured = scheduleLeader?.watchNextAppend() ?? ((): boolean => true);
     return this.#budget.tryAdd({ writer, bytes, isMeasured });
   }
 
@@ -97,7 +100,7 @@ export class ScheduleService {
     if (known === undefined) return;
     known.scheduleLeader?.close();
     const { leader } = replica;
-    known.scheduleLeader = leader === null ? null : new ScheduleLeader({ replica, leader, broker: this.#broker() });
+    known.scheduleLeader = leader === null ? null : new ScheduleLeader({ replica, leader, broker: this.#broker() }, this.#budget);
   }
 
   #untrack(replica: Partition): void {

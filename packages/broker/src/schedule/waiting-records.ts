@@ -30,7 +30,7 @@ export interface Decision {
 }
 
 interface WaitingRecordsOptions extends ScheduleLeaderOptions {
-  readonly state: SchedulePartition;
+  readonly state: () => SchedulePartition;
   /** Whether the state reflects everything that is committed. */
   readonly isKnown: () => boolean;
 }
@@ -53,7 +53,11 @@ export class WaitingRecords {
     if (error !== ErrorCode.NONE) return error;
     const { state, replica, broker } = this.#options;
     const isRetry = broker.topicConfigs.scheduledOf(replica.topicName)?.kind === 'retry';
-    const found = new Map(state.soonest(limit).map((record) => [record.offset, record]));
+    const found = new Map(
+      state()
+        .soonest(limit)
+        .map((record) => [record.offset, record]),
+    );
     const listed: ListedRecord[] = [];
     for (let rest = [...found.keys()].toSorted((one, other) => one - other); rest.length > 0;) {
       const { records, missing } = await this.#read(rest);
@@ -74,7 +78,7 @@ export class WaitingRecords {
     // No awaits from here on, so that no record is delivered between the check and the append.
     const { state, replica, leader, broker } = this.#options;
     const requested = new Set(offsets);
-    const found = state.find(requested);
+    const found = state().find(requested);
     const waiting = [...requested].filter((offset) => found.get(offset) === 'waiting');
     const refused = [...requested].flatMap((offset) => {
       return found.get(offset) === 'waiting' ? [] : [this.#rejectionOf(offset, found.has(offset))];
@@ -84,12 +88,15 @@ export class WaitingRecords {
     if (appendError !== ErrorCode.NONE) return appendError;
     const result = replica.append(leader, encodeDecision(kind, waiting, broker.clock.wallMs()));
     if (result.kind === 'error') return result.error;
-    if (kind === 'cancelled') state.cancel(waiting);
+    if (kind === 'cancelled') state().cancel(waiting);
     return { refused, endOffset: result.lastOffset + 1 };
   }
 
   #read(offsets: readonly Offset[]): Promise<ReadRecords> {
-    return this.#options.broker.copier.read(0, () => this.#records.read(offsets));
+    const { broker, replica } = this.#options;
+    return broker.copier.read({ user: 'listings', source: replica.topicName, maxRecordBytes: 0 }, () =>
+      this.#records.read(offsets),
+    );
   }
 
   #rejectionOf(offset: Offset, isLeaving: boolean): RejectedRecord {

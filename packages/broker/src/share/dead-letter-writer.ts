@@ -135,7 +135,8 @@ export class DeadLetterWriter {
     if (producer === null) return 'failed to get a producer id from the controller';
     const { maxMessageBytes } = this.#options.topicConfigs.of(topic);
     const errorCode = await this.#options.copier.copy(
-      maxMessageBytes,
+      // A dead letter has no user, and anyone can create many groups, so all groups together count as one user.
+      { user: 'dead letters', source: this.#options.key.groupId, maxRecordBytes: maxMessageBytes },
       () => this.#buildBatch(deadLetters, producer, maxMessageBytes),
       (batch) => this.#send(target, batch),
     );

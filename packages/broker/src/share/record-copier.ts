@@ -4,6 +4,7 @@
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 import { DecompressedTooLargeError, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
+import { FairSemaphore, type Requester } from '../time/fair-semaphore.ts';
 import type { FairTaskQueue } from '../time/task-queue.ts';
 
 /** A record up to this size is copied even if its target only accepts it compressed. */
@@ -21,10 +22,14 @@ export interface RecordCopierOptions {
   readonly largeBatches: Pick<FairTaskQueue, 'run'>;
 }
 
+export interface CopyTask extends Requester {
+  readonly maxRecordBytes: number;
+}
+
 export class RecordCopier {
   readonly #options: RecordCopierOptions;
-  readonly #reading = new ByteSemaphore(maxCopyBytes);
-  readonly #sending = new ByteSemaphore(maxCopyBytes);
+  readonly #reading = new FairSemaphore(maxCopyBytes, maxCopiedRecordBytes);
+  readonly #sending = new FairSemaphore(maxCopyBytes, maxCopiedRecordBytes);
   #slices: Slices | null = null;
 
   constructor(options: RecordCopierOptions) {
@@ -32,8 +37,8 @@ export class RecordCopier {
   }
 
   /** Runs a task that holds records of up to `maxRecordBytes`, once there is memory for it. */
-  async read<T>(maxRecordBytes: number, task: () => Promise<T>): Promise<T> {
-    const release = await this.#reading.acquire(Math.max(maxRecordBytes, maxCopiedRecordBytes));
+  async read<T>(copy: CopyTask, task: () => Promise<T>): Promise<T> {
+    const release = await this.#reading.acquire(copy, Math.max(copy.maxRecordBytes, maxCopiedRecordBytes));
     try {
       await this.#yieldIfDue();
       return await task();
@@ -47,13 +52,13 @@ export class RecordCopier {
    * does not hold up other readers. `send` is skipped if `build` returns something other than a batch.
    */
   async copy<Skipped, Sent>(
-    maxRecordBytes: number,
+    copy: CopyTask,
     build: () => Promise<Uint8Array | { readonly skipped: Skipped }>,
     send: (batch: Uint8Array) => Promise<Sent>,
   ): Promise<Skipped | Sent> {
-    const built = await this.read(maxRecordBytes, async () => {
+    const built = await this.read(copy, async () => {
       const batch = await build();
-      return batch instanceof Uint8Array ? { batch, release: await this.#sending.acquire(batch.length) } : batch;
+      return batch instanceof Uint8Array ? { batch, release: await this.#sending.acquire(copy, batch.length) } : batch;
     });
     if ('skipped' in built) return built.skipped;
     try {
@@ -86,37 +91,5 @@ export class RecordCopier {
 
   #newSlices(): Slices {
     return new Slices('record copies', this.#options.loop);
-  }
-}
-
-/** Grants bytes in FIFO order. A request for more than the total is granted when nothing else is held. */
-class ByteSemaphore {
-  readonly #maxBytes: number;
-  readonly #waiting: { readonly bytes: number; readonly grant: () => void }[] = [];
-  #usedBytes = 0;
-
-  constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
-  }
-
-  /** Resolves to the function that releases the bytes. */
-  acquire(bytes: number): Promise<() => void> {
-    const release = (): void => {
-      this.#usedBytes -= bytes;
-      this.#grant();
-    };
-    return new Promise((resolve) => {
-      this.#waiting.push({ bytes, grant: () => resolve(release) });
-      this.#grant();
-    });
-  }
-
-  #grant(): void {
-    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
-      if (this.#usedBytes > 0 && this.#usedBytes + next.bytes > this.#maxBytes) return;
-      this.#waiting.shift();
-      this.#usedBytes += next.bytes;
-      next.grant();
-    }
   }
 }
