@@ -98,7 +98,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^size of a key or a value that the gateway reads or writes$/, 'gateway/maxDataBytes'],
   [/^size of such a record with its headers$/, 'gateway/maxRecordBytes'],
   [/^time that a consumer's read continues/, 'gateway/maxOverdueMs'],
-  [/^keys and values in a response$/, 'gateway/maxAnswerBytes'],
+  [/^keys and values in a response$/, 'gateway/maxResponseBytes'],
   [/^size of that response as JSON$/, 'gateway/maxRowsBytes'],
   [/^time that a read waits for records$/, 'gateway/maxTimeoutMs'],
   [/^time that a produce stream waits for its client to read responses$/, 'gateway/stuckMs'],
