@@ -154,7 +154,7 @@ async function lead(input: Uint8Array): Promise<Outcome> {
     onPosition: () => undefined,
     onBytesSent: () => undefined,
     onCorrupt: () => undefined,
-    throttle: { allowedBytes: () => Number.POSITIVE_INFINITY, throttleTimeMs: () => 0, record: () => undefined },
+    throttle: { allowedBytes: () => Number.POSITIVE_INFINITY, pauseMs: () => 0, record: () => undefined },
   });
   let outcome: Outcome = 'refused';
   for (const part of lengthPrefixed.split(input).slice(0, maxMessages)) {

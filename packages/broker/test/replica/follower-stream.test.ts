@@ -112,7 +112,7 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
     onCorrupt: () => undefined,
     throttle: {
       allowedBytes: () => throttle.left,
-      throttleTimeMs: () => 100,
+      pauseMs: () => 100,
       record: (_partition, bytes, isInSync) => {
         throttle.recorded += bytes;
         if (!isInSync) throttle.left -= bytes;
