@@ -16,7 +16,7 @@ const topic = 'probe';
 const readyTimeoutMs = 30_000;
 const recordBytes = 1_000;
 const pauseMs = 5;
-/** The number of intervals that a measurement is split into, so that one hiccup of the machine cannot decide it. */
+/** The number of intervals that a measurement is split into, so that one brief stall cannot dominate the result. */
 const intervalCount = 5;
 
 export interface Latencies {

@@ -14,7 +14,7 @@ export interface TurnWatch {
   end(outer: Work | null): void;
   /** Attributes the unlabelled time from now on to `work`, which has just resumed after a wait. */
   resume(work: string): void;
-  /** Attributes the unlabelled time up to now to `work`, which was running after a wait. */
+  /** Charges the event loop time since the last labelled task to `work`. Use it for code that resumed after an await. */
   settle(work: string): void;
 }
 

@@ -331,7 +331,7 @@ export class RequestScope {
     };
     const isInTime = isDone() || (await this.#shared.queue.wait(isDone));
     this.signal.throwIfAborted();
-    if (!isInTime) throw this.#outOfMemory(`this request has waited too long for ${bytes} more`);
+    if (!isInTime) throw this.#outOfMemory(`this request timed out waiting for ${bytes} more bytes`);
   }
 
   #closeOneStalled(): void {

@@ -145,7 +145,7 @@ export class PartitionFollower {
   }
 }
 
-/** Records for the simulator's coverage check which kind of truncation occurred (A1, A3, A6). */
+/** Reports the kind of truncation to the simulator's coverage check (A1, A3, A6). */
 function probeTruncation(plan: Truncation, log: ReplicaLog): void {
   if (plan.isBelowHighWatermark) sometimes('replication: truncation below the high watermark');
   if (plan.isFull) sometimes('replication: truncation of the whole log');

@@ -145,7 +145,7 @@ export class SharePartition {
 
   // Acquisition ---------------------------------------------------------------------------------------------------
 
-  /** Acquires the available records of a log read for the member. */
+  /** Locks the available records in `request.batches` for the member, and returns their ranges. */
   acquire(request: AcquireRequest): AcquiredRecords[] {
     const { fromOffset, batches } = request;
     const acquired: AcquiredRecords[] = [];

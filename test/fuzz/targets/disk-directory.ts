@@ -57,8 +57,8 @@ function change(files: Map<string, Uint8Array | null>, { kind, file, bytes }: Ch
 }
 
 /**
- * Adds a directory, but only in the root and not at a checkpoint's `.tmp` path. No crash or copy leaves a directory under such
- * a name or in place of a partition's file.
+ * Adds a directory, but only in the root and not at a checkpoint's `.tmp` path. Neither a crash nor a copy can create
+ * a directory at such a path, or in place of a partition's file.
  */
 function changeDirectory(files: Map<string, Uint8Array | null>, path: string): void {
   if (!files.has(path) && !path.endsWith('.tmp')) files.set(path, null);

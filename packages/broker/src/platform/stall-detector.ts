@@ -58,7 +58,7 @@ export class StallDetector implements TurnWatch {
   readonly #nowMs: () => number;
   /** The named work that is running, or null if there is none. */
   #work: Work | null = null;
-  /** The work to which the current unnamed time is attributed, if it is known. */
+  /** The task that has resumed after an await, and is charged for the event loop time outside any labelled task. */
   #resumed: Work | null = null;
   /** The most recent named work since the last sample. */
   #ended: Work | null = null;

@@ -77,7 +77,7 @@ async function headersAt(cursor: JsonCursor, slices: Slices): Promise<StreamedRe
     for (const name of cursor.members('a header')) {
       if (name === 'name') key = textIn(cursor.value());
       else if (name === 'value') value = cursor.takesNull() ? null : bytesOfBase64(textIn(cursor.value()));
-      else throw new RestError(restCodes.badRequest, `Unrecognized field: ${shownName(name)} of a header`);
+      else throw new RestError(restCodes.badRequest, `Unrecognized field: ${shownName(name)} in a header`);
     }
     if (key === null) throw new RestError(restCodes.badRequest, 'a header needs a name, and a value in base64');
     headers.push({ key, value });

@@ -1,5 +1,5 @@
 /**
- * Draws a run's broker configuration. The values make events frequent that are rare with the defaults, such as segment rolls,
+ * Draws a run's broker configuration. The values provoke events that are rare with the defaults, such as segment rolls,
  * metadata snapshots, checkpoints and lagging followers. Each is left at its default in some runs.
  */
 import type { Prng } from '@jackdaw/base';

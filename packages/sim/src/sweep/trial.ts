@@ -2,7 +2,7 @@
  * One trial of the sweep: flips one bit on broker 1's disk, restarts the cluster, makes broker 1 the leader, and reads
  * everything.
  *
- * With three replicas nothing acknowledged may be missing, neither on broker 1 nor on the others after it is killed. With one
+ * With three replicas every acknowledged record must be on broker 1, and on the others after it is killed. With one
  * replica only the records of the damaged batch may be missing, and then the broker must have logged the damage and counted it.
  */
 import { Consumer, fetchOffsets, KafkaError, listOffsets, Producer, type Cluster } from '@jackdaw/client';

@@ -57,7 +57,7 @@ export const command = defineCommand({
         leaderless: countLeaderless(topic),
       }),
       kafka: () => topics.map((topic) => topic.name),
-      whenEmpty: searched === 0 ? noTopics : `none of ${searched} topic(s) matches`,
+      whenEmpty: searched === 0 ? noTopics : `none of the ${searched} topic(s) matches`,
     });
   },
 });
