@@ -17,7 +17,7 @@ function throttleWith(options: { readonly limitBytes?: number } = {}) {
   const at = { nowMs: 0, p99Ms: 5 as number | null };
   const limit = {
     allowedBytes: () => options.limitBytes ?? Number.POSITIVE_INFINITY,
-    throttleTimeMs: () => 0,
+    pauseMs: () => 0,
     record: () => undefined,
   };
   const clock = { monotonicMs: () => at.nowMs, wallMs: () => at.nowMs };
