@@ -140,7 +140,7 @@ test('an interrupted produce exits with code 130 and writes the records already 
 test('an empty filtered listing says that nothing matched the filter', { skip }, async () => {
   const topic = await makeTopic('filtered', 1);
   const args = ['topic', 'list', '--regex', topic, '--unavailable-partitions'];
-  assert.match((await run(args)).stderr, /^none of \d+ topic\(s\) matches\n$/);
+  assert.match((await run(args)).stderr, /^none of the \d+ topic\(s\) matches\n$/);
   assert.match((await run(['topic', 'describe', topic, '--unavailable-partitions'])).stderr, /^no matching partitions\n$/);
 });
 
