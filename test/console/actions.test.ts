@@ -64,7 +64,7 @@ browserTest('a long search can be stopped and resumed', async () => {
     await page.getByText('0 found in 2,000 records…').waitFor();
     await page.getByRole('button', { name: 'Stop', exact: true }).click();
     await page.unroute(/cursor=/);
-    await page.getByRole('button', { name: 'Search on', exact: true }).click();
+    await page.getByRole('button', { name: 'Continue searching', exact: true }).click();
     await page.getByText('1 found in 10,000 records (search complete)').waitFor();
   });
 });
@@ -83,13 +83,13 @@ browserTest('older timeline events are loaded on request', async () => {
 browserTest('a paused live tail buffers new records', async () => {
   await withPage({ topics: 3, route: 'topics/orders?live=1' }, async (page) => {
     await page.locator('.message-line').nth(3).waitFor();
-    await page.getByRole('button', { name: 'Hold', exact: true }).click();
+    await page.getByRole('button', { name: 'Pause', exact: true }).click();
     const newest = await page.locator('.message-line .place').first().innerText();
-    const goOn = page.getByRole('button', { name: /^Go on: \d\d new/ });
-    await goOn.waitFor();
+    const resume = page.getByRole('button', { name: /^Resume \(\d\d new\)/ });
+    await resume.waitFor();
     assert.equal(await page.locator('.message-line .place').first().innerText(), newest);
-    await goOn.click();
-    await page.getByRole('button', { name: 'Hold', exact: true }).waitFor();
+    await resume.click();
+    await page.getByRole('button', { name: 'Pause', exact: true }).waitFor();
     await page.waitForFunction((before) => document.querySelector('.message-line .place')?.textContent !== before, newest);
     const offsets = (await page.locator('.message-line .place').allInnerTexts()).map((text) => Number(text.split(':')[1]));
     assert.deepEqual(
@@ -102,13 +102,13 @@ browserTest('a paused live tail buffers new records', async () => {
 
 browserTest('offsets can only be reset after a preview', async () => {
   await withPage({ topics: 3, route: 'groups/warehouse-reader-20' }, async (page, server) => {
-    await page.getByRole('button', { name: 'Move offsets', exact: true }).click();
-    const move = page.getByRole('button', { name: /^Move/ }).last();
-    assert.equal(await move.isDisabled(), true);
+    await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
+    const reset = page.getByRole('button', { name: /^Reset/ }).last();
+    assert.equal(await reset.isDisabled(), true);
     await page.getByRole('button', { name: 'Preview', exact: true }).click();
-    await page.getByText('2,000,000 again').first().waitFor();
+    await page.getByText('2,000,000 replayed').first().waitFor();
     assert.ok(server.requests.every((line) => !line.startsWith('POST') || line.includes('dryRun=1')));
-    await page.getByRole('button', { name: 'Move 3 offsets', exact: true }).click();
+    await page.getByRole('button', { name: 'Reset 3 offsets', exact: true }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     assert.ok(server.requests.includes('POST /groups/warehouse-reader-20/offsets'));
   });
@@ -120,7 +120,7 @@ browserTest('a secured cluster shows the login page first, and again when the se
     await page.getByLabel('User').fill('anna');
     await page.getByLabel('Password').fill('wrong');
     await page.getByRole('button', { name: 'Log in', exact: true }).click();
-    await page.getByText('the user or the password is wrong').waitFor();
+    await page.getByText('Invalid username or password.').waitFor();
     await page.getByLabel('Password').fill('secret');
     await page.getByRole('button', { name: 'Log in', exact: true }).click();
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
@@ -149,7 +149,7 @@ browserTest('unauthorized actions are hidden', async () => {
   await withPage({ topics: 3, session: { rights }, route: 'topics' }, async (page) => {
     await page.getByRole('link', { name: 'orders', exact: true }).waitFor();
     assert.equal(await page.getByRole('button', { name: 'Create topic', exact: true }).count(), 0);
-    await page.getByRole('link', { name: 'Moves', exact: true }).click();
+    await page.getByRole('link', { name: 'Reassignments', exact: true }).click();
     await page.getByText('balancing is on').waitFor();
     assert.equal(await page.getByRole('button', { name: /balancing|Cancel/ }).count(), 0);
   });
@@ -157,17 +157,17 @@ browserTest('unauthorized actions are hidden', async () => {
 
 browserTest('an exact config name ranks above partial matches', async () => {
   await withPage({ topics: 3, route: 'topics/orders/configuration' }, async (page) => {
-    await page.getByRole('searchbox', { name: 'Search keys', exact: true }).fill('retention.ms');
+    await page.getByRole('searchbox', { name: 'Search configs', exact: true }).fill('retention.ms');
     await page.waitForFunction(() => document.querySelector('.config-key code')?.textContent === 'retention.ms');
   });
 });
 
 browserTest('a reassignment that reduces the replica count shows a warning first', async () => {
   await withPage({ topics: 3, route: 'moves' }, async (page) => {
-    await page.getByRole('button', { name: 'Move partitions', exact: true }).click();
+    await page.getByRole('button', { name: 'Reassign partitions', exact: true }).click();
     await page.getByRole('textbox', { name: 'Topic', exact: true }).fill('orders');
     await page.getByRole('textbox', { name: 'Target brokers', exact: true }).fill('1');
-    await page.getByText('Each partition will have 1 replica, and has 3 now: fewer brokers can fail.').waitFor();
+    await page.getByText('Each partition will have 1 replica instead of 3, which reduces fault tolerance.').waitFor();
     await page.getByRole('textbox', { name: 'Target brokers', exact: true }).fill('1, 2, 3');
     await page.getByText('Each partition will have 3 replicas.').waitFor();
   });
@@ -189,7 +189,7 @@ browserTest('promoting a mirrored topic requires confirmation', async () => {
       .getByRole('row', { name: /copied-0/ })
       .getByRole('button', { name: 'Promote', exact: true })
       .click();
-    await page.getByText(/ends with the last record of the source/).waitFor();
+    await page.getByText(/stops once the source's last record is copied/).waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Promote', exact: true }).click();
     await page.getByRole('link', { name: 'copied-0', exact: true }).waitFor({ state: 'detached' });
   });

@@ -55,18 +55,18 @@ async function brokerSteps(context: TestContext, page: Page, cluster: TestCluste
 
   await context.test('a broker config is overridden and then reset to the cluster default', async () => {
     const row = page.getByRole('row').filter({ hasText: 'message.max.bytes' });
-    await page.getByRole('searchbox', { name: 'Search keys', exact: true }).fill('message.max.bytes');
+    await page.getByRole('searchbox', { name: 'Search configs', exact: true }).fill('message.max.bytes');
     await page.getByRole('button', { name: 'Change message.max.bytes', exact: true }).click();
     await page.getByRole('textbox', { name: /^Value/ }).fill('2000000');
     await confirm(page, 'Save');
     await row.getByText('this broker').waitFor();
-    await page.getByRole('searchbox', { name: 'Search keys', exact: true }).fill('');
-    await page.getByLabel(/^Only what differs/).check();
+    await page.getByRole('searchbox', { name: 'Search configs', exact: true }).fill('');
+    await page.getByLabel(/^Non-default values only/).check();
     await row.waitFor();
     assert.equal(await page.getByRole('row').filter({ hasText: 'auto.create.topics.enable' }).count(), 0);
-    await page.getByLabel(/^Only what differs/).uncheck();
+    await page.getByLabel(/^Non-default values only/).uncheck();
     await page.getByRole('button', { name: 'Change message.max.bytes', exact: true }).click();
-    await page.getByRole('button', { name: /^Remove this value/ }).click();
+    await page.getByRole('button', { name: /^Remove this override/ }).click();
     await row.getByText('1048588').waitFor();
   });
 }
@@ -75,7 +75,7 @@ async function topicSteps(context: TestContext, page: Page, cluster: TestCluster
   await context.test('a topic gets more partitions', async () => {
     await page.goto(page.url().replace(/#.*/, '#/topics/invoices/partitions'));
     await page.getByRole('button', { name: 'Add partitions', exact: true }).click();
-    await page.getByRole('textbox', { name: 'Partitions in all', exact: true }).fill('4');
+    await page.getByRole('textbox', { name: 'Total partitions', exact: true }).fill('4');
     await confirm(page, 'Add');
     await page.getByRole('row').nth(4).waitFor();
     assert.equal((await (await cluster.client()).topic('invoices', { isFresh: true })).partitions.length, 4);
@@ -117,12 +117,12 @@ async function accessSteps(context: TestContext, page: Page, cluster: TestCluste
   });
 
   await context.test('an ACL is added and removed', async () => {
-    await tab('Rights');
+    await tab('ACLs');
     await page.getByRole('button', { name: 'Add an ACL', exact: true }).click();
-    await page.getByRole('textbox', { name: 'Who', exact: true }).fill('User:carl');
+    await page.getByRole('textbox', { name: 'Principal', exact: true }).fill('User:carl');
     await page.getByLabel('Permission').selectOption('deny');
     await page.getByLabel('Operation').selectOption('describe-configs');
-    await page.getByLabel('Name is').selectOption('prefixed');
+    await page.getByLabel('Pattern type').selectOption('prefixed');
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('inv');
     await confirm(page, 'Add');
     const row = page.getByRole('row', { name: /User:carl deny describe-configs topic inv/ });
@@ -135,10 +135,10 @@ async function accessSteps(context: TestContext, page: Page, cluster: TestCluste
   await context.test('a quota is set and removed', async () => {
     await tab('Quotas');
     await page.getByRole('button', { name: 'Set a quota', exact: true }).click();
-    await page.getByLabel('For').selectOption('client-id');
+    await page.getByLabel('Entity type').selectOption('client-id');
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('importer');
-    await page.getByLabel('Limit').selectOption('consumer_byte_rate');
-    await page.getByRole('textbox', { name: 'At most', exact: true }).fill('1048576');
+    await page.getByRole('combobox', { name: 'Quota', exact: true }).selectOption('consumer_byte_rate');
+    await page.getByRole('textbox', { name: 'Quota value', exact: true }).fill('1048576');
     await confirm(page, 'Save');
     const row = page.getByRole('row', { name: /client-id importer consumer_byte_rate 1(\.0)? Mi?B\/s/ });
     await row.waitFor();
@@ -155,7 +155,7 @@ async function moveSteps(context: TestContext, page: Page, cluster: TestCluster)
   };
 
   await context.test('the balancer is paused', async () => {
-    await goTo(page, 'Moves');
+    await goTo(page, 'Reassignments');
     await page.getByRole('button', { name: 'Pause balancing', exact: true }).click();
     await page.getByText('balancing is paused').waitFor();
   });
@@ -164,7 +164,7 @@ async function moveSteps(context: TestContext, page: Page, cluster: TestCluster)
     const target = (await replicasOf(0)) === '1' ? '2' : '1';
     await movePartitions(page, { partitions: '0', to: target });
     await cluster.waitFor('the move', async () => (await replicasOf(0)) === target);
-    await page.getByText('No partition is moving').waitFor();
+    await page.getByText('No reassignments are in progress').waitFor();
   });
 
   await context.test('stalled reassignments are cancelled individually and all at once', async () => {
@@ -178,7 +178,7 @@ async function moveSteps(context: TestContext, page: Page, cluster: TestCluster)
     await rows.nth(2).waitFor({ state: 'detached' });
     assert.equal(await replicasOf(1), '2');
     await page.getByRole('button', { name: 'Cancel all', exact: true }).click();
-    await page.getByText('No partition is moving').waitFor();
+    await page.getByText('No reassignments are in progress').waitFor();
     assert.equal(await replicasOf(2), '2');
   });
 
@@ -209,9 +209,9 @@ async function movePartitions(
   page: Page,
   { partitions, to }: { readonly partitions: string; readonly to: string },
 ): Promise<void> {
-  await page.getByRole('button', { name: 'Move partitions', exact: true }).click();
+  await page.getByRole('button', { name: 'Reassign partitions', exact: true }).click();
   await page.getByRole('textbox', { name: 'Topic', exact: true }).fill('invoices');
   await page.getByRole('textbox', { name: 'Partitions', exact: true }).fill(partitions);
   await page.getByRole('textbox', { name: 'Target brokers', exact: true }).fill(to);
-  await confirm(page, 'Move');
+  await confirm(page, 'Reassign');
 }

@@ -33,7 +33,7 @@ browserTest('a killed broker appears immediately in the health summary, partitio
     await page.getByRole('heading', { name: 'Degraded', exact: true }).waitFor();
     await page.getByRole('img', { name: /^Broker 2, offline: 0 leaders/ }).waitFor();
     const story = page.locator('.incidents .failover').first();
-    await story.getByText('17 ms until its partitions had leaders again').waitFor();
+    await story.getByText('17 ms until all affected partitions had a leader').waitFor();
     await story.getByText(/leaders moved from broker 2/).waitFor();
     server.revive(2);
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
@@ -107,14 +107,14 @@ browserTest('a lost connection shows a notice with other brokers, and the page r
   await withPage({ topics: 9 }, async (page, server) => {
     await page.getByRole('heading', { name: 'Healthy', exact: true }).waitFor();
     await server.stop();
-    await page.getByText('Broker 1 does not answer').waitFor();
+    await page.getByText('Broker 1 is not responding').waitFor();
     assert.equal(
       await page.getByRole('link', { name: 'broker 2', exact: true }).getAttribute('href'),
       'http://localhost:9642/#/',
     );
-    await page.getByRole('heading', { name: 'Cut off', exact: true }).waitFor();
+    await page.getByRole('heading', { name: 'Disconnected', exact: true }).waitFor();
     await server.start();
-    await page.getByText('Broker 1 does not answer').waitFor({ state: 'detached' });
+    await page.getByText('Broker 1 is not responding').waitFor({ state: 'detached' });
     server.kill(2);
     await page.getByRole('heading', { name: 'Degraded', exact: true }).waitFor();
   });
@@ -146,7 +146,7 @@ browserTest('a share group page shows unfinished records and no partition owners
   await withPage({ route: 'groups/search-reader-9' }, async (page) => {
     await page.getByText('share group', { exact: true }).waitFor();
     await page.getByRole('columnheader', { name: 'Start', exact: true }).waitFor();
-    assert.equal(await page.getByRole('columnheader', { name: 'Read by', exact: true }).count(), 0);
+    assert.equal(await page.getByRole('columnheader', { name: 'Assigned to', exact: true }).count(), 0);
   });
 });
 
@@ -156,7 +156,7 @@ browserTest('a share group page shows record locks, their expiry and dead letter
     await locks.getByText('1,999,980–1,999,982').waitFor();
     await locks.getByText(/^in \d\d s$/).waitFor();
     const partitions = page.getByRole('table', { name: 'Partitions', exact: true });
-    await partitions.getByRole('columnheader', { name: 'With workers', exact: true }).waitFor();
+    await partitions.getByRole('columnheader', { name: 'Acquired', exact: true }).waitFor();
     await page.getByRole('link', { name: '12 records in orders', exact: true }).click();
     await page.getByRole('heading', { name: 'Topics / orders', exact: true }).waitFor();
   });

@@ -46,7 +46,7 @@ test('the console of one broker manages a three-broker cluster', { skip: noBrows
     await page.getByRole('link', { name: 'Produce', exact: true }).click();
     await page.getByRole('textbox', { name: 'Key', exact: true }).fill('anna');
     await page.getByRole('textbox', { name: 'Value', exact: true }).fill('{"country":"DE","id":12345678901234567890}');
-    await page.getByRole('button', { name: 'Write', exact: true }).click();
+    await page.getByRole('button', { name: 'Produce', exact: true }).click();
     await page.getByRole('link', { name: 'offset 0', exact: true }).click();
     await page.locator('.message-line').getByText('anna').click();
     await page.getByText('12345678901234567890', { exact: true }).waitFor();
@@ -65,8 +65,8 @@ test('the console of one broker manages a three-broker cluster', { skip: noBrows
     await page.getByRole('img', { name: /^Broker 2, online: [1-9]/ }).waitFor();
     await cluster.broker(2).kill();
     await page.getByRole('img', { name: /^Broker 2, (offline|fenced): 0 leaders/ }).waitFor();
-    const story = page.locator('.incidents .failover').filter({ hasText: 'broker 2 is gone' });
-    await story.getByText(/\d m?s until its partitions had leaders again/).waitFor();
+    const story = page.locator('.incidents .failover').filter({ hasText: 'broker 2 is offline' });
+    await story.getByText(/\d m?s until all affected partitions had a leader/).waitFor();
     await story.getByText(/leaders? moved from broker 2/).waitFor();
     await page.getByRole('heading', { name: 'Degraded', exact: true }).waitFor();
     await cluster.broker(2).start();
@@ -128,24 +128,24 @@ async function groupSteps(context: TestContext, page: Page, cluster: TestCluster
     await consumer.disconnect();
     await page.getByRole('navigation', { name: 'Pages', exact: true }).getByRole('link', { name: 'Groups', exact: true }).click();
     await page.getByRole('link', { name: 'billing', exact: true }).click();
-    await page.getByRole('button', { name: 'Move offsets', exact: true }).click();
+    await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
     await page.getByRole('button', { name: 'Preview', exact: true }).click();
-    await page.getByText('1 again').waitFor();
-    await page.getByRole('button', { name: /^Move \d+ offsets/ }).click();
+    await page.getByText('1 replayed').waitFor();
+    await page.getByRole('button', { name: /^Reset \d+ offsets/ }).click();
     await page.getByText('1 behind').waitFor();
   });
 
   await context.test('offsets are reset to an offset, to a timestamp and by a relative shift', async () => {
-    await page.getByRole('button', { name: 'Move offsets', exact: true }).click();
+    await page.getByRole('button', { name: 'Reset offsets', exact: true }).click();
     for (const [way, field, detail] of resets) {
       await page.getByLabel('Reset to').selectOption(way);
       await page.getByLabel(field, { exact: true }).fill(detail);
       await page.getByRole('button', { name: 'Preview', exact: true }).click();
-      await page.getByRole('button', { name: /^Move \d+ offsets/ }).waitFor();
+      await page.getByRole('button', { name: /^Reset \d+ offsets/ }).waitFor();
     }
     await page.getByLabel('Reset to').selectOption('end');
     await page.getByRole('button', { name: 'Preview', exact: true }).click();
-    await page.getByRole('button', { name: /^Move \d+ offsets/ }).click();
+    await page.getByRole('button', { name: /^Reset \d+ offsets/ }).click();
     await page.getByText('0 behind').waitFor();
   });
 
@@ -153,6 +153,6 @@ async function groupSteps(context: TestContext, page: Page, cluster: TestCluster
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByRole('textbox', { name: /^Type/ }).fill('billing');
     await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
-    await page.getByText('No consumer group has read anything yet').waitFor();
+    await page.getByText('There are no consumer groups yet').waitFor();
   });
 }

@@ -69,7 +69,7 @@ async function findRecords(context: TestContext, page: Page, cluster: TestCluste
 
   await context.test('live mode shows new messages as they arrive', async () => {
     await page.getByRole('button', { name: 'Live', exact: true }).click();
-    await page.getByText('0 arrived').waitFor();
+    await page.getByText('0 received').waitFor();
     await cluster.produce('orders', [{ partition: 0, key: 'late', value: '{"order":{"country":"DE"}}' }]);
     await lines.getByText('late').waitFor();
     await page.getByRole('button', { name: 'Live', exact: true }).click();
@@ -99,10 +99,10 @@ async function takeAndWrite(context: TestContext, page: Page, cluster: TestClust
     await page.getByRole('textbox', { name: 'Headers', exact: true }).fill('source=console\ntrace=a=b');
     await page.getByRole('textbox', { name: 'Value', exact: true }).fill('short-lived');
     await page.getByRole('textbox', { name: 'Value', exact: true }).press('Control+Enter');
-    await page.getByText('Written to partition 1 at offset 60').waitFor();
-    await page.getByLabel(/^No value/).check();
-    await page.getByRole('button', { name: 'Write', exact: true }).click();
-    await page.getByText('Written to partition 1 at offset 61').waitFor();
+    await page.getByText('Produced to partition 1 at offset 60').waitFor();
+    await page.getByLabel(/^Null value/).check();
+    await page.getByRole('button', { name: 'Produce', exact: true }).click();
+    await page.getByText('Produced to partition 1 at offset 61').waitFor();
     const written = (await cluster.messages('orders')).filter(({ key }) => String(key) === 'gone');
     assert.deepEqual(
       written.map(({ partition, value }) => [partition, value === null ? null : String(value)]),

@@ -20,7 +20,7 @@ try {
   const { page } = await openPage(browser, address, { viewport: { width: 1360, height: 850 } });
   await produceUntil(Date.now() + trafficMs);
   await cluster.broker(2).kill();
-  await page.getByText('until its partitions had leaders again').waitFor();
+  await page.getByText('until all affected partitions had a leader').waitFor();
   await page.getByRole('img', { name: /^Broker 2, offline/ }).waitFor();
   // Wait for the highlight on the changed cells to fade.
   await page.waitForTimeout(2500);

@@ -27,7 +27,7 @@ const navigationItems = [
   { path: 'schemas', title: 'Schemas' },
   { path: 'brokers', title: 'Brokers' },
   { path: 'transactions', title: 'Transactions' },
-  { path: 'moves', title: 'Moves' },
+  { path: 'moves', title: 'Reassignments' },
   { path: 'mirrors', title: 'Mirrors' },
   { path: 'access', title: 'Access' },
 ] as const;
@@ -122,7 +122,7 @@ function Side({ current }: { current: string }) {
               </button>
             </p>
           )}
-          {user.isReadOnly && <p title="console.read.only">Read-only</p>}
+          {user.isReadOnly && <p title="jackdaw.console=read-only">Read-only</p>}
           <p title={`Cluster ${user.clusterId}`}>Served by broker {user.nodeId}</p>
           <p>{user.version}</p>
         </div>

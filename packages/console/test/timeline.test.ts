@@ -100,12 +100,12 @@ test('a broker failure is one incident, from the last contact until its last rep
   cluster.now += 60_000;
   cluster.fence(3, true);
   assert.deepEqual(cluster.lines, [
-    '1 +40 broker 2 is gone',
+    '1 +40 broker 2 is offline',
     '1 +40 3 leaders moved from broker 2',
-    '1 +40 9 partitions with fewer replicas in sync',
+    '1 +40 ISR shrank for 9 partitions',
     '1 +5040 broker 2 is back',
     '1 +5100 all replicas are in sync again',
-    '2 +0 broker 3 is gone',
+    '2 +0 broker 3 is offline',
   ]);
 });
 
@@ -117,9 +117,9 @@ test('losing the controller starts the incident for its broker', () => {
   cluster.now += 20;
   cluster.fence(1, true);
   assert.deepEqual(cluster.lines, [
-    '1 +0 the controller on broker 1 does not answer',
+    '1 +0 the controller on broker 1 is not responding',
     '1 +300 broker 3 is now the controller',
-    '1 +320 broker 1 is gone',
+    '1 +320 broker 1 is offline',
   ]);
 });
 
@@ -136,9 +136,9 @@ test('successive leader changes are coalesced into one event that is republished
     cluster.now += 10;
   }
   assert.deepEqual(cluster.lines, [
-    '1 +0 broker 1 is gone',
+    '1 +0 broker 1 is offline',
     '1 +0 2 leaders moved from broker 1',
-    '1 +0 2 partitions with fewer replicas in sync',
+    '1 +0 ISR shrank for 2 partitions',
   ]);
   const counts = cluster.told.filter(({ kind }) => kind === 'leaders-moved').map(({ id, count }) => `${id}: ${count}`);
   assert.deepEqual(counts, ['1002: 1', '1002: 2']);
@@ -151,7 +151,7 @@ test('offline partitions and their recovery are reported', () => {
   cluster.now += 700;
   cluster.alter(alone);
   assert.deepEqual(cluster.lines, [
-    '1 +0 3 partitions with fewer replicas in sync',
+    '1 +0 ISR shrank for 3 partitions',
     '1 +0 3 partitions without a leader',
     '1 +700 every partition has a leader again',
     '1 +700 all replicas are in sync again',
@@ -163,7 +163,7 @@ test('a reassignment is a separate incident', () => {
   cluster.alter((before) => ({ ...before, replicas: [1, 2, 3, 4], addingReplicas: [4], removingReplicas: [3] }));
   cluster.now += 4_000;
   cluster.alter((before) => ({ ...before, replicas: [1, 2, 4], isr: [1, 2, 4], addingReplicas: [], removingReplicas: [] }));
-  assert.deepEqual(cluster.lines, ['1 +0 2 partitions on the way to other brokers', '1 +4000 all reassignments have completed']);
+  assert.deepEqual(cluster.lines, ['1 +0 reassigning 2 partitions', '1 +4000 all reassignments have completed']);
 });
 
 test('no more than a thousand events are kept', () => {
@@ -188,12 +188,12 @@ test('two successive broker failures are separate incidents with their own timin
   cluster.fence(3, false);
   cluster.alter((before) => ({ ...before, isr: [1, 2, 3] }));
   assert.deepEqual(cluster.lines, [
-    '1 +0 broker 2 is gone',
+    '1 +0 broker 2 is offline',
     '1 +0 1 leader moved from broker 2',
-    '1 +0 3 partitions with fewer replicas in sync',
-    '2 +0 broker 3 is gone',
+    '1 +0 ISR shrank for 3 partitions',
+    '2 +0 broker 3 is offline',
     '2 +30 1 leader moved from broker 3',
-    '2 +30 3 partitions with fewer replicas in sync',
+    '2 +30 ISR shrank for 3 partitions',
     '1 +120030 broker 2 is back',
     '1 +120030 all replicas of broker 2 are in sync again',
     '2 +5030 broker 3 is back',
@@ -207,7 +207,7 @@ test('a second failure of the same broker starts a new incident', () => {
     cluster.fence(2, isFenced);
     cluster.now += 1_000;
   }
-  assert.deepEqual(cluster.lines, ['1 +0 broker 2 is gone', '1 +1000 broker 2 is back', '2 +0 broker 2 is gone']);
+  assert.deepEqual(cluster.lines, ['1 +0 broker 2 is offline', '1 +1000 broker 2 is back', '2 +0 broker 2 is offline']);
 });
 
 test('offline partitions are attributed to their last leader', () => {
@@ -229,9 +229,9 @@ test('offline partitions are attributed to their last leader', () => {
   }
   assert.deepEqual(cluster.lines, [
     ...[
-      '1 +0 broker 2 is gone',
+      '1 +0 broker 2 is offline',
       '1 +0 1 partition without a leader',
-      '2 +0 broker 3 is gone',
+      '2 +0 broker 3 is offline',
       '2 +0 1 partition without a leader',
     ],
     ...['2 +60000 broker 3 is back', '2 +60000 each of these partitions has a leader again'],
@@ -294,9 +294,9 @@ test('config, ACL, user and quota changes are reported without sensitive values'
     [
       'topic new was created',
       'topic orders: retention.ms is 60000, cleanup.policy was reset to its default',
-      'all brokers: ssl.key.password is new',
+      'all brokers: ssl.key.password changed',
       'User:anna may read topic orders…',
-      'no longer: User:anna may not read topic orders… from 10.0.0.1',
+      'ACL removed: User:anna may not read topic orders… from 10.0.0.1',
       'user anna has a new password',
       'user bert was deleted',
       'quota of user anna: producer_byte_rate is 1000',

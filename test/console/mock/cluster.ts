@@ -105,12 +105,12 @@ export class MockCluster {
       this.controllerId = this.brokerIds.find((one) => !this.gone.has(one)) ?? -1;
       this.term++;
       addEvent('controller-elected', {
-        text: `broker ${this.controllerId} is the new controller`,
+        text: `broker ${this.controllerId} is now the controller`,
         brokerId: this.controllerId,
         sinceMs: 0,
       });
     }
-    addEvent('broker-fenced', { text: `broker ${id} is gone`, brokerId: id, sinceMs: isController ? 41 : 0 });
+    addEvent('broker-fenced', { text: `broker ${id} is offline`, brokerId: id, sinceMs: isController ? 41 : 0 });
     let moved = 0;
     for (const topic of this.topics.values()) {
       topic.partitions = topic.partitions.map((cell) => {
@@ -128,7 +128,7 @@ export class MockCluster {
       sinceMs: isController ? 58 : 17,
     });
     addEvent('isr-shrunk', {
-      text: `${this.#underReplicated()} partitions have a replica less`,
+      text: `ISR shrank for ${this.#underReplicated()} partitions`,
       count: this.#underReplicated(),
       sinceMs: 64,
     });
@@ -167,7 +167,8 @@ export class MockCluster {
     return {
       verdict: gone.length === 0 ? 'healthy' : 'degraded',
       reasons: gone.map(
-        (id) => `Broker ${id} is gone: ${underReplicated} partitions have a replica less. Start it again, or remove it.`,
+        (id) =>
+          `Broker ${id} is offline: ${underReplicated} partitions are under-replicated. Restart it, or reassign its replicas.`,
       ),
       ...{ controllerId: this.controllerId, term: this.term, voters: this.brokerIds, brokers: this.brokers() },
       ...{ topics: this.topics.size, partitions: partitions.length, offline: 0, underReplicated, underMinIsr: 0, moving: 0 },

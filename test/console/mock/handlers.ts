@@ -107,7 +107,7 @@ export function handleRequest(cluster: MockCluster, request: MockRequest): unkno
   const [first = '', , third] = request.parts;
   const route = request.parts.length === 1 ? first : `${first}/*${third === undefined ? '' : `/${third}`}`;
   const found = handlers.get(`${request.method} ${route}`);
-  if (found === undefined) throw new MockProblem(404, 'NOT_FOUND', `there is no ${request.method} ${route}`);
+  if (found === undefined) throw new MockProblem(404, 'NOT_FOUND', `${request.method} ${route} not found`);
   return found(cluster, request);
 }
 
@@ -141,7 +141,7 @@ function pageOf<Row>(
   valueOf: (row: Row, sort: string) => string | number,
 ): unknown {
   const sort = query.get('sort') ?? 'name';
-  if (!sorts.has(sort)) throw new MockProblem(400, 'BAD_REQUEST', `sort=${sort} is not known`);
+  if (!sorts.has(sort)) throw new MockProblem(400, 'BAD_REQUEST', `invalid sort=${sort}`);
   const sign = query.get('descending') === '1' ? -1 : 1;
   const ordered = rows.toSorted((a, b) => {
     const [left, right] = [valueOf(a, sort), valueOf(b, sort)];
@@ -185,7 +185,7 @@ function createTopic(cluster: MockCluster, { body }: MockRequest): unknown {
 
 function topicOf({ topics: all }: MockCluster, { parts }: MockRequest): MockTopic {
   const topic = all.get(parts[1] ?? '');
-  if (topic === undefined) throw new MockProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${parts[1]}"`);
+  if (topic === undefined) throw new MockProblem(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic ${parts[1]} does not exist`);
   return topic;
 }
 
@@ -222,7 +222,7 @@ function groups(cluster: MockCluster, request: MockRequest): unknown {
 
 function groupOf({ groups: all }: MockCluster, { parts }: MockRequest): GroupRow {
   const group = all.get(parts[1] ?? '');
-  if (group === undefined) throw new MockProblem(404, 'GROUP_ID_NOT_FOUND', `there is no group "${parts[1]}"`);
+  if (group === undefined) throw new MockProblem(404, 'GROUP_ID_NOT_FOUND', `group ${parts[1]} not found`);
   return group;
 }
 

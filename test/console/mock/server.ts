@@ -146,7 +146,7 @@ export class MockServer {
     if (method === 'DELETE') this.#isLoggedIn = false;
     if (method === 'POST') {
       this.#isLoggedIn = login?.user === body?.['user'] && login?.password === body?.['password'];
-      if (!this.#isLoggedIn) throw new MockProblem(401, 'LOGIN_REQUIRED', 'the user or the password is wrong');
+      if (!this.#isLoggedIn) throw new MockProblem(401, 'LOGIN_REQUIRED', 'Invalid username or password.');
     }
     return {
       isLoginRequired: login !== undefined,

@@ -79,7 +79,7 @@ export function describePartition({ topic, cell }: MapPartition, cells: Cells, i
     ['in-sync', 'in sync'],
     ['lagging', 'lagging'],
     ['offline', 'offline'],
-    ['arriving', 'arriving'],
+    ['arriving', 'being added'],
     ['leaderless', 'waiting for a leader'],
   ];
   const parts = named.flatMap(([state, text]) => {

@@ -16,7 +16,7 @@ const legend = [
   ['in-sync', 'in sync'],
   ['lagging', 'lagging'],
   ['offline', 'offline'],
-  ['arriving', 'arriving'],
+  ['arriving', 'being added'],
 ] as const;
 
 interface MapProps {

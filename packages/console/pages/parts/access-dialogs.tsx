@@ -36,14 +36,14 @@ export function AclDialog({ onClose, reload }: FormProps) {
         reload();
       }}
     >
-      <Field label="Who" value={row.principal} onText={set('principal')} hint="User:anna, or User:* for all users" />
+      <Field label="Principal" value={row.principal} onText={set('principal')} hint="User:anna, or User:* for all users" />
       <div class="pair">
         <Select label="Permission" value={row.permission} choices={choices('allow', 'deny')} onText={set('permission')} />
         <Select label="Operation" value={row.operation} choices={operations} onText={set('operation')} />
       </div>
       <div class="pair">
         <Select
-          label="Kind"
+          label="Resource type"
           value={row.resourceType}
           choices={choices('topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user')}
           onText={(kind) =>
@@ -119,11 +119,11 @@ export function QuotaDialog({ onClose, reload }: FormProps) {
       }}
     >
       <div class="pair">
-        <Select label="For" value={type} choices={choices('user', 'client-id', 'ip')} onText={setType} />
+        <Select label="Entity type" value={type} choices={choices('user', 'client-id', 'ip')} onText={setType} />
         <Field label="Name" value={name} onText={setName} placeholder="default entity" />
       </div>
       <div class="pair">
-        <Select label="Limit" value={kind} choices={quotaKinds} onText={setKind} />
+        <Select label="Quota" value={kind} choices={quotaKinds} onText={setKind} />
         <Field label="Quota value" value={limit} onText={setLimit} inputMode="decimal" />
       </div>
     </Dialog>

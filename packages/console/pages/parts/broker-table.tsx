@@ -30,7 +30,7 @@ const columns: readonly Column<BrokerRow>[] = [
   { id: 'leaders', title: 'Leaders', isNumber: true, isMinor: true, cell: ({ leaders }) => count(leaders) },
   {
     id: 'in',
-    title: 'Written',
+    title: 'Bytes in',
     isNumber: true,
     isMinor: true,
     cell: ({ rates }) => (rates === null ? '–' : `${bytes(rates.bytesIn)}/s`),

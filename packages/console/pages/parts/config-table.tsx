@@ -10,7 +10,7 @@ import { Table, type Column } from './table.tsx';
 import { Badge, Problem } from './texts.tsx';
 
 const sources: Readonly<Record<ConfigEntry['source'], string>> = {
-  ...{ default: 'default', file: 'broker’s file', cluster: 'cluster', broker: 'this broker', topic: 'this topic' },
+  ...{ default: 'default', file: 'static config', cluster: 'cluster', broker: 'this broker', topic: 'this topic' },
 };
 
 export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayChange: boolean }) {
@@ -85,7 +85,7 @@ function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): r
       ),
     },
     {
-      ...{ id: 'source', title: 'From' },
+      ...{ id: 'source', title: 'Source' },
       cell: ({ source }) => <Badge tone={source === 'default' ? 'quiet' : 'accent'}>{sources[source]}</Badge>,
     },
     ...(mayChange

@@ -17,8 +17,8 @@ export function LostConnection() {
     <div class="lost" role="status">
       <p>
         <b>Broker {session.value?.nodeId} is not responding</b>
-        {lostMs > minReportedOutageMs && ` since ${duration(Math.round(lostMs / 1000) * 1000)}`}. The page shows its last known
-        data and will update when the broker is back.
+        {lostMs > minReportedOutageMs && ` for ${duration(Math.round(lostMs / 1000) * 1000)}`}. The page shows its last known data
+        and will update when the broker is back.
       </p>
       {others.length > 0 && (
         <p>

@@ -11,7 +11,7 @@ import { Problem } from './texts.tsx';
 const strategies = [
   { value: 'start', text: 'Earliest offset' },
   { value: 'end', text: 'Latest offset (skip all records)' },
-  { value: 'time', text: 'A time' },
+  { value: 'time', text: 'Timestamp' },
   { value: 'offset', text: 'Specific offset' },
   { value: 'shift', text: 'Shift by' },
 ];
@@ -52,7 +52,7 @@ export function OffsetResetDialog({ group, onClose, reload }: ResetProps) {
   return (
     <Dialog
       title={`Reset offsets of ${visibleLine(group.id)}`}
-      action={changes === null ? 'Move' : `Reset ${count(changes.length)} offsets`}
+      action={changes === null ? 'Reset' : `Reset ${count(changes.length)} offsets`}
       isDangerous
       isReady={changes !== null && changes.length > 0}
       onClose={onClose}
@@ -119,13 +119,13 @@ function targetOf(strategy: string, detail: string): string | null {
 
 const changeColumns: readonly Column<OffsetChange>[] = [
   { id: 'partition', title: 'Partition', cell: ({ topic, partition }) => visibleLine(`${topic}-${partition}`) },
-  { id: 'before', title: 'Now', isNumber: true, cell: ({ before }) => (before === null ? '–' : count(before)) },
-  { id: 'after', title: 'Then', isNumber: true, cell: ({ after }) => count(after) },
+  { id: 'before', title: 'Current offset', isNumber: true, cell: ({ before }) => (before === null ? '–' : count(before)) },
+  { id: 'after', title: 'New offset', isNumber: true, cell: ({ after }) => count(after) },
   {
     ...{ id: 'difference', title: 'Records', isNumber: true },
     cell: ({ before, after }) => {
       if (before === null || before === after) return <span class="quiet">–</span>;
-      return after > before ? `${count(after - before)} skipped` : `${count(before - after)} again`;
+      return after > before ? `${count(after - before)} skipped` : `${count(before - after)} replayed`;
     },
   },
 ];

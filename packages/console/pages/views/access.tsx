@@ -13,7 +13,7 @@ import { linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
 
 const tabs = [
-  { value: 'acls', text: 'Rights' },
+  { value: 'acls', text: 'ACLs' },
   { value: 'users', text: 'Users' },
   { value: 'quotas', text: 'Quotas' },
 ].map((tab) => ({ ...tab, href: linkTo(['access', tab.value]) }));
@@ -83,7 +83,7 @@ function List<Row>({ kind, columns, keyOf, bodyOf, add, empty, dialog }: ListPro
       {isAdding && dialog({ onClose: () => setIsAdding(false), reload })}
       {removed !== null && (
         <Dialog
-          title="Remove it?"
+          title="Remove this entry?"
           action="Remove"
           isDangerous
           onClose={() => setRemoved(null)}
@@ -122,9 +122,9 @@ function Acls() {
 }
 
 const aclColumns: readonly Column<AclRow>[] = [
-  { id: 'principal', title: 'Who', cell: ({ principal }) => <Name text={principal} /> },
+  { id: 'principal', title: 'Principal', cell: ({ principal }) => <Name text={principal} /> },
   {
-    ...{ id: 'operation', title: 'May' },
+    ...{ id: 'operation', title: 'Operation' },
     cell: ({ permission, operation }) => (
       <>
         <Badge tone={permission === 'allow' ? 'good' : 'bad'}>{permission}</Badge> {visibleLine(operation)}
@@ -132,7 +132,7 @@ const aclColumns: readonly Column<AclRow>[] = [
     ),
   },
   {
-    ...{ id: 'resource', title: 'What' },
+    ...{ id: 'resource', title: 'Resource' },
     cell: ({ resourceType, resourceName, patternType }) => (
       <>
         <span class="quiet">{visibleLine(resourceType)}</span> <Name text={resourceName} />
@@ -140,7 +140,7 @@ const aclColumns: readonly Column<AclRow>[] = [
       </>
     ),
   },
-  { id: 'host', title: 'From', isMinor: true, cell: ({ host }) => (host === '*' ? 'anywhere' : visibleLine(host)) },
+  { id: 'host', title: 'Host', isMinor: true, cell: ({ host }) => (host === '*' ? 'any' : visibleLine(host)) },
 ];
 
 function Users() {
@@ -176,7 +176,7 @@ function Quotas() {
     <List<QuotaRow>
       kind="quotas"
       columns={[
-        { id: 'entity', title: 'For', cell: ({ entity }) => <Name text={entityText(entity)} /> },
+        { id: 'entity', title: 'Entity', cell: ({ entity }) => <Name text={entityText(entity)} /> },
         {
           ...{ id: 'quotas', title: 'Quota values' },
           cell: ({ quotas }) => (

@@ -51,12 +51,12 @@ function Load({ broker }: { broker: BrokerRow }) {
     <dl class="figures">
       <Metric title="Leaders" value={count(broker.leaders)} note={`of ${plural(broker.replicas, 'replica')}`} />
       <Metric
-        title="Written"
+        title="Bytes in"
         value={rates === null ? '–' : `${bytes(rates.bytesIn)}/s`}
         note={rates === null ? '' : `${count(rates.recordsIn)} records/s`}
       />
       <Metric
-        title="Read"
+        title="Bytes out"
         value={rates === null ? '–' : `${bytes(rates.bytesOut)}/s`}
         note={rates === null ? '' : `${count(rates.requests)} requests/s`}
       />

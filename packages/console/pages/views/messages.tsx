@@ -240,10 +240,10 @@ function LiveMessages({ topic, query }: { topic: string; query: MessageQuery }) 
     <>
       <p class="status live-status">
         <button type="button" class={isHeld ? 'primary' : ''} aria-pressed={isHeld} onClick={() => setIsHeld(!isHeld)}>
-          {isHeld ? `Resume (${count(waiting)} new)` : 'Hold'}
+          {isHeld ? `Resume (${count(waiting)} new)` : 'Pause'}
         </button>
         <span>
-          {isConnected ? `${count(arrived)} arrived` : 'Connecting…'}
+          {isConnected ? `${count(arrived)} received` : 'Connecting…'}
           {scanned > arrived && `, ${count(scanned)} records scanned`}
           {arrived > maxBufferedMessages && `; the newest ${count(maxBufferedMessages)} are kept`}
           {skipped > 0 && `; ${count(skipped)} skipped (arrived too fast)`}

@@ -132,7 +132,7 @@ function topicColumns(
     },
     { id: 'partitions', title: 'Partitions', isNumber: true, isMinor: true, cell: ({ partitions }) => count(partitions) },
     {
-      ...{ id: 'missing', title: 'Missing', isNumber: true, isSortable: true },
+      ...{ id: 'missing', title: 'Lag', isNumber: true, isSortable: true },
       cell: ({ missing }) => (missing === null ? '–' : count(missing)),
     },
     {

@@ -80,8 +80,8 @@ function Metrics({ data }: { data: OverviewData }) {
   const troubled = data.offline > 0 ? 'bad' : 'warn';
   return (
     <dl class="figures">
-      <Metric title="Written" value={`${bytes(rates.bytesIn)}/s`} note={`${short(rates.recordsIn)} records/s`} />
-      <Metric title="Read" value={`${bytes(rates.bytesOut)}/s`} note={`${short(rates.requests)} requests/s`} />
+      <Metric title="Bytes in" value={`${bytes(rates.bytesIn)}/s`} note={`${short(rates.recordsIn)} records/s`} />
+      <Metric title="Bytes out" value={`${bytes(rates.bytesOut)}/s`} note={`${short(rates.requests)} requests/s`} />
       <Metric title="Stored" value={bytes(data.bytes)} note={fullestDisk(data.brokers)} />
       <Metric
         title="Under-replicated"
@@ -91,7 +91,7 @@ function Metrics({ data }: { data: OverviewData }) {
       />
       <Metric title="Offline" value={count(data.offline)} note="partitions" tone={data.offline === 0 ? '' : troubled} />
       <Metric
-        title="Moving"
+        title="Reassignments"
         value={count(data.moving)}
         note={data.isBalancePaused ? 'balancing is paused' : 'partitions'}
         href={linkTo(['moves'])}

@@ -56,7 +56,7 @@ export function Moves() {
       </header>
       {failure !== null && <Problem text={failure} />}
       <Table
-        label="Moves"
+        label="Reassignments"
         columns={mayAlter ? [...columns, cancelColumn(change)] : columns}
         rows={data?.moves ?? null}
         keyOf={({ topic, partition }) => `${topic}-${partition}`}
@@ -118,7 +118,7 @@ function ReassignDialog({ onClose, reload }: { onClose: () => void; reload: () =
   return (
     <Dialog
       title="Reassign partitions"
-      action="Move"
+      action="Reassign"
       isReady={topic !== '' && brokers !== null && brokers.length > 0 && chosen !== null}
       onClose={onClose}
       onConfirm={async () => {

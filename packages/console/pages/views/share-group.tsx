@@ -70,7 +70,7 @@ function lockColumns(clients: ReadonlyMap<string, string>): readonly Column<Lock
       ...{ id: 'until', title: 'Lock expires', isNumber: true },
       cell: ({ until }) => (until <= now.value ? 'now' : `in ${duration(Math.ceil((until - now.value) / 1000) * 1000)}`),
     },
-    { id: 'client', title: 'Worker', cell: ({ memberId }) => <Name text={clients.get(memberId) ?? memberId} /> },
+    { id: 'client', title: 'Client', cell: ({ memberId }) => <Name text={clients.get(memberId) ?? memberId} /> },
     {
       ...{ id: 'member', title: 'Member', isMinor: true },
       cell: ({ memberId }) => <span class="quiet long">{visibleLine(memberId)}</span>,

@@ -25,7 +25,7 @@ export function Topic({ name, part }: { name: string; part: string }) {
   const tabs = [
     { value: 'messages', text: 'Messages' },
     ...(data === null || usable(data.rights).includes('write') ? [{ value: 'produce', text: 'Produce' }] : []),
-    ...(data?.isSchedule === true || part === 'waiting' ? [{ value: 'waiting', text: 'Waiting' }] : []),
+    ...(data?.isSchedule === true || part === 'waiting' ? [{ value: 'waiting', text: 'Pending' }] : []),
     { value: 'partitions', text: 'Partitions' },
     { value: 'groups', text: 'Groups' },
     { value: 'configuration', text: 'Configuration' },

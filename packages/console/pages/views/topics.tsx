@@ -32,7 +32,7 @@ const columns: readonly Column<TopicRow>[] = [
   { id: 'records', title: 'Records', isNumber: true, isSortable: true, cell: ({ records }) => count(records) },
   { id: 'bytes', title: 'Size', isNumber: true, isSortable: true, cell: (row) => bytes(row.bytes) },
   {
-    ...{ id: 'bytesIn', title: 'Written', isNumber: true, isSortable: true, isMinor: true },
+    ...{ id: 'bytesIn', title: 'Bytes in', isNumber: true, isSortable: true, isMinor: true },
     cell: ({ rates }) => `${bytes(rates.bytesIn)}/s`,
   },
   { id: 'lag', title: 'Lag', isNumber: true, isSortable: true, cell: ({ lag }) => <Lag value={lag} /> },
@@ -52,7 +52,7 @@ const columns: readonly Column<TopicRow>[] = [
     isMinor: true,
     cell: ({ replicationFactor }) => replicationFactor,
   },
-  { id: 'retention', title: 'Kept', isMinor: true, cell: ({ retention }) => retention },
+  { id: 'retention', title: 'Retention', isMinor: true, cell: ({ retention }) => retention },
 ];
 
 const highLagThreshold = 10_000;

@@ -62,7 +62,7 @@ function columnsFor(onAbort: ((row: TransactionRow) => void) | null): readonly C
     },
     {
       id: 'startedAt',
-      title: 'Began',
+      title: 'Started',
       cell: (row) => (row.startedAt === null ? '–' : <When at={row.startedAt} />),
     },
     { id: 'timeout', title: 'Timeout', isNumber: true, isMinor: true, cell: ({ timeoutMs }) => duration(timeoutMs) },

@@ -30,5 +30,5 @@ function durationText(ms: number): string {
 function sizeText(bytes: number): string {
   const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const power = Math.min(names.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${Number((bytes / 1024 ** power).toFixed(1))} ${names[power]} a partition`;
+  return `${Number((bytes / 1024 ** power).toFixed(1))} ${names[power]} per partition`;
 }

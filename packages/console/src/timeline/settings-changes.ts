@@ -55,7 +55,7 @@ function configChanges(change: ClusterChange, cluster: ClusterState, isSecret: I
     const values = Array.from(names, (name) => {
       const value = overrides?.get(name);
       if (value === undefined) return `${name} was reset to its default`;
-      return `${name} is ${isSecret(type === 'topic' ? 'topic' : 'broker', name) ? 'new' : shown(value)}`;
+      return isSecret(type === 'topic' ? 'topic' : 'broker', name) ? `${name} changed` : `${name} is ${shown(value)}`;
     });
     const whose = type === 'broker' && resourceName === '' ? 'all brokers' : `${type} ${resourceName}`;
     changes.push({ kind: 'config-changed', text: `${whose}: ${listed(values)}` });
