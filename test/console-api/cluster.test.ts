@@ -56,7 +56,7 @@ test('a killed broker appears in the partition map and in the timeline with all 
   }
   const { verdict, reasons } = await api.get<Overview>('/overview');
   assert.equal(verdict, 'degraded');
-  assert.match(reasons.join(' '), /Broker 3 is gone/);
+  assert.match(reasons.join(' '), /Broker 3 is offline/);
   await cluster.waitFor('news of the map', async () => events.of('partitions').length > 0 && events.of('overview').length > 0);
 
   await cluster.broker(3).start();
@@ -108,7 +108,7 @@ test('a restarted broker shows the same timeline as the others, including config
   const texts = await textsOf(2);
   for (const text of [
     'topic orders: retention.ms is 60000',
-    'broker 2 is gone',
+    'broker 2 is offline',
     'quota of user anna: producer_byte_rate is 1000',
   ]) {
     assert.ok(texts.includes(text), `${text}, in ${texts.join('; ')}`);

@@ -22,7 +22,10 @@ test('/metrics and /health are exempt from the console checks', async () => {
   assert.equal(metrics.status, 200);
   assert.equal(metrics.headers['content-security-policy'], undefined);
   const posted = await api.request('/health/live', { method: 'POST' });
-  assert.deepEqual([posted.status, posted.headers['allow'], posted.text], [405, 'GET, HEAD', '{"error":"only GET and HEAD"}\n']);
+  assert.deepEqual(
+    [posted.status, posted.headers['allow'], posted.text],
+    [405, 'GET, HEAD', '{"error":"only GET and HEAD are allowed"}\n'],
+  );
   assert.equal((await api.request('/health/nothing')).status, 404);
 });
 

@@ -179,7 +179,7 @@ test('one user may have all consumers and event streams, and a second user still
   ] as const) {
     const { status, headers, text } = await greedy.request(method, path);
     assert.deepEqual([status, headers['retry-after']], [503, '1']);
-    assert.match(text, /the most it allows, and User:greedy has [12]00/);
+    assert.match(text, /reached its limit of \d+ (HTTP consumers|open event streams), of which User:greedy has [12]00/);
   }
   await newConsumer(modest, 'modest', 'c');
   assert.equal(await greedy.errorOf('GET', '/consumers/greedy/instances/c99/subscription'), '404 40403');

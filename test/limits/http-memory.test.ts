@@ -74,7 +74,7 @@ function bodyTests(): void {
       await expectError('/topics/small', `{${'"a":1,'.repeat(1_300_000)}"a":1}`, /more than 100 fields/);
       await expectError('/topics/small', `{"records":[{${'"key":1,'.repeat(1_000_000)}"key":1}]}`, /more than 100 fields/);
       await expectError(stream, `{"headers":[${'{"name":""},'.repeat(300_000)}{}]}`, /more than 10000 headers/);
-      await expectError('/subjects/s/versions', `[${'[],'.repeat(600_000)}0]`, /200000 are allowed/);
+      await expectError('/subjects/s/versions', `[${'[],'.repeat(600_000)}0]`, /JSON values, but the limit is 200000/);
     });
   });
 }
@@ -184,7 +184,7 @@ function decompressionTests(): void {
         assert.equal((await pages.request('GET', `/api/v1/topics/inflating/messages${query}`)).status, 200);
       }
       const { text } = await pages.request('GET', '/api/v1/topics/inflating/download');
-      assert.equal(text.match(/"error":"the record has more than/g)?.length, 3);
+      assert.equal(text.match(/"error":"the record exceeds/g)?.length, 3);
     });
   });
 }

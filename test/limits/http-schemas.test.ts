@@ -52,7 +52,7 @@ const unreadable: readonly (readonly [name: string, type: string, schema: string
     'AVRO',
     arrayOf(recordOf('R', [])),
     Buffer.concat([avroArrayOf(1e9), Buffer.alloc(900_000)]),
-    /more values|of memory|5000 ms/,
+    /values, the limit for its size|of memory|5000 ms/,
   ],
   [
     'an Avro record that contains itself',
@@ -80,7 +80,7 @@ const unreadable: readonly (readonly [name: string, type: string, schema: string
     'PROTOBUF',
     proto('message M { repeated bool a = 1; }'),
     Buffer.concat([Buffer.of(0, 10, 128, 128, 128, 4), Buffer.alloc(8 * mebibyte, '1')]),
-    /2097152 are converted/,
+    /the conversion limit is 2097152/,
   ],
   [
     'two million packed Protobuf numbers',

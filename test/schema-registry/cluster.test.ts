@@ -94,7 +94,7 @@ test('writes are rejected with a hint if _schemas is not compacted', async () =>
   const register = () =>
     requestRegistry(cluster, ['POST', '/subjects/clicks-value/versions'], { body: recordWith(++fields, 'Click') });
   await cluster.waitFor('the refusal', async () => (await register()).status !== 200);
-  assert.match(JSON.stringify((await register()).body), /cleanup\.policy=delete.*it must be compact: jackdaw topic config set/);
+  assert.match(JSON.stringify((await register()).body), /cleanup\.policy=delete.*it must be compacted: jackdaw topic config set/);
   await setPolicy('compact');
   await cluster.waitFor('schemas to be taken again', async () => (await register()).status === 200);
 });

@@ -42,7 +42,7 @@ test('a search matches substrings case-insensitively and puts an exact match fir
 
 test('invalid sort and paging parameters are rejected with the valid values', async () => {
   await assert.rejects(list([], 'sort=colour'), /invalid sort=colour; use one of name, bytes/);
-  await assert.rejects(list([], 'sort=constructor'), /sorted by name, bytes/);
+  await assert.rejects(list([], 'sort=constructor'), /invalid sort=constructor; use one of name, bytes/);
   await assert.rejects(list([], 'limit=501'), /limit=501: it must be a whole number from 1 to 500/);
   await assert.rejects(list([], 'offset=-1'), /offset=-1/);
 });

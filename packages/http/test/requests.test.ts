@@ -20,11 +20,11 @@ const routes = [
 test('a path matches its route, and the name parameter is decoded', () => {
   assert.deepEqual(findRoute(routes, 'DELETE', '/topics/a%2Fb%20c'), { route: routes[2], name: 'a/b c' });
   assert.equal(findRoute(routes, 'HEAD', '/topics').route, routes[0]);
-  assert.throws(() => findRoute(routes, 'GET', '/topics/'), /nothing at/);
+  assert.throws(() => findRoute(routes, 'GET', '/topics/'), /path \/topics\/ not found/);
   assert.throws(() => findRoute(routes, 'GET', '/topics/a/b'), { status: 404 });
   assert.throws(() => findRoute(routes, 'PUT', '/topics/a'), {
     status: 405,
-    message: 'PUT is not served here, only GET, DELETE',
+    message: 'method PUT is not allowed; use GET, DELETE',
   });
   assert.throws(() => findRoute(routes, 'GET', '/topics/%E0%A4%A'), { status: 400 });
 });
@@ -79,7 +79,7 @@ test('a body with too many JSON values is rejected before it is parsed', async (
   const url = await echo(context);
   const many = await fetch(url, { method: 'POST', body: `[${'[],'.repeat(300_000)}0]` });
   assert.equal(many.status, 400);
-  assert.match(await many.text(), /600002 JSON values, and 200000 are allowed/);
+  assert.match(await many.text(), /600002 JSON values, but the limit is 200000/);
   const quoted = await fetch(url, { method: 'POST', body: JSON.stringify('"[],'.repeat(300_000)) });
   assert.equal(quoted.status, 200);
   await quoted.text();
@@ -89,5 +89,5 @@ test('a deeply nested body is rejected with its depth and the limit', async (con
   const url = await echo(context);
   const deep = await fetch(url, { method: 'POST', body: `${'{"a":['.repeat(10_000)}${']}'.repeat(10_000)}` });
   assert.equal(deep.status, 400);
-  assert.match(await deep.text(), /nested 20000 levels deep, and 500 are allowed/);
+  assert.match(await deep.text(), /nested 20000 levels deep, but the limit is 500/);
 });
