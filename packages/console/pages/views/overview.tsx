@@ -144,7 +144,7 @@ function Graphs({ points }: { points: readonly HistoryPoint[] }) {
         lines={latency}
         format={duration}
         points={points}
-        empty="Requires at least 20 requests per second."
+        empty="Requires 20+ requests/s."
       />
     </div>
   );
