@@ -139,13 +139,7 @@ function Graphs({ points }: { points: readonly HistoryPoint[] }) {
   return (
     <div class="graphs">
       <Chart title="Traffic" lines={traffic} format={rate} points={points} empty="No data yet." />
-      <Chart
-        title="Latency, p99"
-        lines={latency}
-        format={duration}
-        points={points}
-        empty="Requires 20+ requests/s."
-      />
+      <Chart title="Latency, p99" lines={latency} format={duration} points={points} empty="Requires 20+ requests/s." />
     </div>
   );
 }
