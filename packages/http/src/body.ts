@@ -1,6 +1,6 @@
 /**
- * Reads request bodies. Every byte is reserved in the request's scope before it is stored, so the bodies of all connections
- * together stay within the application's memory budget.
+ * Reads request bodies. Memory for every byte is reserved before it is stored, so all concurrent bodies together stay within
+ * the application's budget.
  */
 import type { IncomingMessage } from 'node:http';
 import { ApiError } from './problem.ts';
@@ -59,7 +59,7 @@ export async function* chunksOf(scope: RequestScope): AsyncGenerator<Buffer, voi
 export function expectIdentityEncoding({ headers }: IncomingMessage): void {
   const { 'content-encoding': content = '', 'transfer-encoding': transfer, 'content-length': length = '0' } = headers;
   if (transfer === undefined && Number(length) === 0) return;
-  // Some clients put the charset into this header. It names no compression, so it is accepted.
+  // Some clients mistakenly send the charset as the Content-Encoding. A charset does not imply compression, so accept it.
   if (!/^(identity|utf-?8)?$/i.test(content)) {
     const message = `Content-Encoding ${content.slice(0, 60)} is not supported; send the body uncompressed`;
     throw new ApiError(415, 'BAD_REQUEST', message).withHeader('accept-encoding', 'identity');

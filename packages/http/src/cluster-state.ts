@@ -6,7 +6,7 @@
 export interface PartitionState {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
-  /** −1 if the partition has no leader. */
+  /** The leader's broker ID, or −1 if the partition has no leader. */
   readonly leader: number;
   readonly addingReplicas: readonly number[];
   readonly removingReplicas: readonly number[];

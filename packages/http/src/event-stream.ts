@@ -12,7 +12,7 @@ export interface EventStream {
   end(): void;
 }
 
-/** Many proxies close connections that are idle for a minute. */
+/** The heartbeat interval. Many proxies close connections that are idle for a minute. */
 const keepAliveMs = 20_000;
 const maxQueuedBytes = 4 * 1024 * 1024;
 /** The memory that Node allocates for each pending socket write. */
@@ -35,7 +35,7 @@ export function openEventStream(scope: RequestScope): EventStream {
   scope.onAbort(end);
   if (request.method === 'HEAD') end();
   const sendText = (event: string, json: string): boolean => {
-    // A write after the end would be an uncaught error.
+    // Writing after the response has ended would raise an uncaught error.
     if (response.writableLength > maxQueuedBytes || response.writableEnded || response.destroyed) return false;
     const bytes = Buffer.from(`event: ${event}\ndata: ${json}\n\n`);
     const cost = bytes.length + writeOverheadBytes;

@@ -17,7 +17,7 @@ export interface OwnNames {
 export interface NamedApplication {
   /** The application's name in error messages, such as "the console". */
   readonly name: string;
-  /** How to make the application accept another host name. */
+  /** The hint that explains how to configure an additional host name. */
   readonly remedy: string;
 }
 

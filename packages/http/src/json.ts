@@ -6,11 +6,11 @@ import { readBody } from './body.ts';
 import { badRequest } from './problem.ts';
 import type { RequestScope } from './request-scope.ts';
 
-/** Enough for the largest body: a 1 MB record in base64, with headers. */
+/** The maximum body size, which allows for a 1 MB record in base64 with its headers. */
 const maxJsonBodyBytes = 2 * 1024 * 1024;
-/** `JSON.parse` cannot be interrupted, and its time and memory depend on the number of values more than on their size. */
+/** The maximum number of values in a body. `JSON.parse` cannot be interrupted, and its cost depends mainly on this number. */
 const maxJsonValues = 200_000;
-/** Limited because routes compare and serialize parts of a body recursively. */
+/** The maximum nesting depth, which is limited because routes compare and serialize parts of a body recursively. */
 const maxJsonLevels = 500;
 const bytesPerValue = 64;
 

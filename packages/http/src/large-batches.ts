@@ -37,7 +37,7 @@ export interface BatchMemory {
 export interface LargeBatchReader {
   readonly cluster: Cluster;
   readonly owner: string;
-  /** Called when the reader's turn starts. Throws if the request has been cancelled. */
+  /** Called when it is this reader's turn. It throws if the request has been cancelled. */
   readonly expectWanted: () => void;
 }
 

@@ -45,7 +45,7 @@ interface Shared extends RequestScopesOptions {
 
 /** The base charge for every request, which covers its headers, its objects and a small response. */
 const requestOverheadBytes = 16 * 1024;
-/** How long the client of an aborted request has to read the rest of the response before the connection is closed. */
+/** How long the client of an aborted request may take to read the rest of the response before the connection is closed. */
 const abortGraceMs = 2_000;
 const authorizationCheckMs = 1_000;
 const maxMemoryWaitMs = 20_000;
@@ -109,7 +109,7 @@ export class RequestScopes {
 }
 
 export class RequestScope {
-  /** The key under which this request's user shares memory, slots and threads with other users. */
+  /** The key by which memory, slots and threads are shared fairly between users. */
   readonly owner: string;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -157,9 +157,10 @@ export class RequestScope {
   }
 
   /**
-   * Builds the response and reserves its size. `build` returns null if it has written the response itself. If the response to a
-   * read does not fit, it is dropped and built again once there is memory, so that a request holds nothing while it waits.
-   * A read with side effects must therefore reserve its response while it builds it.
+   * Builds the response and reserves memory for it. `build` returns null if it has written the response itself.
+   *
+   * If the response to a read does not fit, it is discarded and rebuilt once memory is available, so that a waiting request
+   * holds none. A read with side effects must therefore reserve memory while it builds its response.
    */
   async respond<Response extends { readonly text: string } | null>(build: () => Promise<Response>): Promise<Response> {
     const first = await build().then((response) => {

@@ -1,6 +1,6 @@
 /**
- * The per-user Kafka clients through which an HTTP application accesses its own cluster. They connect directly to the brokers'
- * request handlers.
+ * The per-user Kafka clients through which an HTTP application accesses its own cluster. They bypass the network listeners and
+ * call the brokers' request handlers directly.
  */
 import { setRepeating, type Clock, type Randomness, type Scheduler, type Timer } from '@jackdaw/base';
 import { Cluster, type BrokerSocket, type ClientOptions, type ClientPlatform } from '@jackdaw/client';
@@ -22,7 +22,7 @@ export interface ClientsHost {
   readonly codecs: NonNullable<ClientOptions['codecs']>;
   /** Opens a connection to a broker's request handlers that is already authenticated as the user. */
   connect(brokerId: number, user: HttpUser): BrokerSocket;
-  /** Returns the id of the broker that has this host name on connections from `connect`. */
+  /** Maps a host name in a Metadata response on an internal connection (see `connect`) back to its broker ID. */
   brokerAt(host: string): number | null;
 }
 
@@ -32,11 +32,11 @@ interface Client {
   usedMs: number;
 }
 
-/** The number of clients at which idle ones are closed to make room. */
+/** Once there are this many clients, idle ones are closed to make room for new ones. */
 const maxClients = 200;
 const idleMs = 30_000;
 const requestTimeoutMs = 15_000;
-/** Shorter than the CLI's deadline, because a user is waiting for the response. */
+/** The request timeout. It is shorter than the CLI's, because a user is waiting for the response. */
 const deadlineMs = 10_000;
 
 export class UserClients {

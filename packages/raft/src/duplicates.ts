@@ -39,7 +39,10 @@ export function* followersOf(leader: LeaderState): Generator<readonly [NodeId, P
   for (const { id, progress } of leader.duplicates.values()) yield [id, progress];
 }
 
-/** Returns the sender's progress, registering or promoting a duplicate as needed. Undefined for an unknown observer. */
+/**
+ * Returns the replication progress for the sender's process, or undefined for an unknown observer. A second process with the
+ * same node ID is tracked separately, and takes over the ID if its owner is gone.
+ */
 export function progressOfSender(core: RaftCore, leader: LeaderState, sender: Sender): Progress | undefined {
   const { from, directoryId } = sender;
   const known = leader.duplicates.get(directoryId);

@@ -1,5 +1,6 @@
 /**
- * The size limits of the gateway's request bodies. `@jackdaw/http` reads them, within the memory that all requests share.
+ * Defines the size limits for the gateway's request bodies. `@jackdaw/http` enforces them and charges each body to the shared
+ * memory budget.
  */
 import { fieldsOf, readJson, type Fields } from '@jackdaw/http';
 import type { Call } from './call.ts';

@@ -36,7 +36,7 @@ interface Ticket {
   readonly source: Source;
   readonly record: DecodedRecord;
   readonly dueMs: number;
-  /** The topic in which it has to arrive. */
+  /** The topic to which the record must be delivered. */
   readonly target: string;
   state: TicketState;
   wasDue: boolean;
@@ -76,8 +76,8 @@ export class Deliveries implements Check {
   }
 
   /**
-   * Whether any pending record is due by its leader's clock. Records that the target rejects are excluded, since they are
-   * rescheduled.
+   * Whether any pending record is due according to its leader's clock. Records that the target rejects are excluded, since they
+   * are rescheduled.
    */
   hasOverdue(cluster: SimCluster): boolean {
     return [...this.#tickets.values()].some(({ state: fate, source, dueMs, target }) => {

@@ -1,8 +1,8 @@
 /**
- * Checks ISR joins against what the leader knows about the follower.
+ * Checks that the leader has current evidence for every ISR expansion.
  *
- * - JoinsByOwnReport: a replica joins the ISR only based on a position reported under its current broker epoch. What it held
- *   before its last restart proves nothing (A14, KIP-903).
+ * - JoinsByOwnReport: a replica joins the ISR only on the basis of a position that it reported under its current broker epoch.
+ *   Its position before a restart proves nothing (A14, KIP-903).
  */
 import { fail } from './check.ts';
 import type { GhostPartition } from './ghost-partition.ts';

@@ -17,7 +17,7 @@ interface KnownPartition {
   readonly committed: CommittedBatches;
   /** The committed batches that no replica has exposed yet. */
   readonly waiting: { readonly endOffset: number; readonly dueMs: number }[];
-  /** Every record below this offset has been due on some leader, or existed while a leader had no delay. */
+  /** Every record below this offset has been due on some leader, or was in the log while the topic had no delay. */
   dueEnd: number;
   shownEnd: number;
   /**
@@ -42,7 +42,7 @@ export class VisibleEnds implements Check {
     return this.#partitions.get(partition)?.dueEnd ?? 0;
   }
 
-  /** Whether any record is still hidden although it is due by its leader's clock. */
+  /** Whether any record is still hidden although it is due according to its leader's clock. */
   hasOverdue(cluster: SimCluster): boolean {
     return [...this.#partitions].some(([partition, { waiting }]) => {
       const leadership = leadershipOf(cluster, delayedTopic, partition);

@@ -25,7 +25,7 @@ const compactionsCutShort: Scenario = (prng) => {
       ...settings,
       // Longer than any replica's downtime, because a replica that missed a tombstone would keep the record.
       'log.cleaner.delete.retention.ms': '86400000',
-      // Room for only a few keys.
+      // Limit the cleaner's key map to a few keys.
       ...(prng.chance(0.2) ? { 'log.cleaner.dedupe.buffer.size': '100' } : {}),
     },
     topics: topicsOf(prng, 3, 1),

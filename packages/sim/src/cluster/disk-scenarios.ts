@@ -33,7 +33,7 @@ const failuresInSyncs: Scenario = (prng) => ({
 });
 
 const trimmedAndFull: Scenario = (prng) => ({
-  // Start immediately: the less the follower has, the sooner the leader's log start offset passes it.
+  // Start immediately, because the leader's log start offset overtakes a short follower log sooner.
   faults: faultsOf(prng, [['trim-and-fill', 'any', 5, 40]]),
   settings: { ...fastFailover, ...redundant, ...late, 'replica.lag.time.max.ms': '300' },
   topics: topicsOf(prng, 3, 1),

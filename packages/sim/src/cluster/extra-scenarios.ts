@@ -106,7 +106,7 @@ const forgottenProducers: Scenario = (prng) => ({
   },
 });
 
-/** The scenarios for runs that no earlier list was chosen for. */
+/** The scenarios for runs that did not draw one from any earlier list. */
 export const lastScenarios: readonly Scenario[] = [emptiedPartition, rotDown, cutVoters, failuresInStops, forgottenProducers];
 
 export const extraScenarios: readonly Scenario[] = [halfDeaf, jumpingController, aggressiveRetention, recreatedTopics];

@@ -32,9 +32,9 @@ export interface RunPlan {
   readonly seed: number;
   readonly knobs: WorldKnobs;
   readonly nodes: readonly NodePlan[];
-  /** Ids of the nodes that vote in the quorum. */
+  /** The IDs of the quorum's voters. */
   readonly voters: readonly number[];
-  /** Broker configuration of all nodes. */
+  /** The broker config that all nodes share. */
   readonly settings: Readonly<Record<string, string>>;
   readonly topics: readonly TopicPlan[];
   readonly workload: WorkloadPlan;

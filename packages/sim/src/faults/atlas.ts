@@ -97,5 +97,5 @@ function defaultMinInsync(cluster: SimCluster): string {
   return cluster.plan.settings['min.insync.replicas'] ?? '1';
 }
 
-/** `ConfigResource.Type.TOPIC` */
+/** The value of Kafka's `ConfigResource.Type.TOPIC`. */
 const topicConfigs = 2;

@@ -2,8 +2,8 @@
  * Starts a second process with the same `node.id`, from a copied config or a cloned machine. It must have no effect while the
  * original process is alive.
  *
- * The duplicate is killed when the original dies. Which process takes over then is not a safety matter, and the checks observe
- * only the original's disk.
+ * The duplicate is killed when the original dies, because a takeover at that point is safe, and the checks observe only the
+ * original's disk.
  */
 import { sometimes } from '@jackdaw/base';
 import { pickTarget, type FaultContext } from './context.ts';

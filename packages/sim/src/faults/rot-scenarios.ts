@@ -149,7 +149,7 @@ function flipEpoch({ cluster, prng }: FaultContext, node: SimNode, { directory, 
   node.disk.flipBit(path, (position + epochByte) * 8 + bit);
 }
 
-/** Corrupts a leader's records while all other replicas are isolated, so that it must keep leading with its valid data. */
+/** Corrupts a leader's records while all other replicas are isolated, so that it has to keep serving its intact data. */
 export function rotAlone(context: FaultContext): void {
   whenLeading(context, {
     isFit: ({ replicas }, others) => replicas.length > 1 && mayBeAway(context, others),
@@ -232,7 +232,7 @@ export function rotDown(context: FaultContext): void {
   });
 }
 
-/** Waits until the victim is one of two in-sync replicas, has a few batches, and holds no data that exists only there. */
+/** Waits until the victim is one of two in-sync replicas and has a few batches, all of which also exist elsewhere. */
 function whenOneOfTwo(context: FaultContext, { isFit, onDue }: Opportunity<(others: readonly SimNode[]) => boolean>): void {
   const { cluster } = context;
   whenFound(context, {
@@ -281,7 +281,7 @@ function rotAndKill(context: FaultContext, node: SimNode, picked: PickedPartitio
 }
 
 /**
- * Keeps the restarting node from reaching the other replica, and isolates that replica completely once the node has registered.
+ * Blocks the link from the restarting node to the other replica, and fully isolates that replica once the node has registered.
  */
 function comeBackAlone(context: FaultContext, node: SimNode, { state }: PickedPartition): void {
   const { cluster, book } = context;
@@ -321,7 +321,7 @@ interface Opportunity<Fit> {
 
 type FitOfPartition = (state: PickedPartition['state'], others: readonly SimNode[]) => boolean;
 
-/** Waits until the victim leads a suitable partition and holds no data that exists only there. */
+/** Waits until the victim leads a suitable partition, and every record on its disk also exists elsewhere. */
 function whenLeading(context: FaultContext, { isFit, onDue }: Opportunity<FitOfPartition>): void {
   whenFound(context, {
     find: () => {
@@ -357,7 +357,7 @@ function othersOf({ cluster }: FaultContext, node: SimNode, { replicas }: Picked
   return replicas.filter((id) => id !== node.id).map((id) => cluster.node(id));
 }
 
-/** Whether the controller and a majority of the voters remain without these nodes. */
+/** Whether the controller and a majority of the voters would still be available if these nodes were down. */
 function mayBeAway({ cluster }: FaultContext, away: readonly SimNode[]): boolean {
   const { voters } = cluster.plan;
   if (cluster.controller === null || away.includes(cluster.controller)) return false;

@@ -12,8 +12,8 @@ import { Leadership } from './leadership.ts';
 import type { Report } from './violation.ts';
 
 /**
- * A response is attributed to a deposed leader if a later epoch appears within this many further requests. The allowance is
- * needed because a new leader first acknowledges old-epoch records, and its own epoch shows only with the next ones.
+ * A response counts as coming from a deposed leader if a later epoch appears within this many further requests. A new leader
+ * first acknowledges records from the old epoch, so its own epoch becomes visible only with later ones.
  */
 const deposedLeaderLookahead = 3;
 

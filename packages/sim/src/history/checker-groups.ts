@@ -39,7 +39,7 @@ class Offsets {
   #acknowledgements = 0;
   #settled: Attempt = { generation: -1, offset: -1, sentAfter: 0, acknowledgedAs: 0 };
   #open: Attempt[] = [];
-  /** Acknowledged commits that were concurrent with the settled one, so that their order is unknown. */
+  /** Acknowledged commits that were concurrent with the latest one, so that their order is unknown. */
   #rivals: Attempt[] = [];
 
   invoke({ generation, offset }: GroupCommitted): void {

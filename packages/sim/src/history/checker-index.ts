@@ -44,7 +44,7 @@ export interface Transaction {
   readonly name: string;
   /** The history index at which the commit was requested, or Infinity if it never was. */
   commitRequestedAt: number;
-  /** The outcome that the producer received. */
+  /** The transaction outcome that was reported to the producer. */
   outcome: 'unknown' | 'committed' | 'aborted';
   /** True if a `read_committed` consumer has read one of the transaction's records. */
   isSeen: boolean;

@@ -23,9 +23,9 @@ export interface Verdict {
 export interface Counts {
   readonly sent: number;
   readonly acknowledged: number;
-  /** Sends whose outcome the client does not know. */
+  /** The number of sends whose outcome the client does not know. */
   readonly unknown: number;
-  /** Distinct values that were read by anybody. */
+  /** The number of distinct values that any consumer has read. */
   readonly read: number;
   /** The number of values that non-idempotent producers wrote at more than one offset, which is allowed. */
   readonly repeated: number;

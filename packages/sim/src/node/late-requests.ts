@@ -19,7 +19,7 @@ export interface LateRequestsOptions {
   readonly connect: () => Promise<BrokerSocket>;
 }
 
-/** Produce, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn, TxnOffsetCommit. */
+/** The API keys of Produce, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit. */
 const apiKeys: ReadonlySet<number> = new Set([0, 24, 25, 26, 28]);
 const maxDelayMs = 3_000;
 const responseWaitMs = 1_000;

@@ -1,7 +1,6 @@
 /**
- * Every kind of file that a broker stores in a log directory. `docs/internals/stored-files.md` says what protects each.
- *
- * The sweep fails when it meets a file that is not listed here, so a new kind of file cannot be added without being damaged.
+ * Lists every kind of file that a broker stores in a log directory. `docs/internals/stored-files.md` describes how each is
+ * protected. The sweep fails on any unlisted file, so that new kinds of files cannot escape testing.
  */
 import { basename } from 'node:path';
 

@@ -1,9 +1,9 @@
 /**
- * Program: the long form of the bit-flip sweep (`sweep.ts`). Exits 1 if a trial fails.
+ * Runs the full bit-flip sweep (`sweep.ts`), and exits with 1 if a trial fails.
  *
  *   node packages/sim/dist/src/sweep/main.js [--seed 1] [--seeds 2] [--flips 10] [--only TEXT] [--trace]
  *
- * To repeat a failed trial with the brokers' log, pass its name to `--only`, with `--trace` and the same other options.
+ * To rerun a failed trial with broker logs, pass its name to `--only`, add `--trace`, and keep the other options.
  */
 import { parseArgs } from 'node:util';
 import { runSweep, type Trial } from './sweep.ts';

@@ -22,7 +22,10 @@ export interface AcknowledgedRecord {
   readonly offset: number;
   readonly timestamp: number;
   readonly value: string;
-  /** `replaced`: compaction may have removed it. `aborted` and `deleted` records must not be delivered. */
+  /**
+   * The record's expected fate. A `replaced` record may have been compacted away. `aborted` and `deleted` ones must not be
+   * delivered.
+   */
   state: 'live' | 'replaced' | 'aborted' | 'deleted';
 }
 
@@ -47,7 +50,7 @@ export function buildStoppedCluster(scenario: Scenario, seed: number): StoppedCl
     const created = sweep.withClient('create topics', (connection) => createTopics(connection, topicsFor(scenario.replicas)));
     for (const { error } of created) if (error !== undefined) throw error;
     for (let epoch = 0; epoch < 2; epoch++) {
-      // With even seeds all records are of epoch 0, which one flipped bit turns into the next leader's epoch.
+      // With even seeds, all records are in epoch 0, which a single bit flip can turn into the next leader's epoch.
       if (epoch > 0 && seed % 2 === 1) restartVictim(sweep);
       sweep.until('broker 1 leads', () => sweep.isLedByVictim);
       sweep.withClient('write', (connection, client) => workload.writeHistory(connection, client));

@@ -1,6 +1,6 @@
 /**
- * The simulated cluster of the bit-flip sweep: broker 1, whose disk is damaged, either alone or with two more brokers and a
- * separate controller. It keeps broker 1's log lines, and runs clients until they are done.
+ * The simulated cluster for the bit-flip sweep. Broker 1 is the one whose disk is damaged. It runs either alone, or with two
+ * more brokers and a dedicated controller. This class collects the log lines and runs clients to completion.
  */
 import { nodeCodecs } from '@jackdaw/broker';
 import { isRetriable, type Cluster } from '@jackdaw/client';

@@ -13,7 +13,9 @@ import { noFlip, runTrial, type Flip, type TrialResult } from './trial.ts';
 
 export interface SweepOptions {
   readonly seed: number;
-  /** Trials for each kind of file in each scenario. Segments and the journal, which hold the records, get four times as many. */
+  /**
+   * The number of trials per file kind and scenario. Segments and the journal, which hold the records, get four times as many.
+   */
   readonly flipsPerKind: number;
   /** Runs only the trials whose name contains this. */
   readonly only?: string | undefined;
@@ -73,7 +75,7 @@ function filesByKind(disk: MemoryFs): Map<string, string[]> {
   return byKind;
 }
 
-/** In a checkpoint, most flips turn a digit of an offset into another digit: any other flip is easy to notice. */
+/** In a checkpoint, mostly turn one digit of an offset into another, because any other corruption is trivially detected. */
 function pickBit(prng: Prng, disk: MemoryFs, path: string): number {
   const text = /checkpoint$|due-offsets$/.test(path) ? Buffer.from(disk.contentOf(path) ?? []).toString('latin1') : '';
   const digits = [...text.matchAll(/(?<= \d*)\d(?=\d*\n)/g)].map(({ index }) => index);

@@ -19,7 +19,7 @@ export interface WorkloadPlan {
   readonly hasStaticMembers: boolean;
   /** The number of members in a separate group that stall, repeat requests and use stale identities. */
   readonly roughMembers: number;
-  /** The number of members in the KIP-848 group, whose topics change. */
+  /** The number of members in the KIP-848 consumer group. Its topics are created, expanded and deleted during the run. */
   readonly assignedMembers?: number;
   /** The number of workers in the share group, which subscribes to all planned topics. */
   readonly shareWorkers?: number;
@@ -31,7 +31,7 @@ export interface WorkloadPlan {
   readonly deliveryDelayMs?: number;
   /** Whether an operator repeatedly removes and restores the delivery delay. */
   readonly changesDelay?: boolean;
-  /** The number of clients that write to a schedule topic. Every second one uses transactions. */
+  /** The number of clients that write to a schedule topic. Half of them use transactions. */
   readonly schedulers?: number;
   /** Whether to run the payments workload, which uses a retry topic. */
   readonly hasRetries?: boolean;

@@ -1,8 +1,8 @@
 /**
- * Consumer group members that use the classic protocol as awkwardly as it allows.
+ * Consumer group members that exercise the edge cases of the classic protocol.
  *
- * Jackdaw's own consumer rejoins and syncs promptly, and commits only what it owns. Real clients can stall between any two
- * steps. These members stall, use stale member ids, repeat requests on another connection, leave during a rebalance and use old
+ * Jackdaw's own consumer rejoins and syncs promptly, and commits only what it owns, but real clients can stall between any two
+ * steps. These members stall, use stale member IDs, repeat requests on another connection, leave during a rebalance and use old
  * generations. They consume nothing.
  */
 import { apis, describeGroup, type Cluster, type CommitMember } from '@jackdaw/client';

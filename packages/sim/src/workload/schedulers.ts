@@ -1,7 +1,7 @@
 /**
- * Clients that write to a schedule topic. They schedule records with absolute or relative times, replace and cancel them by id,
- * and send some to a topic for which they are too large. Every second client uses transactions, which it commits, aborts or
- * abandons. `checks/deliveries.ts` verifies the results.
+ * Clients that write to a schedule topic. They schedule records with absolute or relative times, replace and cancel them by ID,
+ * and send some that are too large for their target. Half of the clients use transactions, which they commit, abort or abandon.
+ * `checks/deliveries.ts` verifies the results.
  */
 import type { Cluster, ProducerRecord } from '@jackdaw/client';
 import { ticketHeader } from '../checks/deliveries.ts';

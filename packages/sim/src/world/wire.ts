@@ -47,7 +47,7 @@ export class WireEnd {
   peer: WireEnd | null = null;
   events: EndEvents | null = null;
   isEnded = false;
-  /** Bytes that were sent and have not arrived. */
+  /** The number of bytes in flight. */
   inFlightBytes = 0;
   /** The arrival time of the last payload, which the next one must not overtake. */
   #lastDueMs = 0;
@@ -371,7 +371,7 @@ export class Wires {
   }
 }
 
-/** `host:port` → host. */
+/** Returns the host part of a `host:port` address. */
 export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':'));
 }

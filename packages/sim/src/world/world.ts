@@ -23,7 +23,7 @@ export interface WorldKnobs {
 export interface DiskKnobs {
   readonly meanSyncMs: number;
   readonly meanReadMs: number;
-  /** Probability that an operation takes up to `stallMs`. */
+  /** The probability that a disk operation stalls for up to `stallMs`. */
   readonly stalls: number;
   readonly stallMs: number;
 }
