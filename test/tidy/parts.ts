@@ -69,7 +69,7 @@ function targetOf(file: SourceFile, specifier: string): Pick<SourceFile, 'path'>
 }
 
 /**
- * Returns a file's part: `segment` for `packages/log/src/segment/segment.ts`, or `log-config` for
+ * Returns a file's component: `segment` for `packages/log/src/segment/segment.ts`, or `log-config` for
  * `packages/log/src/log-config.ts`.
  */
 function partOf({ path }: Pick<SourceFile, 'path'>): string {
