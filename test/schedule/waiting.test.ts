@@ -95,7 +95,7 @@ test('a record is delivered early exactly once, and one that is not pending is r
   assert.deepEqual(await started.values('orders', { count: 2 }), ['year', 'hour']);
   assert.deepEqual(await alter(client, 'drop', day), [undefined]);
   assert.deepEqual(await listPending(client), []);
-  assert.match((await alter(client, 'deliver', day))[0] ?? '', /no pending records/);
+  assert.match((await alter(client, 'deliver', day))[0] ?? '', /no pending record at offset/);
 });
 
 test('a confirmed deliver or drop survives an immediate leader kill', async (context) => {

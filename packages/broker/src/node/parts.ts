@@ -96,6 +96,7 @@ export class NodeParts {
     this.membership = this.#newMembership();
     this.#copier = new RecordCopier({
       loop: environment.platform,
+      timers: environment.platform.scheduler,
       codecs: nodeCodecs,
       largeBatches: { run: (owner, task) => this.services.produceQueues.largeBatches.run(owner, task) },
     });

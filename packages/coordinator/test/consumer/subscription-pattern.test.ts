@@ -35,7 +35,7 @@ test('an invalid RE2 expression is rejected with the reason', () => {
 });
 
 test('an expression that would be slow to compile is rejected', () => {
-  assert.match(errorOf('a'.repeat(maxPatternSize + 1)), /it has 10001 characters, and 10000 are allowed/);
+  assert.match(errorOf('a'.repeat(maxPatternSize + 1)), /it has 10001 characters, but the limit is 10000/);
   assert.match(errorOf(String.raw`\pL{1000}`.repeat(2)), /more than 10000 steps/);
   assert.match(errorOf(`(${'a'.repeat(20)}){600}`), /more than 10000 steps/);
   assert.match(errorOf('[a-z]{900}'.repeat(12)), /more than 10000 steps/);
