@@ -50,7 +50,7 @@ test('a blocked reassignment names the broker that is down, and cancelling resto
   );
   assert.equal((await run('partition move slow --to 1,3 --throttle 1')).code, 0);
   await cluster.broker(3).stop();
-  const expected = /waiting: slow-0, for broker 3, which is down; start it again, or call the moves off with `.* --cancel/;
+  const expected = /waiting: slow-0, for broker 3, which is down; start it again, or cancel the reassignments with `.* --cancel/;
   assert.match((await run('partition list')).stderr, expected);
   assert.match((await run('cluster balance')).stdout, expected);
   assert.match((await run('partition list --cancel')).stdout, /^slow-0 +2,1 +stays where it was$/m);

@@ -1,7 +1,8 @@
 /**
  * The mock server's API handlers, one per route. Changes made by a page persist, so that tests can inspect them.
  */
-import type { AclRow, ConfigEntry, GroupRow, Message, OffsetChange, QuotaRow, TopicRow, UserRow } from '@jackdaw/console';
+import type { AclRow, ConfigEntry, GroupRow, Message, OffsetChange, QuotaRow, TopicRow } from '@jackdaw/console';
+import { acls, quotas, users } from './access.ts';
 import type { MockCluster, MockTopic } from './cluster.ts';
 import { hostile } from './hostile.ts';
 import { contains, endOffset, messageAt } from './messages.ts';
@@ -287,18 +288,4 @@ const brokerConfig: readonly ConfigEntry[] = [
   entry('ssl.key.password', null, { source: 'file', type: 'password', documentation: 'Of the private key.' }),
   entry('log.cleaner.threads', '1', { type: 'int', documentation: 'How many logs are compacted at once.' }),
   entry('advertised.listeners', hostile(0), { source: 'broker', documentation: hostile(1) }),
-];
-
-const acls: AclRow[] = Array.from({ length: 9 }, (_none, index) => ({
-  ...{ principal: `User:${index < 3 ? hostile(index) : 'anna'}`, host: index % 2 === 0 ? '*' : '10.0.0.7', operation: 'read' },
-  permission: index % 4 === 3 ? 'deny' : 'allow',
-  ...{ resourceType: 'topic', resourceName: `orders-${index}`, patternType: index % 2 === 0 ? 'literal' : 'prefixed' },
-}));
-const users: UserRow[] = ['anna', 'billing', hostile(0)].map((name) => ({
-  name,
-  mechanisms: ['SCRAM-SHA-256', 'SCRAM-SHA-512'],
-}));
-const quotas: QuotaRow[] = [
-  { entity: { user: 'anna' }, quotas: { producer_byte_rate: 10_485_760, request_percentage: 50 } },
-  { entity: { 'client-id': null }, quotas: { consumer_byte_rate: 52_428_800 } },
 ];

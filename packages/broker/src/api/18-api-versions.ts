@@ -27,7 +27,7 @@ const firstVersionWithLevelZero = 4;
 export const apiVersionsHandler = (served: () => readonly number[]): ApiHandler =>
   defineHandler({
     api: apis.apiVersions,
-    access: ({ allowAll: everybody }) => everybody('clients send it before they authenticate'),
+    access: ({ allowAll }) => allowAll('clients send it before they authenticate'),
     handle: (broker, request, context) => {
       if (context.version >= firstVersionWithSoftware) {
         if (!isValid(request)) return { errorCode: ErrorCode.INVALID_REQUEST, apiKeys: [] };

@@ -8,7 +8,7 @@ import { forwardAsClient, noTimestamp, checkTokenRequest } from './token-request
 
 export const renewDelegationTokenHandler = defineHandler({
   api: apis.renewDelegationToken,
-  access: ({ allowAll: everybody }) => everybody('the controller checks that the caller is the owner or a renewer'),
+  access: ({ allowAll }) => allowAll('the controller checks that the caller is the owner or a renewer'),
   handle: (broker, request, context) => {
     const errorCode = checkTokenRequest(broker, context);
     if (errorCode !== ErrorCode.NONE) return { errorCode, expiryTimestampMs: noTimestamp, throttleTimeMs: 0 };

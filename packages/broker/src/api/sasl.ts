@@ -12,7 +12,7 @@ const noBytes = new Uint8Array(0);
 
 export const saslHandshakeHandler = defineHandler({
   api: apis.saslHandshake,
-  access: ({ allowAll: everybody }) => everybody('it starts authentication'),
+  access: ({ allowAll }) => allowAll('it starts authentication'),
   handle: (_broker, { mechanism }, { connection, version }) =>
     connection.login?.onHandshake(mechanism, version) ?? { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] },
   errorResponse: (_request, { errorCode }) => ({ errorCode, mechanisms: [] }),
@@ -20,7 +20,7 @@ export const saslHandshakeHandler = defineHandler({
 
 export const saslAuthenticateHandler = defineHandler({
   api: apis.saslAuthenticate,
-  access: ({ allowAll: everybody }) => everybody('it is part of authentication'),
+  access: ({ allowAll }) => allowAll('it is part of authentication'),
   handle: (_broker, { authBytes }, { connection }) =>
     connection.login?.onAuthenticate(Buffer.from(authBytes)) ?? {
       errorCode: ErrorCode.ILLEGAL_SASL_STATE,

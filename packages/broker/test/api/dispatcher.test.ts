@@ -32,7 +32,7 @@ async function dispatch(options: { handle: () => Response | Promise<Response>; r
   const seen = { sent: 0, aborted: 0, errors: 0, responses: [] as number[] };
   const handler = defineHandler({
     api: apis.findCoordinator,
-    access: ({ allowAll: everybody }) => everybody('a test'),
+    access: ({ allowAll }) => allowAll('a test'),
     handle: options.handle,
     errorResponse: options.refuse,
   });
@@ -116,7 +116,7 @@ test('a large response is encoded in time slices, and encoding errors are still 
     const notExpected = (): void => assert.fail('it has an answer');
     const handler = defineHandler({
       api: apis.metadata,
-      access: ({ allowAll: everybody }) => everybody('a test'),
+      access: ({ allowAll }) => allowAll('a test'),
       handle: () => body,
       errorResponse: () => ({ ...response, topics: [] }),
     });
@@ -151,7 +151,7 @@ test('a producer over its quota is muted before the response, so pipelined reque
   const events: string[] = [];
   const handler = defineHandler({
     api: apis.produce,
-    access: ({ allowAll: everybody }) => everybody('a test'),
+    access: ({ allowAll }) => allowAll('a test'),
     // Never completes, as if the replicas did not respond.
     handle: () => new Promise(() => events.push('handled')),
     errorResponse: () => ({ responses: [] }),

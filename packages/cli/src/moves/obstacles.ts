@@ -63,7 +63,7 @@ function obstacleTo(
   const lost = adding.filter(isDown);
   if (lost.length > 0) {
     const start = `start ${lost.length === 1 ? 'it' : 'them'} again`;
-    const remedy = `${start}, or call the moves off with \`jackdaw partition list --cancel\``;
+    const remedy = `${start}, or cancel the reassignments with \`jackdaw partition list --cancel\``;
     return found(`new ${lost.join()}`, `for ${brokersText(lost)}, which ${lost.length === 1 ? 'is' : 'are'} down`, remedy);
   }
   const missing = old.filter((id) => !removing.includes(id) && !isr.includes(id));

@@ -38,7 +38,7 @@ test('a target broker that is down is reported once for all partitions that it b
   });
   assert.deepEqual(linesOf({ topics, ongoing, storageReports: storageReports([4]) }), [
     'waiting: orders-0, orders-1, orders-2 and 2 more, for broker 4, which is down; ' +
-      'start it again, or call the moves off with `jackdaw partition list --cancel`',
+      'start it again, or cancel the reassignments with `jackdaw partition list --cancel`',
   ]);
   assert.deepEqual(linesOf({ topics, ongoing }), [], 'what is copied waits for nothing');
 });

@@ -126,8 +126,8 @@ function fullestDisk(brokers: readonly BrokerRow[]): string {
 }
 
 const traffic = [
-  { title: 'written', color: '--accent', value: ({ bytesIn }: HistoryPoint) => bytesIn },
-  { title: 'read', color: '--second', value: ({ bytesOut }: HistoryPoint) => bytesOut },
+  { title: 'bytes in', color: '--accent', value: ({ bytesIn }: HistoryPoint) => bytesIn },
+  { title: 'bytes out', color: '--second', value: ({ bytesOut }: HistoryPoint) => bytesOut },
 ];
 const latency = [
   { title: 'produce', color: '--accent', value: ({ produceMs }: HistoryPoint) => produceMs },
