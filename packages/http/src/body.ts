@@ -8,7 +8,7 @@ import type { RequestScope } from './request-scope.ts';
 
 /** The time allowed from the end of the headers to the last byte of the body. */
 export const bodyTimeoutMs = 30_000;
-/** The size assumed when admitting a body without a Content-Length. */
+/** The body size to assume when admitting a request that has no Content-Length header. */
 const assumedChunkedBytes = 256 * 1024;
 
 /** Reads the whole body. Rejects with an `ApiError`, in which case the client may still be sending. */
@@ -76,7 +76,7 @@ export class BodyBuffer {
   #buffer = Buffer.alloc(0);
   #length = 0;
 
-  /** `maxBytes` caps how much capacity the buffer allocates ahead of need. */
+  /** The buffer grows in advance of the data, but does not preallocate more than `maxBytes`. */
   constructor(scope: Pick<RequestScope, 'reserve' | 'release'>, maxBytes: number) {
     this.#scope = scope;
     this.#maxBytes = maxBytes;

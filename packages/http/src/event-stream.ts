@@ -46,7 +46,7 @@ export function openEventStream(scope: RequestScope): EventStream {
   return { sendText, send: (event, data) => sendText(event, JSON.stringify(data)), end };
 }
 
-/** The string is referenced until its bytes are flushed, so both count against the budget. */
+/** The string stays in memory until its encoded bytes are flushed, so both the string and the bytes count against the budget. */
 export function writeCostOf(text: string): number {
   return text.length + Buffer.byteLength(text);
 }

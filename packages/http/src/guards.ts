@@ -5,7 +5,7 @@ import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { ApiError } from './problem.ts';
 
-/** The addresses at which an application is served. */
+/** The URL and host names through which clients reach an application. */
 export interface OwnNames {
   /** The external URL behind a proxy, or null if there is none. */
   readonly publicUrl: URL | null;
@@ -37,7 +37,10 @@ export function expectOwnHost(
   throw new ApiError(421, 'BAD_REQUEST', `${name} does not accept the host name "${host.slice(0, 100)}"; ${remedy}`);
 }
 
-/** Whether the host name exists only in private networks, so that no outsider can point it at this broker. */
+/**
+ * Whether the host name can exist only in private networks, which means that an outside attacker cannot make it resolve to this
+ * broker.
+ */
 export function isPrivateName({ headers }: IncomingMessage): boolean {
   const host = nameIn(headers.host ?? '');
   return host !== '' && (!host.includes('.') || privateNames.test(host));

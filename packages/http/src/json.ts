@@ -36,7 +36,10 @@ export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes)
 
 const [quote, backslash, comma, openBrace, openBracket, closeBrace, closeBracket] = Buffer.from('"\\,{[}]');
 
-/** Returns an upper bound on the number of values: each one except the outermost follows a comma or an opening bracket. */
+/**
+ * Returns an upper bound on the number of JSON values in the body. It relies on the fact that every value except the outermost
+ * follows a comma or an opening bracket.
+ */
 function measure(bytes: Buffer): { readonly values: number; readonly levels: number } {
   let values = 1;
   let depth = 0;

@@ -28,7 +28,7 @@ export function isBatchPrefix(bytes: Uint8Array): boolean {
   return bytes.length === prefixBytes;
 }
 
-/** The broker's memory budget, which is charged for a batch while it is being read. */
+/** The broker's memory budget. A batch counts against this budget while the batch is being read. */
 export interface BatchMemory {
   overdraw(bytes: number): void;
   release(bytes: number): void;
@@ -37,7 +37,7 @@ export interface BatchMemory {
 export interface LargeBatchReader {
   readonly cluster: Cluster;
   readonly owner: string;
-  /** Called when it is this reader's turn. It throws if the request has been cancelled. */
+  /** Called when this reader reaches the front of the queue. Throws if the request has been cancelled. */
   readonly expectWanted: () => void;
 }
 
@@ -53,7 +53,10 @@ export class LargeBatches {
     this.#memory = memory;
   }
 
-  /** Fetches the batch whose prefix is in `fetched` and passes it to `use`, which must not retain its bytes. */
+  /**
+   * Fetches the large batch that the prefix in `fetched` refers to, and passes the batch to `use`. The callback must not keep a
+   * reference to the batch's bytes.
+   */
   async read<T>(fetched: FetchedBytes, reader: LargeBatchReader, use: (range: FetchedRange) => Promise<T>): Promise<T> {
     const { topic, partition, fromOffset: offset, bytes, aborted } = fetched;
     const maxBytes = prefixBytes + new DataView(bytes.buffer, bytes.byteOffset).getInt32(lengthPosition);

@@ -7,7 +7,7 @@ import type { RequestScope } from './request-scope.ts';
 
 export interface Columns<Item> {
   readonly nameOf: (item: Item) => string;
-  /** The sort keys other than the name. */
+  /** The keys that the list can be sorted by, in addition to the name. */
   readonly sorts: Readonly<Record<string, (item: Item) => number | string>>;
   /** The maximum page size. Defaults to 500 rows. */
   readonly maxRows?: number;

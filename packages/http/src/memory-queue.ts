@@ -1,4 +1,7 @@
-/** A queue of requests that are waiting for memory. Each occupies a connection, so the connection limits bound its length. */
+/**
+ * A queue of requests that are waiting for memory. Each request occupies a connection, so the connection limits also limit the
+ * length of the queue.
+ */
 import { setRepeating, type Timer, type Timers } from '@jackdaw/base';
 
 interface Waiter {

@@ -37,13 +37,13 @@ interface Shared extends RequestScopesOptions {
   readonly queue: MemoryQueue;
   readonly turns: RequestTurns;
   readonly progress: SendProgress;
-  /** The requests whose client has not read anything for `stalledMs`, by owner. */
+  /** The requests whose clients have not read any response data for `stalledMs`, grouped by user. */
   readonly stalled: Map<string, Set<RequestScope>>;
-  /** The requests that currently hold an admission from `admitStep`. */
+  /** The requests that `admitStep` has admitted and that still hold their admission. */
   readonly admitted: Set<RequestScope>;
 }
 
-/** The base charge for every request, which covers its headers, its objects and a small response. */
+/** The memory charged to every request, to cover its headers, its objects and a small response. */
 const requestOverheadBytes = 16 * 1024;
 /** How long the client of an aborted request may take to read the rest of the response before the connection is closed. */
 const abortGraceMs = 2_000;
@@ -75,7 +75,8 @@ export class RequestScopes {
   }
 
   /**
-   * Runs `handle` in a new scope once the user is scheduled. Rejects with status 503 if there is no memory for another request.
+   * Waits for the user's turn in the scheduler, and then runs `handle` in a new scope. Rejects with status 503 if there is no
+   * memory for another request.
    */
   async run<T>(exchange: Exchange, user: HttpUser, handle: (scope: RequestScope) => Promise<T>): Promise<T> {
     const scope = new RequestScope(exchange, ownerOf(user), this.#shared);
@@ -109,7 +110,7 @@ export class RequestScopes {
 }
 
 export class RequestScope {
-  /** The key by which memory, slots and threads are shared fairly between users. */
+  /** Identifies the user for the purpose of sharing memory, stream slots and threads fairly. */
   readonly owner: string;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -117,7 +118,7 @@ export class RequestScope {
   readonly #shared: Shared;
   readonly #lease: Lease;
   readonly #aborted = new AbortController();
-  /** The bytes of the lease that were reserved in advance and are still unused. */
+  /** The number of bytes that were reserved in advance and have not been used yet. */
   #aheadBytes = 0;
   #turnEndMs = 0;
 
@@ -157,10 +158,10 @@ export class RequestScope {
   }
 
   /**
-   * Builds the response and reserves memory for it. `build` returns null if it has written the response itself.
+   * Builds the response and reserves memory for it. `build` returns null if it has already written the response.
    *
-   * If the response to a read does not fit, it is discarded and rebuilt once memory is available, so that a waiting request
-   * holds none. A read with side effects must therefore reserve memory while it builds its response.
+   * If the response to a read request does not fit in memory, the response is discarded and rebuilt later, so that a waiting
+   * request holds no memory. A read request that has side effects must therefore reserve memory while building its response.
    */
   async respond<Response extends { readonly text: string } | null>(build: () => Promise<Response>): Promise<Response> {
     const first = await build().then((response) => {
@@ -186,7 +187,10 @@ export class RequestScope {
     return true;
   }
 
-  /** Throws status 503 if the memory is not available, or the reason why the scope was aborted. */
+  /**
+   * Reserves memory for this request. Throws a 503 error if the memory is not available. If the scope has been aborted, throws
+   * the abort reason.
+   */
   reserve(bytes: number): void {
     if (this.tryReserve(bytes)) return;
     this.signal.throwIfAborted();
@@ -198,7 +202,7 @@ export class RequestScope {
     await this.#waitFor(bytes, () => this.tryReserve(bytes));
   }
 
-  /** Sets the amount reserved in advance for later `reserve` calls. Passing 0 releases whatever is unused. */
+  /** Sets how much memory is reserved in advance for later `reserve` calls. Passing 0 releases the unused part. */
   tryReserveAhead(bytes: number): boolean {
     const missing = bytes - this.#aheadBytes;
     if (missing <= 0) this.release(-missing);
@@ -208,8 +212,8 @@ export class RequestScope {
   }
 
   /**
-   * Reserves all the memory for a step at once, waiting if necessary. Reserving it piecemeal could deadlock requests against
-   * each other.
+   * Reserves all the memory that a processing step needs at once, waiting if necessary. If requests reserved memory a little at
+   * a time, they could deadlock.
    */
   async reserveAhead(bytes: number): Promise<void> {
     await this.#waitFor(bytes, () => this.tryReserveAhead(bytes));
@@ -221,10 +225,11 @@ export class RequestScope {
   }
 
   /**
-   * Like `admit`, for a step that needs much more memory than the request body.
+   * Like `admit`, but for a processing step that needs much more memory than the request body.
    *
-   * It keeps one user from filling the budget, which would force other users' requests to abort theirs. Each user may always
-   * run one step, because the queued bodies alone could otherwise block every admission.
+   * This stops one user from filling the memory budget, in which case that user's requests would be aborted to make room for
+   * other users. Each user may always run one step, because otherwise the queued request bodies alone could block every
+   * admission.
    */
   async admitStep(bytes: number): Promise<void> {
     const { admitted } = this.#shared;
@@ -249,8 +254,8 @@ export class RequestScope {
   }
 
   /**
-   * Marks the response as waiting for the client, and returns a function to call once the client has read it. A stalled
-   * response is closed if another request from the same user needs its memory.
+   * Marks the response as waiting for the client to read it. Returns a function to call once the client has done so. A stalled
+   * response is closed if another request from the same user needs the memory.
    */
   watchUnread(): () => void {
     const { stalled, progress, clock } = this.#shared;
@@ -276,7 +281,10 @@ export class RequestScope {
     this.#lease.shrink(bytes);
   }
 
-  /** Calls `check` every second for as long as the request is open, and aborts the request with the `ApiError` that it throws. */
+  /**
+   * Calls `check` every second while the request is open. If `check` throws an `ApiError`, the request is aborted with that
+   * error.
+   */
   keepChecking(check: () => void): void {
     const timer = setRepeating(this.timers, authorizationCheckMs, () => {
       try {
@@ -289,7 +297,7 @@ export class RequestScope {
     this.onAbort(() => timer.cancel());
   }
 
-  /** Calls `listener` at once if the scope is already aborted. */
+  /** Registers a listener for the scope being aborted. If that has already happened, the listener is called immediately. */
   onAbort(listener: () => void): void {
     if (this.signal.aborted) listener();
     else this.signal.addEventListener('abort', listener, { once: true });
@@ -307,9 +315,9 @@ export class RequestScope {
   }
 
   /**
-   * Replaces the request's reservation with the size of its response, which stays in memory until the client has read it.
-   * Returns false if the response to a read does not fit. The response to a write is always sent, because the write has already
-   * happened.
+   * Replaces the request's memory reservation with one for the response, which stays in memory until the client has read it.
+   * Returns false if this is a read request and the response does not fit. The response to a write request is always sent,
+   * because the write has already happened.
    */
   #tryReserveResponse(bytes: number): boolean {
     this.#shared.admitted.delete(this);

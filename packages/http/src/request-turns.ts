@@ -2,8 +2,8 @@
  * Schedules the requests of an HTTP application round-robin by user.
  *
  * A step is the synchronous work that a request does between two awaits. Each step runs in its own callback, so that the
- * scheduler can time it, and many short steps share one event loop iteration. After a long step, its user is paused. Otherwise,
- * other users' requests, which need several iterations each, would wait for a long step in every one of them.
+ * scheduler can time it, and many short steps share one event loop iteration. After a long step, the user who ran it is paused.
+ * Other users' requests need several iterations each, and without the pause they would wait for a long step in every iteration.
  */
 import type { Clock, Scheduler } from '@jackdaw/base';
 
@@ -15,8 +15,9 @@ interface UserSteps {
   readonly starting: (() => void)[];
   isPaused: boolean;
   /**
-   * While a burst of connections is arriving, none of its requests starts. Node accepts one connection per event loop
-   * iteration, and another user's connection may be queued behind the burst.
+   * True while a burst of connections is arriving from this user. The user's new requests are held back during that time,
+   * because Node accepts only one connection per event loop iteration, and another user's connection may be queued behind the
+   * burst.
    */
   isBursting: boolean;
 }
@@ -30,7 +31,7 @@ interface Round {
 export const turnMs = 8;
 const maxCallbacksPerRound = 64;
 const minBurstRequests = 8;
-/** After a long step, its user is paused for this fraction of the step's duration. */
+/** After running a long step, a user is paused for this fraction of the step's duration. */
 const pauseFraction = 1 / 2;
 
 export class RequestTurns {
@@ -66,7 +67,7 @@ export class RequestTurns {
 
   #schedule(steps: number): void {
     if (steps === 0) return;
-    // The final callback of a round runs no step. It only measures the duration of the previous one.
+    // The final callback of a round does not run a step. It only measures how long the previous step took.
     const wanted = (this.#nextRound?.callbacks ?? 1) + steps;
     const round = (this.#nextRound ??= { callbacks: 0, endMs: null });
     for (; round.callbacks < Math.min(wanted, maxCallbacksPerRound); round.callbacks++) {

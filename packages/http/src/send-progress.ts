@@ -1,8 +1,8 @@
 /**
  * Distinguishes a client that reads slowly from one that does not read at all.
  *
- * Linux buffers megabytes for a socket, and accepts more only once a third of that is free. A slow client can therefore read
- * for a minute before Node sees a write advance. The kernel's socket table shows the progress sooner.
+ * Linux buffers megabytes of data for a socket, and accepts more only once a third of the buffer is free. A slow client can
+ * therefore read for a minute before Node sees a write make progress. The kernel's socket table shows the progress sooner.
  */
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * Limits the number of open event streams. One user may use all slots. When none is free, a user with less than an equal share
- * still gets one, and the user with the most streams loses the newest.
+ * Limits the number of open event streams. A single user may take all the slots. When no slot is free, a user who has less than
+ * an equal share can still open a stream. To make room, the newest stream of the user with the most streams is closed.
  */
 import { FairBudget } from '@jackdaw/base';
 import { unavailable, type ApiError } from './problem.ts';
@@ -17,7 +17,7 @@ export class StreamSlots {
     return this.#budget.used;
   }
 
-  /** Holds a slot until the response is closed. Throws status 503 if there is none for this user. */
+  /** Holds a slot until the response is closed. Throws a 503 error if no slot is available to this user. */
   take(scope: RequestScope): void {
     scope.signal.throwIfAborted();
     const slot = this.#budget.open(scope.owner, () => scope.abort(this.#tooMany(scope.owner)));

@@ -22,7 +22,10 @@ export interface ClientsHost {
   readonly codecs: NonNullable<ClientOptions['codecs']>;
   /** Opens a connection to a broker's request handlers that is already authenticated as the user. */
   connect(brokerId: number, user: HttpUser): BrokerSocket;
-  /** Maps a host name in a Metadata response on an internal connection (see `connect`) back to its broker ID. */
+  /**
+   * Maps a host name back to its broker ID. The host name comes from a Metadata response received over an internal connection
+   * (see `connect`).
+   */
   brokerAt(host: string): number | null;
 }
 
@@ -36,7 +39,7 @@ interface Client {
 const maxClients = 200;
 const idleMs = 30_000;
 const requestTimeoutMs = 15_000;
-/** The request timeout. It is shorter than the CLI's, because a user is waiting for the response. */
+/** The request timeout. It is shorter than the CLI's timeout, because a user is waiting for the response. */
 const deadlineMs = 10_000;
 
 export class UserClients {

@@ -7,7 +7,7 @@ import { Producer, type Cluster, type Delivery, type ProducerOptions, type Produ
 
 export class UserProducers {
   readonly #options: Omit<ProducerOptions, 'idempotent'>;
-  /** The producers by client. They need no cleanup, because closing the client closes their connections. */
+  /** The producer for each client. Producers need no cleanup, because closing a client also closes its producer's connections. */
   readonly #idempotent = new WeakMap<Cluster, Producer>();
   readonly #plain = new WeakMap<Cluster, Producer>();
 
@@ -16,8 +16,8 @@ export class UserProducers {
   }
 
   /**
-   * Sends a record. A user without WRITE gets a non-idempotent producer, because InitProducerId would fail with an error that
-   * does not name the topic.
+   * Sends a record. A user without the WRITE permission gets a non-idempotent producer, because InitProducerId would fail with
+   * an error that does not name the topic.
    */
   send(cluster: Cluster, record: ProducerRecord, { mayWrite }: { readonly mayWrite: boolean }): Promise<Delivery> {
     const producers = mayWrite ? this.#idempotent : this.#plain;

@@ -9,11 +9,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RequestScopes } from '../src/request-scope.ts';
 import { scheduler, userNamed } from './scopes.ts';
 
-/** More than the kernel buffers for a connection. */
+/** More data than the kernel can buffer for one connection. */
 const text = 'x'.repeat(16 * 1024 * 1024);
 const skip = process.platform !== 'linux' && "needs the kernel's socket table";
 
-/** A server with memory for one response. Its clock advances by a second with each progress check that `tick` runs. */
+/**
+ * Starts a server that has enough memory for only one response. Each progress check that `tick` runs advances the server's
+ * clock by one second.
+ */
 async function serve(context: TestContext) {
   const state = { nowMs: 0, builds: 0 };
   const checks = new Set<() => void>();

@@ -1,4 +1,4 @@
-/** Request scopes on the system's timers, for tests. */
+/** Test helpers that create users and request scopes. The scopes use the real clock and real timers. */
 import type { Scheduler } from '@jackdaw/base';
 import { RequestScopes } from '../src/request-scope.ts';
 import type { HttpUser } from '../src/user-clients.ts';

@@ -1,6 +1,6 @@
 /**
- * Runs many seeds across several processes, in small chunks. Some seeds are run again later, among different seeds, to verify
- * that a run depends only on its seed.
+ * Runs many seeds across several processes, in small chunks. Some seeds are run a second time, after a different set of seeds,
+ * to verify that a run depends only on its own seed.
  */
 import { writeFileSync } from 'node:fs';
 import type { BatchCommand } from './command-line.ts';
@@ -63,7 +63,7 @@ export class SeedQueue {
   readonly #endSeed: number;
   readonly #isRepeated: (seed: number) => boolean;
   #nextSeed: number;
-  /** The seeds that have run once and are queued for their repeat. */
+  /** The seeds that have been run once and are waiting to be run a second time. */
   readonly #again: number[] = [];
   readonly #repeated = new Set<number>();
 

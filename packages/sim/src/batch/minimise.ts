@@ -1,9 +1,10 @@
 /**
- * Shrinks a failing plan while it still fails in the same way: fewer faults, less time, fewer clients and a milder environment.
+ * Shrinks a failing plan for as long as it keeps failing in the same way. The result has fewer faults, a shorter duration,
+ * fewer clients and a milder environment.
  *
- * Faults are removed by delta debugging (Zeller's ddmin), first by halves and then by ever smaller parts. Each other step tries
- * a list of simpler plans, most aggressive first, and repeats while it succeeds. Every fault action has its own random seed, so
- * removing one does not change the others.
+ * Faults are removed by delta debugging (Zeller's ddmin), first in halves and then in smaller and smaller groups. Each of the
+ * other steps tries a list of simpler plans, most aggressive first, and is repeated until it makes no more progress. Every
+ * fault action has its own random seed, so removing one action does not change the others.
  */
 import type { RunPlan } from '../cluster/plan.ts';
 import type { FaultAction } from '../faults/actions.ts';
@@ -110,7 +111,10 @@ async function shorten(
   }
 }
 
-/** The simplification steps other than removing faults, in order. Each yields nothing once it is exhausted. */
+/**
+ * The simplification steps other than removing faults, in order. A step yields no candidates once it has nothing left to
+ * simplify.
+ */
 const steps: readonly (readonly [string, (plan: RunPlan) => Iterable<RunPlan>])[] = [
   ['less time', lessTime],
   ['fewer clients', fewerClients],
@@ -156,7 +160,10 @@ function* smallerWorkload(plan: RunPlan): Iterable<RunPlan> {
   if (workload.recordBytes > 20) yield { ...plan, workload: { ...workload, recordBytes: 20 } };
 }
 
-/** Yields plans with one setting reset to its default. A plan that then cannot start fails differently and is discarded. */
+/**
+ * Yields copies of the plan, each with one setting reset to its default. If the cluster cannot start with that change, the run
+ * fails in a different way and the candidate is discarded.
+ */
 function* fewerSettings(plan: RunPlan): Iterable<RunPlan> {
   for (const left of Object.keys(plan.settings)) {
     if (neededSettings.has(left)) continue;
@@ -187,7 +194,7 @@ function* milderWorld(plan: RunPlan): Iterable<RunPlan> {
   }
 }
 
-/** Knobs that are never zeroed, because they are durations rather than faults. */
+/** The parameters that are never set to zero, because they are durations rather than faults. */
 const durationKnobs: ReadonlySet<string> = new Set(['meanDelayMs', 'meanSyncMs', 'meanReadMs', 'stallMs', 'stragglerMs']);
 
 function* rightClocks(plan: RunPlan): Iterable<RunPlan> {

@@ -1,6 +1,6 @@
 /**
- * The coverage points that are hit fewer than fifteen times per thousand seeds, or in only a few seeds. A batch of one thousand
- * seeds may miss one, but several thousand hit them all.
+ * The coverage points that are hit fewer than fifteen times per thousand seeds, or by only a few seeds. A batch of one thousand
+ * seeds may miss some of these points, but a batch of several thousand hits them all.
  */
 export const rarestCoveragePoints: ReadonlySet<string> = new Set([
   'broker: another stream came while a broker was looked for',

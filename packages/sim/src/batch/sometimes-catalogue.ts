@@ -1,7 +1,7 @@
 /**
- * The coverage points that a batch must hit: the sorted names of all `sometimes('…')` calls in the sources.
- *
- * The list is maintained explicitly, so that removing a coverage point from the code is noticed. A test compares the two.
+ * The coverage points that a batch must hit: the sorted names of all `sometimes('…')` calls in the sources. The list is
+ * maintained explicitly, so that removing a coverage point from the code does not go unnoticed. A test compares the list with
+ * the sources.
  */
 export const sometimesCatalogue: readonly string[] = [
   'broker: ISR change not answered',

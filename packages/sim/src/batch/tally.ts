@@ -4,7 +4,10 @@
 import { rarestCoveragePoints } from './rarest-coverage-points.ts';
 import type { SeedFailure, SeedOutcome } from './seed-outcome.ts';
 
-/** The batch sizes from which all but the rarest coverage points, and then all of them, must be hit. */
+/**
+ * A batch with at least `seedsThatReachMost` seeds must hit all but the rarest coverage points. A batch with at least
+ * `seedsThatReachAll` seeds must hit every coverage point.
+ */
 export const seedsThatReachMost = 1_000;
 export const seedsThatReachAll = 5_000;
 
@@ -52,7 +55,7 @@ export class Tally {
     return catalogue.filter((name) => !this.sometimes.has(name));
   }
 
-  /** Returns the coverage points that were not hit although the batch was large enough. */
+  /** Returns the coverage points that were not hit, even though a batch of this size is required to hit them. */
   missed(catalogue: readonly string[]): string[] {
     const never = this.neverReached(catalogue);
     return never.filter((name) => this.seeds >= (rarestCoveragePoints.has(name) ? seedsThatReachAll : seedsThatReachMost));

@@ -1,7 +1,6 @@
 /**
- * The entry point of a batch's worker process. Runs the seeds that the parent sends, and replies with each outcome.
- *
- * The parent is responsible for killing it if a seed hangs.
+ * The entry point of a batch's worker process. Runs the seeds that the parent sends, and replies with each outcome. If a seed
+ * hangs, the parent is responsible for killing the worker.
  */
 import { drawPlan } from '../cluster/draw-plan.ts';
 import { runPlan, type RunResult } from '../run.ts';

@@ -7,13 +7,13 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { SeedOutcome } from './seed-outcome.ts';
 
-/** The child's heap limit. A run that needs more is assumed to leak, and crashes. */
+/** The child process's heap limit. A run that needs more memory is assumed to have a leak, and crashes the child. */
 const heapMegabytes = 1_024;
 /** A child is replaced after this many seeds, so that leaks cannot accumulate. */
 const seedsPerChild = 500;
-/** Extra time for a child's first seed, to load the code. */
+/** Extra time allowed for a child's first seed, because the child has to load the code first. */
 const startAllowanceMs = 30_000;
-/** A seed also counts as hung after this multiple of the timeout in wall-clock time. */
+/** A seed also counts as hung once its wall-clock time exceeds the timeout multiplied by this factor. */
 const maxSlowness = 20;
 /** How much of the end of the child's stderr is kept for crash reports. */
 const keptErrorBytes = 4_096;

@@ -107,8 +107,8 @@ function expectNothingWaits({ name, leader }: AtRest): void {
 }
 
 /**
- * Compares the replicas' logs from their highest log start offset. Skips nodes with injected corruption, which may be
- * undetected.
+ * Compares the replicas' logs, starting at the highest of their log start offsets. Skips nodes with injected corruption,
+ * because the broker may not have detected the corruption yet.
  */
 function expectEqualLogs({ name, replicas, cluster }: AtRest): void {
   const intact = replicas.filter(({ node }) => !cluster.damaged.has(node.id));

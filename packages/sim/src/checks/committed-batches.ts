@@ -41,7 +41,7 @@ export function batchesOnDisk({ disk }: SimNode, { log }: Partition, fromOffset:
   return batches;
 }
 
-/** Returns the node that ran the last event, which is the only one whose state can have changed. */
+/** Returns the node that handled the last event. No other node's state can have changed. */
 export function nodeOfEvent({ nodes, world }: SimCluster): SimNode | null {
   const owner = world.loop.current;
   return owner === null || owner.isDead ? null : (nodes.find(({ process }) => process === owner) ?? null);

@@ -169,7 +169,10 @@ export class CommittedRecords {
   }
 }
 
-/** Checks a batch and its predecessor's epoch. By induction, two logs that share the batch agree on everything before it. */
+/**
+ * Checks a batch and the leader epoch of the batch before it. By induction, two logs that contain the same batch also agree on
+ * all earlier batches.
+ */
 function expectMatching(known: BatchMark, batch: BatchMark, who: string): void {
   if (!isSameBatch(known, batch)) fail('LogMatching', `${who}: ${describeBatch(batch)}, elsewhere ${describeBatch(known)}`);
   const [before, elsewhere] = [batch.epochBefore, known.epochBefore];
@@ -182,8 +185,8 @@ function nameOf({ ghost, live }: SeenReplica): string {
 }
 
 /**
- * Accepts a committed batch whose corrupt epoch was repaired on a sole replica (B3). A reassignment copies the new epoch to
- * other nodes, but the records are unchanged.
+ * Accepts a committed batch whose corrupt leader epoch was repaired on the partition's only replica (B3). A reassignment copies
+ * the repaired epoch to other nodes, but the records are unchanged.
  */
 function adoptRepairedEpoch(ghost: GhostPartition, { damaged }: SimCluster, batch: BatchMark): void {
   const known = committedAt(ghost, batch.baseOffset);
@@ -208,7 +211,10 @@ function committedAt({ committed }: GhostPartition, baseOffset: number): BatchMa
   return committed[low]?.baseOffset === baseOffset ? committed[low] : undefined;
 }
 
-/** Checks that a mirror contains all the given batches below `upTo`, ignoring those below the log start offset. */
+/**
+ * Checks that a replica's tracked batch headers (its mirror) include all the given batches below `upTo`. Batches below the log
+ * start offset are ignored.
+ */
 export function expectPrefix(
   prefix: { of: readonly BatchMark[]; upTo: number },
   mirror: LogMirror,

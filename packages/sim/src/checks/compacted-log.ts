@@ -1,6 +1,6 @@
 /**
- * Compares the replicas of a compacted log. Each broker compacts at different times, so their bytes differ, but the latest
- * value of each key must not.
+ * Compares the replicas of a compacted log. Brokers compact at different times, so the replicas' bytes may differ, but every
+ * replica must have the same latest value for each key.
  */
 import { Buffer } from 'node:buffer';
 import { nodeCodecs } from '@jackdaw/broker';

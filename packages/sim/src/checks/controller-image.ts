@@ -9,7 +9,7 @@ import { imageDigest } from './image-digest.ts';
 import type { Family, LiveNode } from './watch.ts';
 
 export class ControllerImage implements Family {
-  /** The applied index at which each node was last checked. */
+  /** Each node's applied index at the time of its last check. */
   readonly #seen = new WeakMap<LiveNode, number>();
 
   onEvent(live: LiveNode): void {

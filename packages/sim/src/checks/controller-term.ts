@@ -1,10 +1,10 @@
 /**
- * Checks the active controller against the Raft leadership of its node.
+ * Checks that the active controller is consistent with its node's Raft leadership.
  *
- * - ControllerIsOfItsTerm: a controller is active only while its node is the leader, in the term for which the controller was
- *   built from committed state (E11).
- * - DecisionsAreTaken: the controller proposes only what its Raft node will accept. It proposes nothing after a step-down, even
- *   an unannounced one, or during a leadership transfer.
+ * - ControllerIsOfItsTerm: a controller is built from committed state for one term, and is active only while its node is the
+ *   leader of that term (E11).
+ * - DecisionsAreTaken: the controller makes only proposals that its Raft node will accept. It proposes nothing during a
+ *   leadership transfer, or after the node has stepped down, even if the step-down has not been announced yet.
  */
 import { fail } from './check.ts';
 import type { Family, LiveNode } from './watch.ts';

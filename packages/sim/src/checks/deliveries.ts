@@ -46,7 +46,7 @@ interface Ticket {
 interface Source {
   readonly topic: string;
   readonly partition: number;
-  /** The broker's append time for the next batch, from the control record that precedes it. */
+  /** The time when the broker appended the next batch, taken from the control record that precedes the batch. */
   writtenMs: number;
   /** The records of open transactions, keyed by producer id. */
   readonly open: Map<number, Ticket[]>;
@@ -76,8 +76,8 @@ export class Deliveries implements Check {
   }
 
   /**
-   * Whether any pending record is due according to its leader's clock. Records that the target rejects are excluded, since they
-   * are rescheduled.
+   * Whether any pending record is due according to its leader's clock. Records that the target topic rejects are excluded,
+   * because they are rescheduled.
    */
   hasOverdue(cluster: SimCluster): boolean {
     return [...this.#tickets.values()].some(({ state: fate, source, dueMs, target }) => {
@@ -141,7 +141,7 @@ export class Deliveries implements Check {
       const seen = topic === payments ? this.paymentsSeen : topic === letters ? this.deadLettersSeen : null;
       seen?.set(textOf(record.value), (seen.get(textOf(record.value)) ?? 0) + 1);
       const name = headerOf(record, ticketHeader);
-      // An original payment, rather than a redelivery, has no ticket.
+      // Only redeliveries have a ticket header. An original payment has none.
       if (name === null && topic === payments) continue;
       const ticket = this.#tickets.get(name ?? '');
       if (ticket === undefined) fail('WithdrawnNeverDelivered', `${name} is in ${topic}, and committed nowhere else`);

@@ -13,8 +13,8 @@ export interface Holder {
   /** Records below this offset must survive a crash of the node. */
   durable: number;
   /**
-   * The end of the previously durable records that were found again after the last restart. They count as durable before any
-   * sync.
+   * The end offset of the records that were durable before the last restart and were still present after it. These records
+   * count as durable even before the new process syncs the log.
    */
   survived: number;
   /** True if the partition was reassigned away from this node, which may then delete its log and start from scratch later. */
@@ -31,7 +31,7 @@ export class GhostPartition {
   registration: PartitionRegistration;
   /** Maps each leader epoch to the node elected for it. */
   readonly elected = new Map<number, number>();
-  /** Maps each leader epoch to the committed end offset at its election. */
+  /** Maps each leader epoch to the committed end offset at the time its leader was elected. */
   readonly committedAtElection = new Map<number, number>();
   /** Maps each leader epoch to the leader object that served it, and that object's node. */
   readonly leaders = new Map<number, { readonly leader: PartitionLeader; readonly label: string }>();
@@ -48,7 +48,10 @@ export class GhostPartition {
   readonly holders = new Map<number, Holder>();
   /** Maps each node to the latest leader epoch in which it has led or followed, across restarts. */
   readonly newestRoles = new Map<number, number>();
-  /** The lowest `min.insync.replicas` ever in effect, which determines how many disk losses the partition must tolerate. */
+  /**
+   * The lowest `min.insync.replicas` that has ever been in effect. It determines how many lost disks the partition must
+   * tolerate.
+   */
   lowestMinIsr: number;
   /** The reason why data loss is permitted in this partition, or null if it is not. */
   lossReason: string | null = null;
@@ -70,7 +73,7 @@ export class GhostPartition {
 /** The ghost state of all partitions, and the nodes that may have lost acknowledged data. */
 export class GhostPartitions {
   readonly #byTopic = new Map<string, Map<number, GhostPartition>>();
-  /** The nodes that stopped in page-cache mode, whose machine may lose power before they restart. */
+  /** The nodes that stopped while running in page-cache mode. Their machines may still lose power before they restart. */
   readonly lossy = new Set<number>();
 
   get(topicId: string, partition: number): GhostPartition | undefined {
@@ -97,9 +100,11 @@ export class GhostPartitions {
   }
 
   /**
-   * Whether the partition is permitted to have lost records. That is so after an unclean election, or in page-cache mode once
-   * `min.insync.replicas` replicas may have lost their page cache. Injected disk corruption alone does not permit loss, because
-   * it is applied only where the cluster must tolerate it (faults/atlas.ts).
+   * Whether the partition is allowed to have lost records. Loss is allowed after an unclean election. In page-cache mode, it is
+   * also allowed once `min.insync.replicas` replicas may have lost their page cache.
+   *
+   * Injected disk corruption alone does not excuse a loss, because the simulator injects only corruption that the cluster must
+   * tolerate (faults/atlas.ts).
    */
   mayHaveLost(cluster: SimCluster, ghost: GhostPartition): boolean {
     if (ghost.lossReason !== null || ghost.isCompacted) return true;

@@ -28,7 +28,7 @@ interface SeenShard {
   readonly groups: Map<string, SeenGroup>;
 }
 
-/** A group's latest assignment on any coordinator. */
+/** The latest assignment that any coordinator has made for a group. */
 interface Assigned {
   readonly generationId: number;
   readonly digest: number;
@@ -58,7 +58,8 @@ export class GroupSafety implements Family {
   #check(live: LiveNode, shard: Shard, { groups }: SeenShard): void {
     let count = 0;
     for (const group of shard.groups()) {
-      // These groups assign through heartbeats and are checked on the clients (workload/assigned-owners.ts, share-book.ts).
+      // These groups receive assignments through heartbeats, and are checked on the client side (workload/assigned-owners.ts,
+      // share-book.ts).
       if (group.groupId === assignedGroup || group.groupId === shareGroup) continue;
       count++;
       const seen = groups.get(group.groupId);
@@ -130,7 +131,10 @@ export class GroupSafety implements Family {
   }
 }
 
-/** Hashes an assignment. Static members are keyed by instance id, since they keep it under a new member id (KIP-345). */
+/**
+ * Hashes an assignment. Static members are keyed by instance id, because a static member keeps its assignment when it gets a
+ * new member id (KIP-345).
+ */
 function assignmentDigest(group: Group): number {
   let sum = 0;
   for (const { memberId, groupInstanceId, assignment } of group.members.values()) {
@@ -153,7 +157,10 @@ function expectOneOwner(group: Group, label: string): void {
   }
 }
 
-/** Returns the `topic-partition` names in a member's assignment, or none if it is not in the consumer protocol's format. */
+/**
+ * Returns the `topic-partition` names in a member's assignment. The result is empty if the assignment is not in the consumer
+ * protocol's format.
+ */
 function partitionsOf(assignment: Uint8Array): string[] {
   if (assignment.length === 0) return [];
   try {

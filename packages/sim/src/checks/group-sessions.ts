@@ -25,13 +25,16 @@ const expiredMarks: ReadonlySet<string> = new Set([
   'groups: session of a consumer ended',
   'groups: session of a share consumer ended',
 ]);
-/** Allowance for slow clocks and for the interval at which the coordinator checks sessions. */
+/** Extra time that allows for slow clocks, and for the delay until the coordinator's next session check. */
 const slackMs = 1_500;
 const drift = 1.06;
 
 export class GroupSessions implements Family {
   readonly #reach: Reach;
-  /** Keyed by the deadline object, which a member keeps if its removal fails. */
+  /**
+   * The keys are the members' deadline objects, because a member keeps the same object if an attempt to remove the member
+   * fails.
+   */
   readonly #sessions = new WeakMap<Member['session'], Session>();
   readonly #live = new Set<LiveNode>();
   #nextCheckMs = 0;
@@ -79,7 +82,7 @@ export class GroupSessions implements Family {
     for (const { member, group } of membersOf(live)) {
       const session = this.#sessions.get(member.session);
       if (session === undefined || session.atMs === Infinity || session.atMs !== member.session.atMs || member.isNew) continue;
-      // A broker that was paused extends its members' sessions accordingly.
+      // After a pause, a broker extends its members' sessions to make up for the pause.
       const silentMs = nowMs - Math.max(session.sinceMs, this.#reach.upSinceMs(live.node.id));
       if (silentMs <= member.sessionTimeoutMs * drift + slackMs) continue;
       const detail = `was not heard for ${Math.round(silentMs)} ms; its session is ${member.sessionTimeoutMs} ms`;

@@ -11,8 +11,8 @@ import type { Family } from './watch.ts';
 
 const periodMs = 1_000;
 /**
- * In a thousand correct runs, the busiest partition changed about ten times per second. A flapping one changes about sixty
- * times.
+ * Across a thousand correct runs, the busiest partition changed about ten times per second. A partition with a flapping ISR
+ * changes about sixty times per second.
  */
 const mostChanges = 35;
 

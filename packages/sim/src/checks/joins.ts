@@ -14,7 +14,7 @@ export function expectJoins(ghost: GhostPartition): void {
   ghost.joined = [];
   for (const { id, leaderEpoch, brokerEpoch } of joined) {
     const leadership = ghost.leaders.get(leaderEpoch);
-    // The leader stopped before it was observed in this epoch.
+    // The leader stopped before the checks could observe it in this epoch.
     if (leadership === undefined) continue;
     // The follower may have restarted again before the join was committed, and so report a newer broker epoch.
     const reported = leadership.leader.follower(id)?.brokerEpoch ?? -1;

@@ -1,7 +1,6 @@
 /**
- * Keeps the batch headers of one replica's log, reading each once as the log grows.
- *
- * The headers come directly from the simulated disk rather than from the broker, and bypass the simulated I/O.
+ * Keeps a copy of the batch headers in one replica's log, reading each header once as the log grows. The headers are read
+ * directly from the simulated disk, bypassing both the broker and the simulated I/O.
  */
 import type { PartitionLog, MemoryFs } from '@jackdaw/log';
 import { batchBaseOffset, batchCrc, batchLastOffset, batchLeaderEpoch, batchSizeInBytes } from '@jackdaw/protocol';
@@ -18,7 +17,7 @@ export interface BatchMark {
 }
 
 interface LocatedBatch extends BatchMark {
-  /** Base offset of its segment. */
+  /** The base offset of the segment that contains the batch. */
   readonly segment: number;
   readonly position: number;
   readonly endPosition: number;
@@ -67,7 +66,7 @@ export class LogMirror {
     }
   }
 
-  /** Drops the trailing batches whose epoch `repairEpochs` has rewritten, so that they are read again. */
+  /** Forgets the trailing batches whose leader epochs were rewritten by `repairEpochs`, so that their headers are read again. */
   #forgetRepaired(log: PartitionLog, disk: MemoryFs): void {
     for (let last = this.batches.at(-1); last !== undefined; last = this.batches.at(-1)) {
       const bytes = disk.contentOf(segmentPath(log.directory, last.segment));
@@ -77,7 +76,10 @@ export class LogMirror {
     }
   }
 
-  /** Returns the epoch of the second-to-last batch, if it is adjacent to the last and not below the log start offset. */
+  /**
+   * Returns the leader epoch of the second-to-last batch, provided that this batch directly precedes the last one and is not
+   * below the log start offset.
+   */
   #epochBefore(logStart: number): number | undefined {
     const before = this.batches.at(-2);
     const isAdjacent =

@@ -46,8 +46,8 @@ export class MetadataSafety implements Family {
   readonly #digests: number[] = [imageDigest(new MetadataImage())];
   readonly #seen = new Map<LiveNode, { image: MetadataImage; applied: number }>();
   /**
-   * The partitions changed during the current event. They are checked at its end, since brokers have already applied all its
-   * entries.
+   * The partitions that changed during the current event. They are checked at the end of the event, because brokers have
+   * already applied all the entries committed in it.
    */
   readonly #changed = new Set<GhostPartition>();
   /** Keyed by incarnation id. `isAfterCrash` means that the previous process was killed in page-cache mode. */
@@ -154,7 +154,8 @@ export class MetadataSafety implements Family {
   }
 
   /**
-   * Whether the node has restarted but not yet registered. With many partitions, its ISR removals span several earlier entries.
+   * Whether the node has restarted but has not registered yet. If the node has many partitions, its removal from their ISRs is
+   * spread over several entries before the registration.
    */
   #isRegistering(id: number): boolean {
     const latest = this.#latest.get(id);
@@ -272,14 +273,17 @@ function expectEpochs({ name, registration: before }: GhostPartition, after: Par
   fail('EpochsGrow', `${name} went from ${from} to ${after.leader}, ${after.leaderEpoch}, ${after.partitionEpoch}`);
 }
 
-/** Whether `leader` is a last known leader, and every ISR or ELR member is leaving in this step because it re-registered. */
+/**
+ * Whether `leader` is one of the last known leaders, and this metadata change removes every ISR and ELR member because those
+ * brokers have re-registered.
+ */
 function isLastKnownLeader({ isr, elr, lastKnownElr }: PartitionRegistration, leader: number, delta: MetadataDelta): boolean {
   return lastKnownElr.includes(leader) && [...isr, ...elr].every((id) => hasRegistered(id, delta));
 }
 
 /**
- * Whether a leaderless partition elected a replica whose log is longer than that of one of `candidates` (A30). The new leader
- * must still hold every committed record, which `committed-records.ts` checks.
+ * Whether the partition had no leader, and the newly elected replica has a longer log than at least one of `candidates` (A30).
+ * The new leader must still hold every committed record, which `committed-records.ts` checks.
  */
 function replacesShorterLog(ghost: GhostPartition, after: PartitionRegistration, candidates: readonly number[]): boolean {
   const endOf = (id: number): number => ghost.holders.get(id)?.mirror.batches.at(-1)?.nextOffset ?? 0;

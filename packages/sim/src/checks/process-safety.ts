@@ -24,7 +24,7 @@ export class ProcessSafety implements Family {
   }
 }
 
-/** Checks for new fatal errors. It only reads a list, so it is cheap enough to run after every event. */
+/** Checks for new fatal errors. This only reads a list, so it is cheap enough to run after every event. */
 export function unexpectedEnds(): Check {
   let seen = 0;
   return {

@@ -20,9 +20,9 @@ interface Leadership {
 
 /** The maximum factor by which a simulated clock runs fast or slow. */
 const drift = 1.06;
-/** Allowance for rounding, since an election timeout is counted in twenty ticks. */
+/** Extra time that allows for rounding, because an election timeout is measured as twenty ticks. */
 const toleratedShare = 1.2;
-/** The longest that reconnecting takes after a link is restored. */
+/** The maximum time needed to reconnect after a link is restored. */
 const reconnectMs = 1_000;
 const transferMark = 'raft: told to campaign at once';
 
@@ -30,7 +30,7 @@ export class QuorumBounds implements Family {
   readonly #reach: Reach;
   readonly #seen = new Map<LiveNode, SoftState>();
   readonly #leaderships = new Map<LiveNode, Leadership>();
-  /** The time of the last leadership transfer, which skips the pre-vote. */
+  /** The time of the last leadership transfer. An election started by a transfer skips the pre-vote. */
   #transferMs = Number.NEGATIVE_INFINITY;
 
   constructor(reach: Reach) {

@@ -19,9 +19,9 @@ interface Heard {
   readonly granted: Map<number, Set<number>>;
   /** The terms that this process may start because it received TimeoutNow. */
   readonly transferTerms: Set<number>;
-  /** The last message from a leader, timed by this process's clock. */
+  /** The last message received from a leader, with its arrival time on this process's clock. */
   leader: { readonly id: number; readonly term: number; readonly atMs: number } | null;
-  /** For each vote request, whether it arrived at least once while no lease applied. */
+  /** For each vote request, whether at least one copy of the request arrived while no leader lease was in effect. */
   readonly mayGrant: Map<string, boolean>;
   softState: SoftState | null;
   /** Describes a vote that was wrongly granted. Reported at the end of the event. */
@@ -29,8 +29,9 @@ interface Heard {
 }
 
 /**
- * The part of the election timeout, out of 20 ticks, for which the lease is certain. It excludes two ticks for rounding, plus
- * the ticks that a paused process counts late, after handling its queued messages (quorum-driver.ts).
+ * The fraction of the election timeout (20 ticks) during which the leader lease is guaranteed to hold. Two ticks are subtracted
+ * for rounding. More are subtracted because a process that resumes from a pause handles its queued messages first, and only
+ * then counts the ticks that it missed (quorum-driver.ts).
  */
 const leaseShare = 15 / 20;
 
@@ -96,7 +97,7 @@ export class QuorumMessages implements Family {
     }
   }
 
-  /** Returns the leader contact that this frame represents, or null if it is from an older term. */
+  /** Interprets a frame as a message from the leader. Returns null if the frame is from an older term. */
   #leaderContactOf(process: SimProcess, { frame, term }: { frame: QuorumFrame; term: number }): Heard['leader'] {
     const quorum = this.#quorumOf(process);
     if (quorum === null || term < quorum.status.term) return null;

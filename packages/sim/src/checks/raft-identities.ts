@@ -17,7 +17,9 @@ export interface VoterDisk {
   readonly snapshotIndex: number;
 }
 
-/** The number of entries that may be committed between a proposal and its write to disk. */
+/**
+ * The maximum number of entries that may be committed between the time an entry is proposed and the time it is written to disk.
+ */
 const toleratedEntries = 5;
 
 export function expectNoWipedVoterCounted({ cluster, services, label }: LiveNode, committed: ReadonlyMap<number, string>): void {
@@ -34,8 +36,8 @@ export function expectNoWipedVoterCounted({ cluster, services, label }: LiveNode
 }
 
 /**
- * Returns the voter identities according to the node's own log. More may be committed than any node has applied, and a voter
- * set takes effect as soon as it is appended.
+ * Returns the voter identities according to the node's own log. The log is used because it may contain committed entries that
+ * no node has applied yet, and because a voter set takes effect as soon as it is appended.
  */
 function identitiesOf(
   { storage, voters }: Pick<LiveNode['services']['quorum'], 'storage' | 'voters'>,
@@ -54,7 +56,7 @@ export interface Proposed {
   readonly disks: ReadonlyMap<number, VoterDisk>;
 }
 
-/** Checks an identities or voter-set entry that a leader has written. */
+/** Checks an entry, written by a leader, that changes the voter identities or the voter set. */
 export function expectReadmission({ services, label }: LiveNode, { entry, committed, disks }: Proposed): void {
   const { quorum } = services;
   const { role, term, commitIndex } = quorum.status;

@@ -41,12 +41,12 @@ interface SeenNode {
 
 interface CommittedEntry {
   readonly term: number;
-  /** An upper bound on the term in which the entry was committed. */
+  /** The entry was committed in this term or an earlier one. */
   readonly committedBy: number;
 }
 
 export class RaftSafety implements Family {
-  /** Called once for each index, in order, with the entry that the first node applied there. */
+  /** Called once for each log index, in order, with the entry from the first node that applied that index. */
   readonly #onCommitted: (entry: Entry, live: LiveNode) => void;
   readonly #seen = new Map<LiveNode, SeenNode>();
   readonly #disks = new Map<number, Disk>();
@@ -119,7 +119,7 @@ export class RaftSafety implements Family {
     if (vote !== before.vote || term !== before.term) this.#expectUpToDate(live, disk, { term, candidate: vote });
   }
 
-  /** Checks that the candidate's log is up to date. Its log is on disk before it requests votes. */
+  /** Checks that the candidate's log is up to date. A candidate persists its log before it requests votes. */
   #expectUpToDate({ cluster, node, label }: LiveNode, own: Disk, { term, candidate }: { term: number; candidate: number }): void {
     const its = this.#disks.get(candidate);
     const ownTerm = own.terms[own.lastIndex] ?? 0;
@@ -154,7 +154,10 @@ export class RaftSafety implements Family {
     }
   }
 
-  /** Checks that replacing the entries from `from` removes none of the current term, which came from that term's only leader. */
+  /**
+   * Checks that overwriting the log from index `from` does not remove any entry of the current term. Such entries came from the
+   * term's only leader, so they cannot conflict.
+   */
   #expectOwnTermStays({ cluster, node, label, services }: LiveNode, disk: Disk, from: number): void {
     const { term } = disk.hardState;
     const { storage } = services.quorum;
@@ -195,7 +198,10 @@ export class RaftSafety implements Family {
     fail('ElectionSafety', `${live.label} leads in term ${term} by the durable votes of ${votes.join() || 'nobody'}`);
   }
 
-  /** Returns a voter's disk, or undefined if it replaces a wiped one and has not been re-admitted (E9). */
+  /**
+   * Returns a voter's disk. Returns undefined if the voter's original disk was wiped and the quorum has not yet re-admitted the
+   * voter with its new disk (E9).
+   */
   #countedDisk({ cluster }: LiveNode, id: number): Disk | undefined {
     const disk = this.#disks.get(id);
     const identity = this.#identities.get(id);
@@ -273,14 +279,16 @@ export class RaftSafety implements Family {
     const last = Math.min(before.lastIndex, before.terms.length - 1);
     for (let index = Math.max(storage.firstIndex(), 1); index <= last; index++) {
       const had = before.terms[index];
-      // A write in progress at the crash may have replaced the entry with one from a newer leader.
+      // A write that was in progress during the crash may have replaced the entry with one from a newer leader.
       if (had === undefined || (storage.term(index) ?? -1) >= had) continue;
       if (this.#isReplaced(storage.term(storage.lastIndex()) ?? 0, had)) return;
       fail('PersistedSurvives', `${live.label}: the entry ${index} of term ${had} was on disk and is not there any more`);
     }
   }
 
-  /** Whether a newer leader's entries may have truncated the log in a write that was in progress at the crash. */
+  /**
+   * Whether a write that was in progress during the crash may have truncated the log to make room for a newer leader's entries.
+   */
   #isReplaced(lastTerm: number, had: number): boolean {
     return lastTerm > had;
   }

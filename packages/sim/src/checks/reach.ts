@@ -1,7 +1,8 @@
 /**
- * Tracks which nodes could communicate, and since when. The timing checks are measured against this.
+ * Tracks which nodes can communicate with each other, and for how long they have been able to. The timing checks use this as
+ * their ground truth.
  *
- * It samples the processes and network links at fixed intervals, and never relies on a broker's own view. Uncertainty between
+ * Processes and network links are sampled at fixed intervals, without relying on a broker's own view. Any uncertainty between
  * samples is resolved in the brokers' favor. A message on a slow link, or a write to a slow disk, stays in flight after the
  * fault ends, so the reported times may be in the future.
  */
@@ -15,20 +16,22 @@ interface Seen {
   process: SimProcess | null;
   isDead: boolean;
   pausedUntilMs: number;
-  /** The time since which the process has run without a pause, or Infinity if it is paused or dead. */
+  /** When the process last started or resumed, or Infinity if it is currently paused or dead. */
   upSinceMs: number;
-  /** The time since which the process has been paused or dead, or Infinity if it is running. */
+  /** When the process paused or died, or Infinity if it is currently running. */
   downSinceMs: number;
-  /** The time since which the disk has been healthy and has had no delayed operations in flight. */
+  /** When the disk last became healthy, with no delayed operations still in flight. */
   diskSinceMs: number;
 }
 
 export class Reach {
   readonly #cluster: SimCluster;
   readonly #seen = new Map<number, Seen>();
-  /** For each `from>to` link, when it was last blocked, or when its last delayed message arrives. */
+  /**
+   * For each link, keyed by `from>to`, the last time that the link was blocked or the arrival time of its last delayed message.
+   */
   readonly #troubledMs = new Map<string, number>();
-  /** The time at which connections were last reset. */
+  /** When connections were last reset. */
   #cutMs = Number.NEGATIVE_INFINITY;
   #nowMs = 0;
 
@@ -89,12 +92,14 @@ export class Reach {
     if (isImpaired || disk.capacityBytes !== Infinity) seen.diskSinceMs = Math.max(seen.diskSinceMs, nowMs + slowedByMs);
   }
 
-  /** Returns the time since which the node has run without a pause, or Infinity if it is not running. */
+  /** Returns the time when the node last started or resumed, or Infinity if it is not running. */
   upSinceMs(id: number): number {
     return this.#seen.get(id)?.upSinceMs ?? Infinity;
   }
 
-  /** Returns the time since which no message from `from` can have reached `to`, or Infinity if messages can get through. */
+  /**
+   * Returns the time when node `from` stopped being able to reach node `to`, or Infinity if messages can currently get through.
+   */
   silentSinceMs(from: number, to: number): number {
     const { network } = this.#cluster.world;
     const down = this.#seen.get(from)?.downSinceMs ?? Infinity;
@@ -102,7 +107,10 @@ export class Reach {
     return Math.min(down, shut);
   }
 
-  /** Returns the time since which both nodes, and the links between them, have been healthy. Infinity if a node is down. */
+  /**
+   * Returns the start of the current period in which both nodes and the links between them have been healthy. Returns Infinity
+   * if either node is down.
+   */
   healthySinceMs(a: number, b: number): number {
     if (a === b) return this.upSinceMs(a);
     const [from, to] = [this.#hostOf(a), this.#hostOf(b)];
@@ -115,7 +123,7 @@ export class Reach {
     );
   }
 
-  /** Returns the time since which this node has been able to commit entries with a majority of the voters. */
+  /** Returns the start of the current period in which this node has been able to commit entries with a majority of the voters. */
   quorumSinceMs(id: number): number {
     const { voters } = this.#cluster.plan;
     const since = voters.map((voter) => Math.max(this.healthySinceMs(id, voter), this.#voterDiskSinceMs(voter)));
@@ -126,12 +134,15 @@ export class Reach {
     );
   }
 
-  /** Returns the time since which the node's disk has been healthy. A slow disk delays the node's metadata. */
+  /**
+   * Returns the time when the node's disk last became healthy. This matters because a slow disk delays metadata updates on the
+   * node.
+   */
   diskSinceMs(id: number): number {
     return this.#seen.get(id)?.diskSinceMs ?? Infinity;
   }
 
-  /** Like `diskSinceMs`, but Infinity for a voter whose disk has ever been corrupted, failed or full. */
+  /** Like `diskSinceMs`, but returns Infinity if the voter's disk has ever been corrupted, has failed or has filled up. */
   #voterDiskSinceMs(id: number): number {
     const { damaged, withDiskFaults: ailing } = this.#cluster;
     return damaged.has(id) || ailing.has(id) ? Infinity : this.diskSinceMs(id);
@@ -142,7 +153,7 @@ export class Reach {
   }
 }
 
-/** Returns the maximum delay, in ms, of a message that was sent before its sender went silent. */
+/** Returns how long, in ms, a message can remain in flight after its sender has gone silent. */
 export function latenessMs({ plan }: Pick<SimCluster, 'plan'>): number {
   const { network, disk } = plan.knobs;
   const has = (name: FaultKind): boolean => plan.faults.some(({ kind }) => kind === name);
@@ -158,7 +169,9 @@ export function straggleMs({ plan }: Pick<SimCluster, 'plan'>): number {
   return stragglers > 0 ? stragglerMs : 0;
 }
 
-/** Whether this run has no message loss, reordering or random delays, so that timing can be predicted from outside. */
+/**
+ * Whether this run is free of message loss, reordering and random delays. Only then can the checks predict the brokers' timing.
+ */
 export function isPunctual({ plan }: SimCluster): boolean {
   const { rpc, network, disk } = plan.knobs;
   return rpc.loss === 0 && rpc.reordering === 0 && network.stragglers === 0 && disk.stalls === 0 && plan.buggify === 0;

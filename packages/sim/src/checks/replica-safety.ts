@@ -24,7 +24,7 @@ import type { CommittedRecords } from './committed-records.ts';
 import { isPageCacheRun, type GhostPartition, type GhostPartitions } from './ghost-partition.ts';
 import type { Family, LiveNode } from './watch.ts';
 
-/** A replica's state after its node's previous event. */
+/** A replica's state as of the previous event on its node. */
 export interface SeenReplica {
   readonly live: LiveNode;
   readonly ghost: GhostPartition;
@@ -121,7 +121,10 @@ export class ReplicaSafety implements Family {
     if (!isSame) this.#onChanged(seen, log, highWatermark);
   }
 
-  /** Updates the durable offset of a failed or dead log, which may have synced or been truncated since it was last seen. */
+  /**
+   * Updates the durable offset of a log that has failed or whose process has died. The log may have been synced or truncated
+   * since it was last observed.
+   */
   #recordSynced(seen: SeenReplica): void {
     const { log } = seen.localReplica;
     const holder = seen.ghost.holders.get(seen.live.node.id);

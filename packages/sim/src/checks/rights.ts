@@ -19,7 +19,9 @@ import type { Family, LiveNode } from './watch.ts';
 
 const rights: readonly Right[] = ['READ', 'WRITE', 'DESCRIBE'];
 
-/** A request in progress, and the decisions that its broker's ACLs have implied since it started. */
+/**
+ * A request in progress, with every authorization result that the broker's ACLs could have produced since the request started.
+ */
 interface PendingRequest {
   readonly nodeId: number;
   readonly right: Right;
@@ -38,7 +40,7 @@ export class Rights implements Check, Family {
   readonly name = 'ServedByRight';
   /** The allowed operations on each node. A node that is down allows nothing. */
   readonly #known = new Map<number, Known>();
-  /** The request in progress for each client, which sends one at a time. */
+  /** Each client's in-flight request. A client sends only one request at a time. */
   readonly #open = new Map<string, PendingRequest>();
   #finalRights: readonly Right[] | null = null;
 

@@ -14,17 +14,20 @@ import { isPunctual, latenessMs, straggleMs, type Reach } from './reach.ts';
 import type { Family, LiveNode } from './watch.ts';
 
 interface Behind {
-  /** The leader's log end offset at `sinceMs`, which the follower has not reached since. */
+  /** The leader's log end offset at time `sinceMs`. The follower has not caught up to this offset yet. */
   readonly end: number;
   readonly sinceMs: number;
 }
 
 const drift = 1.06;
-/** Allowance for the periodic session and ISR checks, and for committing the change. A healthy quorum needs less. */
+/**
+ * Extra time that allows for the interval between session and ISR checks, and for committing the resulting change. A healthy
+ * quorum needs less time than this.
+ */
 const slackMs = 1_000;
 const checkIntervalMs = 50;
 const sessionMark = 'controller: broker fenced because its session ended';
-/** The coverage point at which the controller resets its state and renews every broker's session. */
+/** The name of the coverage point that is hit when the controller resets its state and renews every broker's session. */
 const beginsAgainMark = 'broker: controller begins again from what is committed';
 
 export class SessionBounds implements Family {
@@ -33,7 +36,7 @@ export class SessionBounds implements Family {
   readonly #behind = new WeakMap<PartitionLeader, Map<number, Behind>>();
   #controller: LiveNode | null = null;
   #activeSinceMs = 0;
-  /** The time since which each broker has been unfenced under its current broker epoch. */
+  /** When each broker was last unfenced under its current broker epoch. */
   readonly #servesSince = new Map<number, { readonly brokerEpoch: number; readonly sinceMs: number }>();
   #nextCheckMs = 0;
   readonly #live = new Set<LiveNode>();
@@ -78,7 +81,7 @@ export class SessionBounds implements Family {
       if (id === node.id || !isBroker || starts === 0) continue;
       // The broker has ended its session and may still be waiting for its disk.
       if (isStopping) return;
-      // A broker whose registration is not committed yet also has a session, whose history is unknown here.
+      // A broker has a session even before its registration is committed, but this check does not know when that session began.
       const sinceMs = this.#servesSince.get(id)?.sinceMs ?? nowMs;
       if (nowMs - Math.max(sinceMs, reach.healthySinceMs(id, node.id)) < windowMs) return;
     }

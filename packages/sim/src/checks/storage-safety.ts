@@ -18,9 +18,12 @@ import type { Family, LiveNode } from './watch.ts';
 const markerPath = `${dataDirectory}/.kafka_cleanshutdown`;
 
 interface Seen {
-  /** The number of the disk's failed syncs that have been processed. */
+  /** How many of the disk's failed syncs this check has already processed. */
   failedSyncs: number;
-  /** The syncs that failed at the current virtual time. The process may learn of them in a later event at the same time. */
+  /**
+   * The syncs that failed at the current virtual time. The process may not learn of these failures until a later event with the
+   * same timestamp.
+   */
   readonly unreported: { readonly path: string; readonly atMs: number }[];
   readonly points: RecoveryPoints;
 }
@@ -108,7 +111,7 @@ function findDefect(log: PartitionLog, disk: MemoryFs): string | null {
     const bytes = disk.contentOf(segmentPath(log.directory, segment));
     for (let at = 0; bytes !== null && bytes.length - at >= headerBytes; at += batchSizeInBytes(bytes, at)) {
       const baseOffset = batchBaseOffset(bytes, at);
-      // The batch may still be being written.
+      // The write of this batch may still be in progress.
       if (baseOffset >= log.logEndOffset) return null;
       if (batchSizeInBytes(bytes, at) < headerBytes || !isValidCrc(bytes, at)) return `a damaged batch at ${baseOffset}`;
       const its = batchLeaderEpoch(bytes, at);

@@ -17,12 +17,15 @@ interface KnownPartition {
   readonly committed: CommittedBatches;
   /** The committed batches that no replica has exposed yet. */
   readonly waiting: { readonly endOffset: number; readonly dueMs: number }[];
-  /** Every record below this offset has been due on some leader, or was in the log while the topic had no delay. */
+  /**
+   * Every record below this offset has either become due according to some leader's clock, or was in the log while the topic
+   * had no delivery delay.
+   */
   dueEnd: number;
   shownEnd: number;
   /**
-   * The log end offset when the delay was last removed. The leader may fail before other replicas learn that it exposed those
-   * records.
+   * The log end offset when the delivery delay was last removed. The leader may expose the records below this offset and then
+   * fail before the other replicas find out.
    */
   releasedEnd: number;
   newestEpoch: number;
@@ -50,7 +53,7 @@ export class VisibleEnds implements Check {
     });
   }
 
-  /** Records a removal of the delay immediately, because it may be restored within the same event. */
+  /** Records immediately that the delivery delay was removed, because the delay may be restored within the same event. */
   onMark(cluster: SimCluster, name: string): void {
     if (name !== 'broker: delay of a partition taken away') return;
     for (const { leader, log, partition } of nodeOfEvent(cluster)?.services?.replicas.ofTopic(delayedTopic) ?? []) {
@@ -102,7 +105,7 @@ function expectEnd(known: KnownPartition, node: SimNode, replica: Partition): vo
   if (end > known.dueEnd) {
     fail('VisibleOnlyWhenDue', `node ${node.id} shows ${name} up to ${end}; it was due up to ${known.dueEnd} at most`);
   }
-  // Without a delay the end is the high watermark, which a new leader does not expose immediately (A10).
+  // Without a delay, the visible end offset is the high watermark, which a new leader does not expose immediately (A10).
   const isExposed = leader?.leaderEpoch === known.newestEpoch && (replica.deliveryEnds !== null || leader.isHighWatermarkReady);
   if (isExposed && end < known.shownEnd) {
     const detail = `leads ${name} in epoch ${known.newestEpoch} and shows it up to ${end}; it was up to ${known.shownEnd}`;

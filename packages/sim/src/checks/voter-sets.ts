@@ -9,7 +9,7 @@ export function votersOf({ services, cluster }: LiveNode): readonly number[] {
   return voters === null ? cluster.plan.voters : votingIds(voters);
 }
 
-/** Yields every voter set that may have committed the entry at `index`: the last one at or before it, and all later ones. */
+/** Yields every voter set that may have committed the entry at `index`: the set in effect at that index, and all later sets. */
 export function* setsAround({ services, cluster }: LiveNode, index: number): Iterable<readonly number[]> {
   const { storage } = services.quorum;
   const known = setsIn(storage);

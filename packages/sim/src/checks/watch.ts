@@ -23,7 +23,10 @@ export interface LiveNode {
 
 /** A group of related invariants, with callbacks for the events that it observes. */
 export interface Family {
-  /** Called when a new process of a node is first seen. State from its previous process no longer applies. */
+  /**
+   * Called the first time that a node is seen running a new process. Any state kept for the node's previous process no longer
+   * applies.
+   */
   onStarted?(live: LiveNode): void;
   /** Called after each of the node's events. */
   onEvent(live: LiveNode): void;

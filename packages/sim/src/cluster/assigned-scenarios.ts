@@ -1,6 +1,7 @@
 /**
- * Scenarios for a KIP-848 consumer group whose members and subscriptions change, while its coordinator crashes at each step of
- * a rebalance, has clock jumps, pauses or is isolated. They use a separate random stream, so they do not affect other seeds.
+ * Scenarios for a KIP-848 consumer group whose members and subscriptions keep changing. Meanwhile, the coordinator crashes at
+ * various steps of a rebalance, pauses, is isolated, or has its clock jump. These scenarios use a separate random stream, so
+ * they do not affect other seeds.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../faults/context.ts';

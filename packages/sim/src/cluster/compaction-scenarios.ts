@@ -23,7 +23,8 @@ const compactionsCutShort: Scenario = (prng) => {
     faults: faultsOf(prng, faults),
     settings: {
       ...settings,
-      // Longer than any replica's downtime, because a replica that missed a tombstone would keep the record.
+      // Keep tombstones for longer than any replica is down, because a replica that missed a tombstone would keep the deleted
+      // record.
       'log.cleaner.delete.retention.ms': '86400000',
       // Limit the cleaner's key map to a few keys.
       ...(prng.chance(0.2) ? { 'log.cleaner.dedupe.buffer.size': '100' } : {}),

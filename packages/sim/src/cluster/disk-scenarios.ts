@@ -14,7 +14,7 @@ const cutsAndRolls: Scenario = (prng) => ({
     ['cut-and-roll', 'any', 2_200, 2_600],
   ]),
   settings: { ...fastFailover, ...redundant, 'log.flush.offset.checkpoint.interval.ms': '400', 'replica.fetch.max.bytes': '200' },
-  // Use one log, because truncating another would rewrite the checkpoint. Small fetches keep the new segments small.
+  // Use a single log, because truncating any other log would rewrite the checkpoint. Small fetches keep the new segments small.
   topics: topicsOf(prng, 3, 1),
   workload: { ...manyWriters, maxBurst: 1, recordBytes: 60 },
   isControllerApart: true,
@@ -33,7 +33,8 @@ const failuresInSyncs: Scenario = (prng) => ({
 });
 
 const trimmedAndFull: Scenario = (prng) => ({
-  // Start immediately, because the leader's log start offset overtakes a short follower log sooner.
+  // Start immediately, while the follower's log is short, so that the leader's log start offset soon passes the follower's log
+  // end.
   faults: faultsOf(prng, [['trim-and-fill', 'any', 5, 40]]),
   settings: { ...fastFailover, ...redundant, ...late, 'replica.lag.time.max.ms': '300' },
   topics: topicsOf(prng, 3, 1),

@@ -86,7 +86,7 @@ export function drawPlan(seed: number): RunPlan {
   return withScenario(ofAssigned, plan, assignedScenarios);
 }
 
-/** Seeds from this value on always run a delayed-delivery scenario, so that a batch can focus on those. */
+/** Seeds at or above this value always run a delayed-delivery scenario, so that a batch can focus on that feature. */
 export const firstLaterSeed = 4_000_000_000;
 /** The probability that any other seed runs a delayed-delivery scenario. */
 const deliveredLaterChance = 0.04;
@@ -107,24 +107,24 @@ const memberScenarioChance = 0.05;
 const transactionsChance = 0.12;
 /** The probability of a transaction scenario. */
 const transactionScenarioChance = 0.06;
-/** The probability that a run with no scenario so far gets one of `extraScenarios`. */
+/** The probability of picking one of `extraScenarios`, if the run has no scenario yet. */
 const laterScenarioChance = 0.12;
-/** The probability of a scenario for the disk state after a crash. */
+/** The probability of a scenario that tests the state of a disk after a crash. */
 const storageScenarioChance = 0.03;
 /** The probability of a compaction scenario. */
 const compactionScenarioChance = 0.03;
 /** The probability of an ISR change scenario. */
 const isrScenarioChance = 0.02;
-/** The probability that a run with no scenario so far gets a replication scenario. */
+/** The probability of picking a replication scenario, if the run has no scenario yet. */
 const replicationScenarioChance = 0.15;
-/** The probability that a run with no scenario so far gets one with a slow, failing or full disk. */
+/** The probability of picking a scenario with a slow, failing or full disk, if the run has no scenario yet. */
 const diskScenarioChance = 0.12;
 
-/** The probability that a run with no scenario so far gets one of `lastScenarios`. */
+/** The probability of picking one of `lastScenarios`, if the run has no scenario yet. */
 const lastScenarioChance = 0.2;
-/** The probability that a run with no scenario so far gets one for uncheckpointed leader epochs. */
+/** The probability of picking a scenario with uncheckpointed leader epochs, if the run has no scenario yet. */
 const epochScenarioChance = 0.2;
-/** The probability that a run with no scenario so far gets one with duplicate node ids. */
+/** The probability of picking a scenario with duplicate node ids, if the run has no scenario yet. */
 const duplicateScenarioChance = 0.2;
 /** The probability that a run with no scenario and no authentication gets a share group scenario. */
 const shareScenarioChance = 0.5;
@@ -262,7 +262,10 @@ function sometimesUpTo(prng: Prng, most: number): number {
   return prng.chance(2 / 3) ? 0 : prng.float() * most;
 }
 
-/** Draws a workload. Newer fields use the separate `later` stream, so that they do not change a seed's other values. */
+/**
+ * Generates a random workload. Fields that were added more recently use a separate random stream, `later`, so that they do not
+ * change the other values that a seed produces.
+ */
 function drawWorkload(prng: Prng, later: Prng): WorkloadPlan {
   return {
     idempotentSenders: prng.between(0, 2),

@@ -1,6 +1,6 @@
 /**
- * Draws a run's broker configuration. The values provoke events that are rare with the defaults, such as segment rolls,
- * metadata snapshots, checkpoints and lagging followers. Each is left at its default in some runs.
+ * Generates a run's broker configuration. The values are chosen to trigger events that are rare with the defaults, such as
+ * segment rolls, metadata snapshots, checkpoints and lagging followers. Each setting keeps its default in some runs.
  */
 import type { Prng } from '@jackdaw/base';
 import type { WorldKnobs } from '../world/world.ts';
@@ -48,7 +48,8 @@ function drawTimeouts(prng: Prng, { network, disk }: WorldKnobs): Record<string,
 function drawStorage(prng: Prng): Record<string, string | number> {
   return {
     ...maybe(prng, 0.6, { 'log.index.interval.bytes': pick(prng, [0, 64, 300, 1_000]) }),
-    // A full index rolls the segment. That is the way to get small segments, since log.segment.bytes is at least 1 MiB.
+    // A segment rolls when its index is full. A small index is how to get small segments, because log.segment.bytes is at least
+    // 1 MiB.
     ...maybe(prng, 0.5, { 'log.index.size.max.bytes': pick(prng, [16, 32, 64, 256]) }),
     ...maybe(prng, 0.3, { 'log.roll.ms': pick(prng, [200, 1_000, 3_000]) }),
     ...maybe(prng, 0.5, { 'log.segment.delete.delay.ms': pick(prng, [0, 100, 1_000]) }),

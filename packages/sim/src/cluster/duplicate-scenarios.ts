@@ -4,7 +4,10 @@
  */
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 
-/** Starts duplicates while the original processes stay healthy, so that none may be presumed dead. */
+/**
+ * Starts duplicate processes while the original processes stay healthy, so that the cluster has no reason to consider an
+ * original dead.
+ */
 const copiedNodes: Scenario = (prng) => ({
   faults: faultsOf(prng, [
     ['join', 'any', 50, 200],

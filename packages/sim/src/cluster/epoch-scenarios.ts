@@ -1,6 +1,6 @@
 /**
- * Scenarios for state that is not yet on disk: uncheckpointed leader epochs, the metadata under which a broker already leads,
- * and the producer state of records that are about to be deleted.
+ * Scenarios that involve state which is not on disk yet: leader epochs that have not been checkpointed, metadata that has
+ * already made a broker the leader, and the producer state of records that are about to be deleted.
  */
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 
@@ -37,7 +37,7 @@ const cutNewLeaders: Scenario = (prng) => ({
   isControllerApart: true,
 });
 
-/** Retention deletes segments while a leader scans them for a follower's producer state. */
+/** Retention deletes segments while the leader is scanning them to build the producer state for a follower. */
 const walksUnderRetention: Scenario = (prng) => ({
   faults: faultsOf(prng, [
     ['trim-under-walk', 'any', 100, 300],

@@ -6,7 +6,7 @@ import { rotDown } from './disk-scenarios.ts';
 import { cutVoters, failuresInStops } from './quorum-scenarios.ts';
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 
-/** A node that cannot hear the quorum leader requests a vote from one that can. */
+/** A node that receives no messages from the quorum leader requests a vote from a node that still receives them. */
 const halfDeaf: Scenario = (prng) => ({
   faults: faultsOf(prng, [['bridge', 'any', 1_600, 2_200, 2_500]]),
   settings: fastFailover,
@@ -78,7 +78,7 @@ const emptiedPartition: Scenario = (prng) => ({
   },
 });
 
-/** Retention deletes all of a producer's records before a power loss, so that only snapshots hold its state. */
+/** Retention deletes all of a producer's records before a power loss, so that the producer's state exists only in snapshots. */
 const forgottenProducers: Scenario = (prng) => ({
   faults: faultsOf(prng, [
     ['power-cut-all', 'any', 700, 900, 100],

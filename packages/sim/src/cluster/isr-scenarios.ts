@@ -1,6 +1,6 @@
 /**
- * A scenario in which leaders learn the outcome of ISR changes late: followers lag repeatedly, and both controller responses
- * and quorum messages are lost.
+ * A scenario in which leaders are slow to learn the outcome of their ISR changes. Followers repeatedly fall behind, and both
+ * controller responses and quorum messages are lost.
  */
 import type { Prng } from '@jackdaw/base';
 import { fastFailover, busy, faultsOf, planWith, type Scenario } from './scenarios.ts';

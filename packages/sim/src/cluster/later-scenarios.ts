@@ -45,7 +45,7 @@ function changeOf(prng: Prng, workload: Partial<WorkloadPlan>, faults: readonly 
   };
 }
 
-/** Returns a series of faults, most of them of the `aimed` kind, which waits for a specific step. */
+/** Returns a series of faults. Most are of the `aimed` kind, which fires when a delivery reaches a specific step. */
 function strikes(prng: Prng, aimed: FaultKind, others: readonly FaultKind[]): FaultAction[] {
   return faultsOf(
     prng,

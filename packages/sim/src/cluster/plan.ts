@@ -13,7 +13,7 @@ export type NodeRoles = 'broker,controller' | 'broker' | 'controller';
 
 export interface NodePlan {
   readonly id: number;
-  /** Includes `controller` if the node is a voter or may become one later. */
+  /** The node's roles. They include `controller` if the node is a voter or may become one later. */
   readonly roles: NodeRoles;
   readonly clockFault: ClockFault;
   /** Whether the node runs from the start. Other nodes are started by a `join` fault. */

@@ -1,5 +1,5 @@
 /**
- * Scenarios that each provoke one rare situation in the metadata quorum. They have few clients, since the subject is the
+ * Scenarios that each trigger one rare situation in the metadata quorum. They use few clients, because they focus on the
  * quorum's log.
  */
 import type { Prng } from '@jackdaw/base';
@@ -10,7 +10,7 @@ export function withQuorumScenario(prng: Prng, plan: RunPlan): RunPlan {
   return planWith(prng, plan, scenarios[prng.below(scenarios.length)] as Scenario);
 }
 
-/** Forces the smallest possible appends, and keeps no entries behind a snapshot. */
+/** Fault injection points that limit each Raft append to one entry, and discard all log entries that a snapshot covers. */
 const always = ['raft: one entry in each append', 'broker: no entries kept behind a snapshot'];
 const quiet = {
   ...busy,

@@ -1,6 +1,7 @@
 /**
- * Scenarios for what leaders and the controller know about replicas: unreplicated log tails, late ISR changes, fenced brokers
- * that restart, and min ISR changes while the ISR is empty. The steps are in faults/replication-scenarios.ts.
+ * Scenarios that test whether leaders and the controller track the state of replicas correctly. They cover unreplicated records
+ * at the end of a log, delayed ISR changes, fenced brokers that restart, and min ISR changes while the ISR is empty. The steps
+ * are in faults/replication-scenarios.ts.
  */
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 

@@ -102,7 +102,7 @@ export const fastFailover: Settings = {
   'broker.session.timeout.ms': '600',
   'broker.disconnect.fencing.ms': '100',
 };
-/** Settings under which the loss of any one disk loses no data. */
+/** Settings that let the cluster lose any single disk without losing data. */
 export const redundant: Settings = {
   'min.insync.replicas': '2',
   'offsets.topic.replication.factor': '3',
@@ -192,7 +192,10 @@ const rotBehindFollowers: Scenario = (prng) => ({
   isBuggy: true,
 });
 
-/** The general scenarios. Those that rarely reach their goal are listed twice. */
+/**
+ * The general-purpose scenarios. A scenario that rarely triggers its intended situation is listed twice, so that it is picked
+ * more often.
+ */
 const scenarios: readonly Scenario[] = [
   (prng) => ({
     faults: faultsOf(prng, [

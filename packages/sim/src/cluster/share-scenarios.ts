@@ -1,6 +1,6 @@
 /**
- * Scenarios for a share group (KIP-932): leaders and share coordinators crash at each step of a delivery, are isolated, pause
- * or have clock jumps. They use a separate random stream, so they do not affect other seeds.
+ * Scenarios for a share group (KIP-932). Partition leaders and share coordinators crash at various steps of a delivery, pause,
+ * are isolated, or have their clocks jump. These scenarios use a separate random stream, so they do not affect other seeds.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../faults/context.ts';

@@ -39,7 +39,7 @@ export class SimCluster {
       id,
       ...(host !== undefined && { host }),
       world: this.world,
-      // A duplicate needs a different seed, so that it generates different ids.
+      // A duplicate process needs its own seed, so that it does not generate the same ids as the original.
       seed: (plan.seed ^ (id * 0x9e3779b1) ^ (host === undefined ? 0 : 0x6475706c + this.duplicates.length)) >>> 0,
       settings: { ...plan.settings, ...quorumOf(plan, { id, roles }), 'process.roles': roles },
       clockFault: { ...clockFault },
@@ -52,7 +52,10 @@ export class SimCluster {
     });
   }
 
-  /** Creates a second machine with a node's configuration. It is not added to `nodes`, and must not affect them. */
+  /**
+   * Creates a second machine with the same configuration as an existing node. The new machine is not added to `nodes`, and must
+   * have no effect on the real nodes.
+   */
   duplicateOf(node: SimNode): SimNode {
     const plan = this.plan.nodes.find(({ id }) => id === node.id);
     if (plan === undefined) throw new RangeError(`node ${node.id} is not planned`);

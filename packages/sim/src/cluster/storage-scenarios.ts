@@ -1,5 +1,6 @@
 /**
- * Scenarios for what a crash leaves on a broker's disk: undone truncations and partly written batches.
+ * Scenarios that test the state of a broker's disk after a crash, including truncations that the crash undid and partially
+ * written batches.
  */
 import type { Prng } from '@jackdaw/base';
 import { fastFailover, busy, redundant, faultsOf, planWith, topicsOf, type Scenario } from './scenarios.ts';
@@ -9,7 +10,10 @@ export function withStorageScenario(prng: Prng, plan: RunPlan): RunPlan {
   return planWith(prng, plan, scenarios[prng.below(scenarios.length)] as Scenario);
 }
 
-/** Equal-sized batches, so that a stale batch from an undone truncation can start exactly at the new log end. */
+/**
+ * Makes all batches the same size. If a crash undoes a truncation, a stale batch can then start exactly at the new end of the
+ * log.
+ */
 const even = {
   ...busy,
   idempotentSenders: 1,
@@ -34,7 +38,10 @@ const cutAndCrash: Scenario = (prng) => ({
   always: prng.chance(0.5) ? ['log: segment rolled early'] : [],
 });
 
-/** Writes almost every batch separately to one segment, so that a power loss can drop any batch and keep the next. */
+/**
+ * Writes almost every batch to the same segment in a separate write, so that a power loss can drop any batch while keeping the
+ * one after it.
+ */
 const cutAndCrashByBatches: Scenario = (prng, plan) => {
   const change = cutAndCrash(prng, plan);
   return { ...change, settings: { ...change.settings, 'replica.fetch.max.bytes': '150' }, always: [] };
