@@ -51,7 +51,7 @@ export interface RunOptions {
 const startMs = 30_000;
 const restMs = 90_000;
 const finalReadMs = 30_000;
-/** The interval at which the run polls whether a phase is complete. */
+/** How often the run checks whether the current phase is complete. */
 const stepMs = 100;
 
 /** Runs a plan to completion. Must be called from a callback of Node's event loop, never from a promise continuation. */
@@ -148,8 +148,8 @@ class Run {
   }
 
   /**
-   * Notifies the checks from inside broker or client code, which must not see an exception. A failure is raised after the
-   * event.
+   * Notifies the checks. This is called from inside broker or client code, which must not see an exception, so any check
+   * failure is thrown after the current event.
    */
   #notifyChecks(notify: (check: Check) => void): void {
     try {
@@ -164,7 +164,10 @@ class Run {
     return this.#workload.isQuiet ? whatIsNotAtRest(this.#cluster) : this.#workload.describePending();
   }
 
-  /** Runs until `open` returns null, or fails at the time limit. Otherwise `open` describes what is still pending. */
+  /**
+   * Runs the simulation until `open` returns null, and fails if the time limit is reached first. While work remains, `open`
+   * returns a description of that work.
+   */
   #until(check: string, limitMs: number, open: () => string | null): void {
     const { loop } = this.#cluster.world;
     const deadlineMs = loop.nowMs + limitMs;

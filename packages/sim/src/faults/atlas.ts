@@ -1,9 +1,11 @@
 /**
- * Decides which disks may be corrupted, and when, without exceeding what the cluster must tolerate (TigerBeetle's fault atlas).
+ * Decides which disks may be corrupted, and when, so that the damage never exceeds what the cluster must tolerate. The idea
+ * comes from TigerBeetle's fault atlas.
  *
- * Only one machine per run, the victim, ever loses durable data, so it is a minority of any quorum. Its records are wiped or
- * rolled back only while the cluster does not depend on them. Either it is fenced and in no ISR or ELR, or all its partitions
- * have `min.insync.replicas` ≥ 2 and must survive one lossy crash (A17).
+ * In each run only one machine, called the victim, ever loses durable data, so a majority of any quorum stays intact. The
+ * victim's records are wiped or rolled back only while the cluster does not depend on them. That is the case if the victim is
+ * fenced and in no ISR or ELR, or if all its partitions have `min.insync.replicas` ≥ 2 and must therefore survive one crash
+ * with data loss (A17).
  */
 import { Prng } from '@jackdaw/base';
 import type { MetadataImage, PartitionRegistration } from '@jackdaw/metadata';
@@ -17,8 +19,8 @@ export function victimOf({ seed, nodes, voters }: RunPlan): number | null {
 }
 
 /**
- * Returns the latest committed metadata, or null if that cannot be determined. It is known when a majority of the voters other
- * than `exceptId` are running, and none has entries beyond the leader's commit index.
+ * Returns the latest committed metadata, or null if it cannot be determined. It can be determined when a majority of the
+ * voters, not counting `exceptId`, are running, and no running voter has entries beyond the leader's commit index.
  */
 export function newestImage(cluster: SimCluster, exceptId: number): MetadataImage | null {
   const { controller, plan } = cluster;
@@ -65,8 +67,8 @@ export function isIdentityKnown(cluster: SimCluster, id: number): boolean {
 }
 
 /**
- * Whether all other voters are running, follow one leader and have reached `promisedTerm`, so that it is safe for this node to
- * forget its votes and acknowledgements.
+ * Whether it is safe for this node to forget its votes and acknowledgements. That requires all other voters to be running, to
+ * follow the same leader, and to have reached `promisedTerm`.
  */
 export function isPromiseKeptByOthers(cluster: SimCluster, id: number, promisedTerm: number): boolean {
   if (!cluster.plan.voters.includes(id)) return true;

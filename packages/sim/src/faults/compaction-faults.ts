@@ -1,5 +1,5 @@
 /**
- * Kills a process or cuts a machine's power while a compacted file is replacing its segments (B15).
+ * Kills a process or cuts a machine's power while the log cleaner is replacing old segments with a compacted file (B15).
  */
 import { dataDirectory, type SimNode } from '../node/sim-node.ts';
 import { compactedTopic } from '../workload/plan.ts';
@@ -8,7 +8,7 @@ import { killWithin } from './process-faults.ts';
 import { when } from './scenario.ts';
 
 const directory = `${dataDirectory}/${compactedTopic}-0`;
-/** Enough disk calls to cover finishing the compacted file and swapping it in. */
+/** An upper bound on the number of disk calls needed to finish the compacted file and swap it in. */
 const calls = 24;
 
 export function cutCompaction(context: FaultContext): void {

@@ -1,8 +1,7 @@
 /**
- * Faults that destroy durable data on the run's victim machine, by wiping, rolling back or corrupting its disk.
- *
- * The fault waits until the atlas says that the cluster must tolerate it. If that does not happen in time, the node simply
- * restarts.
+ * Faults that destroy durable data by wiping, rolling back or corrupting a disk. They affect only the run's victim, the one
+ * machine that is allowed to lose data. Each fault waits until the cluster is required to tolerate the damage (see atlas.ts).
+ * If the wait times out, the node simply restarts.
  */
 import { sometimes } from '@jackdaw/base';
 import type { MemoryFs } from '@jackdaw/log';
@@ -12,7 +11,7 @@ import { kindOfFile } from '../sweep/file-kinds.ts';
 import { isCovered, isDispensable, isIdentityKnown, isPromiseKeptByOthers, victimOf } from './atlas.ts';
 import { pick, type FaultContext } from './context.ts';
 
-/** The polling interval and the timeout, in virtual ms, when waiting for the corruption to be allowed. */
+/** How often to check whether the disk may be corrupted yet, and how long to keep checking, in virtual ms. */
 const pollMs = 50;
 const timeoutMs = 4_000;
 
@@ -80,7 +79,7 @@ export function damagedDatabase(context: FaultContext): void {
   });
 }
 
-/** Flips bits in the victim's files, either while it runs or while it is down. */
+/** Flips bits in the files of the victim machine, either while its broker is running or while it is down. */
 export function bitRot(context: FaultContext): void {
   const { cluster, prng } = context;
   const node = victim(context);
@@ -126,7 +125,10 @@ export function wipeDisks(node: SimNode): void {
   node.database.wipe();
 }
 
-/** Files that a node needs in order to start. Corrupting them would force a wipe, which is a separate fault. */
+/**
+ * The files that a node needs in order to start. If they were corrupted, the disk would have to be wiped, which is a separate
+ * fault.
+ */
 const vital = /meta\.properties$|\.lock$/;
 
 /** Flips bits in one file. Picks the file type first, because indexes far outnumber checkpoints. */
@@ -140,7 +142,7 @@ function flipBits({ cluster, prng }: FaultContext, node: SimNode): void {
     files.filter((file) => kindOfFile(file.path) === kind),
   );
   const flips = prng.chance(0.5) ? 1 : prng.between(2, 40);
-  // A single flipped bit is always recognized, but several can make a log's last batch look like a torn write.
+  // A single flipped bit is always recognized as corruption, but several can make a log's last batch look like a torn write.
   const endByte = kind === '.log' && flips > 1 ? (batchesIn(node.disk, path).at(-1) ?? 0) : sizeBytes;
   if (endByte === 0) return;
   if (kind === '.log') sometimes('fault: bits flip in a log');
@@ -149,7 +151,10 @@ function flipBits({ cluster, prng }: FaultContext, node: SimNode): void {
   for (let flip = 0; flip < flips; flip++) node.disk.flipBit(path, prng.below(endByte * 8));
 }
 
-/** Flips one bit in most auxiliary files, where possible turning a value into another plausible one. The node must be down. */
+/**
+ * Flips one bit in most of the node's auxiliary files. Where possible, the flip turns a value into a different but plausible
+ * value. The node must be down.
+ */
 export function flipInEveryFile({ cluster, prng }: FaultContext, node: SimNode): void {
   sometimes('fault: a bit flips in every file beside the logs');
   for (const { path, sizeBytes } of node.disk.files()) {

@@ -44,7 +44,7 @@ export function failingSync(context: FaultContext): void {
   failDisk(context, 'sync');
 }
 
-/** Makes writes fail, or in some runs reads. */
+/** Makes disk writes fail. In some runs, makes reads fail. */
 export function failingWrite(context: FaultContext): void {
   failDisk(context, context.prng.chance(0.7) ? 'write' : 'read');
 }

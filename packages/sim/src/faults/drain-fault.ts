@@ -1,5 +1,6 @@
 /**
- * Drains a broker, stops and unregisters it, and later brings it back, as for hardware replacement or maintenance.
+ * Moves all replicas off a broker, stops and unregisters the broker, and later brings it back, as an operator would for
+ * maintenance or a hardware replacement.
  */
 import { alterReassignments, listReassignments, type Cluster, type Reassignment } from '@jackdaw/client';
 import { sometimes } from '@jackdaw/base';

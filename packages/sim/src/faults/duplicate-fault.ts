@@ -1,9 +1,7 @@
 /**
- * Starts a second process with the same `node.id`, from a copied config or a cloned machine. It must have no effect while the
- * original process is alive.
- *
- * The duplicate is killed when the original dies, because a takeover at that point is safe, and the checks observe only the
- * original's disk.
+ * Starts a second process with the same `node.id` as a running node, as if a config had been copied or a machine cloned. The
+ * duplicate must have no effect while the original process is alive. When the original dies, the duplicate is killed too. It
+ * could safely take over at that point, but the checks observe only the original's disk.
  */
 import { sometimes } from '@jackdaw/base';
 import { pickTarget, type FaultContext } from './context.ts';

@@ -64,7 +64,7 @@ export class FaultBook {
     return this.#present.has(id);
   }
 
-  /** Adds the node to the cluster and starts it. */
+  /** Adds the node to the cluster and starts the node. */
   join(id: number): void {
     this.#present.add(id);
     this.#maybeStart(id);

@@ -1,7 +1,8 @@
 /**
- * Fails a broker at a chosen step of a delayed delivery: a delayed partition's leader while its visible end advances, or the
- * leader of a schedule partition or its target at each step of a round. The broker is killed, loses power, pauses or is
- * isolated.
+ * Makes a broker fail at a chosen step of a delayed delivery. The broker is killed, loses power, pauses or is isolated.
+ *
+ * For a delayed topic, the fault hits the partition leader while the visible end offset is advancing. For scheduled records, it
+ * hits the leader of the schedule partition or of the target partition during a delivery round.
  */
 import { sometimes } from '@jackdaw/base';
 import type { Partition } from '@jackdaw/broker';
@@ -21,7 +22,7 @@ interface LeaderReplica {
   readonly localReplica: Partition;
 }
 
-/** The last control record in a schedule partition, and the most recent round. */
+/** The last control record in a schedule partition, and the partition's most recent delivery round. */
 interface Tail {
   readonly logEndOffset: number;
   readonly offset: number;

@@ -29,7 +29,7 @@ export function halves(context: FaultContext): void {
   blockForDuration(context, bothDirections(left.flatMap((a) => right.map((b): Link => [a, b]))));
 }
 
-/** Arranges the nodes in a ring where each can reach only its neighbors, so that no two see the same majority. */
+/** Arranges the nodes in a ring where each node can reach only its neighbors, so that every node sees a different majority. */
 export function majorityRing(context: FaultContext): void {
   const ring = context.prng.shuffled(hosts(context));
   const size = ring.length;
@@ -85,7 +85,7 @@ export function flap(context: FaultContext): void {
     const shutMs = prng.between(10, 400);
     cluster.world.loop.after(atMs, { owner: null, label: 'flap', callback: () => blockLinks(context, links, shutMs) });
   }
-  // Only records the coverage point. Each blocked period undoes itself.
+  // This only records the coverage point, because the links are reopened automatically after each period of isolation.
   book.undoAfter(action.durationMs, () => sometimes('fault: a node flaps'));
 }
 

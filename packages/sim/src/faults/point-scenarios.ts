@@ -1,6 +1,7 @@
 /**
- * A multi-step fault in which a truncated log grows back to its checkpointed recovery point with different records. An isolated
- * leader writes a batch and checkpoints past it. It must then replace that batch with its successor's batch of the same length.
+ * A multi-step fault in which a log is truncated and then grows back to its checkpointed recovery point with different records.
+ * An isolated leader writes a batch and checkpoints a recovery point after that batch. The old leader must then replace the
+ * batch with one of the same length from the new leader.
  */
 import { sometimes } from '@jackdaw/base';
 import type { FaultContext } from './context.ts';

@@ -30,7 +30,7 @@ function killAgain(context: FaultContext, node: SimNode): void {
   });
 }
 
-/** The time within which a broker with little data starts. */
+/** The maximum startup time of a broker that has little data. */
 const longestStartMs = 1;
 
 /** Kills the process, or cuts the machine's power, at one of its next disk calls. */
@@ -39,7 +39,7 @@ export function killAtEffect(context: FaultContext): void {
   if (node !== null) killWithin(context, node, context.prng.chance(0.5) ? 8 : 60);
 }
 
-/** Kills the node at a random one of its next `calls` disk calls. */
+/** Kills the node during one of its next `calls` disk calls, chosen at random. */
 export function killWithin(context: FaultContext, node: SimNode, calls: number): void {
   const { cluster, action, prng, book } = context;
   const { process } = node;

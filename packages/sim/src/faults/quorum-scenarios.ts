@@ -1,6 +1,6 @@
 /**
- * Multi-step faults for the quorum's log and elections: leaders with unreplicated entries, old-term entries on a minority of
- * disks, and vote responses that arrive in a later term.
+ * Multi-step faults that target the quorum's log and elections. They produce leaders with unreplicated entries, entries from
+ * old terms that only a minority of voters have, and vote responses that arrive in a later term.
  */
 import { sometimes } from '@jackdaw/base';
 import { incrementalAlterConfigsRequest, incrementalAlterConfigsResponse } from '@jackdaw/protocol';
@@ -52,7 +52,10 @@ function quorumOf(node: SimNode | null): { readonly term: number; readonly commi
   return node?.services?.quorum.status ?? { term: 0, commitIndex: 0, lastIndex: 0 };
 }
 
-/** Isolates the leader until it has a longer log than its successor, then reconnects it and tries to make it the leader again. */
+/**
+ * Isolates the quorum leader until its log is longer than the new leader's log. Then reconnects the old leader and tries to get
+ * it elected again.
+ */
 export function loneLeader(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const former = cluster.controller;
@@ -106,7 +109,10 @@ function leadAgain(context: FaultContext, node: SimNode): void {
 
 const handOverMs = 200;
 
-/** Kills the leader when its last entries are on only one other disk and still unacknowledged, so that they are uncommitted. */
+/**
+ * Kills the leader while its last entries are uncommitted: they have reached only one other voter's disk, and that voter has
+ * not acknowledged them yet.
+ */
 export function halfReplicated(context: FaultContext): void {
   const { cluster, prng } = context;
   const leader = cluster.controller;
@@ -133,7 +139,7 @@ export function halfReplicated(context: FaultContext): void {
   });
 }
 
-/** Delays a voter's grant until the term that it was requested for is over. */
+/** Delays the response in which a voter grants a pre-vote, so that it arrives after the election that it was meant for. */
 export function lateGrant(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const leader = cluster.controller;
@@ -194,7 +200,7 @@ function hasGranted({ id, services }: SimNode, sinceTerm: number): boolean {
   return status !== undefined && status.term > sinceTerm && status.vote !== null && status.vote !== id;
 }
 
-/** Fails the controller's database during its shutdown, so that the writes that it is waiting for cannot complete. */
+/** Makes the controller's database fail during shutdown, so that the controller's pending writes can never complete. */
 export function failInStop(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const { loop } = cluster.world;

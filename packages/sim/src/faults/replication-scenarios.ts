@@ -1,6 +1,7 @@
 /**
- * Multi-step faults for what the leader and the controller know about replicas: unreplicated log tails, late ISR changes,
- * restarts between a follower's report and the resulting decision, and min ISR changes while the ISR is empty.
+ * Multi-step faults that test whether the leader and the controller track the state of replicas correctly. They cover
+ * unreplicated records at the end of a log, delayed ISR changes, min ISR changes while the ISR is empty, and followers that
+ * restart after reporting their position but before the leader acts on the report.
  */
 import { sometimes } from '@jackdaw/base';
 import { alterConfigs } from '@jackdaw/client';
@@ -57,8 +58,9 @@ function pickPair(context: FaultContext): Pair | null {
 }
 
 /**
- * Kills a leader that has unreplicated records, lets its follower lead and write past them, and then makes the first replica
- * the leader again. The follower then has fewer records in the first epoch, but a longer log.
+ * Kills a leader that has unreplicated records. Its follower takes over and writes beyond the offsets of those records, and
+ * then the original leader is elected again. As a result, the follower has a longer log than the leader, but fewer records from
+ * the first epoch.
  */
 export function relayTail(context: FaultContext): void {
   const { cluster, book } = context;
@@ -134,8 +136,8 @@ function setMinimum({ cluster, prng }: FaultContext, topic: string): void {
 }
 
 /**
- * Gets a follower fenced while it keeps reporting to its leader, and then restarts it. The controller unfences it before the
- * leader hears from the new process.
+ * Causes the controller to fence a follower that is still reporting its position to the leader, and then restarts the follower.
+ * The controller unfences the follower before the leader hears from the new process.
  */
 export function fencedRestart(context: FaultContext): void {
   const { cluster, book } = context;
@@ -171,8 +173,8 @@ export function fencedRestart(context: FaultContext): void {
 const unheardMs = 500;
 
 /**
- * Delays a leader's request to add a follower to the ISR. Before it arrives, the controller fences and unfences another ISR
- * member, which is still cut off from the leader.
+ * Delays a leader's request to add a follower to the ISR. Before the request arrives, the controller fences and then unfences
+ * another ISR member, which still cannot reach the leader.
  */
 export function lateIsrChange(context: FaultContext): void {
   const { cluster } = context;
@@ -195,7 +197,7 @@ function delayJoin(context: FaultContext, picked: PickedPartition, controller: S
   const leader = cluster.node(picked.state.leader);
   const [joining, lost] = picked.state.replicas.filter((id) => id !== leader.id).map((id) => cluster.node(id));
   if (joining === undefined || lost === undefined) return;
-  // The quorum needs a majority without the leader and the fenced follower.
+  // The quorum must still have a majority without the partition leader and the fenced follower.
   const left = cluster.plan.voters.filter((id) => id !== leader.id && id !== lost.id);
   if (left.length * 2 <= cluster.plan.voters.length) return;
   cluster.note('scheme', `${leader.host} says too late that ${joining.host} is in sync, and ${lost.host} is not`);
@@ -244,8 +246,8 @@ function fenceForAWhile(context: FaultContext, picked: PickedPartition, { lost, 
 export const lateMs = 3_000;
 
 /**
- * Kills a leader, and cuts its successor's power as soon as it leads. The metadata that elected the successor may not be on its
- * disk yet, and it must not act on the older metadata after the restart.
+ * Kills a partition leader, and cuts the power of the next leader as soon as it takes over. The new leader may not have
+ * persisted the metadata that elected it, and must not act on older metadata after it restarts.
  */
 export function cutNewLeader(context: FaultContext): void {
   const { cluster, book } = context;

@@ -1,7 +1,7 @@
 /**
- * Targeted bit flips: in an index, in a batch's leader epoch, or in records for which no other replica is currently available.
- *
- * As with all corruption, only the run's victim machine loses records, and only those that other replicas also have (atlas.ts).
+ * Faults that flip bits in specific places: in an index, in a batch's leader epoch, or in records whose other replicas are
+ * currently unavailable. As with all injected corruption, only one machine per run (the victim) loses records, and it loses
+ * only records that other replicas also have (atlas.ts).
  */
 import { sometimes } from '@jackdaw/base';
 import { batchSizeInBytes } from '@jackdaw/protocol';
@@ -15,7 +15,7 @@ import { isolated, pickPartition, readAll, block, when, type PickedPartition } f
 
 /** The position of the leader epoch in a batch. The CRC does not cover it. */
 const epochByte = 12;
-/** The first byte of a batch that its CRC covers. */
+/** The position of the first byte in a batch that the CRC covers. */
 const coveredByte = 21;
 
 function victim({ cluster, book }: FaultContext): SimNode | null {
@@ -36,7 +36,8 @@ export function rotIndex(context: FaultContext): void {
     onDue: () => {
       const indexes = node.disk.files().filter(({ path, sizeBytes }) => path.endsWith('.index') && sizeBytes > 0);
       for (const { path, sizeBytes } of indexes) {
-        // Flip a low bit of a position. An index whose entries are out of order would be detected when it is loaded.
+        // Flip a low bit of a file position, so that the entries stay in order. Otherwise the broker would detect the damage on
+        // loading the index.
         const entry = prng.below(Math.max(1, sizeBytes >> 3));
         if (prng.chance(0.8)) node.disk.flipBit(path, Math.min(8 * entry + 7, sizeBytes - 1) * 8 + prng.below(5));
       }
@@ -67,8 +68,9 @@ function readLater(context: FaultContext, node: SimNode): void {
 const rebalancedMs = 1_300;
 
 /**
- * Corrupts one batch's leader epoch while its broker is down. The batch is a random one, the last of a log that the broker must
- * then lead, or the last of an unreplicated partition. Sometimes the auxiliary files are corrupted instead.
+ * Corrupts the leader epoch of one batch while the broker is down. The target is a random batch, the last batch of a partition
+ * that the broker will lead next, or the last batch of an unreplicated partition. Sometimes the auxiliary files are corrupted
+ * instead.
  */
 export function rotEpoch(context: FaultContext): void {
   if (rotOnlyCopy(context)) return;
@@ -99,7 +101,8 @@ function rotOnlyCopy(context: FaultContext): boolean {
   if (picked === null || batchCount(node, picked) === 0) return false;
   const directory = logOf(node, picked)?.directory ?? '';
   sometimes('fault: the epoch of a batch is damaged in the only copy');
-  // Raising the epoch loses no records, so it is safe on a sole replica. Lowering it would truncate the batch.
+  // Raising the epoch does not lose records, so it is safe on a partition's only replica. Lowering it would cause the batch to
+  // be truncated.
   const damage = (): void => flipEpoch(context, node, { directory, isUpwards: true });
   damageWhenAllowed(context, { node, isAllowed: () => true, damage });
   return true;
@@ -128,7 +131,7 @@ function rotLastEpoch(context: FaultContext, node: SimNode, picked: PickedPartit
 interface Flip {
   /** The log whose last batch is corrupted. By default, a random batch of any log is chosen. */
   readonly directory?: string;
-  /** Whether to raise the epoch above any that occurs in the run. */
+  /** Whether to make the epoch higher than any real epoch in the run. */
   readonly isUpwards?: boolean;
 }
 
@@ -144,12 +147,15 @@ function flipEpoch({ cluster, prng }: FaultContext, node: SimNode, { directory, 
   const position = directory !== undefined || prng.chance(0.3) ? (batches.at(-1) as number) : pick(prng, batches);
   sometimes('fault: the epoch of a batch is damaged');
   cluster.note(node.host, `the epoch of the batch at ${position} of ${path} is damaged`);
-  // An epoch close to the true one would be plausible, and a single replica could not detect it.
+  // An epoch close to the correct value would look plausible, so a partition's only replica could not detect the corruption.
   const bit = isUpwards ? prng.between(8, 15) : prng.below(16);
   node.disk.flipBit(path, (position + epochByte) * 8 + bit);
 }
 
-/** Corrupts a leader's records while all other replicas are isolated, so that it has to keep serving its intact data. */
+/**
+ * Corrupts some of a leader's records while all other replicas are isolated, so that the leader has to keep serving the records
+ * that are still intact.
+ */
 export function rotAlone(context: FaultContext): void {
   whenLeading(context, {
     isFit: ({ replicas }, others) => replicas.length > 1 && mayBeAway(context, others),
@@ -204,8 +210,8 @@ function rotUnfetched(context: FaultContext, node: SimNode, picked: PickedPartit
 }
 
 /**
- * Kills a broker after recovery has truncated its corrupt log, but before it has reported the loss. At the next start its log
- * is valid but short, and the only other replica is unreachable. The broker must not become the leader.
+ * Kills a broker after recovery has truncated its corrupt log, but before the broker has reported the data loss. On the next
+ * start, the log is valid but incomplete, and the only other replica is unreachable. The broker must not become the leader.
  */
 export function rotTwice(context: FaultContext): void {
   whenOneOfTwo(context, {
@@ -215,8 +221,8 @@ export function rotTwice(context: FaultContext): void {
 }
 
 /**
- * Corrupts a broker's records during an outage so short that it is still in the ISR or ELR. It must report the loss when it
- * registers.
+ * Corrupts a broker's records during an outage that is too short to remove the broker from the ISR or ELR. The broker must
+ * report the data loss when it registers.
  */
 export function rotDown(context: FaultContext): void {
   const { book, prng } = context;
@@ -232,7 +238,10 @@ export function rotDown(context: FaultContext): void {
   });
 }
 
-/** Waits until the victim is one of two in-sync replicas and has a few batches, all of which also exist elsewhere. */
+/**
+ * Waits until the victim machine is one of a partition's two in-sync replicas and holds a few batches, all of which also exist
+ * on other replicas.
+ */
 function whenOneOfTwo(context: FaultContext, { isFit, onDue }: Opportunity<(others: readonly SimNode[]) => boolean>): void {
   const { cluster } = context;
   whenFound(context, {
@@ -321,7 +330,7 @@ interface Opportunity<Fit> {
 
 type FitOfPartition = (state: PickedPartition['state'], others: readonly SimNode[]) => boolean;
 
-/** Waits until the victim leads a suitable partition, and every record on its disk also exists elsewhere. */
+/** Waits until the victim machine leads a suitable partition, and every record on its disk also exists on another replica. */
 function whenLeading(context: FaultContext, { isFit, onDue }: Opportunity<FitOfPartition>): void {
   whenFound(context, {
     find: () => {
@@ -371,8 +380,8 @@ interface Damage {
 }
 
 /**
- * Flips one bit in each batch from `fromOffset`, up to a limit. Skips a segment's last batch, which could look like a torn
- * write.
+ * Flips one bit in each of a limited number of batches, starting at `fromOffset`. Skips the last batch of a segment, because
+ * corruption there could look like a torn write.
  */
 function damageBatches({ cluster, prng }: FaultContext, node: SimNode, { picked, fromOffset }: Damage): void {
   const log = logOf(node, picked);

@@ -9,7 +9,7 @@ import type { SimNode } from '../node/sim-node.ts';
 import { compactedTopic } from '../workload/plan.ts';
 import { pick, type FaultContext } from './context.ts';
 
-/** The polling interval and the timeout, in virtual ms, when waiting for a step's condition. */
+/** How often to check a step's condition, and how long to keep checking, in virtual ms. */
 export const pollMs = 10;
 export const timeoutMs = 3_000;
 

@@ -1,8 +1,9 @@
 /**
- * Multi-step faults, in which each step waits until the cluster is in the state where the next one matters.
+ * Multi-step faults. Each step waits until the cluster reaches the state that the next step needs.
  *
- * They produce coincidences that independent faults almost never do: a running broker is unregistered, a leader's unreplicated
- * tail survives two other leaderships, or a wiped voter is made the leader before the others know its new identity.
+ * These faults produce situations that independent random faults almost never do. For example, a running broker is
+ * unregistered, a leader's unreplicated records survive two other leaders, or a voter with a wiped disk becomes the leader
+ * before the other voters know its new identity.
  */
 import { sometimes } from '@jackdaw/base';
 import type { PartitionRegistration } from '@jackdaw/metadata';
@@ -15,7 +16,7 @@ import { unregister } from './membership-faults.ts';
 import { holdDown } from './process-faults.ts';
 import { isolated, timeoutMs, pickPartition, readAll, block, when } from './scenario.ts';
 
-/** Cuts a broker's power so briefly that it is back before the controller notices. */
+/** Cuts a broker's power so briefly that the broker is back before the controller notices the outage. */
 export function blink(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const brokers = cluster.running.filter((one) => one.isBroker && one !== cluster.controller);
@@ -25,7 +26,7 @@ export function blink(context: FaultContext): void {
   holdDown(context, node, prng.between(1, 40));
   node.kill('power', 'random');
   if (controller === null) return;
-  // Once the broker can register, delay the controller's probe for its previous process until it times out.
+  // Once the broker is able to register, make the controller's probe of the broker's previous process time out.
   when(context, {
     pollMs: 1,
     isDue: () => node.services?.quorum.softState.leaderId === controller.id,
@@ -83,8 +84,8 @@ export function twoElections(context: FaultContext): void {
 }
 
 /**
- * Makes two replicas lead alternately, each without the other's records. In the end, the follower has an epoch that the leader
- * lacks, and lacks the leader's preceding epoch.
+ * Makes two replicas take turns as leader, without either receiving the other's records. In the end, the follower's log has a
+ * leader epoch that the leader's log lacks, and the leader's log has an earlier epoch that the follower's log lacks.
  */
 export function relay(context: FaultContext): void {
   const { cluster, book } = context;
@@ -128,8 +129,8 @@ export function relay(context: FaultContext): void {
 }
 
 /**
- * Makes the only in-sync replica lose and regain leadership, with delayed metadata, so that its follower learns the new epoch
- * first.
+ * Makes the only in-sync replica lose and regain leadership while its metadata updates are delayed, so that the follower learns
+ * the new leader epoch before the leader does.
  */
 export function laggingLeader(context: FaultContext): void {
   const { cluster, book } = context;
@@ -253,7 +254,10 @@ function watchAdmission(context: FaultContext, node: SimNode): void {
 
 const slowMs = 150;
 
-/** Keeps a voter away until it needs a snapshot, and then resets the connection during the transfer. */
+/**
+ * Keeps a voter out of the quorum until it is so far behind that it needs a snapshot, and then resets the connection while the
+ * snapshot is being sent.
+ */
 export function cutSnapshots(context: FaultContext): void {
   const { cluster, action, prng, book } = context;
   const { loop, network, wires } = cluster.world;

@@ -18,14 +18,14 @@ import { makeChanges } from './quorum-scenarios.ts';
 import { tenantTopic } from '../workload/plan.ts';
 import { isolated, timeoutMs, pickPartition, block, when, type PickedPartition } from './scenario.ts';
 
-/** The added latency of each disk operation, so that a fault can hit while one is in progress. */
+/** The latency added to each disk operation, so that a fault can occur while an operation is in progress. */
 const slowMs = 250;
 
 /** A leader that is isolated from the other nodes, but still reachable by some clients. */
 export interface LoneLeader {
   readonly former: SimNode;
   readonly picked: PickedPartition;
-  /** The followers' highest log end offset at the time of the isolation. */
+  /** The highest log end offset among the followers when the leader was isolated. */
   readonly sharedEnd: number;
   /** Returns the number of records that the new leader has written, or 0 if there is no new leader yet. */
   readonly successorRecords: () => number;
@@ -112,7 +112,7 @@ interface Hosting {
   readonly picked: PickedPartition;
 }
 
-/** Picks a broker with a replica of the tenant's topic, which will soon be deleted. */
+/** Picks a broker that has a replica of the repeatedly recreated topic (workload/tenant.ts), which will soon be deleted. */
 function tenanted({ cluster, book, prng }: FaultContext): Hosting | null {
   const topic = cluster.image?.topicByName(tenantTopic) ?? null;
   const state = topic?.partitions.get(0);
@@ -133,7 +133,10 @@ export function slowDown({ cluster, book }: FaultContext, node: SimNode): void {
   book.undoAfter(2_000, () => void slowDisks.delete(node.id));
 }
 
-/** Cuts the node's power after a truncation and a few unsynced appends, any of which may be lost independently. */
+/**
+ * Cuts the node's power after a truncation and a few unsynced appends. Each of these operations may be lost independently of
+ * the others.
+ */
 function crashAfterCut(context: FaultContext, node: SimNode, picked: PickedPartition): void {
   const { cluster, prng } = context;
   const truncations = logOf(node, picked)?.truncations ?? 0;
@@ -156,8 +159,9 @@ function crashAfterCut(context: FaultContext, node: SimNode, picked: PickedParti
 }
 
 /**
- * Hangs an isolated leader's syncs while it is checkpointing a recovery point that covers unreplicated records. The checkpoint
- * completes only after the log has been truncated below it and rolled, while the new records are still unsynced.
+ * Makes an isolated leader's syncs hang while the leader is checkpointing a recovery point that covers unreplicated records. By
+ * the time the checkpoint completes, the log has been truncated below that recovery point and has rolled, and the new records
+ * are still unsynced.
  */
 export function cutAndRoll(context: FaultContext): void {
   const { cluster, book } = context;
@@ -181,7 +185,7 @@ export function cutAndRoll(context: FaultContext): void {
     pollMs: 2,
     isDue: () => (logOf(former, picked)?.recoveryPoint ?? 0) >= sharedEnd + cutRecords,
     onDue: () => {
-      // A checkpoint that is already on disk would simply be lowered by the truncation.
+      // If the checkpoint were already on disk, the truncation would simply lower the recovery point.
       if (recoveryPointIn(former, picked, '') > sharedEnd) return undo();
       disk.holdSyncs = true;
       cluster.note(former.host, 'its syncs hang');
@@ -218,7 +222,7 @@ function rollAfterCut(context: FaultContext, { former, picked }: LoneLeader, res
   });
 }
 
-/** Reads a log's recovery point from the checkpoint file or from its temporary replacement. */
+/** Reads a log's recovery point from the checkpoint file, or from the temporary file that is about to replace the checkpoint. */
 export function recoveryPointIn(node: SimNode, { topic, partition }: PickedPartition, suffix: '' | '.tmp'): number {
   const bytes = node.disk.contentOf(`${dataDirectory}/recovery-point-offset-checkpoint${suffix}`);
   const lines = Buffer.from(bytes ?? [])
@@ -229,8 +233,8 @@ export function recoveryPointIn(node: SimNode, { topic, partition }: PickedParti
 }
 
 /**
- * Slows a disk until a log has many unsynced segments, and then fails its writes. The broker shuts down during a sync, and the
- * machine then loses power.
+ * Slows a disk down until a log has many unsynced segments, and then makes writes to the disk fail. The broker shuts down
+ * during a sync, and the machine then loses power.
  */
 export function failInSync(context: FaultContext): void {
   const { cluster, book } = context;
@@ -267,8 +271,8 @@ function unsyncedSegments(log: PartitionLog | null): number {
 }
 
 /**
- * Keeps a follower down until the leader's log start offset has passed its end. When it returns, the leader slowly reads
- * producer state from segments that retention deletes concurrently.
+ * Keeps a follower down until the leader's log start offset has passed the follower's log end offset. When the follower
+ * returns, the leader slowly reads producer state from its segments while retention is deleting them.
  */
 export function trimUnderWalk(context: FaultContext): void {
   const { cluster, book } = context;
@@ -303,8 +307,8 @@ function pickFollower({ cluster, prng }: FaultContext, { state }: PickedPartitio
 }
 
 /**
- * Keeps a follower down until the leader's log starts in the middle of a batch beyond its end. The follower's disk is then full
- * when it restarts its log there and receives the whole batch.
+ * Keeps a follower down until the leader's log start offset is past the follower's log end offset and in the middle of a batch.
+ * The follower must then restart its log at that offset, and receives the whole batch. Its disk is full at that moment.
  */
 export function trimAndFill(context: FaultContext): void {
   const { cluster } = context;

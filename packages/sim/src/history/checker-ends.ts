@@ -1,10 +1,12 @@
 /**
- * History rules for log end offsets and committed offsets, as seen by a single observer.
+ * Checks the log end offsets and committed offsets that a single observer sees in the history.
  *
  * The end offset that ListOffsets returns never decreases (A19), and covers every record acknowledged before the request. A
- * deposed leader that does not know it yet may return what was true in its epoch, and clients can tell from the epoch in the
- * response. It must stay consistent with its own earlier responses, but not with what newer leaders acknowledge. A group's
- * offset reads back as the last acknowledged commit, or as a later commit whose outcome is unknown (D2).
+ * leader that has been deposed but has not found out yet may return a value from its own epoch, which clients can recognize
+ * from the epoch in the response. Such a leader must be consistent with its own earlier responses, but not with the records
+ * that newer leaders acknowledge.
+ *
+ * Fetching a group's offset returns the last acknowledged commit, or a later commit whose outcome is unknown (D2).
  */
 import { commitsOf, isDoomed, type HistoryIndex, type Rule, type Send } from './checker-index.ts';
 import type { Committed, EndReturned, Key } from './history.ts';
@@ -12,8 +14,8 @@ import { Leadership } from './leadership.ts';
 import type { Report } from './violation.ts';
 
 /**
- * A response counts as coming from a deposed leader if a later epoch appears within this many further requests. A new leader
- * first acknowledges records from the old epoch, so its own epoch becomes visible only with later ones.
+ * A response is attributed to a deposed leader if a later epoch shows up within this many subsequent requests. The margin is
+ * needed because a new leader first acknowledges records from the old epoch, so the new epoch shows up only in later records.
  */
 const deposedLeaderLookahead = 3;
 
@@ -64,7 +66,10 @@ function expectEndsCoverAcknowledged(index: HistoryIndex, report: Report): void 
   }
 }
 
-/** Returns the response's leader epoch, or Infinity if it has none, so that it is compared against all epochs. */
+/**
+ * Returns the leader epoch in the response. If the response has none, returns Infinity, so that the response is compared
+ * against all epochs.
+ */
 function epochOf({ leaderEpoch }: EndReturned): number {
   return leaderEpoch === undefined || leaderEpoch < 0 ? Infinity : leaderEpoch;
 }

@@ -47,9 +47,11 @@ class Offsets {
   }
 
   /**
-   * Records an acknowledged commit. `lastWritten` is the last generation known to be in the log, because a member received an
-   * assignment in it. A later generation may exist only in the coordinator's memory. A member can commit in it, and yet the
-   * next coordinator resumes from the previous generation, as in Kafka.
+   * Records an acknowledged commit. `lastWritten` is the last generation that is known to be in the log, because a member
+   * received an assignment in that generation.
+   *
+   * A later generation may exist only in the coordinator's memory. As in Kafka, a member can commit offsets in such a
+   * generation, even though the next coordinator will resume from the previous generation.
    */
   ok(event: GroupCommitted, lastWritten: number): void {
     const sent = this.#take(event);
@@ -83,15 +85,18 @@ class Offsets {
 }
 
 interface GroupState {
-  /** The last generation in which a member received an assignment, which is therefore in the log. */
+  /** The last generation in which a member received an assignment. This generation is known to have been written to the log. */
   generation: number;
   readonly offsets: Map<Key, Offsets>;
   /**
-   * The pending commits by process and partition, each with its lowest allowed offset and whether its generation was already
-   * stale.
+   * The pending commits, keyed by process and partition. Each entry records the lowest offset allowed for the commit, and
+   * whether the commit's generation was already stale.
    */
   readonly commits: Map<string, { readonly floor: number; readonly isStale: boolean }>;
-  /** The pending offset fetches by process and partition, each with the offsets that it may return. */
+  /**
+   * The pending offset fetches, keyed by process and partition. Each entry holds the offsets that the fetch is allowed to
+   * return.
+   */
   readonly fetches: Map<string, { readonly key: Key; readonly allowed: Set<number> }>;
 }
 

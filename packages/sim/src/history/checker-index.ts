@@ -14,9 +14,9 @@ export interface Send {
   readonly isIdempotent: boolean;
   readonly transaction: string | undefined;
   readonly copyOf: { readonly key: Key; readonly offset: number } | undefined;
-  /** The history index at which the send started. */
+  /** The position in the history of the event that started the send. */
   readonly invokedAt: number;
-  /** The history index at which the send completed, or Infinity if it has not. */
+  /** The position in the history of the event that completed the send, or Infinity if the send has not completed. */
   endedAt: number;
   outcome: 'open' | 'ok' | 'fail' | 'info';
   /** The acknowledged offset, or −1 if unknown. */
@@ -42,7 +42,7 @@ export interface KeyIndex {
 /** One transaction of a producer. */
 export interface Transaction {
   readonly name: string;
-  /** The history index at which the commit was requested, or Infinity if it never was. */
+  /** The position in the history of the commit request, or Infinity if no commit was requested. */
   commitRequestedAt: number;
   /** The transaction outcome that was reported to the producer. */
   outcome: 'unknown' | 'committed' | 'aborted';
@@ -68,7 +68,7 @@ export interface HistoryIndex {
   /** The events that are not indexed separately, each with its history index. */
   readonly others: readonly { readonly at: number; readonly event: HistoryEvent }[];
   readonly trims: ReadonlyMap<Key, readonly Trim[]>;
-  /** The topics that are allowed to lose records, each with the history index from which that applies. */
+  /** Maps each topic that is allowed to lose records to the position in the history where loss becomes allowed. */
   readonly doomed: ReadonlyMap<string, number>;
   readonly hasFinalReads: boolean;
 }

@@ -15,7 +15,10 @@ interface PollCheck {
   /** The poll's history index. */
   readonly at: number;
   readonly process: string;
-  /** The last offset that the consumer received, −1 at the start of the partition, or null before it was assigned. */
+  /**
+   * The last offset that the consumer received. It is −1 at the start of the partition, and null before the partition is
+   * assigned to the consumer.
+   */
   readonly previous: number | null;
   readonly poll: Polled;
   readonly report: Report;
@@ -64,7 +67,7 @@ function hasOffsetBetween(known: readonly number[], low: number, high: number): 
   return (known[floorIndex(known, high - 1, (offset) => offset)] ?? -1) > low;
 }
 
-/** Checks that no consumer got a corrupt batch, or an out-of-range position that no deletion explains. */
+/** Checks that no consumer received a corrupt batch, and that every out-of-range error can be explained by deleted records. */
 function expectNoReadErrors(index: HistoryIndex, report: Report): void {
   for (const { at, event } of index.others) {
     if (event.op !== 'read-error') continue;

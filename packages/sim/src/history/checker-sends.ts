@@ -1,9 +1,9 @@
 /**
- * History rules for records: none may be lost, moved, duplicated, invented or reordered.
+ * Checks that no record in the history was lost, moved, duplicated, invented or reordered.
  *
- * An acknowledged record must be found at its acknowledged offset, and a record that was read once must stay readable unless it
- * is deleted. A non-idempotent producer's retry may create a duplicate, which is counted but allowed. An idempotent producer's
- * may not (C1, A21).
+ * An acknowledged record must be found at its acknowledged offset, and a record that has been read must stay readable unless it
+ * is deleted. A retry by a non-idempotent producer may create a duplicate, which is counted but allowed. A retry by an
+ * idempotent producer must not create one (C1, A21).
  */
 import { isDoomed, trimmedTo, type HistoryIndex, type KeyIndex, type Rule, type Send } from './checker-index.ts';
 import type { Report } from './violation.ts';
@@ -73,7 +73,7 @@ function reportGone({ key, values }: KeyIndex, gone: { reader: string; offset: n
   gone.report('unseen', `${key} offset ${gone.offset}: ${values.get(gone.offset)} was read before, not by ${gone.reader}`);
 }
 
-/** Checks that deleted records do not reappear once every eligible leader has deleted them (B14). */
+/** Checks that deleted records do not reappear once every replica that could become the leader has deleted them (B14). */
 function expectTrimmedAreGone(index: HistoryIndex, report: Report): void {
   for (const [key, trims] of index.trims) {
     const limit = trims.reduce((highest, trim) => (trim.isDone ? Math.max(highest, trim.offset) : highest), 0);
@@ -117,7 +117,10 @@ function expectSendersOrder(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** Checks that a record sent after another was acknowledged has a higher offset, across all producers (A21). */
+/**
+ * Checks that if one record is sent after another has been acknowledged, the later record gets a higher offset, even if the
+ * producers differ (A21).
+ */
 function expectOrderOfTime(index: HistoryIndex, report: Report): void {
   const acknowledged = [...index.sends.values()].filter((send) => send.outcome === 'ok' && send.offset >= 0);
   const byEnd = [...acknowledged].sort((a, b) => a.endedAt - b.endedAt);

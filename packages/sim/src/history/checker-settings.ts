@@ -42,7 +42,10 @@ function expectNewProducerIds({ others }: HistoryIndex, report: Report): void {
   }
 }
 
-/** Checks that an epoch's end offset is above every record of that or an earlier epoch that was read before the request (A4). */
+/**
+ * Checks that the end offset returned for a leader epoch is higher than the offset of every previously read record from that
+ * epoch or an earlier one (A4).
+ */
 function expectEpochsEndBehindRecords({ others, readers }: HistoryIndex, report: Report): void {
   const polls = [...readers.values()]
     .flat()

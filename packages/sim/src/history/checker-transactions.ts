@@ -57,7 +57,7 @@ function mayBeGone(index: HistoryIndex, key: Key): boolean {
   return isDoomed(index, key) || trimmedTo(index, key) > 0;
 }
 
-/** Checks that every input record below the copier's committed offset was copied exactly once, and none above it. */
+/** Checks that the copy job copied every input record below its committed offset exactly once, and copied no later record. */
 function expectCopies(index: HistoryIndex, report: Report): void {
   const ends = index.others.flatMap(({ event }) => (event.op === 'copied' ? [event] : []));
   if (ends.length === 0) return;

@@ -31,7 +31,7 @@ export interface Counts {
   readonly repeated: number;
 }
 
-/** The violations that data loss cannot explain, and that are reported even in lossy runs. */
+/** The kinds of violation that data loss cannot explain. They are reported even in runs that allow data loss. */
 const inventions: ReadonlySet<ViolationKind> = new Set([
   'phantom-read',
   'aborted-read',

@@ -20,7 +20,7 @@ export interface SendInvoked {
   readonly isWeak?: boolean;
   /** The name of the record's transaction, which is unique in the history. */
   readonly transaction?: string;
-  /** The input record that this one copies. The input offset is committed in the same transaction. */
+  /** The input record that this record is a copy of. The input offset is committed in the same transaction. */
   readonly copyOf?: { readonly key: Key; readonly offset: number };
 }
 
@@ -70,7 +70,7 @@ export interface TransactionEnded {
   readonly name: string;
 }
 
-/** The copier's final committed offset for an input partition. */
+/** The final offset that the exactly-once copy job committed for an input partition. */
 export interface Copied {
   readonly op: 'copied';
   readonly process: string;
@@ -139,13 +139,13 @@ export interface EpochEndReturned {
   readonly endOffset: number;
 }
 
-/** A group's only client commits an offset or reads it back. */
+/** A client commits an offset or reads it back. No other client uses the same group. */
 export interface Committed {
   readonly op: 'commit';
   readonly type: 'invoke' | 'ok' | 'info' | 'read';
   readonly process: string;
   readonly key: Key;
-  /** The committed offset. A `read` has −1 if the group has none. */
+  /** The committed offset. In a `read` event, it is −1 if the group has no committed offset. */
   readonly offset: number;
 }
 
@@ -157,7 +157,7 @@ export interface Owned {
   readonly group: string;
   readonly generation: number;
   readonly keys: readonly Key[];
-  /** The process name under which the member's polls are recorded for this assignment. */
+  /** The process name that identifies the member's polls in the history for the duration of this assignment. */
   readonly reader: string;
 }
 
@@ -186,7 +186,7 @@ export interface GroupRead {
   readonly offset: number;
 }
 
-/** One attempt by the only admin client to change a setting, or its final read of that setting. */
+/** An attempt by the run's only admin client to change a setting, or that client's final read of the setting. */
 export interface SettingChanged {
   readonly op: 'setting';
   readonly type: 'invoke' | 'ok' | 'fail' | 'info' | 'read';
@@ -195,7 +195,7 @@ export interface SettingChanged {
   readonly value: string;
 }
 
-/** An id was issued to a producer without a transactional id. */
+/** A producer id was issued to a non-transactional producer. */
 export interface ProducerIdGiven {
   readonly op: 'producer-id';
   readonly process: string;
@@ -271,7 +271,10 @@ export interface History {
   readonly idempotent: ReadonlySet<string>;
   /** True if the cluster was allowed to lose acknowledged records, so that only violations unrelated to loss are reported. */
   readonly isLossy?: boolean;
-  /** True if a sole replica repaired corrupt epochs, so that a record's epoch may have changed since it was read (B3). */
+  /**
+   * True if a partition's only replica repaired corrupt leader epochs, in which case a record's epoch may have changed since
+   * the record was read (B3).
+   */
   readonly hasRepairedEpochs?: boolean;
   readonly events: readonly HistoryEvent[];
 }

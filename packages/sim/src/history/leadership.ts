@@ -8,13 +8,16 @@ import type { HistoryIndex } from './checker-index.ts';
 import type { Key } from './history.ts';
 
 interface EpochEvidence {
-  /** The history index of the evidence. */
+  /** The position in the history of the event that proves that the epoch had started. */
   readonly at: number;
   readonly epoch: number;
 }
 
 export class Leadership {
-  /** Each partition's first evidence of each epoch, in increasing order of both history index and epoch. */
+  /**
+   * For each partition, the first event that proves the start of each leader epoch. Both the history positions and the epochs
+   * are in increasing order.
+   */
   readonly #signs = new Map<Key, EpochEvidence[]>();
 
   constructor(index: HistoryIndex) {

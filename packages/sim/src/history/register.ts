@@ -22,7 +22,10 @@ export class Register {
     this.#open.push(value);
   }
 
-  /** Records that the write of `value`, or of an unknown value that turned out to be `value`, succeeded. */
+  /**
+   * Records that a write of `value` succeeded. The write may have been started with an unknown value that turned out to be
+   * `value`.
+   */
   ok(value: string): void {
     this.fail(this.#open.includes(value) ? value : unknownValue);
     this.#settled = value;

@@ -6,11 +6,11 @@
  */
 import type { Trace } from './trace.ts';
 
-/** The state of a simulated process that the event queue needs. */
+/** The part of a simulated process's state that the event queue needs. */
 export interface Owner {
   readonly name: string;
   isDead: boolean;
-  /** The virtual time until which the process is paused. Its delayed events then run in order. */
+  /** The virtual time when the process resumes from its pause. The events that were delayed by the pause then run in order. */
   pausedUntilMs: number;
 }
 
@@ -54,7 +54,7 @@ export class EventLoop {
     return this.#executed;
   }
 
-  /** The owner of the current event. Still set while `onSettled` runs. */
+  /** The process that the current event belongs to. It remains set while `onSettled` runs. */
   get current(): Owner | null {
     return this.#current;
   }

@@ -12,7 +12,7 @@ export class Trace {
   #low = 0x1b873593;
   #nowMs = 0;
 
-  /** `story` receives every line. Without it, only the most recent lines are kept. */
+  /** If a `story` callback is given, it receives every trace line. Otherwise, only the most recent lines are kept. */
   constructor(story: ((line: string) => void) | null = null) {
     this.#story = story;
   }

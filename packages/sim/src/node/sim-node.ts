@@ -66,7 +66,8 @@ export class SimNode {
     this.#diskOptions = {
       nowMs: () => world.wallMs + this.clockFault.wallOffsetMs,
       prng: this.#prng,
-      // Disk completions are events of the process, so an operation does not complete while it is paused or after it has died.
+      // Each disk completion is delivered as an event of the process, so no operation completes while the process is paused or
+      // dead.
       scheduler: {
         setTimer: (delayMs, callback) => world.loop.after(delayMs, { owner: this.process, label: 'disk', callback }),
         defer: (callback) => void world.loop.after(0, { owner: this.process, label: 'disk', callback }),

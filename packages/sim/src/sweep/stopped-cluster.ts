@@ -23,8 +23,8 @@ export interface AcknowledgedRecord {
   readonly timestamp: number;
   readonly value: string;
   /**
-   * The record's expected fate. A `replaced` record may have been compacted away. `aborted` and `deleted` ones must not be
-   * delivered.
+   * What is expected to happen to the record. A `replaced` record may have been removed by compaction. An `aborted` or
+   * `deleted` record must not be delivered.
    */
   state: 'live' | 'replaced' | 'aborted' | 'deleted';
 }

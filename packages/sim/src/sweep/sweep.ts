@@ -1,6 +1,6 @@
 /**
- * The bit-flip sweep: damages every kind of file that a broker stores, one bit in each trial, with one replica and with three,
- * after a clean stop and after a power cut. `trial.ts` says what must hold afterwards.
+ * The bit-flip sweep corrupts every kind of file that a broker stores, flipping one bit per trial. Trials run with one replica
+ * and with three, and both after a clean shutdown and after a power loss. `trial.ts` describes what must hold afterwards.
  */
 import { Prng } from '@jackdaw/base';
 import type { MemoryFs } from '@jackdaw/log';
@@ -17,7 +17,7 @@ export interface SweepOptions {
    * The number of trials per file kind and scenario. Segments and the journal, which hold the records, get four times as many.
    */
   readonly flipsPerKind: number;
-  /** Runs only the trials whose name contains this. */
+  /** If set, only the trials whose names contain this string are run. */
   readonly only?: string | undefined;
   readonly onTrial?: (trial: Trial) => void;
 }
@@ -36,7 +36,10 @@ const scenarios: readonly Scenario[] = [
   { replicas: 3, stop: 'power cut' },
 ];
 
-/** Rejects if a broker stores a file of an unknown kind, or if no scenario has a file of a required kind. */
+/**
+ * Runs the sweep. Rejects if a broker stores an unknown kind of file, or if a required kind of file does not appear in any
+ * scenario.
+ */
 export async function runSweep({ seed, flipsPerKind, only, onTrial }: SweepOptions): Promise<Trial[]> {
   const trials: Trial[] = [];
   const unseen = new Set([...fileKinds].filter(([, { isRequired }]) => isRequired).map(([kind]) => kind));

@@ -2,8 +2,9 @@
  * One trial of the sweep: flips one bit on broker 1's disk, restarts the cluster, makes broker 1 the leader, and reads
  * everything.
  *
- * With three replicas every acknowledged record must be on broker 1, and on the others after it is killed. With one
- * replica only the records of the damaged batch may be missing, and then the broker must have logged the damage and counted it.
+ * With three replicas, every acknowledged record must be readable from broker 1, and from the other brokers after broker 1 is
+ * killed. With one replica, only the records in the corrupt batch may be missing, and in that case the broker must have logged
+ * and counted the corruption.
  */
 import { Consumer, fetchOffsets, KafkaError, listOffsets, Producer, type Cluster } from '@jackdaw/client';
 import { batchBaseOffset, batchLastOffset, ErrorCode } from '@jackdaw/protocol';
@@ -65,7 +66,7 @@ function damageAndVerify(sweep: SweepCluster, stopped: StoppedCluster, flip: Fli
   return loss ?? (failedToStart ? 'refused to start' : isReported ? 'recovered' : 'harmless');
 }
 
-/** Starts the cluster. Returns whether broker 1 failed to start until the flipped bit was corrected. */
+/** Starts the cluster. Returns true if broker 1 could not start until the flipped bit was restored. */
 function start(sweep: SweepCluster, { path, bit }: Flip): boolean {
   const { cluster, victim } = sweep;
   // In half of the trials the damaged broker is back first, and is the only candidate for leader.
@@ -107,7 +108,7 @@ function readEverything(sweep: SweepCluster, { records }: StoppedCluster): Found
   });
 }
 
-/** Writes one more record to every partition, and reads up to it. */
+/** Writes one more record to every partition, and reads each partition up to that record. */
 async function consumeToEnd(
   connection: Cluster,
   client: SimClient,
@@ -134,8 +135,8 @@ async function consumeToEnd(
 }
 
 /**
- * Compares what was read with what was acknowledged. Returns any loss that is unavoidable with one replica, and otherwise
- * throws.
+ * Compares the records that were read with those that were acknowledged. If records are missing, returns the loss when it was
+ * unavoidable with a single replica, and throws otherwise.
  */
 function judge(stopped: StoppedCluster, flip: Flip, found: Found): 'batch lost' | 'deletion undone' | null {
   const isOnlyCopy = stopped.replicas === 1;

@@ -15,7 +15,7 @@ import { Watch, type Family, type LiveNode } from '../checks/watch.ts';
 
 type Shard = BrokerServices['groups'] extends { shards(): Iterable<infer S> } ? S : never;
 
-/** A replica's state after its node's previous event. */
+/** A replica's state as of the previous event on its node. */
 interface Seen {
   log: PartitionLog | null;
   role: Partition['role'] | null;

@@ -30,8 +30,8 @@ const configs: readonly (readonly [key: string, values: readonly string[]])[] = 
 ];
 
 /**
- * The errors that prove that nothing changed. "Already exists" and "unknown topic" do not, because the broker may have retried
- * a request that had succeeded.
+ * The errors that prove that a request changed nothing. "Already exists" and "unknown topic" are not included, because the
+ * broker may have retried a request that had already succeeded.
  */
 const definiteErrors: ReadonlySet<number> = new Set([ErrorCode.INVALID_REPLICATION_FACTOR, ErrorCode.INVALID_CONFIG]);
 
@@ -94,7 +94,10 @@ class Admin {
     return pick(prng, actions)();
   }
 
-  /** Attempts one change and records it. The outcome may supply the actual value. Returns whether it succeeded. */
+  /**
+   * Attempts one change and records the attempt in the history. If the new value is not known in advance, the outcome of the
+   * attempt supplies it. Returns whether the change succeeded.
+   */
   async #change(name: string, value: string, work: () => Promise<ChangeOutcome>): Promise<boolean> {
     this.#recordValue(name, value, 'invoke');
     let outcome: ChangeOutcome;
@@ -112,7 +115,7 @@ class Admin {
     return outcome.error === undefined;
   }
 
-  /** Records an event in both the history and the local register. */
+  /** Records an event in the history, and updates this client's own record of the setting's possible values. */
   #recordValue(name: string, value: string, type: 'invoke' | 'ok' | 'fail' | 'info' | 'read'): void {
     this.#context.recorder.add({ op: 'setting', type, process: this.#client.name, name, value });
     const register = this.#registers.get(name) ?? new Register(noValue);
@@ -175,7 +178,8 @@ class Admin {
   }
 
   /**
-   * Reads all settings, and returns whether the result was recorded. A mismatch is retried until a deadline, and then recorded.
+   * Reads all settings, and returns whether the result was recorded in the history. An unexpected result is not recorded until
+   * a deadline has passed, so that the read can be retried.
    */
   async #finalRead(cluster: Cluster): Promise<boolean> {
     const { nowMs } = this.#context.cluster.world.loop;

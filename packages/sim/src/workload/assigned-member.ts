@@ -1,7 +1,7 @@
 /**
- * A member of a KIP-848 consumer group. It consumes nothing, but takes and revokes partitions, sometimes more slowly than the
- * rebalance timeout allows. It commits offsets for one shared partition while it owns it. It also commits after losing it, to
- * simulate a delayed request (KIP-1251).
+ * A member of a KIP-848 consumer group. It consumes no records, but acquires and revokes partitions, sometimes more slowly than
+ * the rebalance timeout allows. While the member owns one designated partition, it commits offsets for that partition. It also
+ * commits after losing the partition, to simulate a delayed request (KIP-1251).
  */
 import { apis, isRetriable, KafkaError, type Cluster } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -20,7 +20,10 @@ const lateCommitChance = 0.3;
 export interface AssignedGroup {
   readonly owners: AssignedOwners;
   readonly about: WatchedPartition;
-  /** The offset for the next commit by any member. It only increases, so any regression is a violation (D2). */
+  /**
+   * The offset that the next commit will use, whichever member sends it. This value only increases, so a decrease in the
+   * committed offset is a violation (D2).
+   */
   nextOffset: number;
   /** Only one commit is in flight at a time, because the order of concurrent commits would be unknown. */
   isCommitting: boolean;
@@ -43,14 +46,17 @@ export class AssignedMember {
   #owned: Partitions = new Map();
   /** The latest assignment from the coordinator, or null if it has been applied. */
   #pendingAssignment: Partitions | null = null;
-  /** The time at which the member will have applied the pending assignment. */
+  /** When the member will finish applying the pending assignment. */
   #readyAtMs = 0;
   /** Whether the next heartbeat must have all fields: on joining, after a subscription change, or after an error. */
   #sendsAllFields = true;
   #sendsOwned = true;
   /** The member epoch in which this member last acquired the shared partition. */
   #ownerSince = -1;
-  /** The member epoch of an earlier ownership that the coordinator knows to have ended. */
+  /**
+   * The member epoch in which this member previously acquired the shared partition. The coordinator knows that the member has
+   * since given the partition up.
+   */
   #lostSince = -1;
   #ending: 'leave' | 'be away' | null = null;
 

@@ -133,7 +133,7 @@ export class WorkloadContext {
     }
   }
 
-  /** Records an error in the history, unless injected faults can explain it. */
+  /** Records an error in the history, unless the injected faults could have caused the error. */
   recordError(process: string, error: unknown, what: string): void {
     if (isExplained(error)) return;
     const text = error instanceof Error ? `${error.name}: ${error.stack ?? error.message}` : String(error);

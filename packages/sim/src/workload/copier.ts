@@ -1,8 +1,9 @@
 /**
  * An exactly-once consume-transform-produce job that copies records and commits its input offsets in the same transaction.
  *
- * Several instances run concurrently with one transactional id. Each fences the previous one when it starts, and resumes from
- * the group's offsets. Fenced instances keep writing until they notice. In the end each record must have exactly one copy.
+ * Several instances run concurrently with the same transactional id. When an instance starts, it fences the previous instance
+ * and resumes from the group's offsets. A fenced instance keeps writing until it notices that it has been fenced. In the end,
+ * each record must have exactly one copy.
  */
 import { apis, Consumer, KafkaError, partitionKey, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import type { TransactionalProducer } from '@jackdaw/client';

@@ -1,11 +1,13 @@
 /**
- * Checks the share group's dead-letter topic against what its workers did (KIP-1191).
+ * Checks the share group's dead-letter topic against what the group's workers did (KIP-1191).
  *
- * - A record that no worker accepted has a dead-letter record once a broker has confirmed its rejection or its final release.
- * - No other record has one.
- * - No record has two, unless its partition's leader has changed.
+ * - If no worker accepted a record, and a broker confirmed its rejection or its final release, the record must be
+ *   dead-lettered.
+ * - No other record may be dead-lettered.
+ * - No record may be dead-lettered twice, unless the leader of its partition has changed.
  *
- * The check runs after all workers have left, so a failed leader's pending dead-letter records must be written without them.
+ * The check runs after all workers have left. Dead-letter records that were pending when a leader failed must therefore be
+ * written without any further requests from workers.
  */
 import { Consumer, createTopics, listOffsets, partitionKey, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import type { SimClient } from '../node/sim-client.ts';

@@ -1,14 +1,15 @@
 /**
- * Determines, from the simulator's global view, whether records removed by DeleteRecords may legitimately reappear.
+ * Uses the simulator's global view to determine whether records removed by DeleteRecords may legitimately reappear.
  *
- * As in Kafka, a leader waits for all live replicas to reach the new log start offset, but not for fenced ones. A fenced
- * replica can become the leader before it learns the new offset if it is in the ELR, or if the responding leader was already
- * deposed. The records then reappear. Any other replica must first rejoin the ISR, and learns the offset that way.
+ * As in Kafka, a leader waits for all live replicas to reach the new log start offset, but does not wait for fenced replicas. A
+ * fenced replica can become the leader before learning the new offset, either because it is in the ELR or because the leader
+ * that responded had already been deposed. The records then reappear. Any other replica must rejoin the ISR before it can lead,
+ * and learns the new offset while catching up.
  */
 import type { Partition } from '@jackdaw/broker';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 
-/** A fenced replica that a leader does not wait for. */
+/** A fenced replica. The leader responds to DeleteRecords without waiting for such a replica. */
 interface SkippedReplica {
   readonly leaderId: number;
   readonly fencedId: number;

@@ -1,6 +1,6 @@
 /**
- * An administrator who grants and revokes the guests' access to their topic with various kinds of ACLs, and then sets the final
- * ACLs.
+ * An administrator who uses various kinds of ACLs to grant and revoke the guest clients' access to a topic, and who finally
+ * sets the ACLs that stay in effect.
  */
 import { createAcls, createTopics, deleteAcls, listAcls, type Acl, type Cluster } from '@jackdaw/client';
 import type { Right } from '../history/history.ts';
@@ -11,7 +11,7 @@ import { leadershipOf } from './leaders.ts';
 import { guestTopic } from './plan.ts';
 
 const meanPauseMs = 120;
-/** How long a timed-out change may still take effect after the controller has become responsive again. */
+/** How long after the controller becomes responsive again a timed-out ACL change may still take effect. */
 const lateChangeMs = 1_500;
 
 const entry: Acl = {

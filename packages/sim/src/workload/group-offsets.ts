@@ -14,7 +14,8 @@ export interface Commit {
   readonly offsets: readonly OffsetToCommit[];
   readonly member: CommitMember;
   /**
-   * The epoch in which the member acquired the partition, if commits are fenced by that instead of the member epoch (KIP-1251).
+   * The epoch in which the member acquired the partition. It is set if the coordinator validates commits against this epoch
+   * instead of the current member epoch (KIP-1251).
    */
   readonly ownerSince?: number;
 }
@@ -141,7 +142,10 @@ async function sendOffsetFetch(context: WorkloadContext, query: OffsetsQuery, no
   return offsets;
 }
 
-/** Returns the metadata to commit with an offset, which reveals a response that mixes two commits. */
+/**
+ * Returns the metadata string to commit with an offset. The string makes it possible to detect a response that combines the
+ * offset of one commit with the metadata of another.
+ */
 function metadataOf(offset: number): string {
   return `at ${offset}`;
 }

@@ -29,7 +29,7 @@ const heartbeatIntervalMs = 500;
 const rebalanceTimeoutMs = 3_000;
 /** The minimum session timeout that brokers allow by default. */
 const defaultSessionTimeoutMs = '6000';
-/** The interval at which the group's offsets are polled at the end of the run. */
+/** How often the group's offsets are polled at the end of the run. */
 const pollIntervalMs = 300;
 interface Slot {
   readonly number: number;
@@ -39,7 +39,10 @@ interface Slot {
   starts: number;
 }
 
-/** Starts the members, and a driver that churns them and finally waits until they have committed everything. */
+/**
+ * Starts the members, and a task that keeps adding and removing members. At the end of the run, the task waits until the group
+ * has committed all offsets.
+ */
 export function startGroup(context: WorkloadContext): void {
   const { groupMembers } = context.plan.workload;
   if (groupMembers === 0) return;

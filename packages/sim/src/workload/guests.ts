@@ -58,7 +58,8 @@ class Guest {
   }
 
   /**
-   * Sends random requests until the ACLs are final, and then tries every operation on every broker until each gives a decision.
+   * Sends random requests until the ACLs have stopped changing. Then tries every operation on every broker, retrying until the
+   * broker either allows or denies the operation.
    */
   async run(isSettled: () => boolean): Promise<void> {
     const { prng } = this.#client;

@@ -16,7 +16,7 @@ type OwnTopic = Pick<TopicPlan, 'name' | 'partitions' | 'configs'>;
 
 export const pollIntervalMs = 100;
 
-/** Creates the topics, and resolves once all nodes are running and know them. */
+/** Creates the topics, and resolves once all nodes are running and have the topics in their metadata. */
 export async function createOwnTopics(
   context: WorkloadContext,
   client: SimClient,
@@ -50,10 +50,10 @@ export function persistentProducer(connection: Cluster): Producer {
   });
 }
 
-/** Tracks the largest forward offset that any node's wall clock has had. */
+/** Tracks the furthest that any node's wall clock has been ahead of the true time. */
 export class FastestClock {
   readonly name = 'FastestClock';
-  /** Starts at 0, which is the offset of the clients' clocks. */
+  /** The initial value is 0, because the clients' clocks are not skewed. */
   #offsetMs = 0;
 
   afterEvent({ nodes }: SimCluster): void {

@@ -1,8 +1,7 @@
 /**
- * A client that writes a few keys to a compacted topic, like a table's changelog. At the end it checks that each key has its
- * latest value (B15).
- *
- * It is not recorded in the history, whose rules do not allow a record to disappear once it has been read.
+ * A client that writes a few keys to a compacted topic, as if the topic were a table's changelog. At the end, the client checks
+ * that each key has its latest value (B15). These records are left out of the history, because the history checker does not
+ * allow a record to disappear once it has been read.
  */
 import { Consumer, createTopics, listOffsets, partitionKey, Producer, type Cluster, type ConsumedRecord } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -14,13 +13,16 @@ import { compactedTopic } from './plan.ts';
 const topic = compactedTopic;
 const partition = 0;
 const keys = 5;
-/** The keys of a producer with a short timeout. If its last write is truncated, the previous value must still exist. */
+/**
+ * The number of keys written by a producer that has a short timeout. If the last write to such a key is truncated, the key's
+ * previous value must still exist.
+ */
 const rareKeys = 20;
 const hastyMs = 400;
 const meanPauseMs = 20;
 const maxBurst = 4;
 const pollMs = 500;
-/** Longer than any run, so that every record's outcome is eventually known. */
+/** This timeout is longer than any run, so that the outcome of every send is eventually known. */
 const timeoutMs = 600_000;
 
 interface Entry {
@@ -70,8 +72,8 @@ class Ledger {
   }
 
   /**
-   * Writes each key once with a separate producer, so that compaction leaves only the batch headers for duplicate detection
-   * (C1).
+   * Writes each key once with a separate producer. After compaction, only that producer's batch headers remain, because the
+   * broker needs them to detect duplicates (C1).
    */
   async #seedKeys(cluster: Cluster): Promise<void> {
     const producer = this.#newProducer(cluster, timeoutMs);

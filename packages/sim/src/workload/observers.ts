@@ -1,5 +1,6 @@
 /**
- * Clients that do not consume: one polls end offsets, one runs the probes, and one commits offsets as a group's only user.
+ * Clients that do not consume records. One polls end offsets, one sends the probe requests in prober.ts, and one commits
+ * offsets for a group that no other client uses.
  */
 import { listOffsets } from '@jackdaw/client';
 import { commitOnce, readGroupOffsets } from './group-offsets.ts';
@@ -10,7 +11,7 @@ import { probe, type ProbeTarget } from './prober.ts';
 
 const meanPauseMs = 250;
 const committerGroup = 'committer-group';
-/** The committed offset is read back once per this many commits. */
+/** The number of commits between two reads of the committed offset. */
 const readEvery = 4;
 
 export function startObservers(context: WorkloadContext): void {

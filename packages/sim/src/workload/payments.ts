@@ -1,9 +1,10 @@
 /**
- * The manual's payment retry example: a consumer writes each failed payment to the retry topic, and commits its offset in the
- * same transaction. Each payment fails a preset number of times, sometimes more often than there are retry delays.
+ * The payment retry example from the manual. A consumer writes each failed payment to the retry topic, and commits the consumed
+ * offset in the same transaction.
  *
- * In the end each payment must have arrived once, plus once per retry. One that exhausts its retries must have exactly one
- * dead-letter record (D17).
+ * Each payment fails a preset number of times, which may exceed the number of configured retries. In the end, each payment must
+ * have been delivered once, plus once per retry. A payment that exhausts its retries must have exactly one dead-letter record
+ * (D17).
  */
 import { Consumer, partitionKey, type Cluster, type ConsumedRecord, type TransactionalProducer } from '@jackdaw/client';
 import { attemptOf, textOf, ticketHeader, type Deliveries } from '../checks/deliveries.ts';
@@ -48,7 +49,7 @@ export class Payments {
     await connection.close();
   }
 
-  /** Describes the payments whose number of deliveries or dead-letter records is not yet the expected one. */
+  /** Describes the payments that do not yet have the expected number of deliveries or dead-letter records. */
   unsettled(): string[] {
     const { paymentsSeen, deadLettersSeen: lettersSeen } = this.#deliveries;
     return [...this.#failures].flatMap(([value, failures]) => {
@@ -77,7 +78,7 @@ export class Payments {
     return this.#context.isDraining && this.unsettled().length === 0;
   }
 
-  /** Processes payments from the group's committed offsets, until a transaction fails to commit. */
+  /** Processes payments, starting at the group's committed offsets, until a transaction fails to commit. */
   async #live(client: SimClient, connection: Cluster): Promise<void> {
     const producer = await openProducer(client, connection, groupId);
     const topicPartitions = Array.from({ length: paymentPartitions }, (_, partition) => {

@@ -5,7 +5,7 @@
 export interface WorkloadPlan {
   readonly idempotentSenders: number;
   readonly plainSenders: number;
-  /** The number of producers with a short delivery timeout, whose outcomes are often unknown. */
+  /** The number of producers with a short delivery timeout. The outcome of their sends is often unknown. */
   readonly hastySenders: number;
   /** The number of non-idempotent producers with acks 1 or 0, whose records may be lost. */
   readonly weakSenders: number;
@@ -13,11 +13,11 @@ export interface WorkloadPlan {
   readonly readers: number;
   /** The number of members in the classic consumer group. */
   readonly groupMembers: number;
-  /** The mean time in virtual ms between a member joining, leaving or crashing. 0 disables the churn. */
+  /** The mean time between membership changes (a join, a leave or a crash), in virtual ms. 0 disables these changes. */
   readonly groupChurnMs: number;
   /** Whether members have an instance id (KIP-345), so that a restarted member replaces its predecessor. */
   readonly hasStaticMembers: boolean;
-  /** The number of members in a separate group that stall, repeat requests and use stale identities. */
+  /** The number of misbehaving members, which form a separate group. They stall, repeat requests and use stale member ids. */
   readonly roughMembers: number;
   /** The number of members in the KIP-848 consumer group. Its topics are created, expanded and deleted during the run. */
   readonly assignedMembers?: number;
@@ -39,7 +39,10 @@ export interface WorkloadPlan {
   readonly hasCommitter: boolean;
   /** Whether an admin client creates, expands, alters and deletes its own topics, and requests elections. */
   readonly hasAdmin: boolean;
-  /** Whether the admin client also requests unclean elections, only on its topics that start with `uncleanPrefix`. */
+  /**
+   * Whether the admin client also requests unclean elections. It does so only for its own topics whose names start with
+   * `uncleanPrefix`.
+   */
   readonly mayElectUnclean: boolean;
   /** Whether a client uses a topic that is repeatedly deleted and recreated under the same name (A25). */
   readonly hasTenant: boolean;
@@ -85,7 +88,7 @@ export interface WorkloadPlan {
   readonly compression: number;
 }
 
-/** The name prefix of the admin client's topics, on which unclean elections may lose records. */
+/** The name prefix of the admin client's topics that are allowed to lose records in unclean elections. */
 export const uncleanPrefix = 'unclean-';
 /** The topic that is repeatedly deleted and recreated. */
 export const tenantTopic = 'phoenix';
@@ -121,8 +124,8 @@ export function hasOwnEpochs({ transactionVersion = 2 }: WorkloadPlan): boolean 
 }
 
 /**
- * Returns the probability of late requests. It is 0 before version 2, where a late EndTxn can end the next transaction
- * (KAFKA-17754).
+ * Returns the probability that a transactional request is delayed. The probability is 0 below transaction version 2, because
+ * there a delayed EndTxn can end the next transaction (KAFKA-17754).
  */
 export function lateRequestsOf(workload: WorkloadPlan): number {
   return hasOwnEpochs(workload) ? (workload.lateRequests ?? 0) : 0;

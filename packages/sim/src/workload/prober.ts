@@ -1,8 +1,8 @@
 /**
- * A client whose requests have one correct response regardless of faults: producer ids, the end offsets of past, unknown and
- * future epochs, and two pipelined requests of which the second could finish first.
+ * A client that sends requests whose correct response does not depend on faults. It requests producer ids and the end offsets
+ * of past, unknown and future leader epochs. It also pipelines two requests where the second could finish before the first.
  *
- * It records the violations that it can detect itself as unexpected events, and leaves the rest to the history checker.
+ * The client records any violation that it can detect on its own as an unexpected event. The history checker finds the rest.
  */
 import { apis, listOffsets, type Cluster } from '@jackdaw/client';
 import { ErrorCode, offsetForLeaderEpochRequest, offsetForLeaderEpochResponse } from '@jackdaw/protocol';
@@ -67,7 +67,10 @@ async function epochEnds({ cluster, about }: ProbeTarget, queriesOf: (known: num
   return { known, answers: results };
 }
 
-/** Requests the end offset of a random epoch, sometimes fenced by the current leader epoch. */
+/**
+ * Requests the end offset of a random leader epoch. Half of the requests also set `currentLeaderEpoch`, so that the broker
+ * validates it.
+ */
 async function probeEpoch(context: WorkloadContext, client: SimClient, target: ProbeTarget): Promise<void> {
   const { prng, name: process } = client;
   let epoch = 0;
@@ -81,7 +84,10 @@ async function probeEpoch(context: WorkloadContext, client: SimClient, target: P
   context.recorder.add({ op: 'epoch-end', type: 'ok', process, key: target.about.key, epoch, endOffset: result.endOffset });
 }
 
-/** Checks that a leader neither reports an end offset for a future epoch (A4) nor accepts one as the current epoch (A7). */
+/**
+ * Checks that a leader does not report an end offset for a future epoch (A4), and does not accept a future epoch as the current
+ * leader epoch (A7).
+ */
 async function probeFutureEpoch(context: WorkloadContext, client: SimClient, target: ProbeTarget): Promise<void> {
   const isFenced = client.prng.chance(0.5);
   const { known, answers: results } = await epochEnds(target, (epoch) => [
@@ -98,8 +104,9 @@ async function probeFutureEpoch(context: WorkloadContext, client: SimClient, tar
 }
 
 /**
- * Requests the recent epochs together, and checks that no two distinct epochs end at the same offset, unless their records were
- * deleted. For an epoch that it does not know, the leader returns the next lower one (A3).
+ * Requests the end offsets of the recent leader epochs in one request. Checks that no two distinct epochs end at the same
+ * offset, unless their records were deleted. If the leader does not know a requested epoch, it returns the next lower epoch
+ * (A3).
  */
 async function probeRecentEpochs(context: WorkloadContext, client: SimClient, target: ProbeTarget): Promise<void> {
   const { topic, partition, key } = target.about;

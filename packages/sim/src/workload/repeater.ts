@@ -1,9 +1,9 @@
 /**
- * An idempotent producer that sends raw requests, and deliberately resends batches and leaves sequence gaps.
+ * An idempotent producer that sends raw requests, deliberately resending batches and leaving gaps in the sequence numbers. Real
+ * producers do this only when responses are lost.
  *
- * Real producers do this only when responses are lost. Each of the last five batches must return its original offset, a gap
- * must be rejected, and sequence 0 must follow 2147483647 (C1, C2). Other errors are tolerated, because leaders may be
- * changing.
+ * Resending any of the last five batches must return the batch's original offset, a gap must be rejected, and sequence number 0
+ * must follow 2147483647 (C1, C2). Other errors are tolerated, because leaders may be changing.
  */
 import { apis, KafkaError, type Cluster } from '@jackdaw/client';
 import { encodeBatch, ErrorCode } from '@jackdaw/protocol';

@@ -14,7 +14,10 @@ import { commitOnce, readGroupOffsets } from './group-offsets.ts';
 const groupName = 'the-rough-group';
 /** A group that never has members. */
 const unusedGroup = 'nobodys-group';
-/** Separate connections for requests that block on a rebalance and for those that must not wait behind them. */
+/**
+ * A member's two connections. One carries the requests that block during a rebalance, and the other carries requests that must
+ * not be queued behind those.
+ */
 const waitingLane = 'waiting';
 const hastyLane = 'hasty';
 const pauseMs = 100;
@@ -26,7 +29,10 @@ const maxRebalanceTimeoutMs = 800;
 
 /** The state that all members share. */
 interface Group {
-  /** The offset for the next commit by any member. It only increases, so any regression is a violation (D2). */
+  /**
+   * The offset that the next commit will use, whichever member sends it. This value only increases, so a decrease in the
+   * committed offset is a violation (D2).
+   */
   nextOffset: number;
   readonly about: WatchedPartition;
   /** Only one commit is in flight at a time, because the order of concurrent commits would be unknown. */
@@ -126,7 +132,7 @@ class RoughMember {
     }
   }
 
-  /** Performs one random step as an assigned member. Returns false if the member must rejoin. */
+  /** Performs one random action as a member that has received its assignment. Returns false if the member must rejoin. */
   async #stayOn(cluster: Cluster): Promise<boolean> {
     const { prng } = this.#client;
     await this.#client.sleep(prng.between(10, this.#sessionTimeoutMs / 3));

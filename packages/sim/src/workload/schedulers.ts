@@ -19,7 +19,7 @@ const maxAheadMs = 1_200;
 export class Scheduler {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
-  /** The tickets of the records that a broker has acknowledged. */
+  /** The tickets (unique ids, sent in a header) of the records that a broker has acknowledged. */
   readonly #acknowledged: Set<string>;
   #written = 0;
 
@@ -35,7 +35,7 @@ export class Scheduler {
     const producer = persistentProducer(connection);
     const sent: Promise<void>[] = [];
     while (!this.#context.isDraining) {
-      // A burst shares one delay, so its records are often delivered in the same round.
+      // All records in a burst have the same delay, so they are often delivered in the same round.
       const afterMs = prng.below(maxAheadMs);
       for (let left = prng.between(1, 4); left > 0; left--) sent.push(this.#send(producer, afterMs));
       await this.#client.sleep(pauseOf(prng, meanPauseMs));

@@ -1,7 +1,7 @@
 /**
- * The producers: idempotent and plain ones with acks=all, with long or short delivery timeouts, and weak ones with acks 1 or 0.
- *
- * They send in bursts. Some records are partitioned by key and others explicitly, and some batches are compressed.
+ * The workload's producers. Idempotent and non-idempotent producers use acks=all, with either long or short delivery timeouts.
+ * Other producers use acks=1 or acks=0. All of them send in bursts. Some records are partitioned by key and others have an
+ * explicit partition, and some batches are compressed.
  */
 import { KafkaError, partitionForKey, partitionKey, Producer, type CompressionName, type ProducerRecord } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
@@ -16,14 +16,17 @@ interface SenderPlan {
   readonly deliveryTimeoutMs: number;
 }
 
-/** Longer than any run, so that every record's outcome is eventually known. */
+/** This timeout is longer than any run, so that the outcome of every send is eventually known. */
 const timeoutMs = 600_000;
 const hastyTimeoutMs = 1_500;
 /** The maximum number of unacknowledged records per producer. */
 const maxOutstanding = 50;
 /** The number of distinct keys, small enough that each is used often. */
 const keys = 16;
-/** The probability of a long pause after a burst, which lets the cluster go idle, and how many times longer that pause is. */
+/**
+ * Occasionally a producer takes a long pause after a burst, so that the cluster goes idle. These constants are the probability
+ * of such a pause, and its length as a multiple of a normal pause.
+ */
 const longPauseChance = 0.05;
 const longPauseFactor = 10;
 /** The errors that prove that the record was not written. */

@@ -25,7 +25,7 @@ export interface HandedOut {
   readonly firstOffset: number;
   readonly lastOffset: number;
   readonly deliveryCount: number;
-  /** The time at which the fetch was sent, which is the earliest that the lock can have started. */
+  /** When the fetch was sent. The acquisition lock cannot have started before this time. */
   readonly sentMs: number;
   readonly lockMs: number;
   /** The leader epoch that was current throughout the fetch, or −1 if unknown. */
@@ -41,12 +41,15 @@ interface Holder {
 interface Entry {
   deliveries: number;
   isDone: boolean;
-  /** The worker whose accept or reject was confirmed, or null. */
+  /** The worker whose ACCEPT or REJECT acknowledgement the broker confirmed, or null if there is none. */
   settledBy: string | null;
-  /** Whether any worker has sent an accept or a reject, regardless of the response. */
+  /** Whether any worker has sent an ACCEPT or REJECT acknowledgement for the record, regardless of the response. */
   mayBeAccepted: boolean;
   mayBeRejected: boolean;
-  /** True once a reject, or a release on the last allowed delivery, has been confirmed. */
+  /**
+   * True once the broker has confirmed that the record was rejected, or that it was released on its last allowed delivery
+   * attempt.
+   */
   isGivenUp: boolean;
   /** The worker and delivery count of the latest delivery. */
   lastDelivery: { readonly worker: string; readonly count: number } | null;
@@ -56,7 +59,7 @@ interface Entry {
 interface SuspectedViolation {
   readonly error: string;
   readonly sinceMs: number;
-  /** The sessions that must still prove to be alive before the violation is reported. */
+  /** The violation is reported only after each of these share sessions has been shown to be alive. */
   readonly sessions: Set<WorkerSession>;
 }
 
@@ -75,7 +78,7 @@ export class ShareBook {
   readonly deliveryCountLimit: number;
   readonly #context: WorkloadContext;
   readonly #entries = new Map<string, Entry>();
-  /** The number of fetches per partition that got no response. Each may have counted as a delivery. */
+  /** The number of fetches per partition that got no response. Each of them may have increased a record's delivery count. */
   readonly #lostFetches = new Map<string, number>();
   readonly #leaderEpochs = new Map<string, number>();
   #suspected: SuspectedViolation[] = [];
@@ -129,7 +132,10 @@ export class ShareBook {
     }
   }
 
-  /** Returns the leader epoch in which the worker holds the record until at least `untilMs`, or −1. */
+  /**
+   * If the worker's lock on the record is valid until at least `untilMs`, returns the leader epoch in which the lock was
+   * acquired. Otherwise returns −1.
+   */
   heldIn(session: WorkerSession, about: WatchedPartition, { offset, untilMs }: { offset: number; untilMs: number }): number {
     const holder = this.#entryOf(about.key, offset).holders.get(session.worker);
     const isSafe = holder?.session === session && holder.untilMs > untilMs;
@@ -141,7 +147,7 @@ export class ShareBook {
     if (holder?.session === session) holder.untilMs = untilMs / drift;
   }
 
-  /** Called before a worker sends an acknowledgement, after which others may acquire the record. */
+  /** Called before a worker sends an acknowledgement. From then on, other workers may acquire the record. */
   onGivenUp(worker: string, { key }: WatchedPartition, { offset, type }: Acknowledgement): void {
     const entry = this.#entryOf(key, offset);
     entry.holders.delete(worker);
@@ -188,7 +194,10 @@ export class ShareBook {
     });
   }
 
-  /** Lists the records that must have a dead-letter record, because they were given up and no worker may have accepted them. */
+  /**
+   * Lists the records that must be in the dead-letter topic: those that were rejected or ran out of delivery attempts, and that
+   * no worker can have accepted.
+   */
   requiredDeadLetters(): string[] {
     return [...this.#entries].filter(([, entry]) => entry.isGivenUp && !entry.mayBeAccepted).map(([record]) => record);
   }

@@ -260,7 +260,11 @@ export class ShareWorker {
     );
   }
 
-  /** Returns, per partition, the leader epoch in which the worker holds all these records for long enough, or −1. */
+  /**
+   * For each partition, returns the leader epoch in which the worker acquired the records being acknowledged. The value is −1
+   * if any of the locks is no longer valid, or could expire within `maxResponseMs`, before the broker handles the
+   * acknowledgement.
+   */
   #epochsOf(session: Session, acknowledgements: readonly AcknowledgementRange[]): ReadonlyMap<string, number> {
     const untilMs = this.#nowMs + maxResponseMs;
     const epochs = new Map<string, number>();

@@ -23,7 +23,7 @@ import { toValue } from './values.ts';
 const restartPauseMs = 200;
 const sharedIdChance = 0.3;
 const deliveryTimeoutMs = 4_000;
-/** The number of attempts for a commit that keeps timing out. */
+/** The maximum number of attempts to commit a transaction when the commit keeps timing out. */
 const commitAttempts = 3;
 
 export function startTransactors(context: WorkloadContext): void {
@@ -99,8 +99,8 @@ class Transactor {
 }
 
 /**
- * Waits until no transaction is open, and then writes a final record to each partition. A group could not commit the end offset
- * of a log that ends with a marker.
+ * Waits until no transaction is open, and then writes a final record to each partition. If a log ended with a transaction
+ * marker, a consumer group could not commit the log's end offset.
  */
 export async function closeLogs(context: WorkloadContext, client: SimClient, cluster: Cluster): Promise<void> {
   const { recorder, plan } = context;

@@ -1,7 +1,7 @@
 /**
- * Record values, which consist of a name that is unique in the run, padded to the planned size.
- *
- * The history stores only the names. A value with altered padding is recorded in full, so that it matches no send.
+ * Builds and parses record values. A value consists of a name that is unique within the run, padded to the planned size. The
+ * history stores only the names. If a value's padding has been altered, the whole value is recorded, so that it does not match
+ * any record that was sent.
  */
 
 const tailByte = 'x';

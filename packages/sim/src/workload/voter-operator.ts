@@ -22,7 +22,7 @@ export function startVoterOperator(context: WorkloadContext): void {
       try {
         await act(context, client, cluster);
       } catch (error) {
-        // INVALID_REQUEST is how the quorum rejects a change that would leave no majority.
+        // The quorum returns INVALID_REQUEST for a change that would leave it without a majority.
         const isRejection = error instanceof KafkaError && error.code === ErrorCode.INVALID_REQUEST;
         if (!isRejection) context.recordError(client.name, error, 'change voters');
       }

@@ -32,7 +32,7 @@ import { startTrimmer } from './trimmer.ts';
 import { startVoterOperator } from './voter-operator.ts';
 
 const pauseMs = 100;
-/** The configs under which a planned topic may delete records by itself. */
+/** The topic configs that can cause a planned topic's records to be deleted automatically. */
 const lossyConfigs: readonly string[] = ['retention.ms', 'retention.bytes', 'cleanup.policy'];
 
 export class SimWorkload {

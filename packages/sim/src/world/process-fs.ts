@@ -1,8 +1,8 @@
 /**
- * A process's view of its machine's disk, which outlives the process.
+ * A process's view of its machine's disk. The disk itself outlives the process.
  *
- * Asynchronous operations complete in an event of the process, so they respect pauses and death. The process can be made to die
- * at a chosen call (F13). That call and all later ones throw.
+ * Asynchronous operations complete as events of the process, so they are delayed while the process is paused and never complete
+ * after it dies. The process can be made to die during a chosen disk call (F13). That call and all later calls throw.
  */
 import type { DiskSpace, FileHandle, FileStat, Fs, MemoryFs, OpenMode } from '@jackdaw/log';
 import { ProcessDied, type SimProcess } from './process.ts';
@@ -147,7 +147,7 @@ export class ProcessFs implements Fs {
     throw new ProcessDied();
   }
 
-  /** Settles in an event of the process, or never if the process has died. */
+  /** Delivers the operation's result as an event of the process. If the process has died, the returned promise never settles. */
   #later<T>(label: string, outcome: Promise<T>): Promise<T> {
     const process = this.#process;
     return new Promise((resolve, reject) => {

@@ -11,7 +11,7 @@ import type { EventLoop, Owner } from '../kernel/event-loop.ts';
 export interface ClockFault {
   /** The wall clock's offset from true time. It may change while the process runs. */
   wallOffsetMs: number;
-  /** The number of monotonic milliseconds per virtual millisecond. */
+  /** The rate of the monotonic clock: how many milliseconds it advances per millisecond of virtual time. */
   readonly rate: number;
   readonly monotonicStartMs: number;
 }
@@ -28,7 +28,7 @@ export class ProcessDied extends Error {
 
 export class SimProcess implements Owner {
   readonly name: string;
-  /** The machine's name, by which network partitions and power cuts identify it. */
+  /** The name of the machine. Network partitions and power cuts refer to the machine by this name. */
   readonly host: string;
   readonly loop: EventLoop;
   readonly clock: Clock;

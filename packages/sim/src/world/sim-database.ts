@@ -20,7 +20,7 @@ export interface WrittenLog {
 const entryPrefix = 'e';
 
 export class DatabaseDisk {
-  /** The confirmed entries of the process that last opened the database. */
+  /** The log entries whose writes were confirmed to the process that most recently opened the database. */
   written: WrittenLog = { keys: new Set(), changes: 0 };
   /** All written batches, oldest first. The first `#durable` of them survive any crash. */
   #batches: DatabaseOperation[][] = [];

@@ -26,7 +26,7 @@ export interface RpcKnobs {
 
 const maxLateMs = 10_000;
 
-/** The number of in-flight bytes above which a stream applies backpressure. */
+/** A stream applies backpressure when it has more than this many bytes in flight. */
 const highWaterBytes = 256 * 1024;
 /** The sum of the real channels' keepalive time and keepalive timeout. */
 const keepaliveMs = 4_000;

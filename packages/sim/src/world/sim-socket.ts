@@ -22,7 +22,7 @@ export interface SimSocketOptions {
   readonly knobs: SocketKnobs;
 }
 
-/** As in Node, `write` returns false above this many queued bytes, until `drain`. */
+/** As in Node, `write` returns false once more than this many bytes are queued, and keeps doing so until the `drain` event. */
 const highWaterBytes = 16 * 1024;
 
 export class SimSocket implements ClientSocket, BrokerSocket {

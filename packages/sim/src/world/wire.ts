@@ -1,8 +1,9 @@
 /**
- * Simulated TCP connections. Each has two ends, which receive each other's payloads in order.
+ * Simulated TCP connections. A connection has two ends, and each end receives the other's payloads in order.
  *
- * `Wires` holds all connections and listeners, and models their failures. A connection is refused if nothing listens, silent if
- * the machine is off or the link is blocked, reset if a process is killed, and closed by keepalive if its protocol has one.
+ * `Wires` holds all connections and listeners, and models their failures. A connection is refused if nothing is listening, goes
+ * silent if the machine is off or the link is blocked, and is reset if a process is killed. If the protocol uses keepalives, a
+ * silent connection is eventually closed.
  */
 import type { EventLoop } from '../kernel/event-loop.ts';
 import type { Network } from './network.ts';
@@ -11,8 +12,8 @@ import { ProcessDied, type SimProcess } from './process.ts';
 export interface EndEvents {
   onPayload(payload: Uint8Array): void;
   /**
-   * Called when the peer has received `bytes`. It runs outside this process's events, so it must return any reaction as a
-   * callback.
+   * Called when the peer has received `bytes`. The call happens outside this process's events, so the handler must not act
+   * directly. Instead, it returns a callback for the process to run.
    */
   onTaken(bytes: number): (() => void) | null;
   onEnd(reason: string): void;
@@ -27,7 +28,7 @@ export interface Acceptor {
 export interface DialOptions {
   readonly process: SimProcess;
   readonly address: string;
-  /** The initial bytes that are passed to the acceptor. */
+  /** The initial bytes that are passed to the listener when it accepts the connection. */
   readonly greeting: Uint8Array;
   /** The connection is closed after the peer has been silent for this long. Null disables keepalive. */
   readonly keepaliveMs: number | null;
@@ -37,7 +38,7 @@ export interface DialOptions {
   readonly onFailed: (reason: string, isRefused: boolean) => void;
 }
 
-/** The timeout for connecting over a silent link, as in grpc-js and most systems. */
+/** The connection timeout that applies when the other side does not respond, as in grpc-js and most other systems. */
 const connectTimeoutMs = 20_000;
 const synRetryMs = 1_000;
 
@@ -49,7 +50,7 @@ export class WireEnd {
   isEnded = false;
   /** The number of bytes in flight. */
   inFlightBytes = 0;
-  /** The arrival time of the last payload, which the next one must not overtake. */
+  /** The arrival time of the last payload. The next payload must not arrive earlier. */
   #lastDueMs = 0;
   /** The payloads sent while the link was blocked. */
   #held: Uint8Array[] = [];
@@ -92,7 +93,10 @@ export class WireEnd {
     this.#deliver(this.#dueMs(peer), 'fin', () => peer.finish('the peer ended the connection'));
   }
 
-  /** Handles a send to a peer that has already closed. Its machine responds with a reset if it is reachable. */
+  /**
+   * Handles a send to a peer that has already closed the connection. If the peer's machine is reachable, it responds with a
+   * reset.
+   */
   #onSentToNobody(): void {
     const { network } = this.#wires;
     const host = this.peer?.process.host ?? '';
@@ -223,7 +227,7 @@ export class Wires {
     return this.#poweredOff.has(host);
   }
 
-  /** Handles a paused process, which misses keepalives although its kernel still accepts data. */
+  /** Handles a process being paused. A paused process stops responding to keepalives, although its kernel still accepts data. */
   onPause(process: SimProcess, durationMs: number): void {
     const untilMs = process.pausedUntilMs;
     for (const [end, keepaliveMs] of this.#keepalives) {
@@ -334,7 +338,7 @@ export class Wires {
     return accepted;
   }
 
-  /** After a link is blocked, starts the keepalive timeout at both ends of each connection on it. */
+  /** When a link is blocked, starts the keepalive timeout at both ends of every connection that uses the link. */
   #watchKeepalives(from: string, to: string): void {
     for (const [end, keepaliveMs] of this.#keepalives) {
       const ownHost = end.process.host;
@@ -350,7 +354,8 @@ export class Wires {
   }
 
   /**
-   * Handles an end that vanished silently. Its peer notices through keepalive, or when it next sends to the restarted machine.
+   * Handles one end of a connection disappearing without notice. The peer finds out through a keepalive timeout, or the next
+   * time it sends data to the restarted machine.
    */
   loseSilently(lost: WireEnd): void {
     const { peer } = lost;

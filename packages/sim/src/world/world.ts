@@ -42,7 +42,7 @@ export class World {
   readonly slowDisks = new Map<number, number>();
   /** The extra latency of disk reads only, keyed by node id. */
   readonly slowReads = new Map<number, number>();
-  /** The checks' observer of quorum messages. */
+  /** The observer that lets the invariant checks see quorum messages. */
   quorumTap: QuorumTap | null = null;
   readonly #diskPrng: Prng;
   #isHealed = false;

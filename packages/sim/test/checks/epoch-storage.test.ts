@@ -1,5 +1,6 @@
 /**
- * Tests the checks that the leader epoch checkpoint covers both existing and just-deleted records.
+ * Tests the checks that verify that the leader epoch checkpoint covers both existing records and records that were just
+ * deleted.
  */
 import { test } from 'node:test';
 import { EpochStorage } from '../../src/checks/epoch-storage.ts';
@@ -21,7 +22,10 @@ function segmentOfEpoch(epoch: number): Uint8Array {
   return bytes;
 }
 
-/** Fakes broker 1 with one log that has the given leader epoch checkpoint lines and a recovery point of 20. */
+/**
+ * Creates a fake broker 1 with a single log. The log's recovery point is 20, and its leader epoch checkpoint contains the given
+ * lines.
+ */
 function brokerWith(epochLines: readonly string[]) {
   const files = new Map<string, Uint8Array>([
     ['/data/recovery-point-offset-checkpoint', Buffer.from('0\n1\nt1 0 20\n')],

@@ -31,7 +31,7 @@ function registrationWithLeader(leader: number): GhostPartition['registration'] 
   return { replicas: [1], isr: [1], elr: [], leader } as unknown as GhostPartition['registration'];
 }
 
-/** Fakes the coordinator of group g as it moves between nodes. */
+/** Creates a fake coordinator for group "g" that the test can move between nodes. */
 class Coordinators {
   readonly #ghosts = new GhostPartitions();
   readonly #checks = new GroupSafety(this.#ghosts);

@@ -7,7 +7,7 @@ import { IsrPace } from '../../src/checks/isr-pace.ts';
 import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
 import { assertCheckFails } from './fakes.ts';
 
-/** Runs the check once per second. `changes` gives the number of partition changes before each run. */
+/** Runs the check once per second. `changes` specifies how many times the partition changes before each of those runs. */
 function checkEachSecond(changes: readonly number[]): void {
   const registration = { partitionEpoch: 0, isr: [1, 2] };
   const topics = new Map([['id', { id: 'id', name: 'orders', partitions: new Map([[0, registration]]) }]]);

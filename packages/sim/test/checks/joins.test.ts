@@ -1,5 +1,5 @@
 /**
- * Tests the check that a replica joins the ISR only on progress reported under its current broker epoch.
+ * Tests the check that a replica joins the ISR only on the basis of progress that it reported under its current broker epoch.
  */
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
@@ -9,7 +9,10 @@ import { GhostPartition } from '../../src/checks/ghost-partition.ts';
 import { expectJoins } from '../../src/checks/joins.ts';
 import { assertCheckFails } from './fakes.ts';
 
-/** Builds a partition whose ISR node 2 joined with broker epoch 7, after fetching with the broker epoch `reported`. */
+/**
+ * Builds a partition in which node 2 joined the ISR with broker epoch 7. `reported` is the broker epoch that node 2 sent in its
+ * earlier fetch.
+ */
 function joinedAfter(reported: number): GhostPartition {
   const ghost = new GhostPartition({ topicName: 't', partition: 0 }, {} as PartitionRegistration, 1);
   const leader = { follower: () => ({ brokerEpoch: reported }) } as unknown as PartitionLeader;

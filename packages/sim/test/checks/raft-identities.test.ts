@@ -7,7 +7,7 @@ import { expectReadmission } from '../../src/checks/raft-identities.ts';
 import type { LiveNode } from '../../src/checks/watch.ts';
 import { assertCheckFails } from './fakes.ts';
 
-/** Makes the leader of term 3 propose an identity for node 2. Its last committed entry is from `committedTerm`. */
+/** Makes the leader of term 3 propose an identity for node 2. The leader's last committed entry is from `committedTerm`. */
 function propose(committedTerm: number): void {
   const storage = { term: () => committedTerm };
   const quorum = { storage, status: { role: 'leader', term: 3, commitIndex: 8 } };

@@ -1,5 +1,5 @@
 /**
- * Tests how the checks track since when links, disks and processes have been healthy.
+ * Tests the tracking of how long links, disks and processes have been healthy.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -21,7 +21,7 @@ function sampleAfter(...steps: readonly ((cluster: SimCluster) => void)[]): Reac
   return reach;
 }
 
-/** Returns since when the link from node 3 to node 1 has been healthy, ignoring whether the processes are running. */
+/** Returns the time when the link from node 3 to node 1 last became healthy, regardless of whether the processes are running. */
 function linkHealthySinceMs(reach: Reach): number {
   reach.upSinceMs = () => 0;
   return reach.healthySinceMs(3, 1);

@@ -11,9 +11,9 @@ import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
 import { assertCheckFails } from './fakes.ts';
 
 interface Conditions {
-  /** The virtual time in ms since which the leader's disk has been healthy. */
+  /** When the leader's disk last became healthy, in virtual ms. */
   readonly diskSinceMs?: number;
-  /** The virtual time in ms since which the leader has been connected to the controller. */
+  /** When the leader's connection to the controller last became healthy, in virtual ms. */
   readonly healthySinceMs?: number;
   readonly stragglerMs?: number;
 }
@@ -64,7 +64,10 @@ test("the deadline after a link recovers allows for the run's longest message de
   assertCheckFails('StuckFollowerLeavesIsr', () => keepsStuckFollower(10_100, { healthySinceMs: 4_000, stragglerMs: 5_000 }));
 });
 
-/** Simulates the controller, node 1, fencing a broker at 10,000 ms. `times` says since when the brokers were up and connected. */
+/**
+ * Simulates the controller (node 1) fencing a broker at 10,000 ms. `times` specifies when the brokers started and when they
+ * became connected.
+ */
 function endsSession(times: {
   readonly upSinceMs: number;
   readonly healthySinceMs?: number;

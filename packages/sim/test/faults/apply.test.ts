@@ -1,5 +1,6 @@
 /**
- * Tests the effect of each fault on a running cluster, and that it is undone when it expires or the cluster is healed.
+ * Tests each fault's effect on a running cluster, and that the effect is undone when the fault expires or the cluster is
+ * healed.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

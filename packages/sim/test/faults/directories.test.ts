@@ -54,7 +54,10 @@ function empty(disk: MemoryFs, directory: string): void {
   }
 }
 
-/** Fails the second disk of a broker that leads a partition on it, and waits for the broker to detect the failure. */
+/**
+ * Picks a broker that leads a partition stored on its second disk, makes that disk fail, and waits for the broker to detect the
+ * failure.
+ */
 function killDisk({ cluster, until }: Parameters<Parameters<typeof simulate>[0]>[0]): SimNode {
   until('all is at rest', () => whatIsNotAtRest(cluster) === null);
   const leads = (one: SimNode): boolean => replicasOn(one).some((replica) => isOn('/more', replica) && replica.leader !== null);

@@ -13,7 +13,7 @@ import { withQuorumScenario } from '../../src/cluster/quorum-scenarios.ts';
 import { replicationScenarios } from '../../src/cluster/replication-scenarios.ts';
 import { withScenario } from '../../src/cluster/scenarios.ts';
 
-/** Runs up to 16 plans that contain a fault of this kind. Returns whether any of them reaches the coverage point. */
+/** Runs up to 16 plans that contain a fault of this kind. Returns whether any of the runs hits the coverage point. */
 async function reached(kind: string, coveragePoint: string, draw = withScenario): Promise<boolean> {
   for (let seed = 1, left = 16; left > 0; seed++) {
     const plan = draw(new Prng(seed), calmPlan(seed));

@@ -1,5 +1,5 @@
 /**
- * Provides a running cluster without clients for fault tests.
+ * A test helper that starts a cluster with no clients, for testing faults.
  */
 import assert from 'node:assert/strict';
 import { calmPlan } from '../../src/cluster/draw-plan.ts';

@@ -68,7 +68,7 @@ test('D2: a generation that was never persisted may be lost, and the previous on
   assert.deepEqual(kindsOf([...racing, ...read(4)]), []);
   assert.deepEqual(kindsOf([...racing, ...read(6)]), []);
   assert.deepEqual(kindsOf([...racing, ...committed(8, 1), ...read(4)]), ['lost-commit']);
-  // Once generation 2 is persisted, its commit counts as the later one.
+  // Once generation 2 is persisted, the commit made in that generation counts as the more recent commit.
   const written = [own('m', 1), commit('invoke', 3, 1), own('n', 2), ...committed(4, 2, 'n'), commit('ok', 3, 1)];
   assert.deepEqual(kindsOf([...written, ...read(3)]), ['lost-commit']);
   assert.deepEqual(kindsOf([...written, ...read(4)]), []);

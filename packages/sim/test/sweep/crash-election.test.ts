@@ -1,4 +1,7 @@
-/** All brokers crash together, and one comes back with a damaged log. The election must not lose acknowledged records (A30). */
+/**
+ * Tests leader election after all brokers crash together and one restarts with a corrupt log. The election must not lose
+ * acknowledged records (A30).
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Consumer, createTopics, electLeaders, Producer } from '@jackdaw/client';
@@ -59,7 +62,7 @@ function produce(sweep: SweepCluster, batch: string[]): void {
   });
 }
 
-/** Appends one more record, and returns everything before it. */
+/** Appends one more record, and returns all the records that precede it. */
 function readAll(sweep: SweepCluster): string[] {
   produce(sweep, ['end']);
   return sweep.withClient('consume', async (connection) => {
@@ -102,7 +105,7 @@ for (const [name, damage] of Object.entries(damages)) {
   });
 }
 
-/** Leaves broker 1 as the last known leader, with a corrupt log, and the only broker that runs. */
+/** Sets up a cluster in which broker 1 is the last known leader, has a corrupt log, and is the only running broker. */
 function leaveCorruptBrokerAlone(sweep: SweepCluster): void {
   sweep.cluster.node(2).kill('killed', 'processOnly');
   sweep.cluster.node(3).kill('killed', 'processOnly');
@@ -139,7 +142,7 @@ test('A30: a corrupt replica that was ahead of the others and their intact copie
       sweep.cluster.node(2).kill('killed', 'processOnly');
       sweep.cluster.node(3).kill('killed', 'processOnly');
       produce(sweep, values(10, 10));
-      // Long enough for a high watermark checkpoint.
+      // Wait long enough for the high watermark to be checkpointed.
       sweep.run(1_500);
       crashAll(sweep);
       damage(sweep.victim.disk);
