@@ -20,7 +20,7 @@ export function victimOf({ seed, nodes, voters }: RunPlan): number | null {
 
 /**
  * Returns the latest committed metadata, or null if it cannot be determined. It can be determined when a majority of the
- * voters, not counting `exceptId`, are running, and no running voter has entries beyond the leader's commit index.
+ * voters, not counting `exceptId`, are running, and none of those voters has entries beyond the leader's commit index.
  */
 export function newestImage(cluster: SimCluster, exceptId: number): MetadataImage | null {
   const { controller, plan } = cluster;

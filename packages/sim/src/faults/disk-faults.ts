@@ -44,7 +44,7 @@ export function failingSync(context: FaultContext): void {
   failDisk(context, 'sync');
 }
 
-/** Makes disk writes fail. In some runs, makes reads fail. */
+/** Makes a disk's writes fail or, less often, its reads. */
 export function failingWrite(context: FaultContext): void {
   failDisk(context, context.prng.chance(0.7) ? 'write' : 'read');
 }
