@@ -282,7 +282,7 @@ test('ZooKeeper-era and vendor keys are accepted, ignored and listed in a warnin
   assert.match(text, /num\.network\.threads/);
   assert.match(text, /confluent\.metrics\.reporter/);
   assert.match(text, /does not use ZooKeeper, so this broker forms a single-node cluster/);
-  assert.doesNotMatch(warningsOf({ 'zookeeper.connect': 'zk:1', 'controller.quorum.voters': '1@h:1' }), /of its own/);
+  assert.doesNotMatch(warningsOf({ 'zookeeper.connect': 'zk:1', 'controller.quorum.voters': '1@h:1' }), /single-node cluster/);
 });
 
 test('KAFKA_CFG_ is an alias with a warning', () => {
