@@ -73,7 +73,10 @@ export class SeedQueue {
     this.#isRepeated = (seed) => checkDeterminism > 0 && (seed - firstSeed) % checkDeterminism === 0;
   }
 
-  /** Returns the next chunk, with pending repeats first. Empty if nothing is left at the moment. */
+  /**
+   * Returns the next chunk of seeds to run. Seeds that are waiting for their second run come first. The chunk is empty if no
+   * seed is available at the moment.
+   */
   next(): number[] {
     const chunk = this.#again.splice(0, seedsPerChunk);
     while (chunk.length < seedsPerChunk && this.#nextSeed < this.#endSeed) chunk.push(this.#nextSeed++);

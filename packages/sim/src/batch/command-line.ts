@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 
-/** Where the plan of a run comes from. */
+/** The source of the plan that a simulation run executes. */
 export type PlanSource = { readonly seed: number } | { readonly file: string };
 
 export interface SingleCommand {

@@ -1,6 +1,6 @@
 /**
- * Starts a run from a callback of Node's event loop. A run drains the microtask queue itself, so it cannot start inside a
- * promise.
+ * Starts a simulation run from a callback of Node's event loop. A run drains the microtask queue itself, so it cannot be
+ * started from a promise callback.
  */
 import type { RunPlan } from '../cluster/plan.ts';
 import { runPlan, type RunOptions, type RunResult } from '../run.ts';

@@ -53,7 +53,7 @@ class Search {
     return this.runs >= this.#minimiser.maxRuns;
   }
 
-  /** Runs a candidate. If it still fails, makes it the current plan and returns true. */
+  /** Runs a candidate plan. If the candidate reproduces the failure, it becomes the current plan and the method returns true. */
   async try(candidate: RunPlan, what: string): Promise<boolean> {
     if (this.isSpent) return false;
     this.runs++;
@@ -64,7 +64,10 @@ class Search {
   }
 }
 
-/** Applies ddmin to the faults, until removing any single fault makes the failure disappear or the runs are used up. */
+/**
+ * Removes faults by delta debugging (ddmin). Stops when every remaining fault is needed to reproduce the failure, or when the
+ * maximum number of runs is reached.
+ */
 async function shortenFaults(search: Search): Promise<void> {
   if (search.plan.faults.length === 0) return;
   if (await search.try({ ...search.plan, faults: [] }, 'without faults')) return;

@@ -10,7 +10,7 @@ export function failureLine({ seed, check, detail }: SeedFailure): string {
 }
 
 export interface BatchTime {
-  /** Real milliseconds since the batch began. */
+  /** The wall-clock time since the batch began, in milliseconds. */
   readonly elapsedMs: number;
 }
 

@@ -7,7 +7,7 @@ import { runInTurn } from './in-turn.ts';
 import { describePlan, planOf } from './plan-file.ts';
 import { failureLine } from './report.ts';
 
-/** The number of trace lines printed for a failing run without `--trace`. */
+/** The number of trace lines to print when a run fails and `--trace` was not given. */
 const shownLines = 40;
 
 /** Runs the command and returns the process exit code. */

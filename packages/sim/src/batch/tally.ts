@@ -45,7 +45,7 @@ export class Tally {
     for (const [name, count] of outcome.sometimes) this.sometimes.set(name, (this.sometimes.get(name) ?? 0) + count);
   }
 
-  /** Hash of each seed's first run. */
+  /** The trace hash of each seed's first run. */
   get hashes(): ReadonlyMap<number, string> {
     return this.#hashes;
   }

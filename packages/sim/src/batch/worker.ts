@@ -15,7 +15,7 @@ const seedsPerChild = 500;
 const startAllowanceMs = 30_000;
 /** A seed also counts as hung once its wall-clock time exceeds the timeout multiplied by this factor. */
 const maxSlowness = 20;
-/** How much of the end of the child's stderr is kept for crash reports. */
+/** The amount of the child's most recent stderr output that is kept for crash reports. */
 const keptErrorBytes = 4_096;
 
 export class Worker {
@@ -31,7 +31,10 @@ export class Worker {
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** Runs the seeds in order and reports one outcome each. If a child dies, a new one runs the remaining seeds. */
+  /**
+   * Runs the seeds in order and reports an outcome for each seed. If the child process dies, a new child runs the remaining
+   * seeds.
+   */
   async run(seeds: readonly number[], onOutcome: (outcome: SeedOutcome) => void): Promise<void> {
     for (let done = 0; done < seeds.length && !this.#isStopped;) {
       const rest = seeds.slice(done);

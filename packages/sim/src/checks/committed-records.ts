@@ -212,8 +212,8 @@ function committedAt({ committed }: GhostPartition, baseOffset: number): BatchMa
 }
 
 /**
- * Checks that a replica's tracked batch headers (its mirror) include all the given batches below `upTo`. Batches below the log
- * start offset are ignored.
+ * Checks that the simulator's copy of a replica's batch headers includes all the given batches below offset `upTo`. Batches
+ * below the log start offset are ignored.
  */
 export function expectPrefix(
   prefix: { of: readonly BatchMark[]; upTo: number },

@@ -28,7 +28,10 @@ import { laterTopics, narrowBytes, retryDelaysMs } from '../workload/plan.ts';
 import { fail, type Check } from './check.ts';
 import { CommittedBatches, nodeOfEvent, wallMsOf } from './committed-batches.ts';
 
-/** A scheduled record's state. `contested` means that it was withdrawn after becoming due, so it may still be delivered. */
+/**
+ * The state of a scheduled record. `contested` means that the record was cancelled or replaced after it became due, so it may
+ * still be delivered.
+ */
 type TicketState = 'open' | 'aborted' | 'waiting' | 'withdrawn' | 'contested' | 'delivered';
 
 interface Ticket {
@@ -66,7 +69,10 @@ export class Deliveries implements Check {
   readonly #sources = new Map<string, Source>();
   readonly #tickets = new Map<string, Ticket>();
 
-  /** Returns the tickets that are still undelivered or in an open transaction. */
+  /**
+   * Returns the tickets (unique record ids) of the records that have not been delivered yet or are still in an open
+   * transaction.
+   */
   missing(): string[] {
     return [...this.#tickets.values()].filter(({ state: fate }) => fate === 'waiting' || fate === 'open').map(({ name }) => name);
   }
@@ -76,8 +82,8 @@ export class Deliveries implements Check {
   }
 
   /**
-   * Whether any pending record is due according to its leader's clock. Records that the target topic rejects are excluded,
-   * because they are rescheduled.
+   * Whether any pending record is due according to the partition leader's clock. Records that the target topic rejects are
+   * ignored, because the broker reschedules them.
    */
   hasOverdue(cluster: SimCluster): boolean {
     return [...this.#tickets.values()].some(({ state: fate, source, dueMs, target }) => {

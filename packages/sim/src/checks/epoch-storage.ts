@@ -14,7 +14,7 @@ import type { Family, LiveNode } from './watch.ts';
 
 interface Seen {
   readonly points: RecoveryPoints;
-  /** The number of times that each log had been truncated when it was last checked. */
+  /** Each log's truncation count at the time of its last check. */
   readonly truncations: Map<PartitionLog, number>;
   /** Whether retention has deleted segments during the current event. */
   hasRetained: boolean;

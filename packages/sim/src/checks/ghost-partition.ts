@@ -8,7 +8,7 @@ import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { compactedTopic } from '../workload/plan.ts';
 import type { BatchMark, LogMirror } from './log-mirror.ts';
 
-/** One node's last observed copy of a partition. Kept across the node's restarts. */
+/** The last observed state of one node's replica of a partition. This state is kept when the node restarts. */
 export interface Holder {
   /** Records below this offset must survive a crash of the node. */
   durable: number;
@@ -33,7 +33,7 @@ export class GhostPartition {
   readonly elected = new Map<number, number>();
   /** Maps each leader epoch to the committed end offset at the time its leader was elected. */
   readonly committedAtElection = new Map<number, number>();
-  /** Maps each leader epoch to the leader object that served it, and that object's node. */
+  /** Maps each leader epoch to the broker's in-memory leader object for that epoch, and to the node that holds the object. */
   readonly leaders = new Map<number, { readonly leader: PartitionLeader; readonly label: string }>();
   /** The replicas that joined the ISR since the last check, each with its broker epoch at that time. */
   joined: { readonly id: number; readonly leaderEpoch: number; readonly brokerEpoch: number }[] = [];
@@ -70,10 +70,13 @@ export class GhostPartition {
   }
 }
 
-/** The ghost state of all partitions, and the nodes that may have lost acknowledged data. */
+/** The simulator's global view (ghost state) of all partitions. It also tracks the nodes that may have lost acknowledged data. */
 export class GhostPartitions {
   readonly #byTopic = new Map<string, Map<number, GhostPartition>>();
-  /** The nodes that stopped while running in page-cache mode. Their machines may still lose power before they restart. */
+  /**
+   * The nodes that stopped while running in page-cache mode, in which writes are acknowledged before they are synced. These
+   * nodes can still lose unsynced data if the power fails before they restart.
+   */
   readonly lossy = new Set<number>();
 
   get(topicId: string, partition: number): GhostPartition | undefined {

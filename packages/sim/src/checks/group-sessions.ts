@@ -32,8 +32,8 @@ const drift = 1.06;
 export class GroupSessions implements Family {
   readonly #reach: Reach;
   /**
-   * The keys are the members' deadline objects, because a member keeps the same object if an attempt to remove the member
-   * fails.
+   * The keys are the members' session deadline objects. A member keeps the same deadline object even if an attempt to remove
+   * the member fails.
    */
   readonly #sessions = new WeakMap<Member['session'], Session>();
   readonly #live = new Set<LiveNode>();

@@ -39,7 +39,10 @@ export class LogMirror {
     return this.batches.at(-1)?.nextOffset ?? -1;
   }
 
-  /** Reads the new batches and calls `onBatch` for each. Stops at an unreadable header, where the next call resumes. */
+  /**
+   * Reads the new batch headers and calls `onBatch` for each one. If a header is unreadable, reading stops there, and the next
+   * call resumes at that header.
+   */
   sync(log: PartitionLog, disk: MemoryFs, onBatch: (batch: BatchMark) => void): void {
     if (log.truncations !== this.#truncations) {
       this.#truncations = log.truncations;
@@ -77,8 +80,8 @@ export class LogMirror {
   }
 
   /**
-   * Returns the leader epoch of the second-to-last batch, provided that this batch directly precedes the last one and is not
-   * below the log start offset.
+   * Returns the leader epoch of the second-to-last batch. The epoch is returned only if there is no offset gap between the last
+   * two batches, and the second-to-last batch is not below the log start offset.
    */
   #epochBefore(logStart: number): number | undefined {
     const before = this.batches.at(-2);

@@ -50,7 +50,10 @@ export class MetadataSafety implements Family {
    * already applied all the entries committed in it.
    */
   readonly #changed = new Set<GhostPartition>();
-  /** Keyed by incarnation id. `isAfterCrash` means that the previous process was killed in page-cache mode. */
+  /**
+   * The broker processes, keyed by incarnation id. `isAfterCrash` means that the node's previous process was killed while it
+   * was running in page-cache mode (acknowledging writes before syncing them).
+   */
   readonly #incarnations = new Map<string, { readonly live: LiveNode; readonly isAfterCrash: boolean }>();
   /** Each node's latest incarnation id. */
   readonly #latest = new Map<number, string>();
@@ -130,7 +133,10 @@ export class MetadataSafety implements Family {
     }
   }
 
-  /** Whether the broker may have lost records, through a crash in page-cache mode or through detected corruption. */
+  /**
+   * Whether the broker may have lost records, either because it crashed with acknowledged writes that were not synced, or
+   * because it detected corruption.
+   */
   #mayLackRecords(incarnationId: string): boolean {
     const incarnation = this.#incarnations.get(incarnationId);
     if (incarnation === undefined) return false;
@@ -248,7 +254,10 @@ export class MetadataSafety implements Family {
   }
 }
 
-/** Records the ISR additions that the leader requested. The controller itself only ever adds a new leader. */
+/**
+ * Records the replicas that were added to the ISR at the leader's request. The only replica that the controller adds to the ISR
+ * on its own initiative is a newly elected leader.
+ */
 function recordJoins(ghost: GhostPartition, after: PartitionRegistration, image: MetadataImage): void {
   const { registration: before } = ghost;
   if (after === before) return;

@@ -17,11 +17,14 @@ import type { Family, LiveNode } from './watch.ts';
 interface Heard {
   /** Maps each term to the voters that granted a pre-vote for it. */
   readonly granted: Map<number, Set<number>>;
-  /** The terms that this process may start because it received TimeoutNow. */
+  /** The terms in which this process may start an election without a pre-vote, because it received a TimeoutNow message. */
   readonly transferTerms: Set<number>;
   /** The last message received from a leader, with its arrival time on this process's clock. */
   leader: { readonly id: number; readonly term: number; readonly atMs: number } | null;
-  /** For each vote request, whether at least one copy of the request arrived while no leader lease was in effect. */
+  /**
+   * Records, for each vote request, whether the request arrived at least once while no leader lease was in effect. The network
+   * may deliver a request more than once.
+   */
   readonly mayGrant: Map<string, boolean>;
   softState: SoftState | null;
   /** Describes a vote that was wrongly granted. Reported at the end of the event. */

@@ -18,7 +18,8 @@ export interface VoterDisk {
 }
 
 /**
- * The maximum number of entries that may be committed between the time an entry is proposed and the time it is written to disk.
+ * The maximum number of other entries that may be committed after an entry is proposed and before that entry is written to
+ * disk.
  */
 const toleratedEntries = 5;
 

@@ -46,12 +46,15 @@ interface CommittedEntry {
 }
 
 export class RaftSafety implements Family {
-  /** Called once for each log index, in order, with the entry from the first node that applied that index. */
+  /** Called once for each log index, in order. The entry that is passed comes from the first node to apply that index. */
   readonly #onCommitted: (entry: Entry, live: LiveNode) => void;
   readonly #seen = new Map<LiveNode, SeenNode>();
   readonly #disks = new Map<number, Disk>();
   readonly #committed: CommittedEntry[] = [{ term: 0, committedBy: 0 }];
-  /** A hash of each entry and its predecessor's term, keyed by index and then by term. */
+  /**
+   * Maps an index, and then a term, to a hash. The hash covers the entry with that index and term, and the term of the
+   * preceding entry.
+   */
   readonly #entries: Map<number, number>[] = [];
   readonly #leaders = new Map<number, string>();
   readonly #votes = new Map<string, number>();

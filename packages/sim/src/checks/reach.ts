@@ -28,7 +28,8 @@ export class Reach {
   readonly #cluster: SimCluster;
   readonly #seen = new Map<number, Seen>();
   /**
-   * For each link, keyed by `from>to`, the last time that the link was blocked or the arrival time of its last delayed message.
+   * For each link, the time when the link last became healthy. This is the last time that the link was blocked, or the arrival
+   * time of its last delayed message. The key is `<sender>><receiver>`.
    */
   readonly #troubledMs = new Map<string, number>();
   /** When connections were last reset. */

@@ -10,14 +10,14 @@ export class RecoveryPoints {
   readonly #node: SimNode;
   /** The file's buffer when it was last read. A replaced file has a different buffer. */
   #file: ArrayBufferLike | null = null;
-  /** The checkpointed offsets, keyed by `topic partition`. */
+  /** The checkpointed offsets, keyed by `<topic> <partition>`. */
   #points: ReadonlyMap<string, number> = new Map();
 
   constructor(node: SimNode) {
     this.#node = node;
   }
 
-  /** Rereads the checkpoint if the file has been replaced. Returns whether it has. */
+  /** Rereads the checkpoint if the file has been replaced since the last read. Returns true if the file was reread. */
   refresh(): boolean {
     const content = this.#node.disk.contentOf(path);
     if (content === null || content.buffer === this.#file) return false;
@@ -37,7 +37,10 @@ export class RecoveryPoints {
   }
 }
 
-/** Parses a checkpoint: a version, a count, and one `topic partition offset` per line. */
+/**
+ * Parses a checkpoint file, which consists of a version line, an entry count, and one `<topic> <partition> <offset>` line per
+ * entry.
+ */
 function pointsIn(checkpoint: string): Map<string, number> {
   const lines = checkpoint.split('\n').slice(2);
   return new Map(lines.map((line) => [line.slice(0, line.lastIndexOf(' ')), Number(line.slice(line.lastIndexOf(' ') + 1))]));
@@ -48,7 +51,7 @@ export function segmentOf({ segmentBaseOffsets }: PartitionLog, offset: number):
   return segmentBaseOffsets.findLast((baseOffset) => baseOffset <= offset) ?? 0;
 }
 
-/** Returns the log's name in checkpoint format, `topic partition`. */
+/** Returns the name that identifies the log in a checkpoint file: `<topic> <partition>`. */
 export function nameOf({ name }: PartitionLog): string {
   return name.replace(/-(\d+)$/, ' $1');
 }

@@ -20,7 +20,8 @@ import type { Family, LiveNode } from './watch.ts';
 const rights: readonly Right[] = ['READ', 'WRITE', 'DESCRIBE'];
 
 /**
- * A request in progress, with every authorization result that the broker's ACLs could have produced since the request started.
+ * A request in progress. The ACLs may change while the request is in flight, so this tracks every authorization result that the
+ * broker could have given since the request started.
  */
 interface PendingRequest {
   readonly nodeId: number;

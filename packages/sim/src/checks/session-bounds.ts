@@ -153,7 +153,10 @@ interface LagSample {
   readonly nowMs: number;
 }
 
-/** Tracks a follower's lag. Returns null if it has reached the log end offset recorded at an earlier check. */
+/**
+ * Tracks how long a follower has been lagging. Returns null if the follower has caught up to the leader's log end offset as of
+ * an earlier check.
+ */
 function trackLag(behind: Map<number, Behind>, { id, localReplica, leader, nowMs }: LagSample): Behind | null {
   const end = localReplica.log?.logEndOffset ?? 0;
   const durable = leader.follower(id)?.durableOffset ?? -1;

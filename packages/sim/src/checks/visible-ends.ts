@@ -15,11 +15,11 @@ import { CommittedBatches, nodeOfEvent, wallMsOf } from './committed-batches.ts'
 
 interface KnownPartition {
   readonly committed: CommittedBatches;
-  /** The committed batches that no replica has exposed yet. */
+  /** The committed batches that no replica has made visible to consumers yet. */
   readonly waiting: { readonly endOffset: number; readonly dueMs: number }[];
   /**
-   * Every record below this offset has either become due according to some leader's clock, or was in the log while the topic
-   * had no delivery delay.
+   * Every record below this offset is allowed to be visible to consumers. Each such record has either become due according to a
+   * leader's clock, or was already in the log at a time when the topic had no delivery delay.
    */
   dueEnd: number;
   shownEnd: number;
@@ -45,7 +45,7 @@ export class VisibleEnds implements Check {
     return this.#partitions.get(partition)?.dueEnd ?? 0;
   }
 
-  /** Whether any record is still hidden although it is due according to its leader's clock. */
+  /** Whether any record is still hidden from consumers even though it is due according to the partition leader's clock. */
   hasOverdue(cluster: SimCluster): boolean {
     return [...this.#partitions].some(([partition, { waiting }]) => {
       const leadership = leadershipOf(cluster, delayedTopic, partition);

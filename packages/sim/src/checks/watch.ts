@@ -16,7 +16,10 @@ export interface LiveNode {
   readonly node: SimNode;
   readonly services: BrokerServices;
   readonly process: SimProcess;
-  /** For example `node 2, start 3`. Leadership and acknowledgements belong to one incarnation. */
+  /**
+   * A label for the process, such as `node 2, start 3`. Leadership and acknowledgements are tracked per process rather than per
+   * node.
+   */
   readonly label: string;
   readonly cluster: SimCluster;
 }

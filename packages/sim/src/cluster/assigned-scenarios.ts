@@ -1,7 +1,8 @@
 /**
  * Scenarios for a KIP-848 consumer group whose members and subscriptions keep changing. Meanwhile, the coordinator crashes at
- * various steps of a rebalance, pauses, is isolated, or has its clock jump. These scenarios use a separate random stream, so
- * they do not affect other seeds.
+ * various steps of a rebalance, pauses, is isolated, or experiences a clock jump.
+ *
+ * The scenarios have their own random number generator, so that they do not change the plans of runs that do not use them.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../faults/context.ts';

@@ -4,7 +4,10 @@
  */
 import type { SimCluster } from './sim-cluster.ts';
 
-/** Describes the first thing that has not settled, or returns null. */
+/**
+ * Returns a description of the first part of the cluster that has not reached a stable state, or null if the whole cluster is
+ * stable.
+ */
 export function whatIsNotAtRest(cluster: SimCluster): string | null {
   const { image, controller } = cluster;
   if (controller === null || image === null) return 'no controller';
@@ -21,7 +24,9 @@ export function whatIsNotAtRest(cluster: SimCluster): string | null {
 
 const restingStates: ReadonlySet<string> = new Set(['Empty', 'Stable', 'Dead']);
 
-/** Describes a group that is loading, writing or rebalancing, or returns null. */
+/**
+ * Returns a description of a group that is still loading, writing its state or rebalancing, or null if there is no such group.
+ */
 export function groupNotAtRest({ running }: SimCluster): string | null {
   for (const { id, services } of running) {
     for (const shard of services?.groups.shards() ?? []) {
@@ -35,7 +40,7 @@ export function groupNotAtRest({ running }: SimCluster): string | null {
   return null;
 }
 
-/** Describes a transaction that is open or completing, or returns null (C11). */
+/** Returns a description of a transaction that is still open or completing, or null if there is no such transaction (C11). */
 export function transactionNotAtRest({ image, running }: SimCluster): string | null {
   const partitions = image?.topicByName('__transaction_state')?.partitions.size ?? 0;
   if (partitions === 0) return null;

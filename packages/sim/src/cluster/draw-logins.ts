@@ -1,5 +1,6 @@
 /**
- * Adds authentication and ACLs to runs that have no scenario. Uses a separate random stream, so it does not affect other seeds.
+ * Adds authentication and ACLs to runs that have no fault scenario. These choices come from a separate random number generator,
+ * so that they do not change the other random values in a run's plan.
  */
 import type { Prng } from '@jackdaw/base';
 import { loginSettings } from '../node/logins.ts';

@@ -1,8 +1,7 @@
 /**
- * Generates the plan for a seed. Every knob is drawn per run and may be off (swarm testing), because faults that always occur
- * together can mask each other's effects.
- *
- * Some runs have no network faults, some have no disk faults, some have only kills, and some have no faults at all.
+ * Generates the plan of a simulation run from a seed. Each option is chosen at random for each run and may be disabled (swarm
+ * testing), because faults that always occur together can mask each other's effects. Some runs have no network faults, some
+ * have no disk faults, some only kill processes, and some have no faults at all.
  */
 import { Prng } from '@jackdaw/base';
 import { drawFaults } from '../faults/draw-faults.ts';
@@ -90,9 +89,9 @@ export function drawPlan(seed: number): RunPlan {
 export const firstLaterSeed = 4_000_000_000;
 /** The probability that any other seed runs a delayed-delivery scenario. */
 const deliveredLaterChance = 0.04;
-/** The probability of a scenario from the general list in scenarios.ts. */
+/** The probability that a run uses one of the general-purpose scenarios in scenarios.ts. */
 const scenarioChance = 0.5;
-/** The probability of a scenario for the quorum's log and elections. */
+/** The probability that a run uses a scenario that tests the metadata quorum's log and elections. */
 const quorumScenarioChance = 0.04;
 /** The probability that consumers fetch from the replica in their rack. Each node is its own rack. */
 const racksChance = 0.08;
@@ -192,7 +191,9 @@ interface Layout {
   readonly ids: readonly number[];
 }
 
-/** Draws the number of nodes and which of them are voters. Typical layouts get the highest weights. */
+/**
+ * Randomly chooses the number of nodes and which of them are voters. Typical cluster layouts are the most likely to be chosen.
+ */
 function drawLayout(prng: Prng): Layout {
   const [, voters, others, controllersOnly] = weighted(prng, [
     [45, 3, 0, false],
@@ -257,14 +258,14 @@ function drawKnobs(prng: Prng): WorldKnobs {
   };
 }
 
-/** Returns 0 in two runs out of three, and otherwise a random value below `most`. */
+/** Returns 0 with a probability of 2/3, and otherwise a random value below `most`. */
 function sometimesUpTo(prng: Prng, most: number): number {
   return prng.chance(2 / 3) ? 0 : prng.float() * most;
 }
 
 /**
- * Generates a random workload. Fields that were added more recently use a separate random stream, `later`, so that they do not
- * change the other values that a seed produces.
+ * Generates a random workload. The newer workload fields take their values from a separate random number generator, `later`, so
+ * that adding a field does not change the values of the older fields for a given seed.
  */
 function drawWorkload(prng: Prng, later: Prng): WorkloadPlan {
   return {
@@ -294,7 +295,7 @@ function drawWorkload(prng: Prng, later: Prng): WorkloadPlan {
   };
 }
 
-/** Picks a random row, weighted by its first column. */
+/** Picks a row at random. The first element of each row is its weight. */
 export function weighted<Row extends readonly [number, ...unknown[]]>(prng: Prng, rows: readonly Row[]): Row {
   let left = prng.float() * rows.reduce((sum, [weight]) => sum + weight, 0);
   for (const row of rows) {

@@ -32,7 +32,7 @@ export function drawSettings(prng: Prng, { knobs, brokers, isPlain = false }: Se
   return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, String(value)]));
 }
 
-/** Draws timeouts that are short, but long enough for this run's network and disk latency. */
+/** Chooses random timeouts that are short, but still long enough for this run's network and disk latency. */
 function drawTimeouts(prng: Prng, { network, disk }: WorldKnobs): Record<string, number> {
   const roundTripMs = 3 * network.meanDelayMs + 2 * disk.meanSyncMs;
   const electionMs = Math.max(pick(prng, [200, 500, 500, 1_000, 1_000]), Math.ceil(6 * roundTripMs));
@@ -48,8 +48,8 @@ function drawTimeouts(prng: Prng, { network, disk }: WorldKnobs): Record<string,
 function drawStorage(prng: Prng): Record<string, string | number> {
   return {
     ...maybe(prng, 0.6, { 'log.index.interval.bytes': pick(prng, [0, 64, 300, 1_000]) }),
-    // A segment rolls when its index is full. A small index is how to get small segments, because log.segment.bytes is at least
-    // 1 MiB.
+    // A segment rolls when its index is full. A small index is used to get small segments, because log.segment.bytes cannot be
+    // set below 1 MiB.
     ...maybe(prng, 0.5, { 'log.index.size.max.bytes': pick(prng, [16, 32, 64, 256]) }),
     ...maybe(prng, 0.3, { 'log.roll.ms': pick(prng, [200, 1_000, 3_000]) }),
     ...maybe(prng, 0.5, { 'log.segment.delete.delay.ms': pick(prng, [0, 100, 1_000]) }),

@@ -1,6 +1,7 @@
 /**
- * Scenarios in which a second process starts with a running node's id while the controller changes. They use a separate random
- * stream, so they do not affect other seeds.
+ * Scenarios in which a second process starts with the id of a running node while the active controller changes.
+ *
+ * The scenarios have their own random number generator, so that they do not change the plans of runs that do not use them.
  */
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 

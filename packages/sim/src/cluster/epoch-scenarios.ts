@@ -1,6 +1,6 @@
 /**
- * Scenarios that involve state which is not on disk yet: leader epochs that have not been checkpointed, metadata that has
- * already made a broker the leader, and the producer state of records that are about to be deleted.
+ * Scenarios that involve state that has not been written to disk yet. They cover leader epochs that have not been checkpointed,
+ * metadata that a broker has acted on by becoming the leader, and the producer state of records that are about to be deleted.
  */
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 
@@ -55,5 +55,5 @@ const walksUnderRetention: Scenario = (prng) => ({
   isControllerApart: true,
 });
 
-/** Used only in runs with no other scenario, and drawn from a separate random stream. */
+/** These scenarios are used only in runs that have no other scenario. They are chosen with a separate random number generator. */
 export const epochScenarios: readonly Scenario[] = [cutsToPoints, cutNewLeaders, walksUnderRetention];

@@ -1,12 +1,12 @@
 /**
- * Additional scenarios for runs that would otherwise have none. They use separate random streams, so adding them did not change
- * other seeds.
+ * Additional scenarios for runs that would otherwise have no scenario. They have their own random number generators, so that
+ * they do not change the plans of runs that do not use them.
  */
 import { rotDown } from './disk-scenarios.ts';
 import { cutVoters, failuresInStops } from './quorum-scenarios.ts';
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 
-/** A node that receives no messages from the quorum leader requests a vote from a node that still receives them. */
+/** A node is cut off from the quorum leader, and requests a vote from another node that is still in contact with the leader. */
 const halfDeaf: Scenario = (prng) => ({
   faults: faultsOf(prng, [['bridge', 'any', 1_600, 2_200, 2_500]]),
   settings: fastFailover,
@@ -106,7 +106,7 @@ const forgottenProducers: Scenario = (prng) => ({
   },
 });
 
-/** The scenarios for runs that did not draw one from any earlier list. */
+/** The scenarios to choose from if a run has not been given a scenario from any of the earlier lists. */
 export const lastScenarios: readonly Scenario[] = [emptiedPartition, rotDown, cutVoters, failuresInStops, forgottenProducers];
 
 export const extraScenarios: readonly Scenario[] = [halfDeaf, jumpingController, aggressiveRetention, recreatedTopics];

@@ -1,6 +1,8 @@
 /**
- * Scenarios for delayed delivery: delayed topics, schedules and retries, with clock jumps and broker failures at each step.
- * They use a separate random stream, so they do not affect other seeds.
+ * Scenarios for delayed delivery. They cover delayed topics, scheduled records and retries, with clock jumps and broker
+ * failures at each step of a delivery.
+ *
+ * The scenarios have their own random number generator, so that they do not change the plans of runs that do not use them.
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultAction, FaultKind } from '../faults/actions.ts';
@@ -8,7 +10,7 @@ import { pick } from '../faults/context.ts';
 import type { WorkloadPlan } from '../workload/plan.ts';
 import { fastFailover, redundant, faultsOf, topicsOf, type Change, type Scenario } from './scenarios.ts';
 
-/** A minimal background workload, which keeps these runs cheap. */
+/** A minimal background workload, which keeps these runs fast. */
 const quiet: Partial<WorkloadPlan> = {
   ...{ idempotentSenders: 1, plainSenders: 0, hastySenders: 0, weakSenders: 0, readers: 1, pauseMs: 200, maxRecords: 10 },
   ...{ groupMembers: 0, roughMembers: 0, transactors: 0, copiers: 0, hasEndObserver: false, hasCommitter: false },

@@ -1,6 +1,8 @@
 /**
- * Scenarios in which the cluster changes while nodes fail: nodes join, voters are added and removed, brokers are drained and
- * return, and logs move between disks. They use a separate random stream, so they do not affect other seeds.
+ * Scenarios in which the cluster is reconfigured while nodes fail. Nodes join, voters are added and removed, brokers are
+ * drained and later return, and logs move between disks.
+ *
+ * The scenarios have their own random number generator, so that they do not change the plans of runs that do not use them.
  */
 import { pick } from '../faults/context.ts';
 import { fastFailover, busy, redundant, faultsOf, topicsOf, votersOfConfiguration, type Scenario } from './scenarios.ts';

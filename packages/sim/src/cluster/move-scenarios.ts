@@ -1,6 +1,7 @@
 /**
- * Scenarios with continuous partition reassignments, while source brokers, destination brokers and the controller fail. They
- * use a separate random stream, so they do not affect other seeds.
+ * Scenarios in which partitions are reassigned continuously while source brokers, destination brokers and the controller fail.
+ *
+ * The scenarios have their own random number generator, so that they do not change the plans of runs that do not use them.
  */
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 

@@ -1,14 +1,14 @@
 /**
- * The plan of a run, drawn from its seed in advance: the nodes, the environment, the workload and the faults.
- *
- * Faults are a timed list, so that `--minimise` can shrink a failing run by removing some.
+ * The plan of a simulation run: its nodes, environment, workload and faults. The plan is generated from the seed before the run
+ * starts. The faults are stored as a list with start times, so that `--minimise` can shrink a failing run by removing some of
+ * them.
  */
 import type { FaultAction, FaultKind } from '../faults/actions.ts';
 import type { WorkloadPlan } from '../workload/plan.ts';
 import type { ClockFault } from '../world/process.ts';
 import type { WorldKnobs } from '../world/world.ts';
 
-/** `process.roles` of a node. */
+/** The value of a node's `process.roles` setting. */
 export type NodeRoles = 'broker,controller' | 'broker' | 'controller';
 
 export interface NodePlan {
@@ -42,9 +42,9 @@ export interface RunPlan {
   readonly faults: readonly FaultAction[];
   /** The length of the fault phase, in virtual ms. */
   readonly chaosMs: number;
-  /** The probability that each `buggify` point is enabled for this run. */
+  /** The probability that each fault injection point (`buggify` call) is enabled for this run. */
   readonly buggify: number;
-  /** The `buggify` points that fire on every call. */
+  /** The fault injection points (`buggify` calls) that inject their fault every time they are reached. */
   readonly always?: readonly string[];
 }
 

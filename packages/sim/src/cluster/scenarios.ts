@@ -1,8 +1,9 @@
 /**
- * Scenarios: combinations of nodes, settings, clients and faults that make one rare situation likely.
+ * A scenario is a combination of nodes, settings, clients and faults that makes one rare situation likely.
  *
- * Random faults find unanticipated bugs, but reach some known hard cases only once in ten thousand runs. A fraction of the runs
- * provoke those cases deliberately, and keep the rest of the randomly drawn plan.
+ * Random faults find unanticipated bugs, but they reach some known difficult cases only once in ten thousand runs. A fraction
+ * of the runs therefore use a scenario to trigger those cases deliberately. The rest of the plan for such a run is still
+ * generated at random.
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultAction, FaultKind, FaultTarget } from '../faults/actions.ts';
@@ -19,9 +20,12 @@ export interface Change {
   readonly topics?: readonly TopicPlan[];
   /** Whether to use a fast network and disks, so that the scenario's steps happen in the intended order. Default: true. */
   readonly isQuick?: boolean;
-  /** Whether to enable every `buggify` point. */
+  /** Whether to enable every fault injection point (`buggify` call). */
   readonly isBuggy?: boolean;
-  /** Whether to disable all other faults and `buggify`. Some timing checks apply only to such runs. */
+  /**
+   * Whether to disable all other faults, including the `buggify` fault injection points. Some timing checks apply only to such
+   * runs.
+   */
   readonly isAlone?: boolean;
   /** Whether to use one dedicated controller as the sole voter, plus three broker-only nodes. */
   readonly isControllerApart?: boolean;
@@ -73,7 +77,10 @@ const quickNetwork = { meanDelayMs: 0.5, stragglers: 0, stragglerMs: 0 };
 const noLoss = { loss: 0, duplicates: 0, reordering: 0 };
 const quickDisk = { meanSyncMs: 0.5, meanReadMs: 0.3, stalls: 0, stallMs: 0 };
 
-/** Returns the standard layout of three combined nodes, keeping the clocks that were drawn. */
+/**
+ * Returns the standard layout of three nodes that are both brokers and controllers. The nodes keep the clock settings that were
+ * randomly generated for the plan.
+ */
 function threeVoters({ nodes }: RunPlan): Pick<RunPlan, 'nodes' | 'voters'> {
   const ids = [1, 2, 3];
   const first = nodes[0] as NodePlan;
@@ -108,7 +115,10 @@ export const redundant: Settings = {
   'offsets.topic.replication.factor': '3',
   'jackdaw.durability': 'fsync',
 };
-/** The `buggify` point that keeps the voter set static, as in a cluster created by an older release. */
+/**
+ * The name of the fault injection point (`buggify` call) that keeps the voter set static, as in a cluster created by an older
+ * release.
+ */
 export const votersOfConfiguration = 'controller: the voters of a new cluster stay those of the configuration';
 const rebalancing: Settings = { 'auto.leader.rebalance.enable': 'true', 'leader.imbalance.check.interval.seconds': '1' };
 export const busy: Partial<WorkloadPlan> = {

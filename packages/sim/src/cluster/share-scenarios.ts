@@ -1,6 +1,8 @@
 /**
  * Scenarios for a share group (KIP-932). Partition leaders and share coordinators crash at various steps of a delivery, pause,
- * are isolated, or have their clocks jump. These scenarios use a separate random stream, so they do not affect other seeds.
+ * are isolated, or experience clock jumps.
+ *
+ * The scenarios have their own random number generator, so that they do not change the plans of runs that do not use them.
  */
 import type { Prng } from '@jackdaw/base';
 import { pick } from '../faults/context.ts';

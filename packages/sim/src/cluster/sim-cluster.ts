@@ -16,7 +16,7 @@ export class SimCluster {
   readonly world: World;
   readonly nodes: readonly SimNode[];
   readonly duplicates: { readonly node: SimNode; readonly duplicate: SimNode }[] = [];
-  /** The random stream for choices made during the run. */
+  /** The random number generator for choices that are made during the run. */
   readonly prng: Prng;
   /** The nodes whose disk or identity was deliberately corrupted, so that data loss there is expected. */
   readonly damaged = new Set<number>();
@@ -46,7 +46,7 @@ export class SimCluster {
       onFatal: (node, error) => {
         this.note(node.host, `the broker ended by itself: ${error.message}`);
         const isExpected = (this.withDiskFaults.has(id) || this.damaged.has(id)) && isOfDisk(error);
-        // A duplicate is expected to exit with this error.
+        // A process that is started with a duplicate node id is expected to exit with this error.
         if (error.name !== 'NodeIdTakenError') this.fatals.push({ nodeId: id, error, isExpected });
       },
     });

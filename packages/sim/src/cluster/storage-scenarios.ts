@@ -1,6 +1,6 @@
 /**
- * Scenarios that test the state of a broker's disk after a crash, including truncations that the crash undid and partially
- * written batches.
+ * Scenarios that test the state of a broker's disk after a crash. They cover partially written batches, and truncations that
+ * had not reached the disk when the crash occurred.
  */
 import type { Prng } from '@jackdaw/base';
 import { fastFailover, busy, redundant, faultsOf, planWith, topicsOf, type Scenario } from './scenarios.ts';
@@ -39,8 +39,8 @@ const cutAndCrash: Scenario = (prng) => ({
 });
 
 /**
- * Writes almost every batch to the same segment in a separate write, so that a power loss can drop any batch while keeping the
- * one after it.
+ * Makes the broker append to a single segment, usually with one write per batch. A power loss can then drop any batch while
+ * keeping the batch that follows it.
  */
 const cutAndCrashByBatches: Scenario = (prng, plan) => {
   const change = cutAndCrash(prng, plan);

@@ -1,6 +1,8 @@
 /**
- * Transactional workloads and scenarios: coordinators and leaders crash between a transaction's steps, requests arrive late,
- * and the protocol version is old or changes. They use a separate random stream, so they do not affect other seeds.
+ * Workloads and scenarios for transactions. Coordinators and leaders crash between the steps of a transaction, requests arrive
+ * late, and the cluster uses an old transaction protocol version or changes the version during the run.
+ *
+ * The scenarios have their own random number generator, so that they do not change the plans of runs that do not use them.
  */
 import type { Prng } from '@jackdaw/base';
 import type { FaultKind } from '../faults/actions.ts';
@@ -8,13 +10,16 @@ import { pick } from '../faults/context.ts';
 import type { WorkloadPlan } from '../workload/plan.ts';
 import { fastFailover, busy, redundant, faultsOf, topicsOf, type Scenario } from './scenarios.ts';
 
-/** Draws transactional clients to add to an ordinary workload. */
+/** Randomly chooses the transactional clients to add to an ordinary workload. */
 export function drawTransactions(prng: Prng): Partial<WorkloadPlan> {
   const transactors = prng.between(0, 2);
   return { transactors, copiers: transactors === 0 ? 2 : prng.below(3), ...drawProtocol(prng) };
 }
 
-/** Draws the network's `lateCalls` probability, which is 0 in most runs. */
+/**
+ * Randomly chooses the probability that an inter-broker transaction request or response is delayed (`lateCalls`). The
+ * probability is 0 in most runs.
+ */
 export function drawLateCalls(prng: Prng): number {
   return prng.chance(0.15) ? 0.05 + prng.float() * 0.3 : 0;
 }

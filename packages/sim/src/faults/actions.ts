@@ -73,7 +73,7 @@ export type FaultKind =
   | 'fail-in-round'
   | 'duplicate';
 
-/** The role of the node to hit, resolved when the fault fires. */
+/** The role of the node that the fault targets. The actual node is chosen when the fault is injected. */
 export type FaultTarget = 'any' | 'controller' | 'leader' | 'follower' | 'coordinator';
 
 export interface FaultAction {

@@ -67,8 +67,8 @@ export function isIdentityKnown(cluster: SimCluster, id: number): boolean {
 }
 
 /**
- * Whether it is safe for this node to forget its votes and acknowledgements. That requires all other voters to be running, to
- * follow the same leader, and to have reached `promisedTerm`.
+ * Whether it is safe for this node to lose its record of votes and acknowledgements. It is safe only if all other voters are
+ * running, follow the same leader, and have reached `promisedTerm`.
  */
 export function isPromiseKeptByOthers(cluster: SimCluster, id: number, promisedTerm: number): boolean {
   if (!cluster.plan.voters.includes(id)) return true;

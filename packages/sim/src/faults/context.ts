@@ -10,7 +10,7 @@ import { bookOf, type FaultBook } from './fault-book.ts';
 export interface FaultContext {
   readonly cluster: SimCluster;
   readonly action: FaultAction;
-  /** The random stream of this action. */
+  /** The random number generator for this fault action. */
   readonly prng: Prng;
   readonly book: FaultBook;
 }

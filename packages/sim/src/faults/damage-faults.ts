@@ -79,7 +79,10 @@ export function damagedDatabase(context: FaultContext): void {
   });
 }
 
-/** Flips bits in the files of the victim machine, either while its broker is running or while it is down. */
+/**
+ * Flips bits in the files of the one machine that is allowed to lose data in this run. Its broker may be either running or
+ * stopped.
+ */
 export function bitRot(context: FaultContext): void {
   const { cluster, prng } = context;
   const node = victim(context);

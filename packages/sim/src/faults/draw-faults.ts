@@ -1,5 +1,6 @@
 /**
- * Draws a run's fault schedule: first the enabled kinds, then the number of faults and each one's time, target and duration.
+ * Generates a random fault schedule for a run. It first chooses which kinds of fault are enabled, then the number of faults,
+ * and then the time, target and duration of each fault.
  */
 import type { Prng } from '@jackdaw/base';
 import type { NodePlan } from '../cluster/plan.ts';
@@ -32,7 +33,10 @@ const diskFaults: readonly FaultKind[] = [
 ];
 const otherFaults: readonly FaultKind[] = ['clock-jump', 'decommission'];
 
-/** The minimum and maximum duration of each kind, in ms. Half of the draws are limited to the lowest eighth of the range. */
+/**
+ * The minimum and maximum duration of each kind of fault, in ms. Half of the time, the duration is chosen from the lowest
+ * eighth of this range.
+ */
 const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
   kill: [0, 4_000],
   'kill-at-effect': [0, 4_000],
@@ -106,7 +110,7 @@ const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
 
 const targets: readonly FaultTarget[] = ['any', 'any', 'controller', 'leader', 'leader', 'follower', 'coordinator'];
 
-/** Draws the fault kinds for a run. Some runs use only one category. */
+/** Randomly chooses the kinds of fault that are enabled in a run. Some runs use faults from only one category. */
 function drawKinds(prng: Prng): readonly FaultKind[] {
   const profile = prng.float();
   if (profile < 0.05) return [];

@@ -42,7 +42,7 @@ export class FaultBook {
     for (const undo of [...this.#undos]) undo();
   }
 
-  /** Keeps the node from being restarted until a matching `release`. */
+  /** Prevents the node from being restarted until a matching call to `release`. */
   hold(id: number): void {
     this.#holds.set(id, (this.#holds.get(id) ?? 0) + 1);
   }

@@ -1,6 +1,6 @@
 /**
- * Ends all faults: starts every node in the plan, reopens all links and restores all disks. Clocks stay skewed, because no
- * guarantee may depend on them.
+ * Heals the cluster by ending all faults: starts every node in the plan, reopens all network links and restores all disks.
+ * Clocks stay skewed, because none of the broker's guarantees may depend on accurate clocks.
  */
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { bookOf } from './fault-book.ts';

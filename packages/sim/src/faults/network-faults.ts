@@ -89,7 +89,10 @@ export function flap(context: FaultContext): void {
   book.undoAfter(action.durationMs, () => sometimes('fault: a node flaps'));
 }
 
-/** FoundationDB's swizzle-clogging: blocks the links of some nodes one by one, and reopens them in a different order. */
+/**
+ * Blocks the network links of several nodes one by one, and then reopens them in a different order. FoundationDB calls this
+ * "swizzle-clogging".
+ */
 export function clog(context: FaultContext): void {
   const { cluster, action, prng } = context;
   const nodes = prng.shuffled(hosts(context)).slice(0, prng.between(1, hosts(context).length));

@@ -33,13 +33,13 @@ function killAgain(context: FaultContext, node: SimNode): void {
 /** The maximum startup time of a broker that has little data. */
 const longestStartMs = 1;
 
-/** Kills the process, or cuts the machine's power, at one of its next disk calls. */
+/** Kills the process, or cuts the machine's power, during one of the process's next few disk operations. */
 export function killAtEffect(context: FaultContext): void {
   const node = pickTarget(context);
   if (node !== null) killWithin(context, node, context.prng.chance(0.5) ? 8 : 60);
 }
 
-/** Kills the node during one of its next `calls` disk calls, chosen at random. */
+/** Kills the node during a disk operation that is chosen at random from the node's next `calls` operations. */
 export function killWithin(context: FaultContext, node: SimNode, calls: number): void {
   const { cluster, action, prng, book } = context;
   const { process } = node;

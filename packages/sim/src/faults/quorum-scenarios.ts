@@ -17,7 +17,10 @@ const weekMs = 7 * 24 * 3_600_000;
 const betweenChangesMs = 12;
 const maxChanges = 40;
 
-/** Repeatedly alters a topic config through the leader, to grow the quorum's log. Returns a function that stops it. */
+/**
+ * Repeatedly alters a topic config through the leader, to make the quorum's log grow. Returns a function that stops the config
+ * changes.
+ */
 export function makeChanges({ cluster, prng }: FaultContext, leader: SimNode): () => void {
   const client = new SimClient({
     name: 'operator',
@@ -139,7 +142,7 @@ export function halfReplicated(context: FaultContext): void {
   });
 }
 
-/** Delays the response in which a voter grants a pre-vote, so that it arrives after the election that it was meant for. */
+/** Delays a voter's response that grants a pre-vote, so that the response arrives after that election is over. */
 export function lateGrant(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const leader = cluster.controller;
@@ -173,7 +176,10 @@ export function lateGrant(context: FaultContext): void {
 
 const lateMs = 2_000;
 
-/** Cuts a voter's power right after it grants a vote, so that it may be asked again in the same term. */
+/**
+ * Cuts a voter's power right after it grants a vote. After the restart, the voter may receive another vote request for the same
+ * term.
+ */
 export function cutVoter(context: FaultContext): void {
   const { cluster } = context;
   const leader = cluster.controller;

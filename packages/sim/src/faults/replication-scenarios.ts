@@ -13,7 +13,7 @@ import type { FaultContext } from './context.ts';
 import { holdDown } from './process-faults.ts';
 import { pickPartition, block, when, type PickedPartition } from './scenario.ts';
 
-/** Blocks both directions between two nodes. Returns a function that reopens them. */
+/** Blocks traffic in both directions between two nodes. Returns a function that unblocks the traffic. */
 function cut(context: FaultContext, a: SimNode, b: SimNode): () => void {
   return block(context, [
     [a.host, b.host],

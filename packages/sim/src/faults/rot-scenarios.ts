@@ -23,7 +23,10 @@ function victim({ cluster, book }: FaultContext): SimNode | null {
   return id !== null && book.isPresent(id) && !book.isHeld(id) ? cluster.node(id) : null;
 }
 
-/** Flips bits in index files while a broker is cleanly stopped, so that recovery does not rebuild them. Any broker may be hit. */
+/**
+ * Flips bits in a broker's index files after a clean shutdown, so that recovery does not rebuild the indexes. Any broker may be
+ * chosen.
+ */
 export function rotIndex(context: FaultContext): void {
   const { cluster, prng, book } = context;
   const running = cluster.nodes.filter(({ id, isBroker, broker }) => isBroker && broker !== null && !book.isHeld(id));
@@ -93,7 +96,10 @@ export function rotEpoch(context: FaultContext): void {
   });
 }
 
-/** Corrupts an epoch in an unreplicated partition. Returns false if the victim leads no such partition. */
+/**
+ * Corrupts a leader epoch in an unreplicated partition. Returns false if the broker that was chosen for corruption does not
+ * lead such a partition.
+ */
 function rotOnlyCopy(context: FaultContext): boolean {
   const node = victim(context);
   if (node === null || node.broker === null) return false;
@@ -239,8 +245,8 @@ export function rotDown(context: FaultContext): void {
 }
 
 /**
- * Waits until the victim machine is one of a partition's two in-sync replicas and holds a few batches, all of which also exist
- * on other replicas.
+ * Waits until the broker that was chosen for corruption is one of a partition's two in-sync replicas and holds a few batches.
+ * All of those batches must also exist on other replicas.
  */
 function whenOneOfTwo(context: FaultContext, { isFit, onDue }: Opportunity<(others: readonly SimNode[]) => boolean>): void {
   const { cluster } = context;
@@ -330,7 +336,10 @@ interface Opportunity<Fit> {
 
 type FitOfPartition = (state: PickedPartition['state'], others: readonly SimNode[]) => boolean;
 
-/** Waits until the victim machine leads a suitable partition, and every record on its disk also exists on another replica. */
+/**
+ * Waits until the broker that was chosen for corruption leads a suitable partition, and every record on its disk also exists on
+ * another replica.
+ */
 function whenLeading(context: FaultContext, { isFit, onDue }: Opportunity<FitOfPartition>): void {
   whenFound(context, {
     find: () => {

@@ -64,7 +64,10 @@ export interface PickedPartition {
   readonly state: PartitionRegistration;
 }
 
-/** Picks a random partition that has a leader and satisfies `isFit`, from the planned topics or the compacted topic. */
+/**
+ * Picks a random partition that has a leader and satisfies `isFit`. The partition belongs either to a topic in the run's plan
+ * or to the compacted topic.
+ */
 export function pickPartition(
   { cluster, prng }: FaultContext,
   isFit: (state: PartitionRegistration) => boolean,

@@ -255,8 +255,8 @@ function watchAdmission(context: FaultContext, node: SimNode): void {
 const slowMs = 150;
 
 /**
- * Keeps a voter out of the quorum until it is so far behind that it needs a snapshot, and then resets the connection while the
- * snapshot is being sent.
+ * Disconnects a voter until it is so far behind that it needs a snapshot, and then resets the connection while the snapshot is
+ * being sent.
  */
 export function cutSnapshots(context: FaultContext): void {
   const { cluster, action, prng, book } = context;

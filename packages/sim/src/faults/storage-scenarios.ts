@@ -76,7 +76,7 @@ export function cutAndCrash(context: FaultContext): void {
   });
 }
 
-/** Stops a broker with a slow disk, so that a topic is deleted while its log is being closed. */
+/** Stops a broker that has a slow disk, so that a topic is deleted while the broker is still closing that topic's log. */
 export function stopWhileHung(context: FaultContext): void {
   const former = context.cluster.image?.topicByName(tenantTopic)?.id;
   let found: Hosting | null = null;
