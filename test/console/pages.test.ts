@@ -52,9 +52,9 @@ browserTest('the partition map shows and labels 10,000 partitions', async () => 
   });
 });
 
-for (const place of routes) {
-  browserTest(`#/${place} is accessible, escapes untrusted text, and fits a phone screen`, async () => {
-    await withPage({ route: place, context: { viewport: { width: 380, height: 800 } } }, async (page, server) => {
+for (const route of routes) {
+  browserTest(`#/${route} is accessible, escapes untrusted text, and fits a phone screen`, async () => {
+    await withPage({ route, context: { viewport: { width: 380, height: 800 } } }, async (page, server) => {
       await page.getByRole('heading').first().waitFor();
       await page.waitForFunction(() => document.querySelector('.skeleton') === null);
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, 'it scrolls sideways');
@@ -120,9 +120,9 @@ browserTest('a lost connection shows a notice with other brokers, and the page r
   });
 });
 
-for (const place of ['groups', 'topics']) {
-  browserTest(`#/${place} shows the lag on a phone without scrolling`, async () => {
-    await withPage({ route: place, context: { viewport: { width: 400, height: 800 } } }, async (page) => {
+for (const route of ['groups', 'topics']) {
+  browserTest(`#/${route} shows the lag on a phone without scrolling`, async () => {
+    await withPage({ route, context: { viewport: { width: 400, height: 800 } } }, async (page) => {
       await page.locator('tbody tr').first().waitFor();
       const lag = page.getByRole('columnheader', { name: /^Lag/ });
       const { x = 0, width = 0 } = (await lag.boundingBox()) ?? {};

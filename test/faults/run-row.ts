@@ -84,10 +84,10 @@ async function runPrepared(row: FaultRow, prepared: PreparedRow, options: RunRow
   if (options.expectsLoss) judgement.failures.forEach((failure) => options.print(`${row.name}: as expected: ${failure}`));
   // The limits are Jackdaw's goals. For other brokers, the metrics are only reported.
   const limits = options.side.name === 'jackdaw' ? (row.limits ?? []) : [];
-  const complaints = [...failuresOf(judgement, options.expectsLoss), ...overLimits(limits, figures, options.slack)];
+  const failures = [...failuresOf(judgement, options.expectsLoss), ...overLimits(limits, figures, options.slack)];
   const asExpected = options.expectsLoss ? 'broken' : 'kept';
-  const verdict = complaints.length === 0 ? asExpected : 'FAILED';
-  return { row, verdict, complaints, cycles, figures, counts: judgement.counts, broken: judgement.broken };
+  const verdict = failures.length === 0 ? asExpected : 'FAILED';
+  return { row, verdict, complaints: failures, cycles, figures, counts: judgement.counts, broken: judgement.broken };
 }
 
 export async function oneCycle(
@@ -121,13 +121,9 @@ export async function oneCycle(
  * Runs the row's checks while the fault is active. If they fail, the fault is still healed, to release its processes and
  * connections.
  */
-async function watched(
-  run: FaultRun,
-  { whileActive: whileStruck }: PreparedRow,
-  struck: ActiveFaultHandle,
-): Promise<Metrics | undefined> {
+async function watched(run: FaultRun, { whileActive }: PreparedRow, struck: ActiveFaultHandle): Promise<Metrics | undefined> {
   try {
-    return await whileStruck?.(run, struck);
+    return await whileActive?.(run, struck);
   } catch (error) {
     await struck.heal().catch(() => undefined);
     throw error;
@@ -135,10 +131,10 @@ async function watched(
 }
 
 /** Returns the run's failures. If losses are expected, a broker that exits on its own also counts as a loss. */
-function failuresOf({ failures: complaints, violations }: Judgement, expectsLoss: boolean): readonly string[] {
-  if (!expectsLoss) return complaints;
-  const hasEnded = complaints.some((failure) => failure.includes('ended by itself'));
-  return violations > 0 || hasEnded ? [] : ['losses were expected, and there were none: this proves nothing', ...complaints];
+function failuresOf({ failures, violations }: Judgement, expectsLoss: boolean): readonly string[] {
+  if (!expectsLoss) return failures;
+  const hasEnded = failures.some((failure) => failure.includes('ended by itself'));
+  return violations > 0 || hasEnded ? [] : ['losses were expected, and there were none: this proves nothing', ...failures];
 }
 
 function overLimits(limits: readonly Limit[], figures: ReadonlyMap<string, readonly number[]>, slack: number): string[] {

@@ -75,9 +75,9 @@ async function runMixed(
     await mixer.healAll();
     actions = mixer.actions;
   });
-  const { failures: complaints, counts, broken } = judgement;
-  const verdict = complaints.length === 0 ? 'kept' : 'FAILED';
-  return { row: scheduleRow, verdict, complaints, cycles: actions, figures, counts, broken };
+  const { failures, counts, broken } = judgement;
+  const verdict = failures.length === 0 ? 'kept' : 'FAILED';
+  return { row: scheduleRow, verdict, complaints: failures, cycles: actions, figures, counts, broken };
 }
 
 const scheduleRow: FaultRow = {

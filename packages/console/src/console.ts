@@ -249,8 +249,8 @@ export class Console {
   #callOf(scope: RequestScope, user: ConsoleUser): Omit<Call, 'name' | 'query' | 'body'> {
     const { request, response } = scope;
     const rights = permissionsOf(this.#host, user);
-    const ask: Call['withClient'] = (question) => scope.resumeAfter(this.#parts.clients.with(user, question));
-    return { ...this.#parts, user, rights, request, response, scope, withClient: ask };
+    const withClient: Call['withClient'] = (question) => scope.resumeAfter(this.#parts.clients.with(user, question));
+    return { ...this.#parts, user, rights, request, response, scope, withClient };
   }
 
   #sendError(request: IncomingMessage, response: ServerResponse, error: unknown): void {

@@ -221,10 +221,10 @@ export class SchedulePartition {
   /** Returns whether each offset is pending or in flight. Offsets that are neither are omitted. */
   find(offsets: ReadonlySet<Offset>): ReadonlyMap<Offset, 'waiting' | 'leaving'> {
     const found = new Map<Offset, 'waiting' | 'leaving'>();
-    for (const { heap, taken, retryGroups: again, round } of this.#routes.values()) {
+    for (const { heap, taken, retryGroups, round } of this.#routes.values()) {
       for (const offset of heap.among(offsets)) if (!this.#gone.has(offset)) found.set(offset, 'waiting');
       const sent = round?.shipments.flatMap((shipment) => shipment.offsets) ?? [];
-      for (const offset of [...taken.map((record) => record.offset), ...again.flat(), ...sent]) {
+      for (const offset of [...taken.map((record) => record.offset), ...retryGroups.flat(), ...sent]) {
         if (offsets.has(offset)) found.set(offset, 'leaving');
       }
     }
@@ -248,9 +248,9 @@ export class SchedulePartition {
     const note = (offsets: Iterable<Offset>): void => {
       for (const offset of offsets) lowest = Math.min(lowest, offset);
     };
-    for (const { heap, taken, retryGroups: again, round } of this.#routes.values()) {
+    for (const { heap, taken, retryGroups, round } of this.#routes.values()) {
       note([heap.lowestOffset(this.#gone), ...taken.map(({ offset }) => offset)]);
-      for (const group of again) note(group);
+      for (const group of retryGroups) note(group);
       for (const { offsets } of round?.shipments ?? []) note(offsets);
     }
     for (const entries of this.#staged.values()) note(entries.map(({ offset }) => offset));
@@ -513,14 +513,14 @@ function bySchedule(one: PendingRecord, other: PendingRecord): number {
   return one.dueMs - other.dueMs || one.offset - other.offset;
 }
 
-function readyAtMs({ isBusy, round, retryGroups: again, heap, notBeforeMs }: OpenRoute): number {
+function readyAtMs({ isBusy, round, retryGroups, heap, notBeforeMs }: OpenRoute): number {
   if (isBusy) return Infinity;
-  return round !== null || again.length > 0 ? notBeforeMs : Math.max(notBeforeMs, heap.first()?.dueMs ?? Infinity);
+  return round !== null || retryGroups.length > 0 ? notBeforeMs : Math.max(notBeforeMs, heap.first()?.dueMs ?? Infinity);
 }
 
 /** Returns a route's priority, lowest first: rounds in progress, then the earliest due time. */
-function urgency({ round, retryGroups: again, heap }: OpenRoute): number {
-  return round !== null || again.length > 0 ? -Infinity : (heap.first()?.dueMs ?? Infinity);
+function urgency({ round, retryGroups, heap }: OpenRoute): number {
+  return round !== null || retryGroups.length > 0 ? -Infinity : (heap.first()?.dueMs ?? Infinity);
 }
 
 function isSameRoute(one: RouteName, other: RouteName): boolean {

@@ -59,19 +59,19 @@ export function missingIn(ledger: Ledger): string[] {
 }
 
 export function faultsOf(ledger: Ledger): string[] {
-  const { payments, retries, deadLetters: letters, paid, restarts, delaysMs } = ledger;
+  const { payments, retries, deadLetters, paid, restarts, delaysMs } = ledger;
   const failed = new Set(retries.map(nameOf));
   const early = redeliveriesOf(ledger).filter(({ dueMs, back }) => Math.min(back.writtenMs, back.readMs) < dueMs);
   const unasked = [
     ...payments.filter(({ payment, attempt }) => attempt > 0 && !failed.has(nameOf({ payment, attempt: attempt - 1 }))),
-    ...letters.filter(({ payment }) => !failed.has(nameOf({ payment, attempt: delaysMs.length }))),
+    ...deadLetters.filter(({ payment }) => !failed.has(nameOf({ payment, attempt: delaysMs.length }))),
   ];
   const paidAgain = repeated(paid.map(String));
   return [
     ...missingIn(ledger),
     ...early.map(({ back }) => `early: ${nameOf(back)}`),
     ...unasked.map((record) => `without a committed failure before it: ${nameOf(record)}`),
-    ...Object.entries({ payments, retries, deadLetters: letters }).flatMap(([topic, records]) => {
+    ...Object.entries({ payments, retries, deadLetters }).flatMap(([topic, records]) => {
       return repeated(records.map(nameOf)).map((name) => `twice among the ${topic}: ${name}`);
     }),
     ...(paidAgain.length > restarts ? [`paid twice, with ${restarts} restarts: ${paidAgain.join(', ')}`] : []),

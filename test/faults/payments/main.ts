@@ -130,8 +130,8 @@ function report({ language, ledger }: Billing, failOvers: readonly FailOver[]): 
   const returns = redeliveriesOf(ledger);
   const isHit = ({ failedMs, back }: Redelivery): boolean =>
     failOvers.some(({ fromMs, untilMs }) => failedMs <= untilMs && back.readMs >= fromMs);
-  const { sent, paid, deadLetters: letters, restarts } = ledger;
-  console.log(`${language}: ${sent} payments, ${paid.length} paid, ${letters.length} dead letters, ${restarts} restarts`);
+  const { sent, paid, deadLetters, restarts } = ledger;
+  console.log(`${language}: ${sent} payments, ${paid.length} paid, ${deadLetters.length} dead letters, ${restarts} restarts`);
   console.log(`  retries outside fail-overs: ${latenessText(returns.filter((one) => !isHit(one)))}`);
   console.log(`  retries in fail-overs:      ${latenessText(returns.filter(isHit))}`);
   for (const fault of faults.slice(0, 20)) console.log(`  FAILED: ${fault}`);

@@ -23,11 +23,11 @@ export const moveRows: readonly FaultRow[] = [
     statements: ['A24', 'A14', 'A19', 'A20', 'A21', 'F13'],
     cycles: 10,
     limits: [{ figure: 'gapMs', of: 'p50', atMost: 2_000 }],
-    prepare: () => ({ inject: strike, holdMs: [0, maxDownMs], afterwards: untilMoved, scope: 'brokers' }),
+    prepare: () => ({ inject, holdMs: [0, maxDownMs], afterwards: untilMoved, scope: 'brokers' }),
   },
 ];
 
-async function strike(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
+async function inject(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { cluster } = run;
   const ids = cluster.nodeIds;
   await reassign(run, (partition) => shuffled(ids, prng).slice(0, Math.max(2, ids.length - 1 - (partition % 2))));

@@ -133,7 +133,7 @@ async function stopVictims({ cluster }: FaultRun, { victims }: ActiveFaultHandle
 }
 
 function partitionRow(shape: Shape): FaultRow {
-  const { name, fault, minBrokers: leastBrokers = 3, hasNoProgress = false } = shape;
+  const { name, fault, minBrokers = 3, hasNoProgress = false } = shape;
   const nothingLost = 'nothing acknowledged is lost, moved, changed, repeated or reordered';
   return {
     name,
@@ -143,7 +143,7 @@ function partitionRow(shape: Shape): FaultRow {
     statements: ['F1', 'A8', 'A26', 'E14'],
     cycles: 3,
     ...(hasNoProgress ? {} : { limits: [{ figure: 'progressMs', of: 'p50', atMost: maxProgressMs }] }),
-    whyNot: ({ brokers }) => (brokers < leastBrokers ? `needs --brokers ${leastBrokers}` : whyNoNamespaces()),
+    whyNot: ({ brokers }) => (brokers < minBrokers ? `needs --brokers ${minBrokers}` : whyNoNamespaces()),
     prepare: (options) => preparePartition(shape, options),
   };
 }
@@ -151,12 +151,11 @@ function partitionRow(shape: Shape): FaultRow {
 function preparePartition(shape: Shape, options: RowOptions): PreparedRow {
   const timing = options.text('timing', 'short') === 'default' ? 'default' : 'short';
   const cluster = { network: 'namespaces' as const, settings: timing === 'short' ? shortTiming : [] };
-  const strike = cutLinks.bind(undefined, shape);
-  if (shape.hasNoProgress === true || shape.isFlapping === true)
-    return { cluster, inject: strike, holdMs: cutMs, scope: 'network' };
+  const inject = cutLinks.bind(undefined, shape);
+  if (shape.hasNoProgress === true || shape.isFlapping === true) return { cluster, inject, holdMs: cutMs, scope: 'network' };
   return {
     cluster,
-    inject: strike,
+    inject,
     whileActive: async (run) => ({ progressMs: await timeToProgress(run, progressMs[timing]) }),
     scope: 'network',
   };

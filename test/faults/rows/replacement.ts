@@ -33,11 +33,11 @@ export const replacementRows: readonly FaultRow[] = [
     sides: ['jackdaw'],
     limits: [{ figure: 'gapMs', of: 'p50', atMost: 2_000 }],
     // Disable the balancer, which would start reassignments that conflict with this row's.
-    prepare: () => ({ cluster: { settings: ['jackdaw.balance.mode=off'] }, inject: strike }),
+    prepare: () => ({ cluster: { settings: ['jackdaw.balance.mode=off'] }, inject }),
   },
 ];
 
-async function strike(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
+async function inject(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { cluster } = run;
   const [leaving = 0] = cluster.nodeIds;
   const coming = await cluster.join();

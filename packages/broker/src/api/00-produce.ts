@@ -83,8 +83,8 @@ const maxRecordErrorsPerResponse = 10_000;
 
 export const produceHandler = defineHandler({
   api: apis.produce,
-  access: ({ requiresOfEach, allOf: inTurn }) =>
-    inTurn(producesInTransaction, requiresOfEach('topicData', 'responses', naming(to('WRITE', 'TOPIC'), topicNameOf))),
+  access: ({ requiresOfEach, allOf }) =>
+    allOf(producesInTransaction, requiresOfEach('topicData', 'responses', naming(to('WRITE', 'TOPIC'), topicNameOf))),
   begin: (broker, { body: request, context: { connection }, proceed }) =>
     whenLeaderReady(broker, { request, connection, proceed }),
   handle: (broker, request, context) => handleProduce(broker, request, context),

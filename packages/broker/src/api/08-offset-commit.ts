@@ -18,8 +18,8 @@ import { checkGroupGrowth } from './state-growth.ts';
 
 export const offsetCommitHandler = defineHandler({
   api: apis.offsetCommit,
-  access: ({ requires, requiresOfEach, allOf: inTurn }) =>
-    inTurn(
+  access: ({ requires, requiresOfEach, allOf }) =>
+    allOf(
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
       requiresOfEach('topics', 'topics', naming(to('READ', 'TOPIC'), topicNameOf)),
     ),

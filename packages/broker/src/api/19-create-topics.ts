@@ -22,8 +22,8 @@ const describeConfigs = to('DESCRIBE_CONFIGS', 'TOPIC');
 
 export const createTopicsHandler = defineHandler({
   api: apis.createTopics,
-  access: ({ checkedByHandler, requiresOfEach, allOf: inTurn }) =>
-    inTurn(
+  access: ({ checkedByHandler, requiresOfEach, allOf }) =>
+    allOf(
       requiresOfEach('topics', 'topics', {
         ...naming(to('CREATE', 'TOPIC'), ({ name }) => name),
         unless: to('CREATE', 'CLUSTER'),

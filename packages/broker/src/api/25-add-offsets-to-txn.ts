@@ -12,8 +12,8 @@ const firstVersionWithFenced = 2;
 
 export const addOffsetsToTxnHandler = defineHandler({
   api: apis.addOffsetsToTxn,
-  access: ({ requires, allOf: inTurn }) =>
-    inTurn(
+  access: ({ requires, allOf }) =>
+    allOf(
       requires(to('WRITE', 'TRANSACTIONAL_ID'), ({ transactionalId }) => transactionalId),
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
     ),

@@ -23,9 +23,9 @@ const firstVersionWithLoading = 2;
 
 export const txnOffsetCommitHandler = defineHandler({
   api: apis.txnOffsetCommit,
-  access: ({ requires, requiresOfEach, allOf: inTurn }) =>
-    inTurn(
-      inTurn(
+  access: ({ requires, requiresOfEach, allOf }) =>
+    allOf(
+      allOf(
         requires(to('WRITE', 'TRANSACTIONAL_ID'), ({ transactionalId }) => transactionalId),
         requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
       ),

@@ -15,8 +15,8 @@ import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 
 export const alterConfigsHandler = defineHandler({
   api: apis.alterConfigs,
-  access: ({ checkedByHandler, allOf: inTurn, requiresOfEach }) =>
-    inTurn(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster)),
+  access: ({ checkedByHandler, allOf, requiresOfEach }) =>
+    allOf(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster)),
   handle: async (broker, request, { access }) => ({
     throttleTimeMs: 0,
     responses: await alterResources(request.resources, {

@@ -25,8 +25,8 @@ import { alterCluster, checkMirrorChange } from './mirror-access.ts';
 
 export const incrementalAlterConfigsHandler = defineHandler({
   api: apis.incrementalAlterConfigs,
-  access: ({ checkedByHandler, allOf: inTurn, requiresOfEach }) =>
-    inTurn(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster)),
+  access: ({ checkedByHandler, allOf, requiresOfEach }) =>
+    allOf(requiresOfEach('resources', 'responses', configAccess('ALTER_CONFIGS')), checkedByHandler(alterCluster)),
   handle: async (broker, request, { access }) => ({
     throttleTimeMs: 0,
     responses: await alterResources(request.resources, {

@@ -18,8 +18,8 @@ type ResponseTopic = OffsetDeleteResponse['topics'][number];
 
 export const offsetDeleteHandler = defineHandler({
   api: apis.offsetDelete,
-  access: ({ checkedByHandler, requires, allOf: inTurn }) =>
-    inTurn(
+  access: ({ checkedByHandler, requires, allOf }) =>
+    allOf(
       requires(to('DELETE', 'GROUP'), ({ groupId }) => groupId),
       checkedByHandler(readTopic),
     ),

@@ -20,8 +20,8 @@ const maxMatchingMs = 500;
 
 export const consumerGroupHeartbeatHandler = defineHandler({
   api: apis.consumerGroupHeartbeat,
-  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requires, checkedByHandler }) =>
+    allOf(
       requires(readGroup, ({ groupId }) => groupId),
       checkedByHandler(describeTopic),
     ),

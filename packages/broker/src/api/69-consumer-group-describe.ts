@@ -12,8 +12,8 @@ type Group = ConsumerGroupDescribeResponseDraft['groups'][number];
 
 export const consumerGroupDescribeHandler = defineHandler({
   api: apis.consumerGroupDescribe,
-  access: ({ allOf: inTurn, requiresOfEach, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requiresOfEach, checkedByHandler }) =>
+    allOf(
       requiresOfEach(
         'groupIds',
         'groups',

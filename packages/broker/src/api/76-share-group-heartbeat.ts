@@ -15,8 +15,8 @@ const unsupported = { errorCode: ErrorCode.UNSUPPORTED_VERSION };
 
 export const shareGroupHeartbeatHandler = defineHandler({
   api: apis.shareGroupHeartbeat,
-  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requires, checkedByHandler }) =>
+    allOf(
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
       checkedByHandler(describeTopic),
     ),

@@ -12,8 +12,8 @@ type Group = ShareGroupDescribeResponseDraft['groups'][number];
 
 export const shareGroupDescribeHandler = defineHandler({
   api: apis.shareGroupDescribe,
-  access: ({ allOf: inTurn, requiresOfEach, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requiresOfEach, checkedByHandler }) =>
+    allOf(
       requiresOfEach(
         'groupIds',
         'groups',

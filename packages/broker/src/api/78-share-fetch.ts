@@ -19,8 +19,8 @@ const recordLimitMode = 1;
 
 export const shareFetchHandler = defineHandler({
   api: apis.shareFetch,
-  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requires, checkedByHandler }) =>
+    allOf(
       requires(readGroup, ({ groupId }) => groupId ?? ''),
       checkedByHandler(readTopic),
     ),

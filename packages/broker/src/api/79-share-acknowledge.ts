@@ -13,8 +13,8 @@ import { byTopic, partitionsOf, readableTopics, readGroup, readTopic } from './s
 
 export const shareAcknowledgeHandler = defineHandler({
   api: apis.shareAcknowledge,
-  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requires, checkedByHandler }) =>
+    allOf(
       requires(readGroup, ({ groupId }) => groupId ?? ''),
       checkedByHandler(readTopic),
     ),

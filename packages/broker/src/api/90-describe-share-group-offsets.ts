@@ -25,8 +25,8 @@ const maxConcurrentGroups = 64;
 
 export const describeShareGroupOffsetsHandler = defineHandler({
   api: apis.describeShareGroupOffsets,
-  access: ({ allOf: inTurn, requiresOfEach, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requiresOfEach, checkedByHandler }) =>
+    allOf(
       requiresOfEach(
         'groups',
         'groups',

@@ -16,8 +16,8 @@ const topicAuthorizationError = authorizationErrorFor(readTopic.resourceType);
 
 export const alterShareGroupOffsetsHandler = defineHandler({
   api: apis.alterShareGroupOffsets,
-  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requires, checkedByHandler }) =>
+    allOf(
       requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
       checkedByHandler(readTopic),
     ),
@@ -42,8 +42,8 @@ export const alterShareGroupOffsetsHandler = defineHandler({
 
 export const deleteShareGroupOffsetsHandler = defineHandler({
   api: apis.deleteShareGroupOffsets,
-  access: ({ allOf: inTurn, requires, checkedByHandler }) =>
-    inTurn(
+  access: ({ allOf, requires, checkedByHandler }) =>
+    allOf(
       requires(to('DELETE', 'GROUP'), ({ groupId }) => groupId),
       checkedByHandler(readTopic),
     ),

@@ -154,10 +154,10 @@ export class StatsReporter {
 /** Returns the cumulative counters since startup. */
 export function countersOf(
   { traffic }: BrokerServices,
-  { completed: answered }: RecentRequests,
+  { completed }: RecentRequests,
 ): Pick<BrokerStats, 'requests' | 'bytesIn' | 'bytesOut' | 'recordsIn'> {
   const { bytesIn, bytesOut, messagesIn } = traffic.total();
-  return { requests: answered, bytesIn, bytesOut, recordsIn: messagesIn };
+  return { requests: completed, bytesIn, bytesOut, recordsIn: messagesIn };
 }
 
 /** Returns a fingerprint of a topic's displayed state. Sums suffice, because offsets and counters only grow under one leader. */

@@ -70,7 +70,7 @@ export function sharePartitionsOf({ shares, clock }: BrokerServices, groupId: st
   const nowMs = clock.monotonicMs();
   let room = maxRanges;
   const found: SharePartitionStats[] = [];
-  for (const [id, { leaderPartition: led, state }] of shares.partitions.all()) {
+  for (const [id, { leaderPartition, state }] of shares.partitions.all()) {
     if (id !== groupId || state === null) continue;
     const total = { acquired: 0, released: 0, archiving: 0, archived: 0 };
     const ranges: SharePartitionStats['ranges'][number][] = [];
@@ -83,7 +83,14 @@ export function sharePartitionsOf({ shares, clock }: BrokerServices, groupId: st
       ranges.push({ firstOffset, lastOffset, state: name, deliveryCount, memberId: memberId ?? '', leftMs });
     }
     const { startOffset, endOffset } = state;
-    found.push({ topic: led.replica.topicName, partition: led.replica.partition, startOffset, endOffset, ...total, ranges });
+    found.push({
+      topic: leaderPartition.replica.topicName,
+      partition: leaderPartition.replica.partition,
+      startOffset,
+      endOffset,
+      ...total,
+      ranges,
+    });
   }
   return found;
 }

@@ -18,8 +18,8 @@ function listOffsets(
 ): number[] | null {
   const led = { log: { ...log, ...partition.log }, leader: { ...leader, ...partition.leader } };
   // Without a delivery delay, consumers may read up to the high watermark.
-  const hosted = { readableEnd: led.leader.highWatermark };
-  return segmentOffsets({ ...led, replica: hosted } as unknown as LeaderPartition, { timestamp, maxNumOffsets }, 9_000);
+  const replica = { readableEnd: led.leader.highWatermark };
+  return segmentOffsets({ ...led, replica } as unknown as LeaderPartition, { timestamp, maxNumOffsets }, 9_000);
 }
 
 test('latest returns the end offset and then segment base offsets, and earliest the start offset', () => {

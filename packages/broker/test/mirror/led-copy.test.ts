@@ -36,10 +36,10 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
     const positions = [...eachBatch(bytes), bytes.length];
     log.batches.push(...positions.slice(1).map((end, i) => bytes.subarray(positions[i], end)));
   };
-  const hosted = { topicName: 'orders', topicId, partition: 0, log, leader, appendCopied };
+  const replica = { topicName: 'orders', topicId, partition: 0, log, leader, appendCopied };
   const settings = { mirror: 'old', sourceTopic: 'orders', sourceTopicId: '', state: state as 'finishing' };
   const copy = new MirrorPartition({
-    ...{ replica: hosted as unknown as Partition, leader: leader as unknown as PartitionLeader },
+    ...{ replica: replica as unknown as Partition, leader: leader as unknown as PartitionLeader },
     ...{ settings: () => settings, isCompacted: () => false, wallMs: () => 1 },
   });
   return { copy, log };

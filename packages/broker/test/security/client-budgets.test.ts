@@ -15,37 +15,37 @@ function budgetWith(key: string, value: number): { budget: ClientQuota; budgets:
   image.replay({ type: 'clientQuota', entity: [{ entityType: 'user', entityName: 'alice' }], key, value, remove: false });
   const clock = new ManualClock(1_000_000);
   const budgets = new ClientQuotaManager({ clock, image: () => image, windows, controllerWindows: windows });
-  const budget = budgets.of('alice', 'app');
-  assert.ok(budget !== null);
-  return { budget, budgets, clock };
+  const quota = budgets.of('alice', 'app');
+  assert.ok(quota !== null);
+  return { budget: quota, budgets, clock };
 }
 
 test('request_percentage is a share of one thread, and throttle time is capped at one window', () => {
-  const { budget, budgets, clock } = budgetWith('request_percentage', 10);
+  const { budget: quota, budgets, clock } = budgetWith('request_percentage', 10);
   // 10% of ten windows is 1,000 ms.
-  assert.equal(budget.recordRequestTime(1_000), 0);
-  assert.equal(budget.recordRequestTime(50), 500);
-  assert.equal(budget.recordRequestTime(1_000), 1_000);
+  assert.equal(quota.recordRequestTime(1_000), 0);
+  assert.equal(quota.recordRequestTime(50), 500);
+  assert.equal(quota.recordRequestTime(1_000), 1_000);
   assert.deepEqual(budgets.pauses.request, { count: 2, ms: 1_500 });
   clock.advance(11_000);
-  budget.recordExtraRequestTime(1_000);
-  assert.equal(budget.recordRequestTime(20), 200);
+  quota.recordExtraRequestTime(1_000);
+  assert.equal(quota.recordRequestTime(20), 200);
 });
 
 test('a fetch above its quota is not counted, and fetches without a quota are not measured', () => {
-  const { budget, clock } = budgetWith('consumer_byte_rate', 1_000);
-  assert.equal(budget.maxFetchBytes, 10_000);
+  const { budget: quota, clock } = budgetWith('consumer_byte_rate', 1_000);
+  assert.equal(quota.maxFetchBytes, 10_000);
   assert.equal(
-    budget.recordFetch(() => 10_000),
+    quota.recordFetch(() => 10_000),
     0,
   );
   assert.equal(
-    budget.recordFetch(() => 2_000),
+    quota.recordFetch(() => 2_000),
     2_000,
   );
   clock.advance(500);
   assert.equal(
-    budget.recordFetch(() => 500),
+    quota.recordFetch(() => 500),
     0,
   );
   const { budget: other } = budgetWith('producer_byte_rate', 1_000);
@@ -56,15 +56,15 @@ test('a fetch above its quota is not counted, and fetches without a quota are no
 });
 
 test('a mutation that exceeds the quota succeeds, and the next is rejected until the debt is repaid', () => {
-  const { budget, clock } = budgetWith('controller_mutation_rate', 2);
+  const { budget: quota, clock } = budgetWith('controller_mutation_rate', 2);
   const create = (version: number, ...sizes: number[]) => {
-    const context = contextOf(version, { quota: budget });
-    const { rejected: refused, throttleTimeMs: pauseMs } = chargeMutationQuota(context, {
+    const context = contextOf(version, { quota });
+    const { rejected, throttleTimeMs } = chargeMutationQuota(context, {
       changes: sizes,
       partitionsOf: (size) => size,
       strictSince: 6,
     });
-    return { refused, pauseMs };
+    return { refused: rejected, pauseMs: throttleTimeMs };
   };
   // The burst allowance is 22 partitions, and this request exceeds it by 8.
   const first = create(6, 30);

@@ -178,8 +178,8 @@ export class TestMember {
       ...change,
     };
     this.epoch++;
-    const { connection, budget } = this;
-    const context = contextOf(apis.shareFetch.request.versions[1], { connection: connection as never, quota: budget });
+    const { connection, budget: quota } = this;
+    const context = contextOf(apis.shareFetch.request.versions[1], { connection: connection as never, quota });
     return (await shareFetchHandler.handle(this.#services, request, context)) as ShareFetchResponseDraft;
   }
 

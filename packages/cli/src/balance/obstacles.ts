@@ -8,7 +8,7 @@ import { stuckReplicas, stuckReplicaError } from './drain-plan.ts';
 import { layoutOf, type BalanceState } from './balance-state.ts';
 
 export function obstaclesIn(situation: BalanceState): Obstacle[] {
-  const { drain, ongoing, topics, storageReports: told, isPaused } = situation;
+  const { drain, ongoing, topics, storageReports, isPaused } = situation;
   const left = topics.flatMap(({ name, partitions }) =>
     partitions.filter(({ replicas }) => replicas.some((id) => drain.has(id))).map(({ partition }) => `${name}-${partition}`),
   );
@@ -18,13 +18,13 @@ export function obstaclesIn(situation: BalanceState): Obstacle[] {
   return [
     ...moving,
     ...(waiting.length === 0 ? [] : isPaused ? [pausedBy(waiting)] : whyNotBegun(situation, waiting)),
-    ...(ongoing.length === 0 ? [] : obstacleOfProducers(heldRates(told.storage))),
+    ...(ongoing.length === 0 ? [] : obstacleOfProducers(heldRates(storageReports.storage))),
   ];
 }
 
 /** Whether the broker is unresponsive or not registered. */
-function isDown({ brokers, storageReports: told }: BalanceState, id: number): boolean {
-  return told.silent.has(id) || !brokers.some(({ nodeId }) => nodeId === id);
+function isDown({ brokers, storageReports }: BalanceState, id: number): boolean {
+  return storageReports.silent.has(id) || !brokers.some(({ nodeId }) => nodeId === id);
 }
 
 function pausedBy(waiting: readonly string[]): Obstacle {

@@ -29,9 +29,9 @@ test('environment variables configure dev brokers, except those for identity, ad
     JACKDAW_DURABILITY: 'page-cache',
     JACKDAW_LOG_RETENTION_MS: '777000',
   };
-  const { env, kafkaVariables: ofKafka } = await brokerEnvironment({ PATH: '/bin', ...compose, ...ours });
+  const { env, kafkaVariables } = await brokerEnvironment({ PATH: '/bin', ...compose, ...ours });
   assert.equal(env['PATH'], '/bin');
-  assert.deepEqual(ofKafka, ['KAFKA_MIN_INSYNC_REPLICAS']);
+  assert.deepEqual(kafkaVariables, ['KAFKA_MIN_INSYNC_REPLICAS']);
   const surroundings = { host: 'localhost', call: { program: 'jackdaw', place: '' } };
   const loaded = loadConfig({ env, sets: brokerSettings(state, broker, surroundings) });
   assert.ok(loaded.ok, JSON.stringify(loaded));

@@ -27,22 +27,22 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/acls',
-    handle: async ({ withClient: ask }) => ({ acls: (await ask((cluster) => listAcls(cluster))).map(rowOfAcl) }),
+    handle: async ({ withClient }) => ({ acls: (await withClient((cluster) => listAcls(cluster))).map(rowOfAcl) }),
   },
   {
     method: 'POST',
     path: '/acls',
-    handle: async ({ withClient: ask, body }) => {
+    handle: async ({ withClient, body }) => {
       const acl = aclOf(fieldsOf(body));
-      expectSuccess(await ask((cluster) => createAcls(cluster, [acl])));
+      expectSuccess(await withClient((cluster) => createAcls(cluster, [acl])));
       return rowOfAcl(acl);
     },
   },
   {
     method: 'DELETE',
     path: '/acls',
-    handle: async ({ withClient: ask, body }) => {
-      const acls = await ask((cluster) => deleteAcls(cluster, [aclOf(fieldsOf(body))]));
+    handle: async ({ withClient, body }) => {
+      const acls = await withClient((cluster) => deleteAcls(cluster, [aclOf(fieldsOf(body))]));
       if (acls.length === 0) throw notFound('no matching ACL was found; nothing was deleted');
       return { acls: acls.map(rowOfAcl) };
     },
@@ -50,31 +50,31 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/users',
-    handle: async ({ withClient: ask }) => {
-      const users = await ask((cluster) => listUsers(cluster));
+    handle: async ({ withClient }) => {
+      const users = await withClient((cluster) => listUsers(cluster));
       return { users: users.map(({ name, mechanisms }): UserRow => ({ name, mechanisms: Object.keys(mechanisms) })) };
     },
   },
   {
     method: 'POST',
     path: '/users',
-    handle: async ({ withClient: ask, body }): Promise<UserRow> => {
+    handle: async ({ withClient, body }): Promise<UserRow> => {
       const fields = fieldsOf(body);
       const [name, password] = [textOf(fields, 'name'), textOf(fields, 'password')];
       const requested = optionalText(fields, 'mechanism') ?? 'SCRAM-SHA-512';
       const mechanism = scramMechanismNames.find((one) => one === requested);
       if (mechanism === undefined)
         throw badRequest(`unsupported mechanism ${requested}; supported mechanisms are ${scramMechanismNames.join(' and ')}`);
-      await ask((cluster) => setPassword(cluster, name, { password, mechanisms: [mechanism], iterations }));
+      await withClient((cluster) => setPassword(cluster, name, { password, mechanisms: [mechanism], iterations }));
       return { name, mechanisms: [mechanism] };
     },
   },
   {
     method: 'DELETE',
     path: '/users',
-    handle: async ({ withClient: ask, body }) => {
+    handle: async ({ withClient, body }) => {
       const name = textOf(fieldsOf(body), 'name');
-      await ask(async (cluster) => {
+      await withClient(async (cluster) => {
         const [user] = await listUsers(cluster, [name]);
         if (user === undefined) throw notFound(`user ${name} not found`);
         expectSuccess([await deleteUser(cluster, user)]);
@@ -85,28 +85,28 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/quotas',
-    handle: async ({ withClient: ask }) => {
-      const quotas = await ask((cluster) => listQuotas(cluster));
+    handle: async ({ withClient }) => {
+      const quotas = await withClient((cluster) => listQuotas(cluster));
       return { quotas: quotas.map(({ entity, values }) => ({ entity, quotas: values })) };
     },
   },
   {
     method: 'POST',
     path: '/quotas',
-    handle: async ({ withClient: ask, body }) => {
+    handle: async ({ withClient, body }) => {
       const fields = fieldsOf(body);
       const entity = entityOf(fields);
       const values = valuesOf(fieldsOf(fields['quotas'], 'quotas'));
-      expectSuccess([await ask((cluster) => alterQuotas(cluster, entity, values))]);
+      expectSuccess([await withClient((cluster) => alterQuotas(cluster, entity, values))]);
       return { entity, quotas: values };
     },
   },
   {
     method: 'DELETE',
     path: '/quotas',
-    handle: async ({ withClient: ask, body }) => {
+    handle: async ({ withClient, body }) => {
       const entity = entityOf(fieldsOf(body));
-      await ask(async (cluster) => {
+      await withClient(async (cluster) => {
         const found = (await listQuotas(cluster)).find((one) => isSameEntity(one.entity, entity));
         if (found === undefined) throw notFound('no quota was found for this entity; nothing was deleted');
         expectSuccess([

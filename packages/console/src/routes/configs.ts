@@ -26,13 +26,15 @@ function routesFor(path: string, resourceOf: (call: Call) => ConfigResource): Ro
   ];
 }
 
-async function read({ withClient: ask, host }: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
+async function read({ withClient, host }: Call, resource: ConfigResource): Promise<{ entries: ConfigEntry[] }> {
   // Only the broker itself knows its static config. Fail fast if it is fenced, instead of waiting for a timeout.
   if (resource.type === 'broker' && host.cluster().brokers.get(Number(resource.name))?.fenced === true) {
     const message = `broker ${resource.name} is offline, so its configuration cannot be read`;
     throw new ApiError(503, 'BROKER_NOT_AVAILABLE', message);
   }
-  const { entries } = expectSuccess(await ask((cluster) => describeConfigs(cluster, [resource], { withDocumentation: true })));
+  const { entries } = expectSuccess(
+    await withClient((cluster) => describeConfigs(cluster, [resource], { withDocumentation: true })),
+  );
   return {
     entries: entries.map(({ name, value, source, isReadOnly, isSensitive, documentation, type }) => ({
       name,

@@ -62,23 +62,23 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/groups/:name',
-    handle: async ({ withClient: ask, body, name }) => {
+    handle: async ({ withClient, body, name }) => {
       const repeated = textOf(fieldsOf(body), 'name');
       if (repeated !== name)
         throw badRequest(`the name in the body (${repeated}) does not match the path (${name}); nothing was deleted`);
-      expectSuccess(await ask((cluster) => deleteGroups(cluster, [name])));
+      expectSuccess(await withClient((cluster) => deleteGroups(cluster, [name])));
       return { name };
     },
   },
   {
     method: 'POST',
     path: '/groups/:name/offsets',
-    handle: async ({ withClient: ask, body, name, query }) => {
+    handle: async ({ withClient, body, name, query }) => {
       const fields = fieldsOf(body);
       const topic = optionalText(fields, 'topic') ?? null;
       const partitions = fields['partitions'] === undefined ? null : wholesOf(fields, 'partitions', maxPartition);
       if (topic === null && partitions !== null) throw badRequest('partitions requires a topic');
-      return await ask(async (cluster) => {
+      return await withClient(async (cluster) => {
         await expectNoMembers(cluster, name);
         const changes = await planReset(cluster, name, { topic, partitions, to: textOf(fields, 'to') });
         if (!isOn(query, 'dryRun')) await applyReset(cluster, name, changes);
@@ -102,13 +102,13 @@ function rowOf(stats: ClusterStats, id: string, group: KnownGroup): GroupRow {
 }
 
 async function detailOf(call: Call): Promise<GroupDetail> {
-  const { withClient: ask, host, stats, rights, name: id } = call;
+  const { withClient, host, stats, rights, name: id } = call;
   if (!rights.authorize('GROUP', id, 'DESCRIBE'))
     throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `not authorized to describe group ${id}`);
   await stats.whenListed();
-  const shared = stats.groups.get(id)?.isShare === true ? await ask((cluster) => shareGroupOf(cluster, id)) : null;
+  const shared = stats.groups.get(id)?.isShare === true ? await withClient((cluster) => shareGroupOf(cluster, id)) : null;
   if (shared !== null) return { ...shared, rights: groupRights(rights, id), share: await shareDetailOf(call) };
-  const { group, committed } = await ask(async (cluster) => {
+  const { group, committed } = await withClient(async (cluster) => {
     const [described, offsets] = await Promise.all([
       describeGroup(cluster, id, maxAssignmentElements),
       fetchOffsets(cluster, id),

@@ -26,7 +26,7 @@ export const messageRoutes: readonly Route[] = [
     method: 'GET',
     path: '/topics/:name/download',
     handle: async (call) => {
-      const { withClient: ask, query, scope, logs } = call;
+      const { withClient, query, scope, logs } = call;
       const { name: topic } = topicOf(call, call.name);
       const recordQuery = recordQueryOf(query);
       const limit = wholeIn(query, 'limit', { min: 1, max: Number.MAX_SAFE_INTEGER, fallback: Number.POSITIVE_INFINITY });
@@ -36,7 +36,7 @@ export const messageRoutes: readonly Route[] = [
       }
       // A download always reads forward, so a query for the newest records downloads the whole log.
       const from = recordQuery.from === 'latest' ? 'earliest' : recordQuery.from;
-      await ask(async (cluster) => {
+      await withClient(async (cluster) => {
         const positions = await firstPositions(cluster, topic, { ...recordQuery, from });
         await download(cluster, logs, { topic, query: recordQuery, positions, limit, scope });
       });
@@ -46,12 +46,12 @@ export const messageRoutes: readonly Route[] = [
 ];
 
 async function pageOfMessages(call: Call): Promise<JsonText> {
-  const { withClient: ask, query, host, logs, scope } = call;
+  const { withClient, query, host, logs, scope } = call;
   const { name: topic } = topicOf(call, call.name);
   const recordQuery = recordQueryOf(query);
   const limit = wholeIn(query, 'limit', { min: 1, max: maxPage, fallback: 50 });
   const cursor = query.get('cursor') ?? '';
-  const { messages, scanned, next } = await ask(async (cluster) => {
+  const { messages, scanned, next } = await withClient(async (cluster) => {
     const positions = cursor === '' ? await firstPositions(cluster, topic, recordQuery) : positionsOfCursor(cursor);
     return await readPage(cluster, logs, { ...recordQuery, topic, positions, limit, clock: host.clock, scope });
   });
@@ -72,13 +72,13 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
 }
 
 function follow(call: Call): typeof responseSent {
-  const { withClient: ask, query, host, streams, request, scope, user, logs } = call;
+  const { withClient, query, host, streams, request, scope, user, logs } = call;
   const { name: topic } = topicOf(call, call.name);
   const recordQuery = recordQueryOf(query);
   const stream = streams.open(scope);
   if (request.method === 'HEAD') return responseSent;
   const { clock, scheduler: timers } = host;
-  const following = ask((cluster) =>
+  const following = withClient((cluster) =>
     tail(cluster, logs, {
       topic,
       query: recordQuery,
@@ -95,7 +95,7 @@ function follow(call: Call): typeof responseSent {
 }
 
 async function produce(call: Call): Promise<{ partition: number; offset: number }> {
-  const { withClient: ask, body, rights, producers } = call;
+  const { withClient, body, rights, producers } = call;
   const { name: topic, partitions } = topicOf(call, call.name);
   const fields = fieldsOf(body);
   const partition = optionalWhole(fields, 'partition', { min: 0, max: partitions.size - 1 });
@@ -108,7 +108,7 @@ async function produce(call: Call): Promise<{ partition: number; offset: number 
     ...(partition !== undefined && { partition }),
   };
   const mayWrite = rights.on('TOPIC', topic, 'WRITE');
-  const delivery = await ask((cluster) => producers.send(cluster, record, { mayWrite }));
+  const delivery = await withClient((cluster) => producers.send(cluster, record, { mayWrite }));
   return { partition: delivery.partition, offset: delivery.offset };
 }
 

@@ -36,24 +36,24 @@ export const reassignmentRoutes: readonly Route[] = [
     method: 'DELETE',
     path: '/moves',
     handle: async (call) => {
-      const { query, withClient: ask } = call;
+      const { query, withClient } = call;
       const topic = query.get('topic');
       const partition = query.has('partition') ? wholeIn(query, 'partition', { ...anyNumber, fallback: 0 }) : null;
       const isMeant = (one: TopicPartition): boolean =>
         (topic === null || one.topic === topic) && (partition === null || one.partition === partition);
       const moving = reassigningPartitions(call).filter(isMeant);
       if (moving.length === 0) throw notFound('none of these partitions is being reassigned');
-      await cancelReassignments(ask, moving);
+      await cancelReassignments(withClient, moving);
       return { cancelled: moving.map(({ topic: name, partition: number }) => ({ topic: name, partition: number })) };
     },
   },
   {
     method: 'PUT',
     path: '/balance',
-    handle: async ({ withClient: ask, body }) => {
+    handle: async ({ withClient, body }) => {
       const { isPaused } = fieldsOf(body);
       if (typeof isPaused !== 'boolean') throw badRequest('isPaused must be true or false');
-      await change(ask, [{ key: keys.paused, operation: 'set', value: String(isPaused) }]);
+      await change(withClient, [{ key: keys.paused, operation: 'set', value: String(isPaused) }]);
       return { isPaused };
     },
   },
@@ -104,7 +104,7 @@ function reassigningPartitions({ host, rights }: Pick<Call, 'host' | 'rights'>):
 }
 
 async function movesOf(call: Call): Promise<Moves> {
-  const { host, rights, stats, withClient: ask } = call;
+  const { host, rights, stats, withClient } = call;
   rights.expectOnCluster('DESCRIBE');
   await stats.whenListed();
   const moving = reassigningPartitions(call);
@@ -114,7 +114,9 @@ async function movesOf(call: Call): Promise<Moves> {
     (id) => brokers.get(id)?.fenced === false,
   );
   const sizes =
-    moving.length === 0 ? new Map<number, ReadonlyMap<string, number>>() : await ask((cluster) => sizesOn(cluster, targets));
+    moving.length === 0
+      ? new Map<number, ReadonlyMap<string, number>>()
+      : await withClient((cluster) => sizesOn(cluster, targets));
   return {
     isPaused: host.areMovesPaused(),
     moves: moving.map(({ topic, partition, state: { replicas, addingReplicas, removingReplicas } }) => {
@@ -158,14 +160,14 @@ function requestedReassignments(call: Call): Reassignment[] {
   });
 }
 
-async function cancelReassignments(ask: Call['withClient'], moving: readonly TopicPartition[]): Promise<void> {
+async function cancelReassignments(withClient: Call['withClient'], moving: readonly TopicPartition[]): Promise<void> {
   const cancellations = moving.map(({ topic, partition }) => ({ topic, partition, replicas: null }));
-  for (const { error } of await ask((cluster) => alterReassignments(cluster, cancellations)))
+  for (const { error } of await withClient((cluster) => alterReassignments(cluster, cancellations)))
     if (error !== undefined) throw error;
 }
 
-async function change(ask: Call['withClient'], changes: readonly ConfigChange[]): Promise<void> {
-  expectSuccess([await ask((cluster) => alterConfigs(cluster, { type: 'broker', name: '' }, changes))]);
+async function change(withClient: Call['withClient'], changes: readonly ConfigChange[]): Promise<void> {
+  expectSuccess([await withClient((cluster) => alterConfigs(cluster, { type: 'broker', name: '' }, changes))]);
 }
 
 /** Throws if too few other brokers can take this broker's replicas, because the drain would never finish. */

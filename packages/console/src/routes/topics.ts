@@ -60,7 +60,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics',
-    handle: async ({ withClient: ask, body, query }) => {
+    handle: async ({ withClient, body, query }) => {
       const fields = fieldsOf(body);
       const name = textOf(fields, 'name');
       const partitions = optionalWhole(fields, 'partitions', partitionCounts);
@@ -71,7 +71,7 @@ export const topicRoutes: readonly Route[] = [
         ...(replicationFactor !== undefined && { replicationFactor }),
       };
       const created = expectSuccess(
-        await ask((cluster) => createTopics(cluster, [topic], { validateOnly: isOn(query, 'dryRun') })),
+        await withClient((cluster) => createTopics(cluster, [topic], { validateOnly: isOn(query, 'dryRun') })),
       );
       return { name, partitions: created.partitions, replicationFactor: created.replicationFactor };
     },
@@ -82,21 +82,21 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/topics/:name',
-    handle: async ({ withClient: ask, body, name }) => {
+    handle: async ({ withClient, body, name }) => {
       const repeated = textOf(fieldsOf(body), 'name');
       if (repeated !== name)
         throw badRequest(`the name in the body (${repeated}) does not match the path (${name}); nothing was deleted`);
-      expectSuccess(await ask((cluster) => deleteTopics(cluster, [name])));
+      expectSuccess(await withClient((cluster) => deleteTopics(cluster, [name])));
       return { name };
     },
   },
   {
     method: 'POST',
     path: '/topics/:name/partitions',
-    handle: async ({ withClient: ask, body, name, query }) => {
+    handle: async ({ withClient, body, name, query }) => {
       const partitions = wholeOf(fieldsOf(body), 'count', partitionCounts);
       expectSuccess(
-        await ask((cluster) => createPartitions(cluster, [{ name, partitions }], { validateOnly: isOn(query, 'dryRun') })),
+        await withClient((cluster) => createPartitions(cluster, [{ name, partitions }], { validateOnly: isOn(query, 'dryRun') })),
       );
       return { name, partitions };
     },

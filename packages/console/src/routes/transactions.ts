@@ -20,8 +20,8 @@ export const transactionRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/transactions',
-    handle: async ({ withClient: ask, query, scope }): Promise<Page<TransactionRow>> =>
-      await ask(async (cluster) => {
+    handle: async ({ withClient, query, scope }): Promise<Page<TransactionRow>> =>
+      await withClient(async (cluster) => {
         const listed = await listTransactions(cluster);
         const open = query.get('sort') === 'startedAt' ? listed.filter(isOpen).slice(0, maxDescribed) : [];
         const known = await describeAll(cluster, open);
@@ -42,8 +42,8 @@ export const transactionRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/transactions/:name/abort',
-    handle: async ({ withClient: ask, name: id }) =>
-      await ask(async (cluster) => {
+    handle: async ({ withClient, name: id }) =>
+      await withClient(async (cluster) => {
         // Describe first, because fencing an unknown transactional id would create it.
         const { state, timeoutMs } = await describeTransaction(cluster, id);
         await fenceProducer(cluster, id, timeoutMs);

@@ -33,7 +33,7 @@ export function isEndlessPath(path: string): boolean {
 }
 
 async function produceStream(call: Call): Promise<typeof responseSent> {
-  const { request, response, host, may, parameters, withClient: ask, scope } = call;
+  const { request, response, host, may, parameters, withClient, scope } = call;
   const topic = parameters['topic'] ?? '';
   expectJson(request);
   expectIdentityEncoding(request);
@@ -48,7 +48,7 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
     scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
   }
   const answers = new OrderedResponses(scope);
-  await ask(async (cluster) => {
+  await withClient(async (cluster) => {
     const stream = new JsonStream(maxStreamedRecordBytes, scope);
     const slices = new Slices('records of a stream over HTTP', host, { owner: call.scope.owner });
     let isEmpty = true;

@@ -33,7 +33,7 @@ interface ReadParams {
 }
 
 async function readPartition(call: Call): Promise<RouteResponse> {
-  const { query, request, withClient: ask } = call;
+  const { query, request, withClient } = call;
   const format = acceptedFormat(request) ?? 'binary';
   const { name: topic, partitions } = await topicOf(call);
   const params: ReadParams = {
@@ -43,7 +43,7 @@ async function readPartition(call: Call): Promise<RouteResponse> {
     maxBytes: wholeIn(query, 'max_bytes', { min: 1, max: 2 ** 31 - 1, fallback: defaultBytes }),
     timeoutMs: wholeIn(query, 'timeout', { min: 0, max: maxTimeoutMs, fallback: 0 }),
   };
-  const records = await ask((cluster) => readFrom(call, cluster, params));
+  const records = await withClient((cluster) => readFrom(call, cluster, params));
   return (await rowsOf(call, records, format)).answer;
 }
 

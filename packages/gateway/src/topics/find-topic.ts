@@ -7,21 +7,21 @@ import { restCodes, RestError } from '../http/rest-error.ts';
 import type { Call } from '../http/call.ts';
 
 export async function topicOf(call: Call): Promise<TopicState> {
-  const { host, may, withClient: ask, parameters } = call;
+  const { host, may, withClient, parameters } = call;
   const { topic: name = '' } = parameters;
   const known = may('DESCRIBE', name) ? host.cluster().topicByName(name) : null;
   if (known !== null) return known;
-  await ask((cluster) => cluster.topic(name, { isFresh: true }));
+  await withClient((cluster) => cluster.topic(name, { isFresh: true }));
   return host.cluster().topicByName(name) ?? unknownTopic(name);
 }
 
 /** Returns the topic's partition count, auto-creating the topic if the broker's config and the user's ACLs allow it. */
 export async function writablePartitions(call: Call): Promise<number> {
-  const { host, may, withClient: ask, parameters } = call;
+  const { host, may, withClient, parameters } = call;
   const { topic: name = '' } = parameters;
   const known = may('DESCRIBE', name) ? host.cluster().topicByName(name) : null;
   if (known !== null) return known.partitions.size;
-  const { topics } = await ask((cluster) => cluster.fetchMetadata([name], { autoCreate: true }));
+  const { topics } = await withClient((cluster) => cluster.fetchMetadata([name], { autoCreate: true }));
   const found = topics.find((topic) => topic.name === name);
   if (found === undefined) return unknownTopic(name);
   if (found.errorCode !== 0) throw new KafkaError(found.errorCode);

@@ -42,8 +42,8 @@ async function listPartitions(call: Call): Promise<RouteResponse> {
 }
 
 /** Returns the topic's configs, or none if the user lacks DESCRIBE_CONFIGS. */
-async function configsOf({ withClient: ask }: Call, name: string): Promise<Record<string, string | null>> {
-  const [described] = await ask((cluster) => describeConfigs(cluster, [{ type: 'topic', name }]));
+async function configsOf({ withClient }: Call, name: string): Promise<Record<string, string | null>> {
+  const [described] = await withClient((cluster) => describeConfigs(cluster, [{ type: 'topic', name }]));
   if (described?.error instanceof KafkaError && described.error.codeName.endsWith('_AUTHORIZATION_FAILED')) return {};
   if (described?.error !== undefined) throw described.error;
   return Object.fromEntries((described?.entries ?? []).map((entry) => [entry.name, entry.value]));

@@ -46,6 +46,6 @@ export async function runCompactions(
   return hasCompacted;
 }
 
-function isDue(log: PartitionLog, { dirtyRatio: dirtyShare, isOverdue }: CompactionRange): boolean {
-  return isOverdue || dirtyShare > log.config.minCleanableDirtyRatio;
+function isDue(log: PartitionLog, { dirtyRatio, isOverdue }: CompactionRange): boolean {
+  return isOverdue || dirtyRatio > log.config.minCleanableDirtyRatio;
 }

@@ -115,10 +115,10 @@ export class LogMoves {
     if (move === undefined || from === undefined || this.#isClosed || this.#running.has(log.name)) return { kind: 'interrupted' };
     const { fs, newUuid, defer, removed } = this.#options;
     const state = { isWanted: true, end: Promise.resolve<unknown>(undefined) };
-    const isWanted = (): boolean => state.isWanted && !this.#isClosed && pace.shouldContinue();
+    const shouldContinue = (): boolean => state.isWanted && !this.#isClosed && pace.shouldContinue();
     const onDurable = (): void => defer(() => this.#options.onDurable(log));
     const uniqueId = uniqueSuffix(newUuid);
-    const running = new LogMove({ ...move, fs, from, uniqueId, onDurable }, { ...pace, shouldContinue: isWanted }).run();
+    const running = new LogMove({ ...move, fs, from, uniqueId, onDurable }, { ...pace, shouldContinue }).run();
     state.end = running.catch(() => undefined);
     this.#running.set(log.name, state);
     try {

@@ -45,8 +45,8 @@ async function compact({ log }: TestLog, nowMs = startMs): Promise<void> {
   await log.flush();
   const range = log.upkeep.compactionRange(nowMs, log.logEndOffset);
   assert.ok(range);
-  const pace = (): Promise<void> => Promise.resolve();
-  const result = await log.upkeep.compact(range, { codecs, nowMs, maxKeys: 1_000, throttle: pace, shouldContinue: () => true });
+  const throttle = (): Promise<void> => Promise.resolve();
+  const result = await log.upkeep.compact(range, { codecs, nowMs, maxKeys: 1_000, throttle, shouldContinue: () => true });
   assert.equal(result.kind, 'compacted');
   await log.flush();
 }

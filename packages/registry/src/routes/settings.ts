@@ -57,11 +57,11 @@ function changeConfig(state: RegistryState, call: Call): Decision<object> {
   const { compatibility, normalize } = fieldsOf(call.body);
   // Stringify other types, so that they are rejected as unknown compatibility levels.
   const level = typeof compatibility === 'string' || compatibility === null ? compatibility : JSON.stringify(compatibility);
-  const { records, result: answer } = setConfig(state, scopeIn(call, 'configure'), {
+  const { records, result } = setConfig(state, scopeIn(call, 'configure'), {
     ...(compatibility !== undefined && { compatibility: level }),
     ...((typeof normalize === 'boolean' || normalize === null) && { normalize }),
   });
-  const { compatibilityLevel, ...others } = answer;
+  const { compatibilityLevel, ...others } = result;
   return { records, result: { ...others, compatibility: compatibilityLevel } };
 }
 
@@ -77,11 +77,11 @@ function changeMode(state: RegistryState, call: Call): Decision<object> {
   const change = { mode: typeof mode === 'string' ? mode : '', isForced: isTrue(call, 'force') };
   const scope = scopeIn(call, 'configure');
   if (change.mode.toUpperCase() === 'IMPORT') expectImportAuthorized(call);
-  const { records, result: answer } = setMode(state, scope, change);
-  return { records, result: { mode: answer } };
+  const { records, result } = setMode(state, scope, change);
+  return { records, result: { mode: result } };
 }
 
 function removeMode(state: RegistryState, call: Call): Decision<object> {
-  const { records, result: answer } = deleteMode(state, scopeIn(call, 'configure'));
-  return { records, result: { mode: answer } };
+  const { records, result } = deleteMode(state, scopeIn(call, 'configure'));
+  return { records, result: { mode: result } };
 }

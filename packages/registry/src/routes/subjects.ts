@@ -113,8 +113,8 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
   const request = schemaRequestOf(state, call);
   if (request.id !== null && registeredAs(state, request) === null) expectImportAuthorized(call);
   try {
-    const { records, result: answer } = yield* register(state, request);
-    return { records, result: describeVersion(answer) };
+    const { records, result } = yield* register(state, request);
+    return { records, result: describeVersion(result) };
   } catch (error) {
     const isIncompatible = error instanceof RegistryError && error.code === errorCodes.incompatible;
     if (!isIncompatible || mayCompare(state, call, versionsOf(state, request.subject, 'without'))) throw error;

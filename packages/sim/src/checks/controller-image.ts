@@ -13,11 +13,11 @@ export class ControllerImage implements Family {
   readonly #seen = new WeakMap<LiveNode, number>();
 
   onEvent(live: LiveNode): void {
-    const { quorum, image, controllerImage: decidedImage } = live.services;
+    const { quorum, image, controllerImage } = live.services;
     if (quorum.softState.role !== 'leader') return;
     const committed = image();
     if (this.#seen.get(live) === committed.appliedIndex) return;
-    const decided = decidedImage();
+    const decided = controllerImage();
     if (decided === null) return;
     const { role, lastIndex, term } = quorum.status;
     if (role !== 'leader' || lastIndex !== committed.appliedIndex || committed.appliedTerm !== term) return;

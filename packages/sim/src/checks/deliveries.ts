@@ -74,7 +74,7 @@ export class Deliveries implements Check {
    * transaction.
    */
   missing(): string[] {
-    return [...this.#tickets.values()].filter(({ state: fate }) => fate === 'waiting' || fate === 'open').map(({ name }) => name);
+    return [...this.#tickets.values()].filter(({ state }) => state === 'waiting' || state === 'open').map(({ name }) => name);
   }
 
   has(ticket: string): boolean {
@@ -86,8 +86,8 @@ export class Deliveries implements Check {
    * ignored, because the broker reschedules them.
    */
   hasOverdue(cluster: SimCluster): boolean {
-    return [...this.#tickets.values()].some(({ state: fate, source, dueMs, target }) => {
-      if (fate !== 'waiting' || (target === letters && source.topic === schedules)) return false;
+    return [...this.#tickets.values()].some(({ state, source, dueMs, target }) => {
+      if (state !== 'waiting' || (target === letters && source.topic === schedules)) return false;
       const leadership = leadershipOf(cluster, source.topic, source.partition);
       return leadership === null || dueMs <= wallMsOf(cluster.node(leadership.nodeId));
     });

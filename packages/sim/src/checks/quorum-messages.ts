@@ -62,11 +62,11 @@ export class QuorumMessages implements Family {
     if (isNew) this.#expectPreVotes(live, heard, softState.term);
   }
 
-  #expectPreVotes(live: LiveNode, { granted, transferTerms: toldToBegin }: Heard, term: number): void {
+  #expectPreVotes(live: LiveNode, { granted, transferTerms }: Heard, term: number): void {
     const voters = votersOf(live);
     const grants = granted.get(term) ?? new Set();
     for (const known of [...granted.keys()]) if (known < term) granted.delete(known);
-    if (toldToBegin.has(term) || (grants.size + 1) * 2 > voters.length) return;
+    if (transferTerms.has(term) || (grants.size + 1) * 2 > voters.length) return;
     fail(
       'PreVotesOfThisTerm',
       `${live.label} begins term ${term}; pre-votes for it came from nodes ${[...grants].join() || 'none'}`,

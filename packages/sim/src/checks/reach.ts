@@ -145,8 +145,8 @@ export class Reach {
 
   /** Like `diskSinceMs`, but returns Infinity if the voter's disk has ever been corrupted, has failed or has filled up. */
   #voterDiskSinceMs(id: number): number {
-    const { damaged, withDiskFaults: ailing } = this.#cluster;
-    return damaged.has(id) || ailing.has(id) ? Infinity : this.diskSinceMs(id);
+    const { damaged, withDiskFaults } = this.#cluster;
+    return damaged.has(id) || withDiskFaults.has(id) ? Infinity : this.diskSinceMs(id);
   }
 
   #hostOf(id: number): string {

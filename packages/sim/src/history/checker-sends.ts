@@ -31,8 +31,8 @@ function expectReadsWereSent({ keys, sends }: HistoryIndex, report: Report): voi
   }
 }
 
-function expectNoDuplicates({ offsetsByValue: places, sends }: HistoryIndex, report: Report): void {
-  for (const [value, offsets] of places) {
+function expectNoDuplicates({ offsetsByValue, sends }: HistoryIndex, report: Report): void {
+  for (const [value, offsets] of offsetsByValue) {
     const send = sends.get(value);
     if (offsets.size > 1 && send?.isIdempotent === true) {
       report('duplicate', `${send.key}: ${value} stands at ${[...offsets].join(', ')}`);

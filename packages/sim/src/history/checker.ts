@@ -52,7 +52,7 @@ export function checkHistory(history: History): Verdict {
   return { violations, counts: countsOf(index) };
 }
 
-function countsOf({ sends, offsetsByValue: places }: HistoryIndex): Counts {
+function countsOf({ sends, offsetsByValue }: HistoryIndex): Counts {
   const all = [...sends.values()];
   const isRepeated = (offsets: ReadonlySet<number>, value: string): boolean =>
     offsets.size > 1 && sends.get(value)?.isIdempotent === false;
@@ -60,8 +60,8 @@ function countsOf({ sends, offsetsByValue: places }: HistoryIndex): Counts {
     sent: all.length,
     acknowledged: all.filter((send) => send.outcome === 'ok').length,
     unknown: all.filter((send) => send.outcome === 'info' || send.outcome === 'open').length,
-    read: places.size,
-    repeated: [...places].filter(([value, offsets]) => isRepeated(offsets, value)).length,
+    read: offsetsByValue.size,
+    repeated: [...offsetsByValue].filter(([value, offsets]) => isRepeated(offsets, value)).length,
   };
 }
 

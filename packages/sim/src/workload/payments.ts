@@ -51,9 +51,9 @@ export class Payments {
 
   /** Describes the payments that do not yet have the expected number of deliveries or dead-letter records. */
   unsettled(): string[] {
-    const { paymentsSeen, deadLettersSeen: lettersSeen } = this.#deliveries;
+    const { paymentsSeen, deadLettersSeen } = this.#deliveries;
     return [...this.#failures].flatMap(([value, failures]) => {
-      const [tries, deadLetters] = [paymentsSeen.get(value) ?? 0, lettersSeen.get(value) ?? 0];
+      const [tries, deadLetters] = [paymentsSeen.get(value) ?? 0, deadLettersSeen.get(value) ?? 0];
       const isSettled =
         tries === 1 + Math.min(failures, retryDelaysMs.length) && deadLetters === (failures > retryDelaysMs.length ? 1 : 0);
       return isSettled ? [] : [`${value} (fails ${failures} times; ${tries} tries, ${deadLetters} dead letters)`];

@@ -75,10 +75,10 @@ interface PartitionOptions {
 
 function places(
   side: Side,
-  { topic = 'led', partition = 0, acknowledgements: words = [] }: PartitionOptions,
+  { topic = 'led', partition = 0, acknowledgements = [] }: PartitionOptions,
 ): ShareAcknowledgeRequestDraft['topics'] {
   const topicId = topic === 'nosuch' ? unknownId : side.topicId(topic);
-  return [{ topicId, partitions: [{ partitionIndex: partition, acknowledgementBatches: words }] }];
+  return [{ topicId, partitions: [{ partitionIndex: partition, acknowledgementBatches: acknowledgements }] }];
 }
 
 const newest: QuestionOptions = { versions: [2, 99] };
@@ -92,12 +92,12 @@ const untilAcquired: QuestionOptions = {
 
 /** Builds a ShareFetch request. The default session epoch of 0 opens a new session. */
 function fetch(label: string, fields: Partial<ShareFetchRequestDraft> & PartitionOptions, options = newest): Question {
-  const { topic, partition, acknowledgements: words, ...rest } = fields;
+  const { topic, partition, acknowledgements, ...rest } = fields;
   const limits = { maxWaitMs: 200, minBytes: 1, maxBytes: 1 << 20, maxRecords: 2, batchSize: 2, shareAcquireMode: 1 };
   const partitionOptions = {
     ...(topic && { topic }),
     ...(partition !== undefined && { partition }),
-    ...(words && { acknowledgements: words }),
+    ...(acknowledgements && { acknowledgements }),
   };
   const body = (side: Side): ShareFetchRequestDraft => ({
     ...{ groupId: queue, memberId: 'one', shareSessionEpoch: 0, ...limits, isRenewAck: false },
@@ -111,11 +111,11 @@ function acknowledge(
   fields: Partial<ShareAcknowledgeRequestDraft> & PartitionOptions,
   options = newest,
 ): Question {
-  const { topic, partition, acknowledgements: words, ...rest } = fields;
+  const { topic, partition, acknowledgements, ...rest } = fields;
   const partitionOptions = {
     ...(topic && { topic }),
     ...(partition !== undefined && { partition }),
-    ...(words && { acknowledgements: words }),
+    ...(acknowledgements && { acknowledgements }),
   };
   const body = (side: Side): ShareAcknowledgeRequestDraft => {
     return {

@@ -70,11 +70,11 @@ async function fillAll({ out }: Context, cluster: Cluster, { brokers, drain, isP
 async function follow(context: Context, cluster: Cluster, intervalMs: number): Promise<void> {
   const meter = new ProgressMeter(cluster);
   const fanOut = storageFanOut(cluster);
-  const { format, isHumanReadable: isForPeople } = context.out;
+  const { format, isHumanReadable } = context.out;
   await watch(context, intervalMs, async (paint) => {
     const situation = await readBalance(cluster, fanOut);
     const lines = await sheetLines(sheetOf(context, situation), format, paint);
-    if (!isForPeople || situation.ongoing.length === 0) return lines;
+    if (!isHumanReadable || situation.ongoing.length === 0) return lines;
     const moves = meter.measure(situation.ongoing, situation.storageReports);
     return [...lines, '', summary(moves), '', ...(await listingLines(progressListing(moves), format, paint))];
   });

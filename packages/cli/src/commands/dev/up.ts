@@ -195,8 +195,8 @@ function secured(directory: string, state: DevState, isRequested: boolean): DevS
 }
 
 async function surroundings(context: Context): Promise<SpawnOptions> {
-  const { kafkaVariables: ofKafka, ...around } = await spawnOptionsOf(context);
-  if (ofKafka.length > 0) context.out.note(`using these environment variables: ${ofKafka.join(', ')}`);
+  const { kafkaVariables, ...around } = await spawnOptionsOf(context);
+  if (kafkaVariables.length > 0) context.out.note(`using these environment variables: ${kafkaVariables.join(', ')}`);
   return around;
 }
 
