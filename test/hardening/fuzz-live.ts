@@ -411,7 +411,7 @@ function findingOf(line: string): string | null {
   try {
     entry = JSON.parse(line) as typeof entry;
   } catch {
-    return /^broker \d+ serves|^warning/.test(line) ? null : `output: ${line.slice(0, 300)}`;
+    return /^broker \d+ is serving|^warning/.test(line) ? null : `output: ${line.slice(0, 300)}`;
   }
   if (entry.level !== 'error' && entry.level !== 'fatal') return null;
   // Expected after the broker is unregistered and registers again. As in Kafka, electing the last known leader counts as

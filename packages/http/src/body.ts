@@ -76,7 +76,7 @@ export class BodyBuffer {
   #buffer = Buffer.alloc(0);
   #length = 0;
 
-  /** The buffer grows in advance of the data, but does not preallocate more than `maxBytes`. */
+  /** The buffer reserves spare capacity as it grows, but never lets that take its total size above `maxBytes`. */
   constructor(scope: Pick<RequestScope, 'reserve' | 'release'>, maxBytes: number) {
     this.#scope = scope;
     this.#maxBytes = maxBytes;

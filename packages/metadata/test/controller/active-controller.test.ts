@@ -43,9 +43,7 @@ test('topic names that differ only in case collide only on a case-insensitive fi
     const { response } = cluster.handle(ApiKey.CreateTopics, { topics, timeoutMs: 0, validateOnly: false });
     const errors = (response as CreateTopicsResponse).topics.map(({ errorMessage }) => errorMessage);
     const collides = (one: string, other: string): string | null =>
-      ignoresCase
-        ? `Topic '${one}' collides with existing topic: ${other}, because the brokers' file system is case-insensitive`
-        : null;
+      ignoresCase ? `Topic '${one}' collides with existing topic: ${other}, because the file system is case-insensitive` : null;
     assert.deepEqual(errors, [collides('Orders', 'orders'), null, collides('NEWS', 'news')]);
   }
 });
