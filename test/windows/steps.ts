@@ -50,7 +50,7 @@ async function createTopicsOnce(cluster: DevCluster): Promise<void> {
   await cluster.jackdaw([...create, 'cleanup.policy=compact', 'state']);
   await assert.rejects(
     cluster.jackdaw([...create, 'retention.ms=-1', 'Orders']),
-    /INVALID_TOPIC_EXCEPTION.*orders.*ignores case/,
+    /INVALID_TOPIC_EXCEPTION.*orders.*case-insensitive/,
   );
 }
 

@@ -80,7 +80,10 @@ export async function electUncleanly(stage: Stage, topic: string): Promise<void>
   await whenLeaderIs(3, 1);
   await write(from, topic, { value: 'of the new leader', count: 25 });
   await kafka.startBroker(2);
-  await expectStopAndCopyAgain(stage, topic, { problem: /has lost records|no longer has offset|another batch/, copied: 20 });
+  await expectStopAndCopyAgain(stage, topic, {
+    problem: /has lost records|no longer has offset|differs from the one/,
+    copied: 20,
+  });
   await whenInSync(from);
 }
 
