@@ -165,8 +165,8 @@ class Run {
   }
 
   /**
-   * Runs the simulation until `open` returns null, and fails if the time limit is reached first. While work remains, `open`
-   * returns a description of that work.
+   * Runs the simulation until no work remains, and fails if the time limit is reached first. The `open` callback returns a
+   * description of the remaining work, or null if there is none.
    */
   #until(check: string, limitMs: number, open: () => string | null): void {
     const { loop } = this.#cluster.world;
@@ -225,5 +225,5 @@ class Run {
   }
 }
 
-/** The probability that an enabled `buggify` point fires on a given call. */
+/** The probability that an enabled fault injection point (`buggify` call) injects its fault each time it is reached. */
 const firingChance = 0.1;

@@ -147,7 +147,8 @@ export class Deliveries implements Check {
       const seen = topic === payments ? this.paymentsSeen : topic === letters ? this.deadLettersSeen : null;
       seen?.set(textOf(record.value), (seen.get(textOf(record.value)) ?? 0) + 1);
       const name = headerOf(record, ticketHeader);
-      // Only redeliveries have a ticket header. An original payment has none.
+      // Only a redelivered payment has the header with the unique record id (the ticket). The original payment has no such
+      // header.
       if (name === null && topic === payments) continue;
       const ticket = this.#tickets.get(name ?? '');
       if (ticket === undefined) fail('WithdrawnNeverDelivered', `${name} is in ${topic}, and committed nowhere else`);

@@ -112,7 +112,10 @@ function expectOutlived({ node, label }: LiveNode, log: PartitionLog): void {
   fail('EpochsOutliveRecords', `${label}: ${log.name}: ${where}, and the file has the epochs ${listed}`);
 }
 
-/** Parses the epoch checkpoint: a version, a count, and one `epoch startOffset` per line. */
+/**
+ * Parses a leader epoch checkpoint file, which consists of a version line, an entry count, and one `<epoch> <startOffset>` line
+ * per entry.
+ */
 function entriesOf(log: PartitionLog, disk: MemoryFs): EpochEntry[] {
   const content = disk.contentOf(`${log.directory}/leader-epoch-checkpoint`);
   const lines = Buffer.from(content ?? [])

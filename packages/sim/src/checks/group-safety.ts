@@ -158,8 +158,8 @@ function expectOneOwner(group: Group, label: string): void {
 }
 
 /**
- * Returns the `topic-partition` names in a member's assignment. The result is empty if the assignment is not in the consumer
- * protocol's format.
+ * Returns the partitions in a member's assignment, each written as `<topic>-<partition>`. The result is empty if the assignment
+ * is not in the consumer protocol's format.
  */
 function partitionsOf(assignment: Uint8Array): string[] {
   if (assignment.length === 0) return [];

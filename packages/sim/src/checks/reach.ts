@@ -29,7 +29,7 @@ export class Reach {
   readonly #seen = new Map<number, Seen>();
   /**
    * For each link, the time when the link last became healthy. This is the last time that the link was blocked, or the arrival
-   * time of its last delayed message. The key is `<sender>><receiver>`.
+   * time of its last delayed message. The key consists of the sender and the receiver, separated by a ">" character.
    */
   readonly #troubledMs = new Map<string, number>();
   /** When connections were last reset. */

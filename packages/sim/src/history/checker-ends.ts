@@ -14,8 +14,9 @@ import { Leadership } from './leadership.ts';
 import type { Report } from './violation.ts';
 
 /**
- * A response is attributed to a deposed leader if a later epoch shows up within this many subsequent requests. The margin is
- * needed because a new leader first acknowledges records from the old epoch, so the new epoch shows up only in later records.
+ * A response is assumed to come from a deposed leader if a later leader epoch is observed within this many subsequent requests.
+ * This margin is needed because a new leader first acknowledges records from the old epoch, so the new epoch is visible only in
+ * later records.
  */
 const deposedLeaderLookahead = 3;
 
@@ -79,7 +80,7 @@ function expectCommitsLast(index: HistoryIndex, report: Report): void {
 }
 
 function expectCommitsOfLine(line: string, commits: readonly Committed[], report: Report): void {
-  // A read may return the last acknowledged offset, or any offset attempted since.
+  // A read may return the last acknowledged offset, or any offset that the client has tried to commit since then.
   let possible = new Set([-1]);
   for (const { type, offset } of commits) {
     if (type === 'invoke') possible.add(offset);

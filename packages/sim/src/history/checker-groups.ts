@@ -28,9 +28,9 @@ function expectOneOwner({ others }: HistoryIndex, report: Report): void {
 interface Attempt {
   readonly generation: number;
   readonly offset: number;
-  /** The number of commits that had been acknowledged when this one was sent. */
+  /** The number of other commits that had already been acknowledged when this commit was sent. */
   readonly sentAfter: number;
-  /** This commit's position in the order of acknowledgements. */
+  /** The position of this commit when all commits are ordered by the time of their acknowledgement. */
   readonly acknowledgedAs: number;
 }
 
@@ -39,7 +39,10 @@ class Offsets {
   #acknowledgements = 0;
   #settled: Attempt = { generation: -1, offset: -1, sentAfter: 0, acknowledgedAs: 0 };
   #open: Attempt[] = [];
-  /** Acknowledged commits that were concurrent with the latest one, so that their order is unknown. */
+  /**
+   * The acknowledged commits that were in flight at the same time as the latest commit. The order in which the coordinator
+   * applied them is unknown.
+   */
   #rivals: Attempt[] = [];
 
   invoke({ generation, offset }: GroupCommitted): void {

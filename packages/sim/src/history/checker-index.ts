@@ -31,11 +31,11 @@ export interface KeyIndex {
   readonly epochs: Map<number, number>;
   /** The offsets that were read, sorted once the index is complete. */
   readOffsets: number[];
-  /** The subset of `readOffsets` that is committed. Computed on first use. */
+  /** The offsets in `readOffsets` that hold committed records. Computed on first use. */
   committedOffsets?: readonly number[];
-  /** The offsets that each consumer returned in its final read. */
+  /** The offsets that each consumer received in its final read, which takes place at the end of the run. */
   readonly finals: Map<string, Set<number>>;
-  /** Like `finals`, for `read_committed` consumers. */
+  /** The offsets that each `read_committed` consumer received in its final read, which takes place at the end of the run. */
   readonly committedFinals: Map<string, Set<number>>;
 }
 
@@ -50,7 +50,7 @@ export interface Transaction {
   isSeen: boolean;
 }
 
-/** A consumer's assignment or poll, with its history index. */
+/** A partition assignment or a poll of one consumer, together with its position in the history. */
 export interface ReaderEvent {
   readonly at: number;
   readonly key: Key;
@@ -65,10 +65,10 @@ export interface HistoryIndex {
   readonly offsetsByValue: ReadonlyMap<string, ReadonlySet<number>>;
   readonly transactions: ReadonlyMap<string, Transaction>;
   readonly readers: ReadonlyMap<string, readonly ReaderEvent[]>;
-  /** The events that are not indexed separately, each with its history index. */
+  /** The events that have no dedicated index, each with its position in the history. */
   readonly others: readonly { readonly at: number; readonly event: HistoryEvent }[];
   readonly trims: ReadonlyMap<Key, readonly Trim[]>;
-  /** Maps each topic that is allowed to lose records to the position in the history where loss becomes allowed. */
+  /** For each topic that is allowed to lose records, the position in the history from which such loss is allowed. */
   readonly doomed: ReadonlyMap<string, number>;
   readonly hasFinalReads: boolean;
 }
@@ -211,7 +211,10 @@ class IndexBuilder implements HistoryIndex {
   }
 }
 
-/** Returns the offset below which records may have been deleted by requests made before history index `at`. */
+/**
+ * Returns the offset below which records may have been deleted. Only DeleteRecords requests that were sent before position `at`
+ * in the history are considered.
+ */
 export function trimmedTo({ trims }: HistoryIndex, key: Key, at = Infinity): number {
   return (trims.get(key) ?? []).reduce((highest, trim) => (trim.at < at ? Math.max(highest, trim.offset) : highest), 0);
 }

@@ -12,7 +12,7 @@ import type { Report } from './violation.ts';
 export const pollRules: readonly Rule[] = [expectContinuousReads, expectNoReadErrors];
 
 interface PollCheck {
-  /** The poll's history index. */
+  /** The position of the poll in the history. */
   readonly at: number;
   readonly process: string;
   /**
@@ -52,7 +52,10 @@ function checkPoll(index: HistoryIndex, { at, process, previous, poll, report }:
   return last ?? -1;
 }
 
-/** Returns the offsets that any consumer read, except those that this consumer's isolation level hides. */
+/**
+ * Returns the offsets that were read by any consumer, excluding the offsets that are not visible at this consumer's isolation
+ * level.
+ */
 function shownTo(index: HistoryIndex, { key, isCommitted: isStrict }: Polled): readonly number[] {
   const known = index.keys.get(key);
   if (known === undefined) return [];

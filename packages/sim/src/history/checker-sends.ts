@@ -18,7 +18,10 @@ export const sendRules: readonly Rule[] = [
   expectOrderOfTime,
 ];
 
-/** Checks that every record read was sent to that partition and was not rejected. */
+/**
+ * Checks that every record that was read from a partition had been sent to that partition, and that the broker had not rejected
+ * the send.
+ */
 function expectReadsWereSent({ keys, sends }: HistoryIndex, report: Report): void {
   for (const { key, readOffsets, values } of keys.values()) {
     for (const offset of readOffsets) {
@@ -73,7 +76,10 @@ function reportGone({ key, values }: KeyIndex, gone: { reader: string; offset: n
   gone.report('unseen', `${key} offset ${gone.offset}: ${values.get(gone.offset)} was read before, not by ${gone.reader}`);
 }
 
-/** Checks that deleted records do not reappear once every replica that could become the leader has deleted them (B14). */
+/**
+ * Checks that deleted records do not reappear. The check applies only after the records have been deleted on every replica that
+ * could become the leader (B14).
+ */
 function expectTrimmedAreGone(index: HistoryIndex, report: Report): void {
   for (const [key, trims] of index.trims) {
     const limit = trims.reduce((highest, trim) => (trim.isDone ? Math.max(highest, trim.offset) : highest), 0);
@@ -84,7 +90,10 @@ function expectTrimmedAreGone(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** Returns the record's acknowledged offset or, if the acknowledgement had none, the first offset at which it was read. */
+/**
+ * Returns the offset in the record's acknowledgement. If the acknowledgement contained no offset, returns the first offset at
+ * which the record was read.
+ */
 function offsetOf(index: HistoryIndex, send: Send): number | undefined {
   if (send.offset >= 0) return send.offset;
   const offsets = index.offsetsByValue.get(send.value);

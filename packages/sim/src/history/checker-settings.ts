@@ -43,8 +43,8 @@ function expectNewProducerIds({ others }: HistoryIndex, report: Report): void {
 }
 
 /**
- * Checks that the end offset returned for a leader epoch is higher than the offset of every previously read record from that
- * epoch or an earlier one (A4).
+ * Checks the end offsets that brokers returned for leader epochs. If a consumer has already read a record from a given epoch or
+ * an earlier epoch, the end offset of the given epoch must be higher than that record's offset (A4).
  */
 function expectEpochsEndBehindRecords({ others, readers }: HistoryIndex, report: Report): void {
   const polls = [...readers.values()]

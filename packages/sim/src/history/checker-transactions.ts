@@ -25,7 +25,10 @@ function expectOnlyCommittedReads(index: HistoryIndex, report: Report): void {
   }
 }
 
-/** Checks that the final reads include every record of every committed or partly observed transaction. */
+/**
+ * Checks that the reads at the end of the run include all records of a transaction if the transaction was committed, or if a
+ * consumer has seen any of its records.
+ */
 function expectWholeTransactions(index: HistoryIndex, report: Report): void {
   for (const send of index.sends.values()) {
     if (send.transaction === undefined || !isCommitted(index, send) || mayBeGone(index, send.key)) continue;
@@ -57,7 +60,10 @@ function mayBeGone(index: HistoryIndex, key: Key): boolean {
   return isDoomed(index, key) || trimmedTo(index, key) > 0;
 }
 
-/** Checks that the copy job copied every input record below its committed offset exactly once, and copied no later record. */
+/**
+ * Checks the exactly-once job that copies records from input to output partitions. Each input record below the job's committed
+ * offset must have exactly one copy, and later input records must have none.
+ */
 function expectCopies(index: HistoryIndex, report: Report): void {
   const ends = index.others.flatMap(({ event }) => (event.op === 'copied' ? [event] : []));
   if (ends.length === 0) return;

@@ -27,7 +27,7 @@ export interface Counts {
   readonly unknown: number;
   /** The number of distinct values that any consumer has read. */
   readonly read: number;
-  /** The number of values that non-idempotent producers wrote at more than one offset, which is allowed. */
+  /** The number of values that a non-idempotent producer wrote at more than one offset. Such duplicates are allowed. */
   readonly repeated: number;
 }
 

@@ -6,7 +6,7 @@
  * value identifies a send.
  */
 
-/** A partition, written as `topic/partition`. */
+/** A partition name in the form `<topic>/<partition>`. */
 export type Key = string;
 
 /** One record is about to be sent. `value` is unique in the history. */
@@ -20,7 +20,7 @@ export interface SendInvoked {
   readonly isWeak?: boolean;
   /** The name of the record's transaction, which is unique in the history. */
   readonly transaction?: string;
-  /** The input record that this record is a copy of. The input offset is committed in the same transaction. */
+  /** The input record from which this record was copied. The offset of the input record is committed in the same transaction. */
   readonly copyOf?: { readonly key: Key; readonly offset: number };
 }
 
@@ -32,7 +32,10 @@ export interface SendAcknowledged {
   readonly offset: number;
 }
 
-/** A send failed. `fail` means definitely not written. `info` means unknown, for example after a timeout or a lost connection. */
+/**
+ * A send failed. The type `fail` means that the record was definitely not written. The type `info` means that the outcome is
+ * unknown, for example after a timeout or a lost connection.
+ */
 export interface SendEnded {
   readonly op: 'send';
   readonly type: 'fail' | 'info';
@@ -95,7 +98,7 @@ export interface Trimmed {
   readonly process: string;
   readonly key: Key;
   readonly offset: number;
-  /** True if a fenced replica that still has the records may become the leader. Only the simulator can know this. */
+  /** True if the deleted records still exist on a fenced replica that may become the leader. Only the simulator can know this. */
   readonly mayComeBack?: boolean;
 }
 
@@ -157,13 +160,13 @@ export interface Owned {
   readonly group: string;
   readonly generation: number;
   readonly keys: readonly Key[];
-  /** The process name that identifies the member's polls in the history for the duration of this assignment. */
+  /** The process name under which the member's polls are recorded in the history while this assignment lasts. */
   readonly reader: string;
 }
 
 /**
- * One attempt by a member to commit an offset. `fail` means that it was definitely rejected, because the member or its
- * generation is stale.
+ * One attempt by a group member to commit an offset. The type `fail` means that the commit was definitely rejected, because the
+ * member id or generation was stale.
  */
 export interface GroupCommitted {
   readonly op: 'group-commit';
@@ -186,7 +189,10 @@ export interface GroupRead {
   readonly offset: number;
 }
 
-/** An attempt by the run's only admin client to change a setting, or that client's final read of the setting. */
+/**
+ * An event of the run's only admin client: either an attempt to change a setting, or a read of the setting at the end of the
+ * run.
+ */
 export interface SettingChanged {
   readonly op: 'setting';
   readonly type: 'invoke' | 'ok' | 'fail' | 'info' | 'read';
@@ -206,8 +212,8 @@ export interface ProducerIdGiven {
 export type Right = 'READ' | 'WRITE' | 'DESCRIBE';
 
 /**
- * One request by the guest principal to one broker. `served` means that it was authorized, and `refused` that it got an
- * authorization error.
+ * One request from the guest user to one broker. `served` means that the request was authorized, and `refused` means that it
+ * failed with an authorization error.
  */
 export interface RightUsed {
   readonly op: 'right';
@@ -231,7 +237,7 @@ export interface Intruded {
   readonly request: string;
 }
 
-/** A response or an error that no fault explains. */
+/** An unexpected response or error, which cannot be explained by any injected fault. */
 export interface Unexpected {
   readonly op: 'unexpected';
   readonly process: string;
@@ -272,8 +278,8 @@ export interface History {
   /** True if the cluster was allowed to lose acknowledged records, so that only violations unrelated to loss are reported. */
   readonly isLossy?: boolean;
   /**
-   * True if a partition's only replica repaired corrupt leader epochs, in which case a record's epoch may have changed since
-   * the record was read (B3).
+   * True if corrupt leader epochs were repaired on a partition's only replica. In that case, a record's leader epoch may have
+   * changed since the record was read (B3).
    */
   readonly hasRepairedEpochs?: boolean;
   readonly events: readonly HistoryEvent[];

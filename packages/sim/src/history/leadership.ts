@@ -8,7 +8,7 @@ import type { HistoryIndex } from './checker-index.ts';
 import type { Key } from './history.ts';
 
 interface EpochEvidence {
-  /** The position in the history of the event that proves that the epoch had started. */
+  /** A position in the history. The event at this position proves that the leader epoch had already started. */
   readonly at: number;
   readonly epoch: number;
 }
@@ -30,7 +30,9 @@ export class Leadership {
     }
   }
 
-  /** Returns the latest epoch known to have started before history index `at`, or −1. */
+  /**
+   * Returns the latest leader epoch that is known to have started before position `at` in the history, or −1 if there is none.
+   */
   epochBefore(key: Key, at: number): number {
     return (this.#signs.get(key) ?? []).findLast((sign) => sign.at < at)?.epoch ?? -1;
   }

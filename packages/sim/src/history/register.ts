@@ -23,8 +23,8 @@ export class Register {
   }
 
   /**
-   * Records that a write of `value` succeeded. The write may have been started with an unknown value that turned out to be
-   * `value`.
+   * Records that a write of `value` succeeded. The write may have been registered with a placeholder, if its value was not
+   * known when it started.
    */
   ok(value: string): void {
     this.fail(this.#open.includes(value) ? value : unknownValue);

@@ -54,7 +54,7 @@ export class EventLoop {
     return this.#executed;
   }
 
-  /** The process that the current event belongs to. It remains set while `onSettled` runs. */
+  /** The process that owns the current event. This field remains set while the `onSettled` callback runs. */
   get current(): Owner | null {
     return this.#current;
   }

@@ -12,12 +12,12 @@ export class Trace {
   #low = 0x1b873593;
   #nowMs = 0;
 
-  /** If a `story` callback is given, it receives every trace line. Otherwise, only the most recent lines are kept. */
+  /** If the `story` callback is provided, it is called with every trace line. Otherwise, only the most recent lines are kept. */
   constructor(story: ((line: string) => void) | null = null) {
     this.#story = story;
   }
 
-  /** Whether tracing is on. Expensive details can be skipped if it is not. */
+  /** Whether tracing is enabled. If it is disabled, callers can skip building trace messages that are expensive to format. */
   get isTracing(): boolean {
     return this.#story !== null;
   }

@@ -120,8 +120,8 @@ export class SimNode {
   }
 
   /**
-   * Kills the process immediately. A `power` loss also discards unsynced data according to `mode`, even if no process is
-   * running.
+   * Kills the process immediately. If the cause is `power` (a power loss), unsynced data is also discarded as specified by
+   * `mode`, even if no process is running.
    */
   kill(kind: DeathKind, mode: CrashMode): void {
     const { process } = this;
@@ -140,7 +140,10 @@ export class SimNode {
     if (kind === 'power') this.database.crash(mode === 'random' ? this.#prng : null);
   }
 
-  /** Makes the process die after `calls` more mutating disk calls, in the middle of an operation (F13). */
+  /**
+   * Schedules the process to die in the middle of an operation, after it has made `calls` more calls that modify the disk
+   * (F13).
+   */
   killAtEffect(calls: number, kind: DeathKind, mode: CrashMode): void {
     const { process, fs } = this;
     if (process === null || fs === null || process.isDead) return;
@@ -243,7 +246,7 @@ export class SimNode {
   }
 }
 
-/** `broker.rack` of a node in runs that have racks. */
+/** Returns a node's `broker.rack` value, for runs that use racks. */
 export function rackOf(nodeId: number): string {
   return `rack-${nodeId}`;
 }

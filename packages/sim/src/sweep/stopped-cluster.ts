@@ -102,7 +102,7 @@ function restartVictim(sweep: SweepCluster): void {
   victim.start();
 }
 
-/** Syncs every file, as the kernel eventually does after a broker has stopped. */
+/** Syncs every file to disk, as the kernel eventually does after a broker has stopped. */
 function writeBack(disk: MemoryFs): void {
   for (const { path } of disk.files()) {
     const file = disk.open(path, 'write');
@@ -112,7 +112,10 @@ function writeBack(disk: MemoryFs): void {
   }
 }
 
-/** Creates the state left by a power loss after compaction has finished a new file, but before the old segment is deleted. */
+/**
+ * Simulates the disk state after a power loss during compaction: the compacted file is complete, but the old segment has not
+ * been deleted yet.
+ */
 function interruptCompaction(disk: MemoryFs): void {
   const directory = '/data/payments-0';
   const [first] = disk

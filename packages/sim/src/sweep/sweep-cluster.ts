@@ -15,7 +15,7 @@ import { ProcessDied } from '../world/process.ts';
 export interface SweepClusterOptions {
   readonly replicas: 1 | 3;
   readonly seed: number;
-  /** How far this cluster's wall clocks are ahead of the time at which a new simulation starts. */
+  /** The offset of this cluster's wall clocks from the default start time of a simulation. */
   readonly wallOffsetMs: number;
   /** `min.insync.replicas`. The default is 2, or 1 with a single replica. */
   readonly minIsr?: number;

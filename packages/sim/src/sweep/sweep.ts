@@ -86,7 +86,10 @@ function pickBit(prng: Prng, disk: MemoryFs, path: string): number {
   return pickByte(prng, disk, path) * 8 + prng.below(8);
 }
 
-/** Prefers the bytes that matter most: the header fields outside a batch's CRC, and a file's last batch or entry. */
+/**
+ * Chooses the position to corrupt, favoring the bytes that matter most: the header fields that a batch's CRC does not cover,
+ * and the last batch or entry of a file.
+ */
 function pickByte(prng: Prng, disk: MemoryFs, path: string): number {
   const sizeBytes = disk.contentOf(path)?.length ?? 0;
   if (/\.log(\.swap)?$/.test(path)) {

@@ -29,7 +29,7 @@ export interface TrialResult {
   readonly lines: readonly string[];
 }
 
-/** The control trial: a restart without corruption. */
+/** Runs the baseline trial, which restarts the cluster without corrupting anything. */
 export const noFlip: Flip = { path: '', bit: 0 };
 
 export function runTrial(stopped: StoppedCluster, flip: Flip): TrialResult {
@@ -88,7 +88,7 @@ function start(sweep: SweepCluster, { path, bit }: Flip): boolean {
 }
 
 interface Found {
-  /** Values by `<topic>-<partition>@<offset>`. */
+  /** The record values, keyed by `<topic>-<partition>@<offset>`. */
   readonly values: ReadonlyMap<string, string>;
   readonly committedOffset: number | undefined;
   /** The record that was looked up by its timestamp, and the offset that the broker returned. */
@@ -135,8 +135,9 @@ async function consumeToEnd(
 }
 
 /**
- * Compares the records that were read with those that were acknowledged. If records are missing, returns the loss when it was
- * unavoidable with a single replica, and throws otherwise.
+ * Compares the records that were read with the records that were acknowledged. Missing records are tolerated only if the
+ * cluster has a single replica and could not have avoided the loss. In that case the loss is returned. Any other loss causes an
+ * exception.
  */
 function judge(stopped: StoppedCluster, flip: Flip, found: Found): 'batch lost' | 'deletion undone' | null {
   const isOnlyCopy = stopped.replicas === 1;

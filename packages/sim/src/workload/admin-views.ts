@@ -101,8 +101,12 @@ export async function setTopicConfig(
 }
 
 /**
- * Reads the named settings from a broker. Names have the form "topic x", "partitions of x", or "key of x" for a config.
- * Partition counts and configs of nonexistent topics are omitted.
+ * Reads the named settings from a broker. Each name has one of these forms:
+ * - `topic <topicName>` reads the topic's id.
+ * - `partitions of <topicName>` reads the topic's partition count.
+ * - `<configName> of <topicName>` reads a topic config.
+ *
+ * If a topic does not exist, its partition count and configs are omitted from the result.
  */
 export async function readSettings(cluster: Cluster, names: readonly string[]): Promise<Map<string, string>> {
   const metadata = await cluster.fetchMetadata(null);

@@ -50,7 +50,7 @@ interface OwnTopic {
 class Admin {
   readonly #context: WorkloadContext;
   readonly #client: SimClient;
-  /** The possible values of each setting, given the attempts so far. */
+  /** The values that each setting may currently have, based on the changes that this client has attempted so far. */
   readonly #registers = new Map<string, Register>();
   readonly #topics: OwnTopic[] = [];
   #created = 0;
@@ -95,8 +95,8 @@ class Admin {
   }
 
   /**
-   * Attempts one change and records the attempt in the history. If the new value is not known in advance, the outcome of the
-   * attempt supplies it. Returns whether the change succeeded.
+   * Attempts one change and records the attempt in the history. If the new value is not known in advance, it is taken from the
+   * result of the attempt. Returns whether the change succeeded.
    */
   async #change(name: string, value: string, work: () => Promise<ChangeOutcome>): Promise<boolean> {
     this.#recordValue(name, value, 'invoke');
@@ -178,8 +178,8 @@ class Admin {
   }
 
   /**
-   * Reads all settings, and returns whether the result was recorded in the history. An unexpected result is not recorded until
-   * a deadline has passed, so that the read can be retried.
+   * Reads all settings and records the result in the history. If the result is unexpected and the deadline has not passed yet,
+   * it is not recorded, so that the caller can retry the read. Returns whether the result was recorded.
    */
   async #finalRead(cluster: Cluster): Promise<boolean> {
     const { nowMs } = this.#context.cluster.world.loop;

@@ -21,8 +21,8 @@ export interface AssignedGroup {
   readonly owners: AssignedOwners;
   readonly about: WatchedPartition;
   /**
-   * The offset that the next commit will use, whichever member sends it. This value only increases, so a decrease in the
-   * committed offset is a violation (D2).
+   * The offset to use in the next commit by any member. This value only increases, so any decrease in the group's committed
+   * offset is a violation (D2).
    */
   nextOffset: number;
   /** Only one commit is in flight at a time, because the order of concurrent commits would be unknown. */
@@ -54,8 +54,8 @@ export class AssignedMember {
   /** The member epoch in which this member last acquired the shared partition. */
   #ownerSince = -1;
   /**
-   * The member epoch in which this member previously acquired the shared partition. The coordinator knows that the member has
-   * since given the partition up.
+   * The member epoch of this member's previous ownership of the shared partition. The coordinator knows that this earlier
+   * ownership has ended.
    */
   #lostSince = -1;
   #ending: 'leave' | 'be away' | null = null;
@@ -157,7 +157,9 @@ export class AssignedMember {
     return this.#context.cluster.world.loop.nowMs;
   }
 
-  /** Draws the time that revoking partitions takes. Heartbeats continue meanwhile. */
+  /**
+   * Randomly chooses how long the member takes to revoke its partitions. The member keeps sending heartbeats during that time.
+   */
   #drawWork(): number {
     const { prng } = this.#client;
     if (prng.chance(0.7)) return 0;
@@ -193,7 +195,7 @@ export class AssignedMember {
     return partitions.get(topicId)?.has(partition) === true;
   }
 
-  /** Occasionally commits an offset. `hasReported` means that the last heartbeat included the owned partitions. */
+  /** Occasionally commits an offset. `hasReported` is true if the member's last heartbeat listed the partitions that it owns. */
   async #commit(cluster: Cluster, hasReported: boolean): Promise<void> {
     const group = this.#group;
     const { prng, name } = this.#client;

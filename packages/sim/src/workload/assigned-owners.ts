@@ -9,7 +9,7 @@ import type { WorkloadContext } from './context.ts';
 import { coordinationOf } from './leaders.ts';
 import { assignedGroup } from './plan.ts';
 
-/** A set of partitions, each written as `topicId/partition`. */
+/** A set of partitions, each written as `<topicId>/<partition>`. */
 export type PartitionKeys = ReadonlySet<string>;
 
 /** Returns the group's state on its coordinator, or undefined if there is no coordinator or no such group. */
@@ -40,7 +40,9 @@ export class AssignedOwners {
     this.#owned.delete(memberId);
   }
 
-  /** Replaces a member's owned partitions, and reports any that another member also owns. */
+  /**
+   * Replaces the set of partitions that a member owns. Reports a violation if another member also owns one of those partitions.
+   */
   set(memberId: string, partitions: PartitionKeys): void {
     this.#owned.set(memberId, partitions);
     const members = viewOfGroup(this.#context.cluster)?.members;
@@ -52,7 +54,7 @@ export class AssignedOwners {
     }
   }
 
-  /** Returns the partitions owned by all members, with one entry per owner. */
+  /** Returns the partitions that the members own. A partition appears once for each member that owns it. */
   all(): string[] {
     return [...this.#owned.values()].flatMap((partitions) => [...partitions]);
   }

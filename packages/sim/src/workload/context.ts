@@ -43,7 +43,7 @@ export class WorkloadContext {
   readonly recorder: Recorder;
   readonly plan: RunPlan;
   readonly prng: Prng;
-  /** The planned topics, which all ordinary clients use. */
+  /** The topics that are listed in the run's plan. All ordinary producers and consumers use these topics. */
   readonly topics: readonly TopicPlan[];
   readonly partitions: readonly WatchedPartition[];
   /** True once clients must stop starting new work. */
@@ -116,7 +116,10 @@ export class WorkloadContext {
     return [...this.#open.values()];
   }
 
-  /** Takes one record from the run's send budget. Returns false if the budget is used up. */
+  /**
+   * Counts one record against the limit on the number of records that the run may send. Returns false if the limit has been
+   * reached.
+   */
   takeRecord(): boolean {
     return this.#recordsLeft-- > 0;
   }

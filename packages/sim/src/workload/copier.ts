@@ -135,7 +135,10 @@ class Copier {
   }
 }
 
-/** Fetches a group's committed offsets by partition, with −1 for none. Waits for pending transactional commits. */
+/**
+ * Fetches a group's committed offset for each partition, using −1 if a partition has no committed offset. Waits for pending
+ * transactional offset commits to complete.
+ */
 export async function positionsOf(
   cluster: Cluster,
   partitions: readonly WatchedPartition[],

@@ -21,7 +21,7 @@ const pollMs = 300;
 export class DelayedTopic {
   readonly #context: WorkloadContext;
   readonly #ends: VisibleEnds;
-  /** Each partition's values that have been sent but not yet read, in send order. */
+  /** For each partition, the values that have been sent but not yet read, in the order in which they were sent. */
   readonly #unread: string[][] = partitions.map(() => []);
 
   constructor(context: WorkloadContext, ends: VisibleEnds) {

@@ -11,7 +11,10 @@ import { leadershipOf } from './leaders.ts';
 import { guestTopic } from './plan.ts';
 
 const meanPauseMs = 120;
-/** How long after the controller becomes responsive again a timed-out ACL change may still take effect. */
+/**
+ * An ACL change that timed out may still take effect later. This is how long it may take to do so, measured from the time when
+ * the controller becomes responsive again.
+ */
 const lateChangeMs = 1_500;
 
 const entry: Acl = {

@@ -100,7 +100,9 @@ export interface OffsetsQuery {
   readonly partitions: readonly WatchedPartition[];
 }
 
-/** Fetches a group's committed offsets, with −1 for none. Returns undefined if the request fails. */
+/**
+ * Fetches a group's committed offsets, using −1 if a partition has no committed offset. Returns undefined if the request fails.
+ */
 export async function readGroupOffsets(context: WorkloadContext, query: OffsetsQuery): Promise<Map<Key, number> | undefined> {
   const { process, group, cluster, partitions } = query;
   const { recorder } = context;
@@ -143,8 +145,8 @@ async function sendOffsetFetch(context: WorkloadContext, query: OffsetsQuery, no
 }
 
 /**
- * Returns the metadata string to commit with an offset. The string makes it possible to detect a response that combines the
- * offset of one commit with the metadata of another.
+ * Returns the metadata string to commit with an offset. The string lets the client detect an inconsistent response, in which
+ * the offset and the metadata come from different commits.
  */
 function metadataOf(offset: number): string {
   return `at ${offset}`;

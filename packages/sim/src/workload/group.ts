@@ -33,7 +33,7 @@ const defaultSessionTimeoutMs = '6000';
 const pollIntervalMs = 300;
 interface Slot {
   readonly number: number;
-  /** The slot's current client, or null while the slot is vacant. */
+  /** The client that currently fills this member slot in the group, or null if the slot is vacant. */
   client: SimClient | null;
   member: Member | null;
   starts: number;
@@ -76,7 +76,7 @@ async function conduct(context: WorkloadContext, conductor: SimClient, slots: re
   await cluster.close();
 }
 
-/** Starts a member in a vacant slot, or makes the current member leave or crash. */
+/** Starts a new group member if the slot is vacant. Otherwise, makes the slot's current member leave the group or crash. */
 function change(context: WorkloadContext, slot: Slot, isGraceful: boolean): void {
   const { client, member } = slot;
   if (client === null || member === null) startMember(context, slot);
@@ -120,7 +120,7 @@ class Member {
   /** The number of assignments that this process has received. */
   #assignments = 0;
   #reader = '';
-  /** The positions that have been polled but not yet committed, by partition. */
+  /** For each partition, the position that the consumer has reached by polling but has not committed yet. */
   readonly #positions = new Map<Key, OffsetToCommit>();
   /** The latest position in each partition of the current assignment. */
   readonly #reached = new Map<Key, OffsetToCommit>();

@@ -50,7 +50,7 @@ export function persistentProducer(connection: Cluster): Producer {
   });
 }
 
-/** Tracks the furthest that any node's wall clock has been ahead of the true time. */
+/** Tracks the maximum amount by which any node's wall clock has been ahead of the true time. */
 export class FastestClock {
   readonly name = 'FastestClock';
   /** The initial value is 0, because the clients' clocks are not skewed. */

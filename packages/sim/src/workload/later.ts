@@ -13,7 +13,7 @@ import { paymentPartitions, Payments } from './payments.ts';
 import { laterTopics, narrowBytes, retryDelaysMs } from './plan.ts';
 import { Scheduler } from './schedulers.ts';
 
-/** The name prefix of the clients that write. */
+/** The prefix of the names of all clients that write data. */
 const writerPrefix = 'later-';
 
 export class LaterWorkload {

@@ -14,8 +14,8 @@ const topic = compactedTopic;
 const partition = 0;
 const keys = 5;
 /**
- * The number of keys written by a producer that has a short timeout. If the last write to such a key is truncated, the key's
- * previous value must still exist.
+ * The number of keys that are written by the producer with a short timeout. If the last write to such a key is lost in a log
+ * truncation, the key's previous value must still exist.
  */
 const rareKeys = 20;
 const hastyMs = 400;
@@ -72,8 +72,8 @@ class Ledger {
   }
 
   /**
-   * Writes each key once with a separate producer. After compaction, only that producer's batch headers remain, because the
-   * broker needs them to detect duplicates (C1).
+   * Writes each key once, using a separate producer. After these records have been compacted away, their batch headers remain
+   * in the log, because the broker needs them to detect duplicates (C1).
    */
   async #seedKeys(cluster: Cluster): Promise<void> {
     const producer = this.#newProducer(cluster, timeoutMs);

@@ -46,7 +46,10 @@ async function act(context: WorkloadContext, { prng }: SimClient, cluster: Clust
   await alterReassignments(cluster, moves, { allowsOtherFactor: prng.chance(0.9) });
 }
 
-/** Draws a new replica set for a partition. It usually has the same size, and is never smaller than min ISR. */
+/**
+ * Randomly chooses a new replica set for a partition. The new set is usually the same size as the current set, and is never
+ * smaller than `min.insync.replicas`.
+ */
 async function drawMove(context: WorkloadContext, prng: Prng, cluster: Cluster): Promise<Reassignment | null> {
   const planned = pick(prng, context.topics);
   const { topics } = await cluster.fetchMetadata(prng.chance(0.2) ? [offsetsTopic] : [planned.name]);

@@ -21,7 +21,7 @@ export interface WorkloadPlan {
   readonly roughMembers: number;
   /** The number of members in the KIP-848 consumer group. Its topics are created, expanded and deleted during the run. */
   readonly assignedMembers?: number;
-  /** The number of workers in the share group, which subscribes to all planned topics. */
+  /** The number of consumers in the share group. The group subscribes to all topics in the run's plan. */
   readonly shareWorkers?: number;
   /** The share group's delivery count limit. */
   readonly deliveryCountLimit?: number;
@@ -40,8 +40,8 @@ export interface WorkloadPlan {
   /** Whether an admin client creates, expands, alters and deletes its own topics, and requests elections. */
   readonly hasAdmin: boolean;
   /**
-   * Whether the admin client also requests unclean elections. It does so only for its own topics whose names start with
-   * `uncleanPrefix`.
+   * Whether the admin client also requests unclean elections. It requests them only for topics that it created with a name that
+   * starts with `uncleanPrefix`.
    */
   readonly mayElectUnclean: boolean;
   /** Whether a client uses a topic that is repeatedly deleted and recreated under the same name (A25). */
@@ -66,7 +66,7 @@ export interface WorkloadPlan {
   readonly lateRequests?: number;
   /** Whether guest clients use a topic while their ACLs change. Applies only to runs with authentication. */
   readonly hasGuest?: boolean;
-  /** Whether a client deletes old records from the last planned topic. */
+  /** Whether a client deletes old records from the last topic in the run's plan. */
   readonly hasTrimmer: boolean;
   /** The mean time between DeleteRecords requests. Default: one second. */
   readonly trimPauseMs?: number;
@@ -88,7 +88,10 @@ export interface WorkloadPlan {
   readonly compression: number;
 }
 
-/** The name prefix of the admin client's topics that are allowed to lose records in unclean elections. */
+/**
+ * If the admin client creates a topic whose name starts with this prefix, the topic is allowed to lose records in unclean
+ * elections.
+ */
 export const uncleanPrefix = 'unclean-';
 /** The topic that is repeatedly deleted and recreated. */
 export const tenantTopic = 'phoenix';
@@ -110,7 +113,7 @@ export const laterTopics = {
   payments: 'payments',
   letters: 'dlq.later',
 } as const;
-/** The `max.message.bytes` of the `narrow` topic. */
+/** The `max.message.bytes` value of the `narrow` topic, a target topic with a small message size limit. */
 export const narrowBytes = 400;
 export const retryDelaysMs: readonly number[] = [100, 350];
 
@@ -124,8 +127,8 @@ export function hasOwnEpochs({ transactionVersion = 2 }: WorkloadPlan): boolean 
 }
 
 /**
- * Returns the probability that a transactional request is delayed. The probability is 0 below transaction version 2, because
- * there a delayed EndTxn can end the next transaction (KAFKA-17754).
+ * Returns the probability that a transactional request is delayed. The probability is 0 for transaction versions below 2,
+ * because in those versions a delayed EndTxn request can end the next transaction (KAFKA-17754).
  */
 export function lateRequestsOf(workload: WorkloadPlan): number {
   return hasOwnEpochs(workload) ? (workload.lateRequests ?? 0) : 0;

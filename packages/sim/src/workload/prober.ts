@@ -15,7 +15,7 @@ export interface ProbeTarget {
 }
 
 const offsetForLeaderEpoch = { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse };
-/** An epoch increment larger than any that occurs in a run. */
+/** An amount to add to a leader epoch to get a future epoch that no run ever reaches. */
 const farAhead = 1_000;
 /** The maximum number of epochs in one request. */
 const maxEpochs = 8;

@@ -67,7 +67,7 @@ export async function fetchLogBounds({ partitions }: WorkloadContext, cluster: C
   return { starts, ends };
 }
 
-/** Draws consumer options, sometimes with small limits so that polls split batches. */
+/** Generates random consumer options. The limits are sometimes small, so that one record batch is returned over several polls. */
 function optionsOf({ prng }: SimClient): ConsumerOptions {
   return {
     maxWaitMs,

@@ -15,8 +15,8 @@ const groupName = 'the-rough-group';
 /** A group that never has members. */
 const unusedGroup = 'nobodys-group';
 /**
- * A member's two connections. One carries the requests that block during a rebalance, and the other carries requests that must
- * not be queued behind those.
+ * A member's two connections. The first is for requests that block during a rebalance. The second is for requests that must not
+ * wait behind a blocked request.
  */
 const waitingLane = 'waiting';
 const hastyLane = 'hasty';
@@ -30,8 +30,8 @@ const maxRebalanceTimeoutMs = 800;
 /** The state that all members share. */
 interface Group {
   /**
-   * The offset that the next commit will use, whichever member sends it. This value only increases, so a decrease in the
-   * committed offset is a violation (D2).
+   * The offset to use in the next commit by any member. This value only increases, so any decrease in the group's committed
+   * offset is a violation (D2).
    */
   nextOffset: number;
   readonly about: WatchedPartition;
@@ -202,7 +202,7 @@ class RoughMember {
     return joined;
   }
 
-  /** While a JoinGroup is pending, sends another one or leaves the group. */
+  /** While a JoinGroup request is pending, either sends a second JoinGroup request or leaves the group. */
   async #pester(cluster: Cluster, joining: Promise<unknown>): Promise<void> {
     const { prng } = this.#client;
     await Promise.race([joining.catch(() => undefined), this.#client.sleep(prng.between(5, this.#rebalanceTimeoutMs))]);

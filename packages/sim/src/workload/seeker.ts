@@ -82,7 +82,10 @@ class Session {
     this.#partitions.set(about.key, { about, start, end, position: this.#client.prng.between(start, end) });
   }
 
-  /** Randomly changes the session. Returns the added or repositioned partitions, and the removed ones. */
+  /**
+   * Makes random changes to the fetch session. Returns the partitions that were added or given a new fetch offset, and the
+   * partitions that were removed.
+   */
   #change(): [SessionPartition[], SessionPartition[]] {
     const { prng } = this.#client;
     const dropped: SessionPartition[] = [];

@@ -41,7 +41,10 @@ interface Holder {
 interface Entry {
   deliveries: number;
   isDone: boolean;
-  /** The worker whose ACCEPT or REJECT acknowledgement the broker confirmed, or null if there is none. */
+  /**
+   * The worker that accepted or rejected the record and received a successful response from the broker, or null if no worker
+   * has done so.
+   */
   settledBy: string | null;
   /** Whether any worker has sent an ACCEPT or REJECT acknowledgement for the record, regardless of the response. */
   mayBeAccepted: boolean;
@@ -59,7 +62,10 @@ interface Entry {
 interface SuspectedViolation {
   readonly error: string;
   readonly sinceMs: number;
-  /** The violation is reported only after each of these share sessions has been shown to be alive. */
+  /**
+   * The share sessions that are involved in the violation. The violation is reported only after a successful request has proved
+   * that each of these sessions was still alive.
+   */
   readonly sessions: Set<WorkerSession>;
 }
 
@@ -78,7 +84,10 @@ export class ShareBook {
   readonly deliveryCountLimit: number;
   readonly #context: WorkloadContext;
   readonly #entries = new Map<string, Entry>();
-  /** The number of fetches per partition that got no response. Each of them may have increased a record's delivery count. */
+  /**
+   * For each partition, the number of fetches that received no response. Each such fetch may have increased a record's delivery
+   * count.
+   */
   readonly #lostFetches = new Map<string, number>();
   readonly #leaderEpochs = new Map<string, number>();
   #suspected: SuspectedViolation[] = [];
@@ -179,7 +188,10 @@ export class ShareBook {
     }
   }
 
-  /** Lists the records below the final end offsets that are neither processed nor at the delivery count limit. */
+  /**
+   * Lists the unfinished records. A record is unfinished if it is below its partition's final end offset, has not been
+   * processed, and has not reached the delivery count limit.
+   */
   missing(): string[] {
     const { starts, ends } = this.#context;
     if (ends === null) return ['ends'];
@@ -195,8 +207,8 @@ export class ShareBook {
   }
 
   /**
-   * Lists the records that must be in the dead-letter topic: those that were rejected or ran out of delivery attempts, and that
-   * no worker can have accepted.
+   * Lists the records that must be in the dead-letter topic. These records were rejected or ran out of delivery attempts. A
+   * record is excluded if any worker may have accepted it.
    */
   requiredDeadLetters(): string[] {
     return [...this.#entries].filter(([, entry]) => entry.isGivenUp && !entry.mayBeAccepted).map(([record]) => record);

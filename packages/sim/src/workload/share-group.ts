@@ -64,7 +64,8 @@ function change({ prng }: SimClient, slot: Slot, start: (slot: Slot) => void): v
 }
 
 /**
- * Configures the group, and waits until every broker has the config. A worker that started earlier could skip existing records.
+ * Sets the share group's config, and waits until every broker has applied it. If a worker started before that, it could skip
+ * the records that already exist.
  */
 async function configure(
   context: WorkloadContext,

@@ -16,13 +16,13 @@ import { nameOf, toValue } from './values.ts';
 const topic = tenantTopic;
 const partition = 0;
 const meanPauseMs = 150;
-/** The maximum number of requests per incarnation. */
+/** The maximum number of requests to send to one incarnation of the topic before it is deleted and recreated. */
 const maxRequests = 12;
 const maxDecompressedBytes = 1_048_576;
 
 interface Incarnation {
   readonly topicId: string;
-  /** The incarnation's topic name in the history. */
+  /** The name under which this incarnation of the topic appears in the history. */
   readonly name: string;
   readonly key: Key;
   /** The next offset to fetch. */
@@ -72,7 +72,10 @@ class Tenant {
     await this.#client.sleep(pauseOf(this.#client.prng, meanPauseMs));
   }
 
-  /** Creates the next incarnation. Returns null on failure, after trying to delete any leftover topic of that name. */
+  /**
+   * Creates the next incarnation of the topic. If that fails, tries to delete any leftover topic with the same name, and
+   * returns null.
+   */
   async #create(cluster: Cluster): Promise<Incarnation | null> {
     const replicationFactor = Math.min(this.#client.prng.between(1, 3), this.#context.cluster.nodes.length);
     let topicId: string | null = null;

@@ -1,5 +1,5 @@
 /**
- * A client that deletes the oldest records of the last planned topic.
+ * A client that deletes the oldest records of the last topic in the run's plan.
  */
 import { deleteRecords, listOffsets } from '@jackdaw/client';
 import { pauseOf, pick, singleAttempt, type WorkloadContext } from './context.ts';

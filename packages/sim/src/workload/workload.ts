@@ -32,7 +32,7 @@ import { startTrimmer } from './trimmer.ts';
 import { startVoterOperator } from './voter-operator.ts';
 
 const pauseMs = 100;
-/** The topic configs that can cause a planned topic's records to be deleted automatically. */
+/** The topic configs that can cause the broker to delete records automatically from the topics in the run's plan. */
 const lossyConfigs: readonly string[] = ['retention.ms', 'retention.bytes', 'cleanup.policy'];
 
 export class SimWorkload {
@@ -57,7 +57,7 @@ export class SimWorkload {
     return this.#later.checks;
   }
 
-  /** Starts the clients. The planned topics must already exist. */
+  /** Starts the clients. The topics in the run's plan must already exist. */
   start(): void {
     const context = this.#context;
     for (const { name, configs } of context.topics) {

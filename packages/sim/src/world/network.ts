@@ -14,14 +14,17 @@ export interface NetworkKnobs {
   readonly stragglerMs: number;
 }
 
-/** The upper limit on the mean latency after healing. */
+/** The upper limit on the mean network latency after all faults have ended. */
 const calmDelayMs = 1;
 
 export class Network {
   readonly #loop: EventLoop;
   readonly #prng: Prng;
   readonly #knobs: NetworkKnobs;
-  /** The blocked links, keyed by `from>to`, each with its start time and the number of faults that block it. */
+  /**
+   * The blocked links. Each key consists of the sending host and the receiving host, separated by a ">" character. Each value
+   * holds the time when the link was blocked and the number of faults that are blocking it.
+   */
   readonly #blocked = new Map<string, { readonly sinceMs: number; holders: number }>();
   /** The extra latency of each slow link, in ms. */
   readonly #slow = new Map<string, number>();

@@ -10,7 +10,7 @@ import { ProcessDied, type SimProcess } from './process.ts';
 export class ProcessFs implements Fs {
   readonly #disk: MemoryFs;
   readonly #process: SimProcess;
-  /** The number of mutating calls left before the process dies, or null if no death is scheduled. */
+  /** The number of disk-modifying calls that the process can still make before it is killed, or null if no kill is scheduled. */
   #dieAfter: number | null = null;
   #die: () => void = () => undefined;
 
@@ -19,7 +19,10 @@ export class ProcessFs implements Fs {
     this.#process = process;
   }
 
-  /** Makes the process die after `calls` more mutating calls. The fatal call has no effect. */
+  /**
+   * Schedules the process to die after `calls` more calls that modify the disk. The call during which the process dies has no
+   * effect on the disk.
+   */
   dieAfter(calls: number, die: () => void): void {
     this.#dieAfter = calls;
     this.#die = die;

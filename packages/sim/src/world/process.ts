@@ -21,7 +21,7 @@ export const rightClock: Readonly<ClockFault> = { wallOffsetMs: 0, rate: 1, mono
 /** The true wall-clock time at the start of a run. */
 export const epochMs = 1_760_000_000_000;
 
-/** Thrown to unwind a dead process's code, so that it has no further effects. */
+/** Thrown to unwind the stack of a simulated process that has been killed, so that its code has no further effects. */
 export class ProcessDied extends Error {
   override readonly name = 'ProcessDied';
 }
@@ -76,7 +76,10 @@ export class SimProcess implements Owner {
   }
 }
 
-/** With `killed`, the kernel closes the process's sockets. With `power`, the machine simply goes silent. */
+/**
+ * If the cause is `killed`, the kernel closes the process's sockets. If the cause is `power` (a power loss), the machine simply
+ * stops responding.
+ */
 export type DeathKind = 'killed' | 'power';
 
 /** Node's timers wait at least one millisecond. */

@@ -10,7 +10,7 @@ import type { Database, DatabaseOperation } from '@jackdaw/broker';
 import { StorageError } from '@jackdaw/log';
 import { ProcessDied, type SimProcess } from './process.ts';
 
-/** The keys of the Raft log entries whose writes have been confirmed to the writer. */
+/** The keys of the Raft log entries that the database has acknowledged as written. */
 export interface WrittenLog {
   readonly keys: ReadonlySet<string>;
   /** Incremented whenever `keys` is modified. */
@@ -20,9 +20,12 @@ export interface WrittenLog {
 const entryPrefix = 'e';
 
 export class DatabaseDisk {
-  /** The log entries whose writes were confirmed to the process that most recently opened the database. */
+  /**
+   * The log entries that the database has acknowledged as written. This reflects the view of the last process to open the
+   * database.
+   */
   written: WrittenLog = { keys: new Set(), changes: 0 };
-  /** All written batches, oldest first. The first `#durable` of them survive any crash. */
+  /** All write batches, oldest first. The `#durable` field counts the leading batches that are guaranteed to survive a crash. */
   #batches: DatabaseOperation[][] = [];
   #durable = 0;
   /** While true, every write fails. */
@@ -129,7 +132,7 @@ export class DatabaseDisk {
     });
   }
 
-  /** Merges all batches into one, once they are all durable. */
+  /** Merges all write batches into a single batch, provided that all of them are durable. */
   #fold(): void {
     const operations = [...this.content()].map(([key, value]): DatabaseOperation => ({ type: 'put', key, value }));
     this.#batches = [operations];

@@ -18,7 +18,7 @@ export interface RpcKnobs {
   /** The probability that a Raft message is lost. */
   readonly loss: number;
   readonly duplicates: number;
-  /** The probability that a Raft message is held until a later one has overtaken it. */
+  /** The probability that a Raft message is held back and delivered after a later message. */
   readonly reordering: number;
   /** The probability that an inter-broker transaction request or response is delayed. */
   readonly lateCalls?: number;

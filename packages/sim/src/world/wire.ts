@@ -12,8 +12,9 @@ import { ProcessDied, type SimProcess } from './process.ts';
 export interface EndEvents {
   onPayload(payload: Uint8Array): void;
   /**
-   * Called when the peer has received `bytes`. The call happens outside this process's events, so the handler must not act
-   * directly. Instead, it returns a callback for the process to run.
+   * Called when the peer has received `bytes`. This handler is called outside the events of the process that owns the
+   * connection, so it must not change any state itself. Instead, it returns a callback, which is then run as an event of that
+   * process.
    */
   onTaken(bytes: number): (() => void) | null;
   onEnd(reason: string): void;
@@ -354,8 +355,8 @@ export class Wires {
   }
 
   /**
-   * Handles one end of a connection disappearing without notice. The peer finds out through a keepalive timeout, or the next
-   * time it sends data to the restarted machine.
+   * Handles the case in which one end of a connection disappears without closing it. The peer detects this through a keepalive
+   * timeout, or when it next sends data after the machine has restarted.
    */
   loseSilently(lost: WireEnd): void {
     const { peer } = lost;

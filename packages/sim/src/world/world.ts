@@ -32,7 +32,10 @@ export class World {
   readonly loop: EventLoop;
   readonly network: Network;
   readonly wires: Wires;
-  /** The environment's settings. Components hold references to them, so `heal` modifies them in place. */
+  /**
+   * The environment's settings. Other components hold references to these objects, so `heal` modifies the objects in place
+   * instead of replacing them.
+   */
   readonly knobs: WorldKnobs;
   /** The default credentials of clients, or null if the run has no authentication. */
   readonly login: PasswordLogin | null;

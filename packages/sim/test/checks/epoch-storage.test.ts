@@ -1,6 +1,6 @@
 /**
- * Tests the checks that verify that the leader epoch checkpoint covers both existing records and records that were just
- * deleted.
+ * Tests the invariant checks for the leader epoch checkpoint. The checkpoint must cover both existing records and records that
+ * were just deleted.
  */
 import { test } from 'node:test';
 import { EpochStorage } from '../../src/checks/epoch-storage.ts';

@@ -50,7 +50,7 @@ export function normalEntry(index: number, term: number, text = `${index}`): Ent
   return { kind: 'normal', index, term, data: new TextEncoder().encode(text) };
 }
 
-/** Asserts that `work` throws a failure of the named check. */
+/** Asserts that `work` throws a check failure with the given check name. */
 export function assertCheckFails(check: string, work: () => void): void {
   assert.throws(work, (error) => {
     if (!(error instanceof CheckFailure)) throw error;

@@ -7,7 +7,10 @@ import { IsrPace } from '../../src/checks/isr-pace.ts';
 import type { SimCluster } from '../../src/cluster/sim-cluster.ts';
 import { assertCheckFails } from './fakes.ts';
 
-/** Runs the check once per second. `changes` specifies how many times the partition changes before each of those runs. */
+/**
+ * Runs the check once per simulated second. Each element of `changes` is the number of times that the partition changes before
+ * the corresponding run of the check.
+ */
 function checkEachSecond(changes: readonly number[]): void {
   const registration = { partitionEpoch: 0, isr: [1, 2] };
   const topics = new Map([['id', { id: 'id', name: 'orders', partitions: new Map([[0, registration]]) }]]);

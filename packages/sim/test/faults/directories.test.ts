@@ -55,7 +55,7 @@ function empty(disk: MemoryFs, directory: string): void {
 }
 
 /**
- * Picks a broker that leads a partition stored on its second disk, makes that disk fail, and waits for the broker to detect the
+ * Picks a broker that leads a partition on its second disk. Then makes that disk fail, and waits for the broker to detect the
  * failure.
  */
 function killDisk({ cluster, until }: Parameters<Parameters<typeof simulate>[0]>[0]): SimNode {

@@ -102,7 +102,7 @@ function settingOf({ services }: SimNode, name: string): number {
   return services?.config.view.number(name) ?? 0;
 }
 
-/** Returns the log of a partition of t1 that the node leads. */
+/** Returns the log of one of the partitions of topic t1 for which this node is the leader. */
 function leaderLog({ services }: SimNode): PartitionLog | undefined {
   const localReplica = [...(services?.replicas.partitions() ?? [])].find(
     ({ role, topicName }) => role.kind === 'leader' && topicName === 't1',
