@@ -29,7 +29,7 @@ export interface TrialResult {
   readonly lines: readonly string[];
 }
 
-/** Runs the baseline trial, which restarts the cluster without corrupting anything. */
+/** A placeholder that flips no bit. It is used for the baseline trial, which restarts the cluster without corrupting anything. */
 export const noFlip: Flip = { path: '', bit: 0 };
 
 export function runTrial(stopped: StoppedCluster, flip: Flip): TrialResult {

@@ -132,7 +132,7 @@ export class DatabaseDisk {
     });
   }
 
-  /** Merges all write batches into a single batch, provided that all of them are durable. */
+  /** Merges all write batches into a single batch. This is called only when all of the batches are durable. */
   #fold(): void {
     const operations = [...this.content()].map(([key, value]): DatabaseOperation => ({ type: 'put', key, value }));
     this.#batches = [operations];
