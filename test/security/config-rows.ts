@@ -56,7 +56,7 @@ export const configRows: Rows = {
     assert.equal(await admin.createTopic('red.copy', copy), 'NONE');
   },
 
-  'Set or delete a topic’s `mirror.*` configs, also by omitting them from AlterConfigs': async (tenants) => {
+  'Set or delete a topic’s `mirror.*` configs, including by omitting them from AlterConfigs': async (tenants) => {
     const { red, admin, settle } = tenants;
     await withPausedMirror(tenants);
     assert.deepEqual([await red.createTopic('red.plain'), await admin.createTopic('red.copied', copy)], ['NONE', 'NONE']);

@@ -63,7 +63,7 @@ test('D2: a generation that was never persisted may be lost, and the previous on
   assert.deepEqual(kindsOf([...forgotten, ...committed(6, 1), ...read(6)]), []);
   assert.deepEqual(kindsOf([...forgotten, ...committed(6, 1), ...read(4)]), ['lost-commit']);
   assert.deepEqual(kindsOf([...forgotten, ...committed(6, 1), ...committed(3, 1)]), ['commit-went-back']);
-  // Either of two concurrent commits may win, until a later commit follows.
+  // The offset of either concurrent commit is valid until a later commit supersedes both.
   const racing = [own('m', 1), commit('invoke', 6, 1), ...committed(4, 2, 'n'), commit('ok', 6, 1)];
   assert.deepEqual(kindsOf([...racing, ...read(4)]), []);
   assert.deepEqual(kindsOf([...racing, ...read(6)]), []);
