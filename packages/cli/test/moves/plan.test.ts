@@ -83,7 +83,7 @@ test('invalid reassignments are rejected with the value, the limit and a remedy'
   assert.equal(check('orders', [4, 5]), 'nothing is refused');
   assert.equal(
     check('orders:0', [9]),
-    'BROKER_ID_NOT_REGISTERED: broker 9 does not exist; the brokers are 1, 2, 3, 4, 5, 6; see `jackdaw broker list`',
+    'BROKER_ID_NOT_REGISTERED: broker 9 is not registered; the brokers are 1, 2, 3, 4, 5, 6; see `jackdaw broker list`',
   );
   assert.equal(
     check('orders:0', [5, 6]),
