@@ -34,7 +34,7 @@ export class CommittedRecords {
     const durable = Math.max(log.durableOffset, survived);
     // A node that was down during a reassignment reopens its log, deletes it, and may be assigned the partition again later.
     const isGone = !ghost.registration.replicas.includes(live.node.id);
-    const holder: Holder = { durable, survived, isGone, mirror: new LogMirror(log) };
+    const holder: Holder = { durable, survived, isGone, endOffset: log.logEndOffset, mirror: new LogMirror(log) };
     ghost.holders.set(live.node.id, holder);
     this.#read(seen, holder, log);
     if (former === undefined || this.#isLost(seen)) return;
@@ -56,6 +56,7 @@ export class CommittedRecords {
     const holder = seen.ghost.holders.get(seen.live.node.id);
     if (holder === undefined) return;
     const before = holder.durable;
+    holder.endOffset = log.logEndOffset;
     holder.survived = Math.min(holder.survived, log.logEndOffset);
     holder.durable = Math.max(log.durableOffset, holder.survived);
     this.#read(seen, holder, log);

@@ -19,6 +19,8 @@ export interface Holder {
   survived: number;
   /** True if the partition was reassigned away from this node, which may then delete its log and start from scratch later. */
   isGone: boolean;
+  /** The log end offset. Unlike `mirror`, it is also tracked for compacted topics. */
+  endOffset: number;
   mirror: LogMirror;
 }
 

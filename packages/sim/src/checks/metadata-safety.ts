@@ -295,7 +295,7 @@ function isLastKnownLeader({ isr, elr, lastKnownElr }: PartitionRegistration, le
  * The new leader must still hold every committed record, which `committed-records.ts` checks.
  */
 function replacesShorterLog(ghost: GhostPartition, after: PartitionRegistration, candidates: readonly number[]): boolean {
-  const endOf = (id: number): number => ghost.holders.get(id)?.mirror.batches.at(-1)?.nextOffset ?? 0;
+  const endOf = (id: number): number => ghost.holders.get(id)?.endOffset ?? 0;
   return ghost.registration.leader < 0 && candidates.some((id) => endOf(id) < endOf(after.leader));
 }
 
