@@ -185,6 +185,7 @@ test('a partition whose records do not fit in memory waits, and delivers them on
   await setEnabled('false');
   await jackdaw.createTopic('other', { configs: { 'jackdaw.schedule.enable': 'true' } });
   await jackdaw.waitFor('room for the other topic', async () => (await errorOf('other', records('1h', 250))) === '');
+  assert.equal((await listScheduledRecords(client, { topic: 'other', limit: 1_000 })).length, 250);
   await setEnabled('true');
   const waiting = /later-0 is not loaded: .* need at least \d+ bytes.* limit is 100000\..* Raise jackdaw\.schedule\.max\.bytes/;
   await jackdaw.waitFor('the partition to wait', async () => waiting.test(await errorOf('later', records('1h', 250))));

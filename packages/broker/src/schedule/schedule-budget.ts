@@ -71,7 +71,9 @@ export class ScheduleBudget {
     this.#measure();
     this.#loadedBytes += addedBytes;
     const maxLoadedBytes = this.#maxLoadedBytes(partitionBytes);
-    if (this.#loadedBytes <= maxLoadedBytes) return null;
+    // Other leaders may have read these batches since the last measurement.
+    const unmeasuredBytes = this.#unmeasured.reduce((sum, { bytes }) => sum + bytes, 0);
+    if (this.#loadedBytes + unmeasuredBytes <= maxLoadedBytes) return null;
     this.#measuredMs = -Infinity;
     this.#measure();
     if (this.#loadedBytes <= maxLoadedBytes) return null;

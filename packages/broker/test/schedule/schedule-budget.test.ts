@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ScheduleBudget } from '../../src/schedule/schedule-budget.ts';
+
+test('loading a partition counts the batches accepted since the last measurement', () => {
+  const writer = { principal: 'User:alice', host: '127.0.0.1' };
+  let heldBytes = 0;
+  const budget = new ScheduleBudget({
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    maxBytes: 100_000,
+    sizes: () => [[writer, heldBytes]],
+  });
+  assert.equal(budget.tryAdd({ writer, bytes: 80_000, isMeasured: () => heldBytes > 0 }), null);
+  heldBytes = 160_000;
+  assert.match(budget.tryLoad(80_000, 80_000) ?? '', /need at least 80000 bytes of memory, other partitions use 80000/);
+});
