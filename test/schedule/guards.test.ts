@@ -184,7 +184,11 @@ test('a partition whose records do not fit in memory waits, and delivers them on
   await jackdaw.produce('later', records('1h', 250));
   await setEnabled('false');
   await jackdaw.createTopic('other', { configs: { 'jackdaw.schedule.enable': 'true' } });
-  await jackdaw.waitFor('room for the other topic', async () => (await errorOf('other', records('1h', 250))) === '');
+  // Retry one batch at a time. Resending records that were already accepted would need memory for both copies.
+  for (let start = 0; start < 250; start += 25) {
+    const batch = records('1h', start + 25).slice(start);
+    await jackdaw.waitFor('room for the other topic', async () => (await errorOf('other', batch)) === '');
+  }
   assert.equal((await listScheduledRecords(client, { topic: 'other', limit: 1_000 })).length, 250);
   await setEnabled('true');
   const waiting = /later-0 is not loaded: .* need at least \d+ bytes.* limit is 100000\..* Raise jackdaw\.schedule\.max\.bytes/;
