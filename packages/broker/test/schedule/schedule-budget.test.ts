@@ -1,3 +1,4 @@
+/** Tests the memory limit for scheduled records. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ScheduleBudget } from '../../src/schedule/schedule-budget.ts';
