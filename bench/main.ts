@@ -47,7 +47,15 @@ async function run(request: Request, chosen: readonly Workload[]): Promise<numbe
   const micro = request.hasMicro ? await runMicros(progress) : [];
   const { sides, rounds, scale, profileDirectory, command } = request;
   const record = await runRounds({
-    ...{ sides, works: chosen, rounds, scale, profileDirectory, command, micro, progress, warmUp: request.warmUp },
+    sides,
+    works: chosen,
+    rounds,
+    scale,
+    profileDirectory,
+    command,
+    micro,
+    progress,
+    warmUp: request.warmUp,
     onProgress: (soFar) => writeRecord(request.out, soFar),
   });
   console.log(entry(record));

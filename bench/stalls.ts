@@ -112,7 +112,8 @@ async function main(): Promise<number> {
   if (values.profile !== undefined) mkdirSync(values.profile, { recursive: true });
   const settings = ['log.cleaner.backoff.ms=2000', `metadata.log.max.snapshot.interval.ms=${snapshotIntervalMs}`];
   const cluster = await BenchCluster.start(side, {
-    ...{ nodes: brokers, voters: 1 },
+    nodes: brokers,
+    voters: 1,
     settings,
     hasConsole: true,
     isProfiled: values.profile !== undefined,

@@ -85,7 +85,12 @@ const panels = rows.flatMap((row, y) =>
 const variables = [
   { name: 'datasource', type: 'datasource', query: 'prometheus' },
   {
-    ...{ name: 'job', type: 'query', datasource, refresh: 2, includeAll: true, multi: true },
+    name: 'job',
+    type: 'query',
+    datasource,
+    refresh: 2,
+    includeAll: true,
+    multi: true,
     query: 'label_values(kafka_server_brokerstate, job)',
   },
 ];

@@ -68,9 +68,15 @@ function walk(): Micro {
 function validate(native: Checksum): Micro {
   const bytes = batchOf(120);
   const options: ValidateOptions = {
-    ...{ maxMessageBytes: 1 << 20, timestampType: 'CreateTime', beforeMaxMs: Infinity, afterMaxMs: Infinity },
-    ...{ nowMs: 1_700_000_000_000, compressionType: 'producer', isCompacted: false, codecs: nodeCodecs },
-    ...{ maxDecompressedBytes: 100 << 20 },
+    maxMessageBytes: 1 << 20,
+    timestampType: 'CreateTime',
+    beforeMaxMs: Infinity,
+    afterMaxMs: Infinity,
+    nowMs: 1_700_000_000_000,
+    compressionType: 'producer',
+    isCompacted: false,
+    codecs: nodeCodecs,
+    maxDecompressedBytes: 100 << 20,
   };
   const error = validateBatches(bytes, options).error;
   if (error !== null) throw new BenchError(`the batch to measure is refused: ${JSON.stringify(error)}`);

@@ -87,8 +87,13 @@ function decodeProduce(): Micro {
 
 function encodeProduceResponse(): Micro {
   const partitionResponses = Array.from({ length: partitions }, (_, index) => ({
-    ...{ index, errorCode: 0, baseOffset: 1_000_000 + index, logAppendTimeMs: -1, logStartOffset: 0 },
-    ...{ recordErrors: [], errorMessage: null },
+    index,
+    errorCode: 0,
+    baseOffset: 1_000_000 + index,
+    logAppendTimeMs: -1,
+    logStartOffset: 0,
+    recordErrors: [],
+    errorMessage: null,
   }));
   const draft = { responses: [{ name: 'orders', partitionResponses }], throttleTimeMs: 0 };
   const bytes = Buffer.from(encodeBody(produceResponse, produceVersion, draft));
@@ -109,13 +114,20 @@ function encodeProduceResponse(): Micro {
 function encodeFetchResponse(): Micro {
   const records = Buffer.alloc(128 << 10, 1);
   const draft: FetchResponseDraft = {
-    ...{ throttleTimeMs: 0, errorCode: 0, sessionId: 7 },
+    throttleTimeMs: 0,
+    errorCode: 0,
+    sessionId: 7,
     responses: [
       {
         topicId: zeroUuid,
         partitions: Array.from({ length: partitions }, (_, partitionIndex) => ({
-          ...{ partitionIndex, errorCode: 0, highWatermark: 1_000_000, lastStableOffset: 1_000_000, logStartOffset: 0 },
-          ...{ abortedTransactions: null, records },
+          partitionIndex,
+          errorCode: 0,
+          highWatermark: 1_000_000,
+          lastStableOffset: 1_000_000,
+          logStartOffset: 0,
+          abortedTransactions: null,
+          records,
         })),
       },
     ],

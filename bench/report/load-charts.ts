@@ -13,14 +13,18 @@ export function loadCharts(record: BenchRecord): Map<string, string> {
     [
       'throughput-against-load',
       renderChart({
-        ...{ title: 'Throughput against load', x, y: { label: 'reached, MB/s', scale: 'log' } },
+        title: 'Throughput against load',
+        x,
+        y: { label: 'reached, MB/s', scale: 'log' },
         series: seriesOf(record, 'achieved'),
       }),
     ],
     [
       'latency-against-load',
       renderChart({
-        ...{ title: 'Latency against load, 99th percentile', x, y: { label: 'acknowledged after, ms', scale: 'log' } },
+        title: 'Latency against load, 99th percentile',
+        x,
+        y: { label: 'acknowledged after, ms', scale: 'log' },
         series: seriesOf(record, 'p99'),
       }),
     ],

@@ -41,10 +41,12 @@ test('the profiles of all nodes are aggregated', () => {
 test('allocations are attributed to the allocating function', () => {
   const heap: HeapProfile = {
     head: {
-      ...{ callFrame: v8('(root)'), selfSize: 0 },
+      callFrame: v8('(root)'),
+      selfSize: 0,
       children: [
         {
-          ...{ callFrame: frames.grpc, selfSize: 100 },
+          callFrame: frames.grpc,
+          selfSize: 100,
           children: [{ callFrame: frames.log, selfSize: 300, children: [] }],
         },
       ],

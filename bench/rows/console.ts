@@ -23,8 +23,19 @@ const lingerMs = 18_000;
 const topicName = 'orders-0';
 const groupName = 'billing-0';
 const routes = [
-  ...['topics', 'topics?sort=bytes&descending=1', 'topics?search=99', `topics/${topicName}`, `topics/${topicName}/partitions`],
-  ...[`topics/${topicName}/configuration`, 'groups', `groups/${groupName}`, 'brokers', 'brokers/1', 'transactions', 'moves', ''],
+  'topics',
+  'topics?sort=bytes&descending=1',
+  'topics?search=99',
+  `topics/${topicName}`,
+  `topics/${topicName}/partitions`,
+  `topics/${topicName}/configuration`,
+  'groups',
+  `groups/${groupName}`,
+  'brokers',
+  'brokers/1',
+  'transactions',
+  'moves',
+  '',
 ];
 
 export const consolePages: Workload = {
@@ -47,7 +58,11 @@ export const consolePages: Workload = {
       goal: { value: 1 },
     },
     {
-      ...{ row: 'console', key: 'console.brokers', label: 'an open tab: all three brokers', unit: '% of a core', better: 'less' },
+      row: 'console',
+      key: 'console.brokers',
+      label: 'an open tab: all three brokers',
+      unit: '% of a core',
+      better: 'less',
       goal: { value: 1 },
     },
   ],

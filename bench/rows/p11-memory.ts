@@ -19,7 +19,11 @@ export const memory: Workload = {
     { row: 'P11', key: 'idle.memory', label: 'idle: memory of a node', unit: 'MB', better: 'less', goal: { ratio: 0.3 } },
     { row: 'P11', key: 'idle.cpu', label: 'idle: CPU, all nodes', unit: 'cores', better: 'less' },
     {
-      ...{ row: 'P11', key: 'connections.memory', label: '10,000 connections: memory of the node', unit: 'MB', better: 'less' },
+      row: 'P11',
+      key: 'connections.memory',
+      label: '10,000 connections: memory of the node',
+      unit: 'MB',
+      better: 'less',
       goal: { ratio: 0.3 },
     },
     { row: 'P11', key: 'connections.each', label: 'memory of a connection', unit: 'KB', better: 'less', goal: { value: 10 } },

@@ -29,7 +29,11 @@ export const moves: Workload = {
     { row: 'P14', key: 'moves.calm', label: 'ack p99 before', unit: 'ms', better: 'less' },
     { row: 'P14', key: 'moves.p99', label: 'ack p99 meanwhile', unit: 'ms', better: 'less', goal: { ratio: 1 } },
     {
-      ...{ row: 'P14', key: 'moves.slowdown', label: 'ack p99: meanwhile / before', unit: '×', better: 'less' },
+      row: 'P14',
+      key: 'moves.slowdown',
+      label: 'ack p99: meanwhile / before',
+      unit: '×',
+      better: 'less',
       goal: { value: 1.2 },
     },
   ],

@@ -47,8 +47,13 @@ export async function runRounds(options: RunOptions): Promise<BenchRecord> {
   const { sides, works, progress } = options;
   expectProc();
   const tally: Tally = {
-    ...{ startedAt: new Date().toISOString(), tree: commitOfTree(), rounds: works.length === 0 ? 0 : options.rounds },
-    ...{ values: new Map(), failures: [], otherBusyCores: [], warmUps: {} },
+    startedAt: new Date().toISOString(),
+    tree: commitOfTree(),
+    rounds: works.length === 0 ? 0 : options.rounds,
+    values: new Map(),
+    failures: [],
+    otherBusyCores: [],
+    warmUps: {},
   };
   if (tally.rounds === 0) tally.otherBusyCores.push(await busyCores(loadSampleMs));
   await runWarm(options, tally);
@@ -58,7 +63,12 @@ export async function runRounds(options: RunOptions): Promise<BenchRecord> {
       const title = `round ${round} of ${tally.rounds}, ${side.title}`;
       tally.otherBusyCores.push(await busyCores(loadSampleMs));
       await runTurn({
-        ...{ side, works: onOwnClusters, title, progress, scale: options.scale, profileDirectory: options.profileDirectory },
+        side,
+        works: onOwnClusters,
+        title,
+        progress,
+        scale: options.scale,
+        profileDirectory: options.profileDirectory,
         record: (key, value) => addValue(tally, { key, side: side.id, round, value }),
         onFailure: (work, message) => {
           progress.line(`${title}: ${work.name} failed: ${message}`);
@@ -77,7 +87,13 @@ async function runWarm(options: RunOptions, tally: Tally): Promise<void> {
   const works = options.works.filter(({ isOnWarmCluster }) => isOnWarmCluster === true);
   if (works.length === 0 || tally.rounds === 0) return;
   await runWarmRounds({
-    ...{ sides, works, rounds: tally.rounds, scale, profileDirectory, progress, plan },
+    sides,
+    works,
+    rounds: tally.rounds,
+    scale,
+    profileDirectory,
+    progress,
+    plan,
     record: (key, at) => addValue(tally, { key, ...at }),
     onWarm: (side, result) => (tally.warmUps[side] = result),
     onFailure: (work, { side, round, message }) => {
@@ -96,9 +112,13 @@ function recordOf({ sides, works, ...options }: RunOptions, tally: Tally): Bench
     );
   return {
     schema: 1,
-    ...{ startedAt: tally.startedAt, finishedAt: new Date().toISOString(), command: options.command, ...tally.tree },
+    startedAt: tally.startedAt,
+    finishedAt: new Date().toISOString(),
+    command: options.command,
+    ...tally.tree,
     machine: thisMachine(works.length === 0 ? '' : javaVersion()),
-    ...{ scale: options.scale, rounds: tally.rounds },
+    scale: options.scale,
+    rounds: tally.rounds,
     sides: sides.map(({ id, title, isPeer, syncs }) => ({ id, title, isPeer, syncs })),
     works: works.map(({ name, title }) => ({ name, title })),
     figures: works.flatMap(({ figures }) => figures).map((spec) => ({ ...spec, values: valuesOf(spec.key) })),

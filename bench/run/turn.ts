@@ -65,7 +65,11 @@ export interface ContextParts extends Pick<WorkloadContext, 'side' | 'record' | 
 export function contextOf({ scale, profileDirectory }: TurnSettings, parts: ContextParts): WorkloadContext {
   const { side, record, shared, own, progress } = parts;
   return {
-    ...{ side, scale, record, shared, own },
+    side,
+    scale,
+    record,
+    shared,
+    own,
     release: parts.release ?? ((cluster) => cluster.close()),
     measured: (cluster, name, work) => {
       if (profileDirectory === undefined) return measured(cluster, {}, work);

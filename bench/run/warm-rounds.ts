@@ -59,12 +59,10 @@ async function runOne(
     progress.detail('touching the free memory');
     await touchFreeMemory();
     const context = contextOf(options, {
-      ...{
-        side,
-        progress,
-        shared: () => Promise.resolve(cluster),
-        own: () => Promise.reject(new Error('no cluster of its own')),
-      },
+      side,
+      progress,
+      shared: () => Promise.resolve(cluster),
+      own: () => Promise.reject(new Error('no cluster of its own')),
       record: (key, value) => record(key, { side: side.id, round, value }),
     });
     await work.run(context);

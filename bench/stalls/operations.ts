@@ -47,10 +47,28 @@ export const sharedTopic = 'shared';
 export const members = 200;
 
 const pages = [
-  ...['/session', '/overview', '/brokers', '/timeline', '/history', '/history?topic=orders-7', '/partitions?limit=10000'],
-  ...['/topics', '/topics?limit=500&sort=bytes&descending=1', '/topics?limit=500&sort=state', '/topics?search=99'],
-  ...['/topics/orders-7', '/topics/orders-7/config', '/topics/orders-7/messages', '/brokers/1/config'],
-  ...['/groups', '/groups?limit=500&sort=lag', '/groups/billing-7', '/transactions', '/moves', '/users', '/quotas'],
+  '/session',
+  '/overview',
+  '/brokers',
+  '/timeline',
+  '/history',
+  '/history?topic=orders-7',
+  '/partitions?limit=10000',
+  '/topics',
+  '/topics?limit=500&sort=bytes&descending=1',
+  '/topics?limit=500&sort=state',
+  '/topics?search=99',
+  '/topics/orders-7',
+  '/topics/orders-7/config',
+  '/topics/orders-7/messages',
+  '/brokers/1/config',
+  '/groups',
+  '/groups?limit=500&sort=lag',
+  '/groups/billing-7',
+  '/transactions',
+  '/moves',
+  '/users',
+  '/quotas',
 ];
 
 const requests: readonly (readonly [name: string, ask: (stage: Stage) => Promise<unknown>])[] = [
@@ -139,9 +157,14 @@ async function readAll({ client }: Stage): Promise<void> {
   await onAll(client, (id) => {
     const leaderTopics = topics.filter(({ partitions }) => partitions.some(({ leaderId }) => leaderId === id));
     return client.callNode(id, apis.fetch, {
-      ...{ maxWaitMs: 100, minBytes: 1, maxBytes: 1_000_000, sessionId: 0, sessionEpoch: 0 },
+      maxWaitMs: 100,
+      minBytes: 1,
+      maxBytes: 1_000_000,
+      sessionId: 0,
+      sessionEpoch: 0,
       topics: leaderTopics.map(({ name, topicId }) => ({
-        ...{ topic: name, topicId },
+        topic: name,
+        topicId,
         partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }],
       })),
     });

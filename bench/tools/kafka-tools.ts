@@ -38,10 +38,18 @@ export type Progress = (text: string) => void;
 export async function produce(cluster: BenchCluster, load: ProduceLoad, progress: Progress): Promise<ProducerSummary> {
   const args = [
     ...connectionArgs(cluster, load.topic),
-    ...['--num-records', String(load.records), '--record-size', String(load.recordBytes)],
-    ...['--throughput', String(load.rate ?? -1), '--reporting-interval', String(reportEveryMs)],
+    '--num-records',
+    String(load.records),
+    '--record-size',
+    String(load.recordBytes),
+    '--throughput',
+    String(load.rate ?? -1),
+    '--reporting-interval',
+    String(reportEveryMs),
     ...(load.warmupRecords === undefined ? [] : ['--warmup-records', String(load.warmupRecords)]),
-    ...['--command-property', 'acks=all', ...load.properties],
+    '--command-property',
+    'acks=all',
+    ...load.properties,
   ];
   const onLine = (line: string): void => {
     const found = /records sent, [\d.]+ records\/sec \(([\d.]+) MB\/sec\), ([\d.]+) ms avg/.exec(line);
@@ -54,7 +62,7 @@ export async function consume(
   cluster: BenchCluster,
   load: { readonly topic: string; readonly records: number },
 ): Promise<ConsumerSummary> {
-  const args = [...connectionArgs(cluster, load.topic), ...['--num-records', String(load.records), '--timeout', '60000']];
+  const args = [...connectionArgs(cluster, load.topic), '--num-records', String(load.records), '--timeout', '60000'];
   return readConsumerSummary(await runTool({ className: 'ConsumerPerformance', args, timeoutMs: toolTimeoutMs }));
 }
 
@@ -63,7 +71,7 @@ export async function shareConsume(
   cluster: BenchCluster,
   { topic, records, group }: { readonly topic: string; readonly records: number; readonly group: string },
 ): Promise<ConsumerSummary> {
-  const args = [...connectionArgs(cluster, topic), ...['--num-records', String(records), '--group', group, '--timeout', '60000']];
+  const args = [...connectionArgs(cluster, topic), '--num-records', String(records), '--group', group, '--timeout', '60000'];
   return readShareConsumerSummary(await runTool({ className: 'ShareConsumerPerformance', args, timeoutMs: toolTimeoutMs }));
 }
 
@@ -73,7 +81,12 @@ export async function endToEnd(
 ): Promise<EndToEndSummary> {
   const args = [
     ...connectionArgs(cluster, load.topic),
-    ...['--num-records', String(load.records), '--producer-acks', 'all', '--record-size', String(load.recordBytes)],
+    '--num-records',
+    String(load.records),
+    '--producer-acks',
+    'all',
+    '--record-size',
+    String(load.recordBytes),
   ];
   return readEndToEndSummary(await runTool({ className: 'EndToEndLatency', args, timeoutMs: toolTimeoutMs }));
 }

@@ -16,8 +16,15 @@ const steady =
 test('the producer-perf total is parsed and interim reports are ignored', () => {
   const summary = readProducerSummary([window, total].join('\n'));
   assert.deepEqual(summary, {
-    ...{ records: 100_000, recordsPerSecond: 51_203.27701, mbPerSecond: 50, averageMs: 120.52, maxMs: 480 },
-    ...{ p50Ms: 98, p95Ms: 301, p99Ms: 402, p999Ms: 470 },
+    records: 100_000,
+    recordsPerSecond: 51_203.27701,
+    mbPerSecond: 50,
+    averageMs: 120.52,
+    maxMs: 480,
+    p50Ms: 98,
+    p95Ms: 301,
+    p99Ms: 402,
+    p999Ms: 470,
   });
 });
 
@@ -34,7 +41,10 @@ test('consumer throughput excludes the time spent joining the group', () => {
       '244.1406, 250000.0000',
   ].join('\n');
   assert.deepEqual(readConsumerSummary(output), {
-    ...{ records: 1_000_000, mb: 976.5625, mbPerSecond: 244.1406, recordsPerSecond: 250_000 },
+    records: 1_000_000,
+    mb: 976.5625,
+    mbPerSecond: 244.1406,
+    recordsPerSecond: 250_000,
   });
 });
 
@@ -45,7 +55,10 @@ test('the share consumer summary is parsed despite trailing output', () => {
     '',
   ].join('\n');
   assert.deepEqual(readShareConsumerSummary(output), {
-    ...{ records: 1_000_000, mb: 976.5625, mbPerSecond: 195.3125, recordsPerSecond: 200_000 },
+    records: 1_000_000,
+    mb: 976.5625,
+    mbPerSecond: 195.3125,
+    recordsPerSecond: 200_000,
   });
 });
 

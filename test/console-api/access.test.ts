@@ -101,8 +101,13 @@ test('an administrator creates and deletes users, ACLs and quotas through any br
     (await api.get<{ users: UserRow[] }>('/users')).users.some(({ name }) => name === 'carl'),
   );
   const acl: AclRow = {
-    ...{ principal: 'User:carl', host: '*', operation: 'describe-configs', permission: 'deny' },
-    ...{ resourceType: 'transactional-id', resourceName: 'job-', patternType: 'prefixed' },
+    principal: 'User:carl',
+    host: '*',
+    operation: 'describe-configs',
+    permission: 'deny',
+    resourceType: 'transactional-id',
+    resourceName: 'job-',
+    patternType: 'prefixed',
   };
   assert.deepEqual(await api.send('POST', '/acls', acl), acl);
   const listed = async (): Promise<AclRow[]> => (await api.get<{ acls: AclRow[] }>('/acls')).acls;

@@ -76,7 +76,10 @@ test('a group with members shows their assignments and cannot be reset or delete
 test('partitions without a committed offset count toward lag in the list, the details and the metrics', async () => {
   const groupId = 'silent';
   const consumer = new GroupConsumer(await cluster.client(), {
-    ...{ groupId, topics: ['orders'], autoOffsetReset: 'earliest', autoCommit: false },
+    groupId,
+    topics: ['orders'],
+    autoOffsetReset: 'earliest',
+    autoCommit: false,
   });
   await cluster.waitFor('a record', async () => (await consumer.poll(200)).length > 0);
   const rowIs = async (lag: number, uncommitted: number): Promise<boolean> => {

@@ -36,7 +36,13 @@ test('a mirror shows its topics and their lag, and can be paused, resumed and pr
   assert.deepEqual(mirrors, [{ name: 'old', source: source.bootstrapServers, isPaused: false, topics: 2 }]);
   assert.equal(total, 2);
   assert.deepEqual(await topicOf('orders'), {
-    ...{ topic: 'orders', mirror: 'old', state: 'mirroring', partitions: 2, missing: 0, copied: 3, problem: null },
+    topic: 'orders',
+    mirror: 'old',
+    state: 'mirroring',
+    partitions: 2,
+    missing: 0,
+    copied: 3,
+    problem: null,
   });
 
   await api.send('PUT', '/mirrors/old', { isPaused: true });

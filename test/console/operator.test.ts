@@ -10,7 +10,8 @@ import type { Locator, Page } from 'playwright-core';
 import { noBrowser, openPage, startBrowser } from './browser.ts';
 
 const config = {
-  ...{ 'admin.port': 0, 'admin.host': '127.0.0.1' },
+  'admin.port': 0,
+  'admin.host': '127.0.0.1',
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'super.users': 'User:ANONYMOUS;User:boss',
   // Broker 2 will be drained, so the other two must be able to hold all of its replicas.

@@ -12,17 +12,27 @@ import { MockServer } from './mock/server.ts';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const routes = [
-  ...[
-    '',
-    'topics',
-    'topics/orders',
-    'topics/orders/produce',
-    'topics/orders/partitions',
-    'topics/orders/groups',
-    'topics/orders/waiting',
-  ],
-  ...['topics/orders/configuration', 'groups', 'groups/billing-reader-7', 'brokers', 'brokers/1', 'transactions', 'moves'],
-  ...['mirrors', 'access', 'access/users', 'access/quotas', 'schemas', 'schemas/orders-value', 'groups/search-reader-9'],
+  '',
+  'topics',
+  'topics/orders',
+  'topics/orders/produce',
+  'topics/orders/partitions',
+  'topics/orders/groups',
+  'topics/orders/waiting',
+  'topics/orders/configuration',
+  'groups',
+  'groups/billing-reader-7',
+  'brokers',
+  'brokers/1',
+  'transactions',
+  'moves',
+  'mirrors',
+  'access',
+  'access/users',
+  'access/quotas',
+  'schemas',
+  'schemas/orders-value',
+  'groups/search-reader-9',
 ];
 
 browserTest('a killed broker appears immediately in the health summary, partition map and timeline', async () => {

@@ -18,7 +18,9 @@ test('records are written, found and downloaded', { skip: noBrowser }, async (co
   const timestamps = { old: Date.UTC(2026, 0, 1), new: Date.UTC(2026, 5, 1) };
   for (let partition = 0; partition < partitions; partition++) {
     const records = Array.from({ length: perPartition }, (_none, index) => ({
-      ...{ partition, key: `key-${index}`, value: JSON.stringify({ order: { country: index % 20 === 0 ? 'DE' : 'FR' } }) },
+      partition,
+      key: `key-${index}`,
+      value: JSON.stringify({ order: { country: index % 20 === 0 ? 'DE' : 'FR' } }),
       timestamp: index < perPartition / 2 ? timestamps.old : timestamps.new,
     }));
     await cluster.produce('orders', records);

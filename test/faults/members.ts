@@ -32,7 +32,11 @@ export class Members {
         deadlineMs: 60_000,
       });
       const consumer = new GroupConsumer(client, {
-        ...{ groupId, topics: [topic], sessionTimeoutMs, autoOffsetReset: 'earliest', autoCommitIntervalMs: 500 },
+        groupId,
+        topics: [topic],
+        sessionTimeoutMs,
+        autoOffsetReset: 'earliest',
+        autoCommitIntervalMs: 500,
         heartbeatIntervalMs: 500,
       });
       members.#clusters.push(client);

@@ -52,7 +52,11 @@ export class HttpClient {
   open(method: string, path: string, { body, type, accept, headers }: RequestOptions = {}): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const sent = request({
-        ...{ host: '127.0.0.1', port: this.#port, method, path, agent: false },
+        host: '127.0.0.1',
+        port: this.#port,
+        method,
+        path,
+        agent: false,
         headers: {
           ...this.#headers,
           ...(type !== undefined && { 'content-type': type }),

@@ -147,8 +147,13 @@ test('an event stream starts at the requested position and uses the requested fo
   assert.deepEqual([first?.key, first?.value], ['YQ==', Buffer.from('{"n":9007199254740993}').toString('base64')]);
   const [odd] = await take('/topics/odd/events?last-event-id=&from=earliest&partition=0', 1_001).then((all) => all.slice(-1));
   assert.deepEqual(odd, {
-    ...{ partition: 0, offset: 1_000, timestamp: (odd as unknown as { timestamp: number }).timestamp, key: null },
-    ...{ value: 'no json', value_error: 'this value is not JSON; read it in binary format', headers: [] },
+    partition: 0,
+    offset: 1_000,
+    timestamp: (odd as unknown as { timestamp: number }).timestamp,
+    key: null,
+    value: 'no json',
+    value_error: 'this value is not JSON; read it in binary format',
+    headers: [],
   });
   const http = HttpClient.of(cluster);
   for (const query of ['from=never', 'format=avr', 'partition=6', 'last-event-id=5', 'isolation=all']) {

@@ -55,7 +55,11 @@ async function expectEndWith<D>(client: RawConnection, request: MessageSchema<un
 }
 
 const member = (groupId: string, memberId = ''): JoinGroupRequestDraft => ({
-  ...{ groupId, memberId, sessionTimeoutMs: 1_800_000, rebalanceTimeoutMs: longest, protocolType: 'consumer' },
+  groupId,
+  memberId,
+  sessionTimeoutMs: 1_800_000,
+  rebalanceTimeoutMs: longest,
+  protocolType: 'consumer',
   protocols: [{ name: 'range', metadata: new Uint8Array(0) }],
 });
 
@@ -100,7 +104,9 @@ async function beginQueue(client: RawConnection): Promise<void> {
   let memberEpoch = 0;
   await until('the share group has partitions', async () => {
     const { errorCode, ...beat } = await client.request({
-      ...{ request: shareGroupHeartbeatRequest, response: shareGroupHeartbeatResponse, version: 1 },
+      request: shareGroupHeartbeatRequest,
+      response: shareGroupHeartbeatResponse,
+      version: 1,
       body: { groupId: 'queue', memberId: 'one', memberEpoch, subscribedTopicNames: ['steady'] },
     });
     if (errorCode === 0) ({ memberEpoch } = beat);
@@ -114,11 +120,22 @@ test('a ShareFetch in a session opened by another connection is cancelled on dis
   const [topic] = (await metadata(opener, ['steady'])).topics;
   const topics = [{ topicId: topic?.topicId ?? '', partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }];
   const fetchOf = (shareSessionEpoch: number, maxWaitMs: number): ShareFetchRequestDraft => ({
-    ...{ groupId: 'queue', memberId: 'one', shareSessionEpoch, maxWaitMs, minBytes: 1, maxBytes: 1_000, maxRecords: 1 },
-    ...{ batchSize: 1, topics, forgottenTopicsData: [] },
+    groupId: 'queue',
+    memberId: 'one',
+    shareSessionEpoch,
+    maxWaitMs,
+    minBytes: 1,
+    maxBytes: 1_000,
+    maxRecords: 1,
+    batchSize: 1,
+    topics,
+    forgottenTopicsData: [],
   });
   const opened = await opener.request({
-    ...{ request: shareFetchRequest, response: shareFetchResponse, version: 1, body: fetchOf(0, 0) },
+    request: shareFetchRequest,
+    response: shareFetchResponse,
+    version: 1,
+    body: fetchOf(0, 0),
   });
   assert.equal(opened.errorCode, 0);
   await expectEndWith(other, shareFetchRequest, [1, fetchOf(1, longest)]);
@@ -127,7 +144,10 @@ test('a ShareFetch in a session opened by another connection is cancelled on dis
 test('DescribeShareGroupOffsets for an unknown partition returns immediately', async () => {
   const client = await broker.open();
   const response = await client.request({
-    ...{ request: describeShareGroupOffsetsRequest, response: describeShareGroupOffsetsResponse, version: 1, timeoutMs: 10_000 },
+    request: describeShareGroupOffsetsRequest,
+    response: describeShareGroupOffsetsResponse,
+    version: 1,
+    timeoutMs: 10_000,
     body: { groups: [{ groupId: 'queue', topics: [{ topicName: 'steady', partitions: [7] }] }] },
   });
   assert.equal(response.groups[0]?.topics[0]?.partitions[0]?.startOffset, -1);

@@ -73,7 +73,8 @@ export class Machines {
     const args = ['-c', `mount --bind ${this.#hosts} /etc/hosts && exec "$@"`, 'sh', ...words];
     const home = { PATH: `${this.#bin}:${process.env['PATH'] ?? ''}`, XDG_CONFIG_HOME: join(root, 'etc') };
     return this.#network.enter(ordinal === undefined ? this.#jobs : ordinal + 1, {
-      ...{ file, args },
+      file,
+      args,
       env: { ...imageEnvironment, ...env, ...home },
     });
   }

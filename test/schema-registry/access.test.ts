@@ -22,8 +22,13 @@ before(async () => {
     await setPassword(client, name, { password: `${name}-secret`, mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });
   }
   const on = (user: string, operation: Acl['operation']): Acl => ({
-    ...{ principal: `User:${user}`, host: '*', permission: 'ALLOW', patternType: 'LITERAL' },
-    ...{ operation, resourceType: 'TOPIC', resourceName: 'orders' },
+    principal: `User:${user}`,
+    host: '*',
+    permission: 'ALLOW',
+    patternType: 'LITERAL',
+    operation,
+    resourceType: 'TOPIC',
+    resourceName: 'orders',
   });
   const acls = [on('writer', 'WRITE'), on('writer', 'ALTER_CONFIGS'), on('reader', 'READ')];
   for (const { error } of await createAcls(client, acls)) assert.equal(error, undefined);

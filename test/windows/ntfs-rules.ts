@@ -190,13 +190,25 @@ createRequire(import.meta.url)('@node-rs/crc32');
 Object.defineProperty(process, 'platform', { value: 'win32' });
 Object.assign(process, { kill });
 Object.assign(fs, {
-  ...{ openSync, closeSync, renameSync, unlinkSync, rmSync },
-  ...{ open: later(openSync as Call), unlink: later(unlinkSync), rm: later(rmSync as Call) },
+  openSync,
+  closeSync,
+  renameSync,
+  unlinkSync,
+  rmSync,
+  open: later(openSync as Call),
+  unlink: later(unlinkSync),
+  rm: later(rmSync as Call),
   close: later(closeSync as Call),
-  ...{ fsyncSync: syncing('fsyncSync'), fdatasyncSync: syncing('fdatasyncSync') },
-  ...{ fsync: syncingLater('fsync'), fdatasync: syncingLater('fdatasync') },
-  ...{ statSync: withActualPath('statSync'), lstatSync: withActualPath('lstatSync'), existsSync: withActualPath('existsSync') },
-  ...{ readdirSync: withActualPath('readdirSync'), readFileSync: withActualPath('readFileSync') },
-  ...{ mkdirSync: withActualPath('mkdirSync'), rmdirSync: withActualPath('rmdirSync') },
+  fsyncSync: syncing('fsyncSync'),
+  fdatasyncSync: syncing('fdatasyncSync'),
+  fsync: syncingLater('fsync'),
+  fdatasync: syncingLater('fdatasync'),
+  statSync: withActualPath('statSync'),
+  lstatSync: withActualPath('lstatSync'),
+  existsSync: withActualPath('existsSync'),
+  readdirSync: withActualPath('readdirSync'),
+  readFileSync: withActualPath('readFileSync'),
+  mkdirSync: withActualPath('mkdirSync'),
+  rmdirSync: withActualPath('rmdirSync'),
 });
 syncBuiltinESMExports();

@@ -114,7 +114,18 @@ test('each record of a share group is printed once unless it is released', { ski
   const group = randomUUID();
   const share = async (...more: string[]): Promise<string[]> => {
     const { stdout, stderr, code } = await jackdaw([
-      ...['consume', topic, '-b', bootstrap, '-g', group, '--share', '--timeout-ms', '20000', '-f', '%o', ...more],
+      'consume',
+      topic,
+      '-b',
+      bootstrap,
+      '-g',
+      group,
+      '--share',
+      '--timeout-ms',
+      '20000',
+      '-f',
+      '%o',
+      ...more,
     ]);
     assert.equal(code, 0, stderr);
     return stdout.trim().split('\n');

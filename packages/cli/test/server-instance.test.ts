@@ -38,7 +38,10 @@ test('an additional instance gets its own ports and directories and joins the fi
 test('in a multi-machine cluster, an additional instance gets an offset node id and is not a voter', () => {
   const { settings, config } = settingsOf(
     2,
-    ...['node.id=2', 'log.dirs=/data', 'broker.rack=b', 'listeners=PLAINTEXT://:9092,CONTROLLER://:9192'],
+    'node.id=2',
+    'log.dirs=/data',
+    'broker.rack=b',
+    'listeners=PLAINTEXT://:9092,CONTROLLER://:9192',
     'advertised.listeners=PLAINTEXT://kafka2.example:9092',
     'controller.quorum.voters=1@kafka1.example:9192,2@kafka2.example:9192,3@kafka3.example:9192',
   );

@@ -177,7 +177,9 @@ test('unauthenticated clients are rejected, a new user has no access, and the ad
   assert.equal((await jackdaw(['security', 'issue', 'alice', '--dir', security])).code, 0);
   assert.ok(existsSync(join(security, 'alice.pem')));
   const alice = {
-    ...{ name: 'alice', password: 'hers', config: loginOf('alice', 'hers') },
+    name: 'alice',
+    password: 'hers',
+    config: loginOf('alice', 'hers'),
     certificate: readFileSync(join(security, 'alice.pem'), 'utf8'),
   };
   const stranger = { name: 'stranger', password: 'guess', config: loginOf('stranger', 'guess'), certificate: null };

@@ -15,13 +15,22 @@ async function outputOn({ isTTY }: { readonly isTTY: boolean }): Promise<string>
     stop.abort();
   };
   const out = new Output({
-    ...{ format: 'table', isQuiet: false, isVerbose: false, colorStdout: false, colorStderr: false },
-    ...{ stdout: { write }, stderr: { write, isTTY } },
+    format: 'table',
+    isQuiet: false,
+    isVerbose: false,
+    colorStdout: false,
+    colorStderr: false,
+    stdout: { write },
+    stderr: { write, isTTY },
     call: { program: 'jackdaw', connection: '', place: '', directory: null },
   });
   const context = { out, signal: stop.signal, outputClosed: new AbortController().signal } as unknown as Context;
   const source = {
-    ...{ warnings: [], partitions: [], position: () => undefined, interrupt: () => undefined, close: () => Promise.resolve() },
+    warnings: [],
+    partitions: [],
+    position: () => undefined,
+    interrupt: () => undefined,
+    close: () => Promise.resolve(),
     poll: (timeoutMs: number) => new Promise<[]>((resolve) => void setTimeout(() => resolve([]), timeoutMs)),
   };
   const limits = { maxMessages: Infinity, timeoutMs: 1_500, ends: new Map([['t-0', 1]]), until: undefined };

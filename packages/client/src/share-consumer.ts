@@ -72,7 +72,9 @@ export class ShareConsumer {
     this.#options = options;
     this.memberId = uuidOf(this.#platform.random.bytes(uuidBytes));
     this.#sessionOptions = {
-      ...{ groupId: options.groupId, memberId: this.memberId, lane: `${this.#lane}-fetch` },
+      groupId: options.groupId,
+      memberId: this.memberId,
+      lane: `${this.#lane}-fetch`,
       maxBytes: options.maxBytes ?? 50 * 1024 * 1024,
       acquireMode: options.acquireMode ?? 'batch_optimized',
     };
@@ -249,7 +251,9 @@ export class ShareConsumer {
     const { groupId, topics, rack } = this.#options;
     const isJoining = memberEpoch === joinEpoch;
     const draft = {
-      ...{ groupId, memberId: this.memberId, memberEpoch },
+      groupId,
+      memberId: this.memberId,
+      memberEpoch,
       rackId: isJoining ? (rack ?? null) : null,
       subscribedTopicNames: isJoining ? [...topics] : null,
     };

@@ -158,8 +158,15 @@ export class ShareSession {
     const forgotten = [...this.#partitions].flatMap(([key, sharePartition]) => (next.has(key) ? [] : [sharePartition]));
     const { groupId, memberId, lane, maxBytes, acquireMode } = this.#options;
     const draft = {
-      ...{ groupId, memberId, shareSessionEpoch: this.#epoch, maxWaitMs, minBytes: 1, maxBytes, maxRecords },
-      ...{ batchSize: maxRecords, shareAcquireMode: acquireMode === 'record_limit' ? 1 : 0 },
+      groupId,
+      memberId,
+      shareSessionEpoch: this.#epoch,
+      maxWaitMs,
+      minBytes: 1,
+      maxBytes,
+      maxRecords,
+      batchSize: maxRecords,
+      shareAcquireMode: acquireMode === 'record_limit' ? 1 : 0,
       topics: topicsOf(
         added.map((sharePartition) => ({
           sharePartition,

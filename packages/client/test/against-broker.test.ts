@@ -212,7 +212,11 @@ test('a group is assigned topics and partitions that are created after it joined
   // Refresh the metadata with every heartbeat.
   const members = await Cluster.connect({ bootstrapServers, metadataMaxAgeMs: 100 });
   const consumer = new GroupConsumer(members, {
-    ...{ groupId, topics: [later], autoOffsetReset: 'earliest', heartbeatIntervalMs: 100, sessionTimeoutMs: 10_000 },
+    groupId,
+    topics: [later],
+    autoOffsetReset: 'earliest',
+    heartbeatIntervalMs: 100,
+    sessionTimeoutMs: 10_000,
   });
   const deadlineMs = performance.now() + 30_000;
   const isWaiting = (): boolean => consumer.generationId < 1 && performance.now() < deadlineMs;

@@ -13,8 +13,12 @@ const apiKeys = [
   { apiKey: ApiKey.ApiVersions, minVersion: 0, maxVersion: 3 },
 ];
 const partitions = [0, 1, 2, 3].map((partitionIndex) => ({
-  ...{ partitionIndex, leaderId: 1, leaderEpoch: 0 },
-  ...{ replicaNodes: [1], isrNodes: [1], offlineReplicas: [] },
+  partitionIndex,
+  leaderId: 1,
+  leaderEpoch: 0,
+  replicaNodes: [1],
+  isrNodes: [1],
+  offlineReplicas: [],
 }));
 
 /**

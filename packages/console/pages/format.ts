@@ -72,8 +72,13 @@ export function ago(at: number, now: number): string {
 }
 
 const clockFormat = new Intl.DateTimeFormat('sv', {
-  ...{ year: 'numeric', month: '2-digit', day: '2-digit' },
-  ...{ hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3 },
+  year: 'numeric',
+  month: '2-digit',
+  day: '2-digit',
+  hour: '2-digit',
+  minute: '2-digit',
+  second: '2-digit',
+  fractionalSecondDigits: 3,
 });
 
 /** Formats a timestamp as `2026-12-22 01:02:03.456`, in the browser's time zone. */

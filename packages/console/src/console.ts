@@ -103,12 +103,16 @@ export class Console {
     const changes = new ChangeFeed();
     const counts = new PartitionCounts(host);
     const stats = new ClusterStats({
-      ...{ clock: host.clock, scheduler: host.scheduler },
+      clock: host.clock,
+      scheduler: host.scheduler,
       brokerIds: () => [...host.cluster().brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId),
       sourceOf: (brokerId) => host.statsOf(brokerId),
     });
     this.#parts = {
-      ...{ host, changes, counts, stats },
+      host,
+      changes,
+      counts,
+      stats,
       overviews: new OverviewFeed({ host, changes, counts, stats }),
       sessions: new Sessions(host),
       clients: new UserClients(host, 'jackdaw-console'),

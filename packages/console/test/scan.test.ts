@@ -83,7 +83,11 @@ test('a backward scan does nothing until the batches reach the end of the range'
   codecs.inflated = 0;
   const bytes = Buffer.concat(log.slice(0, 2));
   assert.deepEqual(scan({ isBackward: true, parts: [part({ bytes })] }), {
-    ...{ offsets: [], scanned: 0, rest: [10, 20], missingFrom: 16, matched: 0 },
+    offsets: [],
+    scanned: 0,
+    rest: [10, 20],
+    missingFrom: 16,
+    matched: 0,
   });
   assert.equal(codecs.inflated, 0);
 });
@@ -102,7 +106,11 @@ test('each partition returns one record even after the text limit is reached', (
 
 test('a tail counts the matches beyond its limit', () => {
   assert.deepEqual(scan({ limit: 1, isCounting: true }), {
-    ...{ offsets: [10], scanned: 10, rest: [20, 20], missingFrom: null, matched: 5 },
+    offsets: [10],
+    scanned: 10,
+    rest: [20, 20],
+    missingFrom: null,
+    matched: 5,
   });
 });
 

@@ -34,12 +34,23 @@ class Cluster {
 
   change(change: Partial<ClusterChange>, state: Partial<ClusterState> = {}): void {
     const none: ClusterChange = {
-      ...{ changedPartitions: new Map(), changedBrokers: new Map(), createdTopics: new Map(), deletedTopics: new Map() },
-      ...{ changedConfigs: new Map(), changedFeatures: new Set(), access: noAccess },
+      changedPartitions: new Map(),
+      changedBrokers: new Map(),
+      createdTopics: new Map(),
+      deletedTopics: new Map(),
+      changedConfigs: new Map(),
+      changedFeatures: new Set(),
+      access: noAccess,
     };
     const cluster: ClusterState = {
-      ...{ topicsById: this.#topics, topicIdsByName: new Map(), brokers: this.#brokers, topicByName: () => null },
-      ...{ configs: new Map(), features: new Map(), access: { users: new Map() }, appliedIndex: ++this.index },
+      topicsById: this.#topics,
+      topicIdsByName: new Map(),
+      brokers: this.#brokers,
+      topicByName: () => null,
+      configs: new Map(),
+      features: new Map(),
+      access: { users: new Map() },
+      appliedIndex: ++this.index,
       ...state,
     };
     this.timeline.onChange({ ...none, ...change }, cluster);
@@ -228,14 +239,14 @@ test('offline partitions are attributed to their last leader', () => {
     cluster.now += 1_000;
   }
   assert.deepEqual(cluster.lines, [
-    ...[
-      '1 +0 broker 2 is offline',
-      '1 +0 1 partition without a leader',
-      '2 +0 broker 3 is offline',
-      '2 +0 1 partition without a leader',
-    ],
-    ...['2 +60000 broker 3 is back', '2 +60000 each of these partitions has a leader again'],
-    ...['1 +121000 broker 2 is back', '1 +121000 every partition has a leader again'],
+    '1 +0 broker 2 is offline',
+    '1 +0 1 partition without a leader',
+    '2 +0 broker 3 is offline',
+    '2 +0 1 partition without a leader',
+    '2 +60000 broker 3 is back',
+    '2 +60000 each of these partitions has a leader again',
+    '1 +121000 broker 2 is back',
+    '1 +121000 every partition has a leader again',
   ]);
 });
 

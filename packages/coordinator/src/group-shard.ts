@@ -81,8 +81,14 @@ export class GroupShard implements GroupShardApi {
       shareConfigOf: rest.shareConfigOf ?? (() => defaultShareGroupConfig),
       shareStates: rest.shareStates ?? noShareStates,
       topicHashes: new TopicHashes(),
-      ...{ newUuid, topics, onEvent, ...tables, deadlines, appends },
-      ...{ wallMs: 0, trustedWallMs: 0 },
+      newUuid,
+      topics,
+      onEvent,
+      ...tables,
+      deadlines,
+      appends,
+      wallMs: 0,
+      trustedWallMs: 0,
     };
     this.#expiry = deadlines.create(() => {
       expireOffsets(this.#state);

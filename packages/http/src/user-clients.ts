@@ -90,7 +90,9 @@ export class UserClients {
   #connect(user: HttpUser): Promise<Cluster> {
     const { clock, scheduler, random, codecs, nodeId } = this.#host;
     const platform: ClientPlatform = {
-      ...{ clock, scheduler, random },
+      clock,
+      scheduler,
+      random,
       connect: ({ host }) => {
         const brokerId = this.#host.brokerAt(host);
         if (brokerId === null) return Promise.reject(new Error(`${host} is not a broker of this cluster`));
@@ -100,7 +102,10 @@ export class UserClients {
     return Cluster.connect({
       bootstrapServers: `broker-${nodeId}:1`,
       clientId: this.#clientId,
-      ...{ platform, codecs, requestTimeoutMs, deadlineMs },
+      platform,
+      codecs,
+      requestTimeoutMs,
+      deadlineMs,
     });
   }
 

@@ -52,8 +52,20 @@ export function nextTurn(): Promise<void> {
 }
 
 const changes = new Set<string | symbol>([
-  ...['open', 'write', 'truncate', 'dataSync', 'dataSyncNow', 'syncDirectory', 'syncDirectoryNow', 'makeDirectory'],
-  ...['rename', 'moveDirectory', 'link', 'unlink', 'remove', 'removeDirectory'],
+  'open',
+  'write',
+  'truncate',
+  'dataSync',
+  'dataSyncNow',
+  'syncDirectory',
+  'syncDirectoryNow',
+  'makeDirectory',
+  'rename',
+  'moveDirectory',
+  'link',
+  'unlink',
+  'remove',
+  'removeDirectory',
 ]);
 
 /** Wraps `fs` to call `die` before a mutating call if `isLast` returns true. `die` must make `fs` fail from then on. */

@@ -13,7 +13,11 @@ const clusterSpecific = new RegExp(
 
 /** Configs that are copied even if the source topic inherits them from its brokers, because the local default may differ. */
 const always: ReadonlySet<string> = new Set([
-  ...['cleanup.policy', 'max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms'],
+  'cleanup.policy',
+  'max.message.bytes',
+  'message.timestamp.type',
+  'retention.bytes',
+  'retention.ms',
 ]);
 
 export function settingsToCopy(

@@ -77,7 +77,10 @@ export function copyFrom(
   const seen = { requests: 0, mostPartitions: 0, problems: [] as string[] };
   const errorCode = source.topicError ?? 0;
   const topic = {
-    ...{ name: 'orders', topicId: 'AAAAAAAAAAAAAAAAAAAAAA', errorCode, isInternal: false },
+    name: 'orders',
+    topicId: 'AAAAAAAAAAAAAAAAAAAAAA',
+    errorCode,
+    isInternal: false,
     partitions: partitions.map(({ partition }) => ({ partition, leaderId: 1, leaderEpoch: 0, replicas: [1], isr: [1] })),
   };
   const cluster = {
@@ -109,7 +112,10 @@ export function copyFrom(
       const { earliest, latest } = source.offsets ?? { earliest: 0, latest: 0 };
       const partitionsOf = topics[0]?.partitions ?? [];
       const answers = partitionsOf.map(({ partitionIndex, timestamp }) => ({
-        ...{ partitionIndex, errorCode: ErrorCode.NONE, timestamp: -1, leaderEpoch: 0 },
+        partitionIndex,
+        errorCode: ErrorCode.NONE,
+        timestamp: -1,
+        leaderEpoch: 0,
         offset: timestamp === -2 ? earliest : latest,
       }));
       return Promise.resolve({ topics: [{ name: 'orders', partitions: answers }] });
@@ -130,9 +136,15 @@ export function copyFrom(
 
 function partOf(partitionIndex: number, part: Partial<Part>): Part {
   return {
-    ...{ partitionIndex, errorCode: 0, highWatermark: 0, logStartOffset: 0, records: null },
+    partitionIndex,
+    errorCode: 0,
+    highWatermark: 0,
+    logStartOffset: 0,
+    records: null,
     lastStableOffset: part.highWatermark ?? 0,
-    ...{ abortedTransactions: null, preferredReadReplica: -1, divergingEpoch: { epoch: -1, endOffset: -1 } },
+    abortedTransactions: null,
+    preferredReadReplica: -1,
+    divergingEpoch: { epoch: -1, endOffset: -1 },
     ...part,
   } as Part;
 }

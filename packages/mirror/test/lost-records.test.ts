@@ -17,7 +17,10 @@ interface Written {
 const written = (baseOffset: number, { text = 'x', leaderEpoch = 7, producerId = -1 }: Written = {}): Uint8Array =>
   encodeBatch({
     records: [0, 1].map(() => ({ key: Buffer.from('key'), value: Buffer.from(text) })),
-    ...{ baseOffset, lastOffset: baseOffset + 1, leaderEpoch, producerId },
+    baseOffset,
+    lastOffset: baseOffset + 1,
+    leaderEpoch,
+    producerId,
     ...(producerId >= 0 && { producerEpoch: 0, baseSequence: baseOffset }),
   });
 

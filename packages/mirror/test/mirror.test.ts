@@ -64,8 +64,15 @@ test('a batch that overlaps the log end, has an old format or is corrupt is reje
 
 test('topic overrides and selected broker defaults are copied, but cluster-specific configs are not', () => {
   const entry = (name: string, value: string, source: 'topic' | 'static' | 'default') => ({
-    ...{ name, value, source, isReadOnly: false, isSensitive: false, isDefault: source === 'default' },
-    ...{ synonyms: [], type: 'string', documentation: null },
+    name,
+    value,
+    source,
+    isReadOnly: false,
+    isSensitive: false,
+    isDefault: source === 'default',
+    synonyms: [],
+    type: 'string',
+    documentation: null,
   });
   const entries = [
     entry('retention.ms', '5', 'static'),

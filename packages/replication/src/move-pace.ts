@@ -87,8 +87,11 @@ function adjusted(pace: MovePace, { p99, used }: { readonly p99: MeasuredLatency
   if (isDisturbed(p99.leastMs, calmMs)) {
     const slower = Math.min(bytesPerSecond, Math.max(leastBytesPerSecond, used * cut));
     return {
-      ...{ ...pace, bytesPerSecond: slower, noticedBytesPerSecond: Math.max(leastBytesPerSecond, used) },
-      ...{ noticedMs: p99.ms, heldUntilMs: lookedMs + holdMs },
+      ...pace,
+      bytesPerSecond: slower,
+      noticedBytesPerSecond: Math.max(leastBytesPerSecond, used),
+      noticedMs: p99.ms,
+      heldUntilMs: lookedMs + holdMs,
     };
   }
   // An underused limit is no evidence that a higher one would be harmless.
@@ -103,8 +106,12 @@ function adjusted(pace: MovePace, { p99, used }: { readonly p99: MeasuredLatency
 function firstPace(nowMs: number, calmMs: number): MovePace {
   const noticedBytesPerSecond = Number.POSITIVE_INFINITY;
   return {
-    ...{ calmMs, bytesPerSecond: firstBytesPerSecond, noticedBytesPerSecond, noticedMs: null },
+    calmMs,
+    bytesPerSecond: firstBytesPerSecond,
+    noticedBytesPerSecond,
+    noticedMs: null,
     // Hold the initial rate: starting many reassignments raises latency briefly, regardless of how much is copied.
-    ...{ heldUntilMs: nowMs + holdMs, lookedMs: nowMs },
+    heldUntilMs: nowMs + holdMs,
+    lookedMs: nowMs,
   };
 }

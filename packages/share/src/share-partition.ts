@@ -65,8 +65,12 @@ export interface DeadLetters {
 const maxBatchRecordsInFlight = 10_000;
 
 const newRecords: RunFields = {
-  ...{ state: recordState.available, deliveryCount: 0, memberId: null },
-  ...{ isRejected: false, dueMs: 0, pending: null },
+  state: recordState.available,
+  deliveryCount: 0,
+  memberId: null,
+  isRejected: false,
+  dueMs: 0,
+  pending: null,
 };
 
 export class SharePartition {

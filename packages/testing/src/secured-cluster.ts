@@ -27,7 +27,9 @@ export function securedCluster(bootstrapServers: string): SecuredCluster {
   const { certificate: ca } = authority;
   return {
     login: {
-      ...{ ca, mechanism: firstMechanism, ...user },
+      ca,
+      mechanism: firstMechanism,
+      ...user,
       properties: Object.fromEntries(clientProperties(bootstrapServers, ca, user)),
     },
     settings: {

@@ -199,7 +199,11 @@ test('reassigning the offsets topic keeps group members and committed offsets', 
   const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers });
   let assignments = 0;
   const member = new GroupConsumer(client, {
-    ...{ groupId: 'billing', topics: ['orders'], autoOffsetReset: 'earliest', autoCommitIntervalMs: 50, maxWaitMs: 50 },
+    groupId: 'billing',
+    topics: ['orders'],
+    autoOffsetReset: 'earliest',
+    autoCommitIntervalMs: 50,
+    maxWaitMs: 50,
     onAssigned: () => void assignments++,
   });
   try {

@@ -151,8 +151,14 @@ export class MockCluster {
 
   addEvent(kind: TimelineKind, more: Partial<TimelineEvent> & { text: string }): void {
     const event: TimelineEvent = {
-      ...{ id: this.events.length + 1, at: Date.now(), kind, story: more.story ?? ++this.#story, sinceMs: 0 },
-      ...{ brokerId: null, count: null, lastMs: more.sinceMs ?? 0 },
+      id: this.events.length + 1,
+      at: Date.now(),
+      kind,
+      story: more.story ?? ++this.#story,
+      sinceMs: 0,
+      brokerId: null,
+      count: null,
+      lastMs: more.sinceMs ?? 0,
       ...more,
     };
     this.events.unshift(event);
@@ -170,10 +176,20 @@ export class MockCluster {
         (id) =>
           `Broker ${id} is offline: ${underReplicated} partitions are under-replicated. Restart it, or reassign its replicas.`,
       ),
-      ...{ controllerId: this.controllerId, term: this.term, voters: this.brokerIds, brokers: this.brokers() },
-      ...{ topics: this.topics.size, partitions: partitions.length, offline: 0, underReplicated, underMinIsr: 0, moving: 0 },
+      controllerId: this.controllerId,
+      term: this.term,
+      voters: this.brokerIds,
+      brokers: this.brokers(),
+      topics: this.topics.size,
+      partitions: partitions.length,
+      offline: 0,
+      underReplicated,
+      underMinIsr: 0,
+      moving: 0,
       rates: { bytesIn: point.bytesIn, bytesOut: point.bytesOut, recordsIn: point.recordsIn, requests: point.requests },
-      ...{ bytes: 412 * gibibyte, isBalancePaused: this.isBalancePaused, quorumRisk: null },
+      bytes: 412 * gibibyte,
+      isBalancePaused: this.isBalancePaused,
+      quorumRisk: null,
     };
   }
 
@@ -185,9 +201,16 @@ export class MockCluster {
       const total = 500 * gibibyte;
       const share = 1 / (this.brokerIds.length - this.gone.size);
       return {
-        ...{ id, host: 'localhost', port: 9091 + id, rack: `zone-${id}`, isController: id === this.controllerId, isVoter: true },
+        id,
+        host: 'localhost',
+        port: 9091 + id,
+        rack: `zone-${id}`,
+        isController: id === this.controllerId,
+        isVoter: true,
         state: isGone ? 'offline' : this.draining.has(id) ? 'draining' : 'online',
-        ...{ version: '0.3.0', startedAt: isGone ? null : this.startedAt, failedDirectories: [] },
+        version: '0.3.0',
+        startedAt: isGone ? null : this.startedAt,
+        failedDirectories: [],
         leaders: cells.filter(([, leader]) => leader === id).length,
         replicas: cells.filter(([, , replicas]) => replicas.includes(id)).length,
         bytes: 137 * gibibyte,
@@ -209,20 +232,29 @@ export class MockCluster {
   historyPoint(at: number): HistoryPoint {
     const wave = 1 + 0.25 * Math.sin(at / 61_000) + 0.1 * Math.sin(at / 7300) + 0.05 * Math.sin(at / 1900);
     return {
-      ...{ at, bytesIn: 42e6 * wave, bytesOut: 97e6 * wave, recordsIn: 81_000 * wave, requests: 5300 * wave },
-      ...{ produceMs: 2.6 / wave, fetchMs: 1.1 * wave },
+      at,
+      bytesIn: 42e6 * wave,
+      bytesOut: 97e6 * wave,
+      recordsIn: 81_000 * wave,
+      requests: 5300 * wave,
+      produceMs: 2.6 / wave,
+      fetchMs: 1.1 * wave,
     };
   }
 
   topicRow({ name, partitions, records }: MockTopic): TopicRow {
     const isShort = partitions.some(([, , replicas, isr]) => isr.length < replicas.length);
     return {
-      ...{ name, isInternal: name.startsWith('__'), partitions: partitions.length, replicationFactor, records },
-      ...{
-        bytes: records * 812,
-        rates: { bytesIn: records / 9, bytesOut: records / 5, recordsIn: records / 7000, requests: 12 },
-      },
-      ...{ lag: records % 3 === 0 ? null : records % 977, state: isShort ? 'under-replicated' : 'ok', retention: '7 days' },
+      name,
+      isInternal: name.startsWith('__'),
+      partitions: partitions.length,
+      replicationFactor,
+      records,
+      bytes: records * 812,
+      rates: { bytesIn: records / 9, bytesOut: records / 5, recordsIn: records / 7000, requests: 12 },
+      lag: records % 3 === 0 ? null : records % 977,
+      state: isShort ? 'under-replicated' : 'ok',
+      retention: '7 days',
     };
   }
 
@@ -230,10 +262,17 @@ export class MockCluster {
     const perPartition = Math.floor(topic.records / topic.partitions.length);
     return {
       ...this.topicRow(topic),
-      ...{ id: 'u4SXuZ8pQyWmGtL2v0p7qQ', isSchedule: topic.name === 'orders' },
+      id: 'u4SXuZ8pQyWmGtL2v0p7qQ',
+      isSchedule: topic.name === 'orders',
       rights: ['read', 'write', 'create', 'delete', 'alter', 'describe-configs', 'alter-configs'],
       partitionList: topic.partitions.map(([partition, leader, replicas, isr]) => ({
-        ...{ partition, leader, replicas, isr, start: 0, end: perPartition, bytes: perPartition * 812 },
+        partition,
+        leader,
+        replicas,
+        isr,
+        start: 0,
+        end: perPartition,
+        bytes: perPartition * 812,
       })),
       groups: [
         { id: hostile(0), lag: 12, uncommitted: 0 },
@@ -247,10 +286,14 @@ export class MockCluster {
     const memberId = (partition: number) => (row.members === 0 ? null : `reader-${partition % row.members}-4f1d`);
     return {
       ...row,
-      ...{ type: row.isShare ? 'share' : 'classic', protocol: row.isShare ? 'simple' : 'range', epochs: null },
+      type: row.isShare ? 'share' : 'classic',
+      protocol: row.isShare ? 'simple' : 'range',
+      epochs: null,
       rights: ['read', 'delete'],
       memberList: Array.from({ length: row.members }, (_none, index) => ({
-        ...{ id: `reader-${index}-4f1d`, clientId: hostile(index), host: `10.0.0.${index + 7}` },
+        id: `reader-${index}-4f1d`,
+        clientId: hostile(index),
+        host: `10.0.0.${index + 7}`,
         partitions: partitions
           .filter((partition) => partition % row.members === index)
           .map((partition) => ({ topic: 'orders', partition })),
@@ -278,7 +321,12 @@ export class MockCluster {
       deadLetters: { topic: 'orders', records: 12 },
       partitions: [{ ...of, handedOut: 1_999_990, acquired: 3, released: 2, archived: 1, archiving: 0, mostDeliveries: 4 }],
       locks: Array.from({ length: Math.min(members, 1) }, () => ({
-        ...{ ...of, first: 1_999_980, last: 1_999_982, memberId: 'reader-0-4f1d', deliveries: 4, until: Date.now() + 25_000 },
+        ...of,
+        first: 1_999_980,
+        last: 1_999_982,
+        memberId: 'reader-0-4f1d',
+        deliveries: 4,
+        until: Date.now() + 25_000,
       })),
     };
   }

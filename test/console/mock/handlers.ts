@@ -80,7 +80,9 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
 const orderSchema = (...fields: readonly string[]) =>
   `{"type":"record","name":"Order","fields":[${fields.map((name) => `{"name":"${name}","type":"long"}`).join(',')}]}`;
 const subject = {
-  ...{ name: 'orders-value', compatibility: 'BACKWARD', total: 2 },
+  name: 'orders-value',
+  compatibility: 'BACKWARD',
+  total: 2,
   versions: [
     { version: 2, id: 7, type: 'AVRO', text: orderSchema('id', 'price'), references: [] },
     { version: 1, id: 3, type: 'AVRO', text: orderSchema('id', 'amount'), references: [] },
@@ -121,19 +123,17 @@ function history(cluster: MockCluster): unknown {
 
 /** The sort keys that a real broker accepts, across all lists. */
 const sorts: ReadonlySet<string> = new Set([
-  ...[
-    'name',
-    'partitions',
-    'replicationFactor',
-    'records',
-    'bytes',
-    'lag',
-    'bytesIn',
-    'state',
-    'members',
-    'topics',
-    'producerId',
-  ],
+  'name',
+  'partitions',
+  'replicationFactor',
+  'records',
+  'bytes',
+  'lag',
+  'bytesIn',
+  'state',
+  'members',
+  'topics',
+  'producerId',
 ]);
 
 function pageOf<Row>(
@@ -241,19 +241,24 @@ function moveOffsets(cluster: MockCluster, request: MockRequest): unknown {
 
 function transactions(_cluster: MockCluster, request: MockRequest): unknown {
   const rows = Array.from({ length: 12 }, (_none, index) => ({
-    ...{
-      id: index < 4 ? hostile(index) : `payments-${index}`,
-      state: index % 3 === 0 ? 'Ongoing' : 'CompleteCommit',
-      producerId: 4000 + index,
-    },
-    ...{ coordinator: 1 + (index % 3), startedAt: index % 3 === 0 ? Date.now() - index * 7000 - 900 : null, timeoutMs: 60_000 },
+    id: index < 4 ? hostile(index) : `payments-${index}`,
+    state: index % 3 === 0 ? 'Ongoing' : 'CompleteCommit',
+    producerId: 4000 + index,
+    coordinator: 1 + (index % 3),
+    startedAt: index % 3 === 0 ? Date.now() - index * 7000 - 900 : null,
+    timeoutMs: 60_000,
     partitions: index % 3 === 0 ? [0, 1, 2].map((partition) => ({ topic: 'orders', partition })) : [],
   }));
   return pageOf(rows, request, ({ id }) => id);
 }
 
 const moves = [0, 1, 2].map((partition) => ({
-  ...{ topic: 'orders', partition, from: [1, 2, 3], to: [2, 3, 4], copied: (partition + 1) * 3e9, total: 11e9 },
+  topic: 'orders',
+  partition,
+  from: [1, 2, 3],
+  to: [2, 3, 4],
+  copied: (partition + 1) * 3e9,
+  total: 11e9,
 }));
 
 function entry(name: string, value: string | null, more: Partial<ConfigEntry> = {}): ConfigEntry {
@@ -263,11 +268,15 @@ function entry(name: string, value: string | null, more: Partial<ConfigEntry> = 
 const topicConfig: ConfigEntry[] = [
   entry('cleanup.policy', 'delete', { type: 'list', documentation: 'What happens to old records: delete, compact, or both.' }),
   entry('retention.ms', '86400000', {
-    ...{ defaultValue: '604800000', source: 'topic', type: 'long' },
+    defaultValue: '604800000',
+    source: 'topic',
+    type: 'long',
     documentation: 'How long records are kept, in milliseconds; -1 is for ever.',
   }),
   entry('min.insync.replicas', '2', {
-    ...{ defaultValue: '1', source: 'cluster', type: 'int' },
+    defaultValue: '1',
+    source: 'cluster',
+    type: 'int',
     documentation: 'A write with acks=all needs so many replicas in sync.',
   }),
   entry('max.message.bytes', '1048588', { type: 'int', documentation: 'The largest batch that a producer may write.' }),

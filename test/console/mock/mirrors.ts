@@ -3,7 +3,12 @@ import { hostile } from './hostile.ts';
 
 export const mirrors = [{ name: 'old', source: `kafka-1:9092,${hostile(0)}`, isPaused: false, topics: 3 }];
 export const mirroredTopics = [null, 'the source has deleted the topic', hostile(1)].map((problem, i) => ({
-  ...{ topic: i === 2 ? hostile(2) : `copied-${i}`, mirror: 'old', state: 'mirroring', partitions: 6, problem },
-  ...{ missing: i === 0 ? 1200 : null, copied: 5_000_000 * (i + 1) },
+  topic: i === 2 ? hostile(2) : `copied-${i}`,
+  mirror: 'old',
+  state: 'mirroring',
+  partitions: 6,
+  problem,
+  missing: i === 0 ? 1200 : null,
+  copied: 5_000_000 * (i + 1),
 }));
 export const nameOfCopy = ({ topic }: { readonly topic: string }): string => topic;

@@ -3,8 +3,13 @@ import type { WaitingRecord } from '@jackdaw/console';
 import { hostile } from './hostile.ts';
 
 const waiting = Array.from({ length: 8 }, (_, index): WaitingRecord => ({
-  ...{ partition: index % 3, offset: 4_000 + index, dueMs: Date.now() + index * 3_600_000, attempt: index, sizeInBytes: 812 },
-  ...{ target: hostile(index), deliverId: index === 0 ? null : hostile(index + 1) },
+  partition: index % 3,
+  offset: 4_000 + index,
+  dueMs: Date.now() + index * 3_600_000,
+  attempt: index,
+  sizeInBytes: 812,
+  target: hostile(index),
+  deliverId: index === 0 ? null : hostile(index + 1),
 }));
 
 export const pendingRecordHandlers = [

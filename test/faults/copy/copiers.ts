@@ -47,7 +47,10 @@ export class Copiers {
   static async start(cluster: FaultCluster, topic: CopiedTopic): Promise<Copiers> {
     await cluster.createTopic(topic.target, { partitions: topic.partitions, configs: { 'min.insync.replicas': '2' } });
     const client = await Cluster.connect({
-      ...{ bootstrapServers: cluster.bootstrap, clientId: 'copies', connectTimeoutMs: 2_000, requestTimeoutMs: 5_000 },
+      bootstrapServers: cluster.bootstrap,
+      clientId: 'copies',
+      connectTimeoutMs: 2_000,
+      requestTimeoutMs: 5_000,
     });
     const copiers = new Copiers(cluster, topic, client);
     for (const i of instances.keys()) copiers.start(i);

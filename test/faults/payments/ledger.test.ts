@@ -8,7 +8,10 @@ const seen = (payment: number, attempt: number, atMs: number): Seen => ({ paymen
 /** Returns a valid ledger, in which payment 0 succeeds on its second attempt and payment 1 never does. */
 function validLedger(changes: Partial<Ledger> = {}): Ledger {
   return {
-    ...{ delaysMs: [100], sent: 2, paid: [0], restarts: 0 },
+    delaysMs: [100],
+    sent: 2,
+    paid: [0],
+    restarts: 0,
     payments: [seen(0, 0, 0), seen(1, 0, 0), seen(0, 1, 110), seen(1, 1, 120)],
     retries: [seen(0, 0, 10), seen(1, 0, 20), seen(1, 1, 130)],
     deadLetters: [seen(1, 1, 140)],

@@ -26,19 +26,25 @@ interface Source {
 
 const sources: Readonly<Record<Language, Source>> = {
   kafkajs: {
-    ...{ block: 'js', file: 'billing.cjs', paid: "console.log('paid', payment);" },
+    block: 'js',
+    file: 'billing.cjs',
+    paid: "console.log('paid', payment);",
     bank: `console.log('try', payment);
   const answer = await new Promise((resolve) => process.stdin.once('data', resolve));
   if (String(answer).trim() !== 'yes') throw new Error('no answer');`,
   },
   python: {
-    ...{ block: 'python', file: 'billing.py', paid: "print('paid', payment, flush=True)" },
+    block: 'python',
+    file: 'billing.py',
+    paid: "print('paid', payment, flush=True)",
     bank: `print('try', payment, flush=True)
     if input() != 'yes':
         raise TimeoutError()`,
   },
   java: {
-    ...{ block: 'java', file: 'Billing.java', paid: 'System.out.println("paid " + payment);' },
+    block: 'java',
+    file: 'Billing.java',
+    paid: 'System.out.println("paid " + payment);',
     bank: `System.out.println("try " + payment);
     String answer = new java.io.BufferedReader(new java.io.InputStreamReader(System.in)).readLine();
     if (!"yes".equals(answer)) throw new Exception("no answer");`,

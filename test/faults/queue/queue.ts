@@ -57,7 +57,10 @@ export class Queue {
   static async start(cluster: FaultCluster): Promise<Queue> {
     await cluster.createTopic(topic, { partitions, configs: { 'min.insync.replicas': '2' } });
     const client = await Cluster.connect({
-      ...{ bootstrapServers: cluster.bootstrap, clientId: 'queue', connectTimeoutMs: 2_000, requestTimeoutMs: 5_000 },
+      bootstrapServers: cluster.bootstrap,
+      clientId: 'queue',
+      connectTimeoutMs: 2_000,
+      requestTimeoutMs: 5_000,
       deadlineMs: 60_000,
     });
     await createDeadLetterTopic(client);

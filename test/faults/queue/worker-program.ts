@@ -39,7 +39,11 @@ async function work(number: number): Promise<never> {
     deadlineMs: 30_000,
   });
   const consumer = new ShareConsumer(cluster, {
-    ...{ groupId, topics: [topic], maxPollRecords: 20, acquireMode: 'record_limit', maxWaitMs: 200 },
+    groupId,
+    topics: [topic],
+    maxPollRecords: 20,
+    acquireMode: 'record_limit',
+    maxWaitMs: 200,
   });
   for (let polls = 1; ; polls++) {
     const askedMs = nowMs();

@@ -58,8 +58,13 @@ async function strike(run: FaultRun, prng: Prng): Promise<ActiveFaultHandle> {
   const { cluster, topic } = run;
   const client = await cluster.client();
   const allow = (patternType: 'LITERAL' | 'PREFIXED', resourceName: string): Acl => ({
-    ...{ resourceType: 'TOPIC', resourceName, patternType },
-    ...{ principal: 'User:load', host: '*', operation: 'ALL', permission: 'ALLOW' },
+    resourceType: 'TOPIC',
+    resourceName,
+    patternType,
+    principal: 'User:load',
+    host: '*',
+    operation: 'ALL',
+    permission: 'ALLOW',
   });
   const [whole, prefix] = [allow('LITERAL', topic), allow('PREFIXED', topic.slice(0, 3))];
   await limitLoad(client);

@@ -316,7 +316,11 @@ function classicGroupSeed(prng: Prng): Uint8Array[] {
 function mixedGroupSeed(prng: Prng): Uint8Array[] {
   const beat = (memberId: string, memberEpoch: number, owned: readonly number[] | null): Uint8Array | null =>
     messageOf(ApiKey.ConsumerGroupHeartbeat, 1, {
-      ...{ groupId: 'g', memberId, memberEpoch, instanceId: prng.chance(0.2) ? 'static' : null, rebalanceTimeoutMs: 10_000 },
+      groupId: 'g',
+      memberId,
+      memberEpoch,
+      instanceId: prng.chance(0.2) ? 'static' : null,
+      rebalanceTimeoutMs: 10_000,
       subscribedTopicNames: prng.chance(0.8) ? ['orders'] : [],
       subscribedTopicRegex: prng.chance(0.2) ? 'o.*' : null,
       serverAssignor: prng.chance(0.2) ? 'range' : null,
@@ -324,17 +328,26 @@ function mixedGroupSeed(prng: Prng): Uint8Array[] {
     });
   const settle = new Uint8Array(0);
   const parts = [
-    ...[beat('m1', 0, []), settle, beat('m2', 0, []), settle, beat('m1', 2, [0, 1, 2, 3]), settle, beat('m1', 2, [0, 1]), settle],
-    ...[
-      beat('m2', 3, []),
-      settle,
-      ...classicGroupSeed(prng).slice(0, 7),
-      beat('m1', 3, [0, 1]),
-      settle,
-      beat('m1', -1, null),
-      settle,
-    ],
-    ...[beat('m2', prng.chance(0.5) ? -1 : -2, null), settle, ...classicGroupSeed(prng).slice(0, 7), settle, Uint8Array.of(15)],
+    beat('m1', 0, []),
+    settle,
+    beat('m2', 0, []),
+    settle,
+    beat('m1', 2, [0, 1, 2, 3]),
+    settle,
+    beat('m1', 2, [0, 1]),
+    settle,
+    beat('m2', 3, []),
+    settle,
+    ...classicGroupSeed(prng).slice(0, 7),
+    beat('m1', 3, [0, 1]),
+    settle,
+    beat('m1', -1, null),
+    settle,
+    beat('m2', prng.chance(0.5) ? -1 : -2, null),
+    settle,
+    ...classicGroupSeed(prng).slice(0, 7),
+    settle,
+    Uint8Array.of(15),
   ];
   return parts.filter((part) => part !== null);
 }
@@ -347,8 +360,21 @@ function shareGroupSeed(prng: Prng): Uint8Array[] {
   };
   const settle = new Uint8Array(0);
   const parts = [
-    ...[beat('m1', 0), settle, beat('m2', 0), settle, beat('m1', 2), settle, beat('m2', 3), beat('m1', 3), settle],
-    ...[...classicGroupSeed(prng).slice(0, 2), beat('m1', -1), settle, Uint8Array.of(16), beat('m2', 4), settle],
+    beat('m1', 0),
+    settle,
+    beat('m2', 0),
+    settle,
+    beat('m1', 2),
+    settle,
+    beat('m2', 3),
+    beat('m1', 3),
+    settle,
+    ...classicGroupSeed(prng).slice(0, 2),
+    beat('m1', -1),
+    settle,
+    Uint8Array.of(16),
+    beat('m2', 4),
+    settle,
   ];
   return parts.filter((part) => part !== null);
 }

@@ -79,7 +79,9 @@ function textOf(records: readonly CoordinatorRecord[]): string {
 function read(shard: ShareStateShard, leaderEpoch: number): SharePartition | null {
   let found: SharePartition | null = null;
   shard.read({
-    ...{ key, now, asked: { partition: key.partition, leaderEpoch } },
+    key,
+    now,
+    asked: { partition: key.partition, leaderEpoch },
     reply: ({ errorCode, stateEpoch, startOffset, stateBatches: batches }) => {
       if (errorCode !== 0) return;
       const state = { stateEpoch, startOffset: Math.max(0, startOffset), batches };
@@ -90,8 +92,14 @@ function read(shard: ShareStateShard, leaderEpoch: number): SharePartition | nul
 }
 
 const settings = {
-  ...{ recordLockDurationMs: 1_000, deliveryCountLimit: 3, partitionMaxRecordLocks: 100, isRenewEnabled: true },
-  ...{ releaseBackoffMode: 'off' as const, releaseBackoffMs: 0, releaseBackoffMaxMs: 0, hasDeadLetters: false },
+  recordLockDurationMs: 1_000,
+  deliveryCountLimit: 3,
+  partitionMaxRecordLocks: 100,
+  isRenewEnabled: true,
+  releaseBackoffMode: 'off' as const,
+  releaseBackoffMs: 0,
+  releaseBackoffMaxMs: 0,
+  hasDeadLetters: false,
 };
 
 function recordSeeds(): Uint8Array[] {
@@ -233,7 +241,11 @@ class Delivery {
     const fromOffset = this.#partition.nextOffset(this.#nowMs);
     if (fromOffset === null || maxRecords <= 0) return;
     const acquired = this.#partition.acquire({
-      ...{ memberId: memberId ?? '', fromOffset, maxRecords, batchSize, nowMs: this.#nowMs },
+      memberId: memberId ?? '',
+      fromOffset,
+      maxRecords,
+      batchSize,
+      nowMs: this.#nowMs,
       batches: logFrom(fromOffset),
       isRecordLimit: shareAcquireMode === 1,
     });
@@ -336,9 +348,25 @@ function requestSeeds(prng: Prng): Uint8Array[] {
   const [written, late, lost, moved] = [new Uint8Array(0), Uint8Array.of(11), Uint8Array.of(failing), Uint8Array.of(newLeader)];
   const type = (): number => prng.between(1, 4);
   const story = (): Uint8Array[] => [
-    ...[fetch('m1', 0, []), fetch('m2', 0, []), say('m1', 0, [type()]), written, fetch('m1', 3, [type(), type(), type()])],
-    ...[prng.chance(0.5) ? late : lost, fetch('m2', 0, []), say('m2', 0, [1]), written, moved, fetch('m1', 0, [])],
-    ...[late, fetch('m2', 0, []), late, say('m2', 0, [type()]), lost, moved, fetch('m1', 0, []), written],
+    fetch('m1', 0, []),
+    fetch('m2', 0, []),
+    say('m1', 0, [type()]),
+    written,
+    fetch('m1', 3, [type(), type(), type()]),
+    prng.chance(0.5) ? late : lost,
+    fetch('m2', 0, []),
+    say('m2', 0, [1]),
+    written,
+    moved,
+    fetch('m1', 0, []),
+    late,
+    fetch('m2', 0, []),
+    late,
+    say('m2', 0, [type()]),
+    lost,
+    moved,
+    fetch('m1', 0, []),
+    written,
   ];
   return Array.from({ length: 16 }, () => lengthPrefixed.join(story()));
 }

@@ -148,8 +148,13 @@ export async function createIdentityAcls(side: Side): Promise<void> {
 
 async function countAt(side: Side, broker: number): Promise<number> {
   const body = {
-    ...{ resourceTypeFilter: AclResource.ANY, resourceNameFilter: null, patternTypeFilter: AclPattern.ANY },
-    ...{ principalFilter: null, hostFilter: null, operation: AclOperation.ANY, permissionType: AclPermission.ANY },
+    resourceTypeFilter: AclResource.ANY,
+    resourceNameFilter: null,
+    patternTypeFilter: AclPattern.ANY,
+    principalFilter: null,
+    hostFilter: null,
+    operation: AclOperation.ANY,
+    permissionType: AclPermission.ANY,
   };
   const response = await side.request(broker, { request: describeAclsRequest, version, body });
   const { resources } = response as Body<typeof describeAclsResponse>;

@@ -39,7 +39,10 @@ const { values } = parseArgs({
   options: {
     kafka: { type: 'string', default: kafkaVersion },
     partitions: { type: 'string', default: '6' },
-    ...{ kill: flag, compacted: flag, recreated: flag, unclean: flag },
+    kill: flag,
+    compacted: flag,
+    recreated: flag,
+    unclean: flag,
   },
 });
 const version = values.kafka;
@@ -128,7 +131,8 @@ async function fillSource(stage: Stage): Promise<void> {
 
 async function compare(stage: Stage): Promise<string[]> {
   const whole = [
-    ...['orders', 'ledger'],
+    'orders',
+    'ledger',
     ...(hasCopier ? copierTopics : []),
     ...(values.recreated ? ['returns'] : []),
     ...(values.unclean ? ['audit'] : []),

@@ -33,7 +33,9 @@ const knownTypes: ReadonlySet<number> = new Set(Object.values(configResourceType
  * exist.
  */
 const nameableTypes: ReadonlySet<number> = new Set([
-  ...[configResourceTypes.group, configResourceTypes.clientMetrics, configResourceTypes.mirror],
+  configResourceTypes.group,
+  configResourceTypes.clientMetrics,
+  configResourceTypes.mirror,
 ]);
 const maxNamedResources = 1_000;
 

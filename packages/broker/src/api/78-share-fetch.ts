@@ -76,7 +76,12 @@ async function fetchFor(
   const maxWaitMs = broker.admission.limitFetchWait(request.maxWaitMs);
   const { quota, connection } = context;
   const result = await fetchRecords(broker, broker.shares.partitions, {
-    ...{ session, connection, maxWaitMs, minBytes, maxRecords, batchSize },
+    session,
+    connection,
+    maxWaitMs,
+    minBytes,
+    maxRecords,
+    batchSize,
     maxBytes: Math.min(maxBytes, quota?.maxFetchBytes ?? Infinity),
     isRecordLimit: request.shareAcquireMode === recordLimitMode,
     mayRead: readableTopics(broker, context),

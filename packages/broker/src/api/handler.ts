@@ -71,7 +71,9 @@ export function defineHandler<B, RD>(definition: HandlerDefinition<B, RD>): ApiH
     authorizeAndHandle: (broker, given, context) => {
       const body = given as B;
       const attempt: AccessCheck<B, RD> = {
-        ...{ broker, body, context },
+        broker,
+        body,
+        context,
         proceed: (allowed) => handle(broker, allowed, context),
         reject: (denied, error) => errorResponse(denied, error, context),
       };

@@ -72,7 +72,9 @@ export class ConsoleCore {
       scheduler: platform.scheduler,
       handler: options.handler,
       limits: {
-        ...{ maxOpenRequests, maxQueuedResponseBytes, memory: services.responseMemory },
+        maxOpenRequests,
+        maxQueuedResponseBytes,
+        memory: services.responseMemory,
         maxFrameBytes: config.view.number('socket.request.max.bytes'),
       },
     });

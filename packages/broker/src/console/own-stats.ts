@@ -90,7 +90,9 @@ export class StatsReporter {
       bytes: this.#bytes,
       produceMs: requests.produce.p99Ms() ?? -1,
       fetchMs: requests.fetch.p99Ms() ?? -1,
-      ...{ topics, groups, shares },
+      topics,
+      groups,
+      shares,
       history: points,
       consoleUrl: consoleUrl(),
     };
@@ -176,7 +178,11 @@ function topicFingerprint({ traffic }: BrokerServices, name: string, partitions:
 function topicStats({ traffic }: BrokerServices, name: string, partitions: readonly Partition[]): TopicStats {
   const { produceRequests, fetchRequests, bytesIn, bytesOut, messagesIn: recordsIn } = traffic.seenOf(name);
   return {
-    ...{ name, bytesIn, bytesOut, recordsIn, requests: produceRequests + fetchRequests },
+    name,
+    bytesIn,
+    bytesOut,
+    recordsIn,
+    requests: produceRequests + fetchRequests,
     partitions: partitions.map(({ partition }) => partition),
     starts: partitions.map(({ log }) => log?.logStartOffset ?? 0),
     ends: partitions.map(({ readableEnd }) => readableEnd ?? 0),

@@ -170,7 +170,20 @@ class RemoteStats implements StatsSource {
 }
 
 const noStats: BrokerStats = {
-  ...{ version: '', startedAt: 0, diskFree: 0, diskTotal: 0, failedDirectories: [] },
-  ...{ requests: 0, bytesIn: 0, bytesOut: 0, recordsIn: 0, bytes: 0, produceMs: -1, fetchMs: -1 },
-  ...{ topics: [], groups: [], history: [], consoleUrl: '' },
+  version: '',
+  startedAt: 0,
+  diskFree: 0,
+  diskTotal: 0,
+  failedDirectories: [],
+  requests: 0,
+  bytesIn: 0,
+  bytesOut: 0,
+  recordsIn: 0,
+  bytes: 0,
+  produceMs: -1,
+  fetchMs: -1,
+  topics: [],
+  groups: [],
+  history: [],
+  consoleUrl: '',
 };

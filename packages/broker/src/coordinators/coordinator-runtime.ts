@@ -206,7 +206,9 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     const { replica, leader, shard } = loading;
     if (replica.log === null) return;
     const records = await replayLog(replica.log, {
-      ...{ endOffset: leader.leaderEpochStartOffset, maxBytes, codecs },
+      endOffset: leader.leaderEpochStartOffset,
+      maxBytes,
+      codecs,
       replay: (key, value, transaction) => shard.replay(key, value, transaction),
       replayMarker: (producerId, isCommit) => shard.replayMarker?.(producerId, isCommit),
       shouldContinue: () => this.#isCurrent(loading),

@@ -135,7 +135,11 @@ export class GroupService implements Coordinator {
         this.rebalances.onAppend(records, this.#options.clock.monotonicMs());
         append(records, ...rest);
       },
-      ...{ config, consumerConfigOf, shareConfigOf, newUuid: () => memberUuid(random), topics: this.#topics },
+      config,
+      consumerConfigOf,
+      shareConfigOf,
+      newUuid: () => memberUuid(random),
+      topics: this.#topics,
       shareStates: shareStatePort(shareStates, {
         passTime: () => shard.passTime(this.now()),
         onFailure: (error) => onFailure(partition, error),

@@ -62,7 +62,9 @@ export class LocalCluster implements TargetCluster {
     const brokers = image().brokers.size;
     const request = {
       topics: topics.map(({ name, partitions: numPartitions, replicas, settings }) => ({
-        ...{ name, numPartitions, assignments: [] },
+        name,
+        numPartitions,
+        assignments: [],
         replicationFactor: Math.min(Math.max(usual, replicas), brokers),
         configs: Array.from(settings, ([key, value]) => ({ name: key, value })),
       })),
@@ -86,7 +88,8 @@ export class LocalCluster implements TargetCluster {
 
   changeTopic(name: string, changes: ReadonlyMap<string, string | null>): Promise<void> {
     const configs = Array.from(changes, ([key, value]) => ({
-      ...{ name: key, value },
+      name: key,
+      value,
       configOperation: value === null ? operations.delete : operations.set,
     }));
     return this.#alter({ resourceType: configResourceTypes.topic, resourceName: name, configs });
@@ -118,7 +121,9 @@ export class LocalCluster implements TargetCluster {
         name,
         topicId: image().topicByName(name)?.id ?? '',
         partitions: ofTopic.map(({ partition, offset, metadata }) => ({
-          ...{ partitionIndex: partition, committedOffset: offset, committedMetadata: metadata },
+          partitionIndex: partition,
+          committedOffset: offset,
+          committedMetadata: metadata,
         })),
       })),
     };

@@ -250,7 +250,8 @@ export class MirrorService {
     if (leader === null || copier === undefined) return;
     const { topicConfigs, clock } = this.#options.broker();
     known.copy = new MirrorPartition({
-      ...{ replica, leader },
+      replica,
+      leader,
       settings: () => topicConfigs.of(replica.topicName).mirrored,
       isCompacted: () => topicConfigs.of(replica.topicName).isCompacting,
       wallMs: () => clock.wallMs(),

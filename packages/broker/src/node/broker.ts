@@ -215,7 +215,10 @@ function portsOptions(parts: NodeParts): PortsOptions {
   const isReady = (): HealthReport => health.ready(core.unreachedVoters.named, services.logManager.failed);
   const isSettled = (): HealthReport =>
     settledReport({
-      ...{ nodeId: config.nodeId, ready: isReady(), image: core.metadata.image, voterIds: core.members.voterIds },
+      nodeId: config.nodeId,
+      ready: isReady(),
+      image: core.metadata.image,
+      voterIds: core.members.voterIds,
       minIsrOf: (topicName) => services.topicConfigs.of(topicName).minInsyncReplicas,
       unreached: core.unreachedVoters.named.map(({ peer }) => peer),
     });

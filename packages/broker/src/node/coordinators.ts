@@ -57,7 +57,11 @@ export class Coordinators implements Coordinator {
     this.#options = options;
     const { config, platform, image, log, peers, nextProducerId, createTopic } = options;
     this.shareStateClient = new ShareStateClient({
-      ...{ clock: platform.clock, timers: platform.scheduler, image, peers, createTopic },
+      clock: platform.clock,
+      timers: platform.scheduler,
+      image,
+      peers,
+      createTopic,
       timeoutMs: () => config.view.number('request.timeout.ms'),
     });
     this.groups = new GroupService({
@@ -71,7 +75,9 @@ export class Coordinators implements Coordinator {
       onEvent: (event, partition) => log.onGroup(event, partition),
     });
     this.markers = new MarkerSender({
-      ...{ scheduler: platform.scheduler, image, peers },
+      scheduler: platform.scheduler,
+      image,
+      peers,
       timeoutMs: () => config.view.number('request.timeout.ms'),
       onFailure: (error) => log.error(error, 'failed to send transaction markers, will retry'),
     });

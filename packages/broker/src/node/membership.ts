@@ -64,7 +64,12 @@ export class Membership {
     const { config, platform, controller, core, health, log } = this.#options;
     const { registration, load, directories, onRegistered, onUnfenced, onFatal } = this.#options;
     return new BrokerLifecycle({
-      ...{ controller, registration, load, directories, onRegistered, onUnfenced },
+      controller,
+      registration,
+      load,
+      directories,
+      onRegistered,
+      onUnfenced,
       recovery: this.#options.recovery,
       logPosition: this.#options.logPosition,
       nodeId: config.nodeId,
@@ -97,7 +102,10 @@ export class Membership {
     const { nodeId } = config;
     const ownAddress = (): string => (core.endpoint === null ? '' : addressText(core.endpoint));
     return new NodeIdGuard({
-      ...{ nodeId, incarnationId, clusterId, ownAddress },
+      nodeId,
+      incarnationId,
+      clusterId,
+      ownAddress,
       rpc: platform.rpc,
       clock: platform.clock,
       timers: platform.scheduler,

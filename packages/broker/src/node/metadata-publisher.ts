@@ -46,7 +46,9 @@ export class MetadataPublisher {
     const common = { loop: broker, partitions: () => replicas.partitions() };
     this.#brokersChanged = new PartitionSweep({
       // Urgent, because producers may be waiting for a replica that is gone.
-      ...{ ...common, work: 'change of a broker', isUrgent: true },
+      ...common,
+      work: 'change of a broker',
+      isUrgent: true,
       visit: (replica) => {
         if (replica.leader === null) return;
         replica.leader.onLocalProgress(clock.monotonicMs());
@@ -54,7 +56,8 @@ export class MetadataPublisher {
       },
     });
     this.#defaultsChanged = new PartitionSweep({
-      ...{ ...common, work: 'change of defaults' },
+      ...common,
+      work: 'change of defaults',
       visit: (replica) => replicas.updateConfig(replica),
     });
   }

@@ -162,7 +162,10 @@ export class NodeParts {
     const { core, logManager } = this;
     const { config, platform } = this.environment;
     return new ControllerClient({
-      ...{ rpc: platform.rpc, timers: platform.scheduler, clock: platform.clock, nodeId: config.nodeId },
+      rpc: platform.rpc,
+      timers: platform.scheduler,
+      clock: platform.clock,
+      nodeId: config.nodeId,
       clusterId: () => logManager.clusterId,
       brokerEpoch: () => this.membership.lifecycle.brokerEpoch,
       controllerId: () => core.quorum.softState.leaderId,
@@ -176,7 +179,9 @@ export class NodeParts {
     const { core, logManager } = this;
     const { config, platform } = this.environment;
     return new PeerClient({
-      ...{ rpc: platform.rpc, timers: platform.scheduler, nodeId: config.nodeId },
+      rpc: platform.rpc,
+      timers: platform.scheduler,
+      nodeId: config.nodeId,
       clusterId: () => logManager.clusterId,
       addressOf: (id) => rpcAddressOf(core.metadata.image, id, config.controllerListener.name),
       local: (apiKey, apiVersion, payload) => this.peerService.handle(apiKey, apiVersion, payload),
@@ -187,7 +192,13 @@ export class NodeParts {
     const { core, logManager, controller, peers } = this;
     const { config, platform, log, traffic, requests } = this.environment;
     return new ReplicaCore({
-      ...{ config, platform, log, logManager, traffic, controller, peers },
+      config,
+      platform,
+      log,
+      logManager,
+      traffic,
+      controller,
+      peers,
       codecs: nodeCodecs,
       clusterId: logManager.clusterId,
       image: () => core.metadata.image,
@@ -203,7 +214,13 @@ export class NodeParts {
     const { core, controller, logManager, registration, replica, ports } = this;
     const { config, platform, health, log, incarnationId, requests, events } = this.environment;
     return new Membership({
-      ...{ config, platform, core, controller, health, log, incarnationId },
+      config,
+      platform,
+      core,
+      controller,
+      health,
+      log,
+      incarnationId,
       clusterId: logManager.clusterId,
       registration: () => registration.request(ports.bound),
       load: (withSizes) => loadReport({ broker: this.services, fs: platform.fs, produceLatency: requests.produce }, withSizes),
@@ -225,7 +242,10 @@ export class NodeParts {
     const { config, platform, incarnationId, timers, traffic, loggers, security } = this.environment;
     const services = (): BrokerServices => this.services;
     const shares = new ShareService({
-      ...{ clock: platform.clock, timers, replicas: replica.replicas, persister: replica.coordinators.shareStateClient },
+      clock: platform.clock,
+      timers,
+      replicas: replica.replicas,
+      persister: replica.coordinators.shareStateClient,
       image: () => core.metadata.image,
       configOf: (groupId) => shareGroupConfigOf(groupId, core.metadata.image, config.view),
       maxSessions: () => maxShareSessions(config.view),
@@ -235,8 +255,17 @@ export class NodeParts {
     });
     const { groups, transactions } = replica.coordinators;
     return {
-      ...{ nodeId: config.nodeId, incarnationId, config, controller, logManager, peers, timers, traffic, loggers },
-      ...{ clock: platform.clock, scheduler: platform.scheduler },
+      nodeId: config.nodeId,
+      incarnationId,
+      config,
+      controller,
+      logManager,
+      peers,
+      timers,
+      traffic,
+      loggers,
+      clock: platform.clock,
+      scheduler: platform.scheduler,
       image: () => core.metadata.image,
       whenApplied: (index) => core.metadata.whenApplied(index),
       controllerId: () => core.quorum.softState.leaderId ?? -1,
@@ -278,13 +307,16 @@ export class NodeParts {
     const { config, platform, timers, log } = this.environment;
     return new RegistryService({
       memoryLimitBytes: memoryLimitOf(platform),
-      ...{ nodeId: config.nodeId, config, clock: platform.clock, scheduler: platform.scheduler, timers, peers },
-      ...{
-        replicas: replica.replicas,
-        topicConfigs: replica.topicConfigs,
-        groups: replica.coordinators.groups,
-        codecs: nodeCodecs,
-      },
+      nodeId: config.nodeId,
+      config,
+      clock: platform.clock,
+      scheduler: platform.scheduler,
+      timers,
+      peers,
+      replicas: replica.replicas,
+      topicConfigs: replica.topicConfigs,
+      groups: replica.coordinators.groups,
+      codecs: nodeCodecs,
       image: () => core.metadata.image,
       access: () => services().access,
       createTopic: (topic) => services().topicCreation.createAs(topic),
@@ -344,12 +376,15 @@ export class NodeParts {
     const { core, membership } = this;
     const { config, platform, loggers, timers, log } = this.environment;
     const { publish, ...security } = newSecurity({
-      ...{ view: config.view, clock: platform.clock, loggers },
+      view: config.view,
+      clock: platform.clock,
+      loggers,
       image: () => core.metadata.image,
       users: {
         brokerEpoch: () => membership.lifecycle.brokerEpoch,
         register: registerFirstUsers(services),
-        ...{ timers, log },
+        timers,
+        log,
       },
     });
     core.metadata.subscribe((delta) => publish(delta.access));
@@ -362,14 +397,18 @@ export class NodeParts {
     if (config.admin === null) return null;
     return new BrokerMetrics({
       sources: metricSources({
-        ...{ services, core, replica, health },
+        services,
+        core,
+        replica,
+        health,
         dispatcher: () => this.dispatcher,
         listeners: () => ports.listeners.named,
         certificates: () => security.certificates(),
         web: () => this.web?.stats() ?? null,
       }),
       perPartition: config.metricsPerPartition,
-      ...{ includeProcess: options.includeProcessMetrics ?? true, platform },
+      includeProcess: options.includeProcessMetrics ?? true,
+      platform,
     });
   }
 
@@ -377,7 +416,13 @@ export class NodeParts {
     const { services, core, ports, dispatcher } = this;
     const { platform, requests, security, log } = this.environment;
     return new ConsoleCore({
-      ...{ services, core, platform, listeners: ports.listeners, handler: dispatcher, requests, log },
+      services,
+      core,
+      platform,
+      listeners: ports.listeners,
+      handler: dispatcher,
+      requests,
+      log,
       isClientAsked: security.adminTls?.requiresClientCertificate === true,
     });
   }
@@ -386,7 +431,12 @@ export class NodeParts {
     const { services, core, ports, console: consoleCore } = this;
     const { platform, security, log } = this.environment;
     return new WebCore({
-      ...{ services, metadata: core.metadata, platform, listeners: ports.listeners, console: consoleCore, log },
+      services,
+      metadata: core.metadata,
+      platform,
+      listeners: ports.listeners,
+      console: consoleCore,
+      log,
       tls: security.apiTls,
     });
   }
@@ -407,7 +457,11 @@ export class NodeParts {
     const { core, controller, services } = this;
     const { config, platform, log } = this.environment;
     return new VoterMembership({
-      ...{ nodeId: config.nodeId, clusterId: services.clusterId, controller, quorum: core.quorum, timers: platform.scheduler },
+      nodeId: config.nodeId,
+      clusterId: services.clusterId,
+      controller,
+      quorum: core.quorum,
+      timers: platform.scheduler,
       endpoint: () => core.endpoint,
       mayJoin: config.view.boolean('controller.quorum.auto.join.enable'),
       onFailure: (what, error) => log.warnRateLimited({ err: error }, `failed to ${what}, will retry`),
@@ -418,7 +472,12 @@ export class NodeParts {
     const { logManager, replica, membership } = this;
     const { config, timers, log, events } = this.environment;
     return new DirectoryFailures({
-      ...{ config, timers, log, logManager, replicas: replica.replicas, lifecycle: membership.lifecycle },
+      config,
+      timers,
+      log,
+      logManager,
+      replicas: replica.replicas,
+      lifecycle: membership.lifecycle,
       onFatal: (error) => void events.emit('fatal', error),
     });
   }

@@ -58,7 +58,8 @@ export class Ports {
     }
     await this.listeners.start(listeners, {
       ...clients,
-      ...{ view, platform },
+      view,
+      platform,
       onRejected: (remoteAddress, reason) => log.warnRateLimited({ client: remoteAddress, reason }, 'connection rejected'),
     });
     if (admin !== null) await this.#openAdmin(admin);
@@ -82,7 +83,9 @@ export class Ports {
     const start = view.isSet('admin.port') ? startAdminServer : startAdminServerNearby;
     this.#admin = await start({
       ...options,
-      ...{ host: admin.host, port: admin.port, tls: security.adminTls },
+      host: admin.host,
+      port: admin.port,
+      tls: security.adminTls,
       onError: (error) => log.error(error, 'admin request failed'),
     });
     const { port } = this.#admin;

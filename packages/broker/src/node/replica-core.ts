@@ -185,7 +185,9 @@ export class ReplicaCore {
     return new ReplicaManager({
       nodeId: config.nodeId,
       logManager,
-      ...{ clock: platform.clock, scheduler: platform.scheduler, timers: platform.scheduler },
+      clock: platform.clock,
+      scheduler: platform.scheduler,
+      timers: platform.scheduler,
       deliveryDelayMs: (topicName) => this.topicConfigs.of(topicName).deliveryDelayMs,
       logConfig: (topicName) => this.topicConfigs.logConfigOf(topicName),
       minInsyncReplicas: (topicName) => this.topicConfigs.of(topicName).minInsyncReplicas,
@@ -207,7 +209,8 @@ export class ReplicaCore {
   #newReplicaDirectories(): ReplicaDirectories {
     const { config, platform, controller, brokerEpoch, log, logManager } = this.#options;
     return new ReplicaDirectories({
-      ...{ clock: platform.clock, scheduler: platform.scheduler },
+      clock: platform.clock,
+      scheduler: platform.scheduler,
       nodeId: config.nodeId,
       brokerEpoch,
       directoryOf: ({ log }) => (log === null ? null : (logManager.directoryOf(log)?.directoryId ?? null)),

@@ -20,7 +20,8 @@ export interface NodeStorage {
 export async function openStorage(environment: NodeEnvironment): Promise<NodeStorage> {
   const { config, platform, log, events } = environment;
   const logManager = await openLogs(config, {
-    ...{ platform, log },
+    platform,
+    log,
     onDurable: (partitionLog) => void events.emit('durable', partitionLog),
     onSynced: (durationMs) => void events.emit('synced', durationMs),
     onOffline: (directory, error) => void events.emit('directoryFailed', directory, error),
@@ -55,7 +56,10 @@ function openCore(
   logs: LogManager,
 ): Promise<NodeCore> {
   return NodeCore.open({
-    ...{ config, platform, incarnationId, log },
+    config,
+    platform,
+    incarnationId,
+    log,
     clusterId: logs.clusterId,
     quorumView: settled.view,
     logDirectoryIds: logs.directoryIds,

@@ -110,7 +110,9 @@ function loadFamilies(kind: 'transaction' | 'group', read: () => LoadStats | nul
   const stem = `kafka_server_${kind}_coordinator_metrics_partition_load_time`;
   const what = `to load a ${kind} coordinator partition in the last minute, in milliseconds`;
   const family = (suffix: string, help: string, valueOf: (stats: LoadStats) => number): Family => ({
-    ...{ name: `${stem}_${suffix}`, help, type: 'gauge' },
+    name: `${stem}_${suffix}`,
+    help,
+    type: 'gauge',
     samples: () => {
       const stats = read();
       return stats === null ? [] : [{ labels: {}, value: valueOf(stats) }];

@@ -117,7 +117,8 @@ export class BrokerMetrics {
 
   #histograms(): HistogramFamily[] {
     const single = (name: string, help: string, histogram: LatencyHistogram): HistogramFamily => ({
-      ...{ name, help },
+      name,
+      help,
       series: [{ labels: {}, histogram }],
     });
     return [

@@ -6,7 +6,9 @@ import type { Family } from './text-format.ts';
 
 export function mirrorFamilies({ mirrors }: CountedSources): Family[] {
   const ofEach = (name: string, help: string, read: (topic: MirrorStats['topics'][number]) => number | null): Family => ({
-    ...{ name: `jackdaw_mirror_${name}`, help, type: 'gauge' },
+    name: `jackdaw_mirror_${name}`,
+    help,
+    type: 'gauge',
     samples: function* () {
       for (const { mirror, topics } of mirrors()) {
         for (const topic of topics) {
@@ -18,11 +20,9 @@ export function mirrorFamilies({ mirrors }: CountedSources): Family[] {
   });
   return [
     {
-      ...{
-        name: 'jackdaw_mirror_copied_bytes_total',
-        help: 'Bytes of records that were copied from the source',
-        type: 'counter',
-      },
+      name: 'jackdaw_mirror_copied_bytes_total',
+      help: 'Bytes of records that were copied from the source',
+      type: 'counter',
       samples: () => mirrors().map(({ mirror, copiedBytes }) => ({ labels: { mirror }, value: copiedBytes })),
     },
     ofEach('lag_records', 'Source records that have not been mirrored yet', ({ lagRecords }) => lagRecords),

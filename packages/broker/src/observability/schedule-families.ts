@@ -6,7 +6,9 @@ import type { Family } from './text-format.ts';
 
 export function scheduleFamilies({ schedules }: CountedSources): Family[] {
   const ofEach = (name: string, help: string, read: (stats: SchedulePartitionStats) => number): Family => ({
-    ...{ name: `jackdaw_schedule_${name}`, help, type: 'gauge' },
+    name: `jackdaw_schedule_${name}`,
+    help,
+    type: 'gauge',
     samples: () =>
       schedules().map((stats) => ({ labels: { topic: stats.topic, partition: stats.partition }, value: read(stats) })),
   });

@@ -14,7 +14,9 @@ const acknowledgeTypes = ['Accept', 'Release', 'Reject', 'Renew'];
 
 export function shareFamilies({ shares }: CountedSources): Family[] {
   const ofEach = (name: string, help: string, read: (stats: SharePartitionStats) => number): Family => ({
-    ...{ name: `${partitions}${name}`, help, type: 'gauge' },
+    name: `${partitions}${name}`,
+    help,
+    type: 'gauge',
     samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: read(stats) })),
   });
   return [
@@ -42,11 +44,9 @@ export function shareFamilies({ shares }: CountedSources): Family[] {
       samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.deadLetters.written })),
     }),
     {
-      ...{
-        name: 'jackdaw_share_dead_letters_waiting',
-        help: 'Records waiting to be written to a dead-letter topic',
-        type: 'gauge',
-      },
+      name: 'jackdaw_share_dead_letters_waiting',
+      help: 'Records waiting to be written to a dead-letter topic',
+      type: 'gauge',
       samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: stats.deadLetters.waiting })),
     },
     ofEach(

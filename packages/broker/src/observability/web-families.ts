@@ -11,7 +11,9 @@ export function webFamilies(sources: CountedSources): Family[] {
   const requests = web?.requests ?? [];
   return [
     {
-      ...{ name: 'jackdaw_http_requests_total', help: 'Completed requests on the API port', type: 'counter' },
+      name: 'jackdaw_http_requests_total',
+      help: 'Completed requests on the API port',
+      type: 'counter',
       samples: () => requests.map(({ application, status, count }) => ({ labels: { application, status }, value: count })),
     },
     single('jackdaw_gateway_event_streams', 'Open event streams', web?.eventStreams),

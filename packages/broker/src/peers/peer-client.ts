@@ -80,7 +80,8 @@ export class PeerClient {
   #sendLocal({ apiKey, apiVersion, payload }: Message, timeoutMs: number): Promise<Uint8Array> {
     const { local, timers, nodeId } = this.#options;
     return withTimeout(local(apiKey, apiVersion, payload), {
-      ...{ timers, timeoutMs },
+      timers,
+      timeoutMs,
       timeoutError: () => new PeerError(ErrorCode.REQUEST_TIMED_OUT, `a local request on broker ${nodeId} timed out`),
     });
   }

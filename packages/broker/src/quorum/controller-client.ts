@@ -84,7 +84,7 @@ export class ControllerClient {
     const call = { apiKey, apiVersion, principal, payload: encodeBody(api.request, apiVersion, request) };
     const backoff = { initialBackoffMs: firstRetryMs, maxBackoffMs: retryMs };
     return await callUntil(
-      { ...{ clock, timers, timeoutMs, isRetriable }, ...backoff, shouldContinue: () => !this.#isClosed },
+      { clock, timers, timeoutMs, isRetriable, ...backoff, shouldContinue: () => !this.#isClosed },
       async (leftMs) => decodeBody(api.response, api.apiVersion, await this.#send(call, leftMs)),
       (last) => {
         const reason = last instanceof Error ? last.message : 'no controller is known';
@@ -136,7 +136,8 @@ export class ControllerClient {
    */
   #sendLocal(call: ControllerCall, timeoutMs: number): Promise<Uint8Array> {
     return withTimeout(this.#options.local(call), {
-      ...{ timers: this.#options.timers, timeoutMs },
+      timers: this.#options.timers,
+      timeoutMs,
       timeoutError: () => {
         sometimes('broker: its own controller is silent');
         return new ControllerError(ErrorCode.REQUEST_TIMED_OUT, `the request to controller ${this.#options.nodeId} timed out`);

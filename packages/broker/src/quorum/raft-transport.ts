@@ -147,7 +147,10 @@ export class RaftTransport {
       if (holder !== null) this.#options.onIdTaken(holder);
     };
     return new VoterLink(addresses, {
-      ...{ rpc, timers, id, clusterId },
+      rpc,
+      timers,
+      id,
+      clusterId,
       headers: () => ({ [nodeIdHeader]: String(nodeId), [clusterIdHeader]: clusterId(), [addressHeader]: ownAddress() }),
       onFrame: (frame) => this.#onFrame(frame),
       onReached: (address) => onReached(id, address),

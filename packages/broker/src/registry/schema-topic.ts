@@ -83,7 +83,10 @@ export class SchemaTopic {
     const brokers = Math.max(config.voters.length, image().brokers.size);
     const replicationFactor = Math.min(targetReplicationFactor, brokers);
     return createTopic({
-      ...{ name: schemasTopic, numPartitions: 1, replicationFactor, assignments: [] },
+      name: schemasTopic,
+      numPartitions: 1,
+      replicationFactor,
+      assignments: [],
       configs: [
         { name: 'cleanup.policy', value: 'compact' },
         { name: 'min.insync.replicas', value: String(Math.max(1, replicationFactor - 1)) },

@@ -107,8 +107,13 @@ export class LeaderLink {
   follow(partition: Partition, follower: PartitionFollower): void {
     this.unfollow(partition);
     const fetch: Fetch = {
-      ...{ partition, follower, handle: 0, truncations: 0 },
-      ...{ retryMs: firstRetryMs, retryTimer: undefined, isPaused: false },
+      partition,
+      follower,
+      handle: 0,
+      truncations: 0,
+      retryMs: firstRetryMs,
+      retryTimer: undefined,
+      isPaused: false,
     };
     this.#byPartition.set(partition, fetch);
     this.#connect();

@@ -182,19 +182,15 @@ async function readOne(
   const read = await readPartition(
     broker,
     {
-      ...{
-        topic: '',
-        topicId: topicPartition.topicId,
-        partition: topicPartition.partition,
-        fetchOffset: fromOffset,
-        maxBytes: requestedBytes,
-      },
-      ...{
-        currentLeaderEpoch: source.leaderPartition.leader.leaderEpoch,
-        lastFetchedEpoch: -1,
-        sentHighWatermark: -1,
-        sentLogStartOffset: -1,
-      },
+      topic: '',
+      topicId: topicPartition.topicId,
+      partition: topicPartition.partition,
+      fetchOffset: fromOffset,
+      maxBytes: requestedBytes,
+      currentLeaderEpoch: source.leaderPartition.leader.leaderEpoch,
+      lastFetchedEpoch: -1,
+      sentHighWatermark: -1,
+      sentLogStartOffset: -1,
     },
     { maxBytes: leftBytes, minOneBatch: isFirst, isCommittedOnly },
   );

@@ -56,7 +56,8 @@ export class SharePartitions {
     const group = this.#groups.get(groupId) ?? new Map<string, SharePartitionLeader>();
     this.#groups.set(groupId, group);
     const created: SharePartitionLeader = new SharePartitionLeader({
-      ...{ ...shared, image },
+      ...shared,
+      image,
       key: { groupId, ...topicPartition },
       leaderPartition,
       config: () => configOf(groupId),

@@ -10,7 +10,14 @@ import type { WebApplication } from './web-server.ts';
 
 /** The first path segments that belong to the registry. '' matches `/`. */
 const firstParts: ReadonlySet<string> = new Set([
-  ...['', 'subjects', 'schemas', 'config', 'mode', 'compatibility', 'contexts', 'associations'],
+  '',
+  'subjects',
+  'schemas',
+  'config',
+  'mode',
+  'compatibility',
+  'contexts',
+  'associations',
 ]);
 
 /** The memory budget shared by the bodies and responses of all requests. */

@@ -82,7 +82,11 @@ export class WebCore {
     this.#gateway = await this.#newGateway();
     const applications = [registryApplication(services.registry, this.#callers, platform), gatewayApplication(this.#gateway)];
     const server = await startWebServer({
-      ...{ ...api, tls, applications, callers: this.#callers, cors: this.#cors },
+      ...api,
+      tls,
+      applications,
+      callers: this.#callers,
+      cors: this.#cors,
       connections: this.#connections,
       timers: platform.scheduler,
       isOpen: () => this.#isOpen,
@@ -132,7 +136,9 @@ export class WebCore {
         credentials: services.credentials,
         certificateNames: tls?.requiresClientCertificate === true ? principalMapping(rules) : null,
         failureDelayMs: view.number('connection.failed.authentication.delay.ms'),
-        ...{ clock: platform.clock, timers: platform.scheduler, log },
+        clock: platform.clock,
+        timers: platform.scheduler,
+        log,
       }),
       userOfSession: (request) => consoleCore.console?.userOfSession(request) ?? null,
       hostNames: () => [...hostNamesOf(services.config.listeners), ...view.list('schema.registry.names')],

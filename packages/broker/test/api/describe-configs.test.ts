@@ -53,11 +53,14 @@ test('topics without overrides share the defaults, and a topic with overrides ge
   const image = { topicByName: () => ({}), overridesOf: (_type: number, name: string) => (name === 'own' ? own : new Map()) };
   const broker = brokerWith(image);
   const resourceOf = (resourceName: string, configurationKeys: string[] | null = null) => ({
-    ...{ resourceType: configResourceTypes.topic, resourceName, configurationKeys },
+    resourceType: configResourceTypes.topic,
+    resourceName,
+    configurationKeys,
   });
   const body = {
     resources: [resourceOf('a'), resourceOf('own'), resourceOf('b'), resourceOf('c', ['retention.ms'])],
-    ...{ includeSynonyms: false, includeDocumentation: false },
+    includeSynonyms: false,
+    includeDocumentation: false,
   };
   const context = { version: 4 } as RequestContext;
   const { results } = (await describeConfigsHandler.handle(broker, body, context)) as DescribeConfigsResponseDraft;

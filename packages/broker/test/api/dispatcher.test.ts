@@ -103,7 +103,10 @@ test('F9: an unencodable error response closes the connection, and the request i
 
 test('a large response is encoded in time slices, and encoding errors are still handled', async () => {
   const topics = Array.from({ length: 20_000 }, (_none, i) => ({
-    ...{ errorCode: 0, name: `orders-of-a-long-name-${i}`, topicId: zeroUuid, isInternal: false },
+    errorCode: 0,
+    name: `orders-of-a-long-name-${i}`,
+    topicId: zeroUuid,
+    isInternal: false,
     partitions: [],
   }));
   const response: MetadataResponseDraft = { throttleTimeMs: 0, brokers: [], topics, errorCode: 0 };
@@ -172,8 +175,10 @@ test('a producer over its quota is muted before the response, so pipelined reque
     body: { transactionalId: null, acks: -1, timeoutMs: 1_000, topicData: [] },
   });
   const connection = {
-    ...{ remoteAddress: '127.0.0.1', principal: anonymous },
-    ...{ mute: () => events.push('muted'), unmute: () => events.push('unmuted') },
+    remoteAddress: '127.0.0.1',
+    principal: anonymous,
+    mute: () => events.push('muted'),
+    unmute: () => events.push('unmuted'),
   };
   const slot = { send: notExpected, skip: notExpected, abort: notExpected };
   const dispatcher = new Dispatcher(broker as unknown as BrokerServices, [handler], observer);

@@ -32,14 +32,20 @@ function requestChange({
 
 test('VOTER_NOT_FOUND counts as success if the voter was removed in the meantime', async () => {
   const { errorCode, errorMessage } = await requestChange({
-    ...{ before: votersOf(1, 2, 3), after: votersOf(2, 3), votes: false, errorCode: ErrorCode.VOTER_NOT_FOUND },
+    before: votersOf(1, 2, 3),
+    after: votersOf(2, 3),
+    votes: false,
+    errorCode: ErrorCode.VOTER_NOT_FOUND,
   });
   assert.deepEqual([errorCode, errorMessage], [ErrorCode.NONE, null]);
 });
 
 test('DUPLICATE_VOTER counts as success if the voter was added in the meantime', async () => {
   const { errorCode } = await requestChange({
-    ...{ before: votersOf(2, 3), after: votersOf(1, 2, 3), votes: true, errorCode: ErrorCode.DUPLICATE_VOTER },
+    before: votersOf(2, 3),
+    after: votersOf(1, 2, 3),
+    votes: true,
+    errorCode: ErrorCode.DUPLICATE_VOTER,
   });
   assert.equal(errorCode, ErrorCode.NONE);
 });

@@ -14,8 +14,15 @@ import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { Partition, type DesiredPartition, type Role } from '../../src/replica/partition.ts';
 
 const requested = {
-  ...{ topic: 't1', topicId: zeroUuid, partition: 0, fetchOffset: 0, maxBytes: 1_000 },
-  ...{ currentLeaderEpoch: -1, lastFetchedEpoch: -1, logStartOffset: -1, sentHighWatermark: -1, sentLogStartOffset: -1 },
+  topic: 't1',
+  topicId: zeroUuid,
+  partition: 0,
+  fetchOffset: 0,
+  maxBytes: 1_000,
+  currentLeaderEpoch: -1,
+  lastFetchedEpoch: -1,
+  sentHighWatermark: -1,
+  sentLogStartOffset: -1,
 } satisfies FetchPartition;
 
 const budget = { maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false };
@@ -26,7 +33,9 @@ function slowBroker() {
   const leader = { highWatermark: 10, checkEpoch: () => ErrorCode.NONE, replicas: [1, 2, 3] };
   const asked: ReadOptions[] = [];
   const log = {
-    ...{ logStartOffset: 0, logEndOffset: 10, lastStableOffset: () => 4 },
+    logStartOffset: 0,
+    logEndOffset: 10,
+    lastStableOffset: () => 4,
     read: (options: ReadOptions) => {
       asked.push(options);
       return new Promise((resolve) => (finish = resolve));

@@ -39,8 +39,11 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
   const replica = { topicName: 'orders', topicId, partition: 0, log, leader, appendCopied };
   const settings = { mirror: 'old', sourceTopic: 'orders', sourceTopicId: '', state: state as 'finishing' };
   const copy = new MirrorPartition({
-    ...{ replica: replica as unknown as Partition, leader: leader as unknown as PartitionLeader },
-    ...{ settings: () => settings, isCompacted: () => false, wallMs: () => 1 },
+    replica: replica as unknown as Partition,
+    leader: leader as unknown as PartitionLeader,
+    settings: () => settings,
+    isCompacted: () => false,
+    wallMs: () => 1,
   });
   return { copy, log };
 }

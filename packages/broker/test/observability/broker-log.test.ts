@@ -44,7 +44,12 @@ test('noticeable event-loop stalls are logged once per five seconds for each cau
   for (const heldMs of [150.4, 160, 99]) log.onStall({ ...stall, heldMs });
   assert.deepEqual(lines, [
     {
-      ...{ work: 'GET /metrics', ms: 150, computing: 100, garbage: 20, disk: 0, waiting: 30 },
+      work: 'GET /metrics',
+      ms: 150,
+      computing: 100,
+      garbage: 20,
+      disk: 0,
+      waiting: 30,
       message: 'event loop blocked for 150 ms by GET /metrics',
     },
   ]);

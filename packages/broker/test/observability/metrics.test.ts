@@ -66,8 +66,14 @@ const sources: MetricSources = {
     },
   ],
   traffic: () => ({
-    ...{ messagesIn: 15, bytesIn: 120, bytesOut: 50, bytesRejected: 1 },
-    ...{ produceRequests: 3, fetchRequests: 3, failedProduceRequests: 1, failedFetchRequests: 0 },
+    messagesIn: 15,
+    bytesIn: 120,
+    bytesOut: 50,
+    bytesRejected: 1,
+    produceRequests: 3,
+    fetchRequests: 3,
+    failedProduceRequests: 1,
+    failedFetchRequests: 0,
   }),
   logDirectories: () => [
     { path: '/data/1', isOffline: false },
@@ -113,8 +119,16 @@ const sources: MetricSources = {
       lastAppliedOffset: 99,
     }),
   raft: () => ({
-    ...{ state: 'follower', leaderId: 2, term: 6, votedFor: -1, highWatermark: 99, logEndOffset: 100 },
-    ...{ appendedPerSecond: 0, fetchedPerSecond: 1.5, messagesOut: 7, messagesIn: 8 },
+    state: 'follower',
+    leaderId: 2,
+    term: 6,
+    votedFor: -1,
+    highWatermark: 99,
+    logEndOffset: 100,
+    appendedPerSecond: 0,
+    fetchedPerSecond: 1.5,
+    messagesOut: 7,
+    messagesIn: 8,
   }),
   groups: () => ({
     byState: new Map([['Stable', 2]]),
@@ -123,11 +137,19 @@ const sources: MetricSources = {
     loading: null,
   }),
   transactions: () => ({
-    ...{ idsByState: new Map([['Ongoing', 3]]), markersWithoutLeader: 2, appendRetries: 1 },
-    ...{ committed: 8, aborted: 5, timedOut: 4, loading: { longestMs: 30, meanMs: 20 } },
+    idsByState: new Map([['Ongoing', 3]]),
+    markersWithoutLeader: 2,
+    appendRetries: 1,
+    committed: 8,
+    aborted: 5,
+    timedOut: 4,
+    loading: { longestMs: 30, meanMs: 20 },
   }),
   shares: () => ({
-    ...{ sessionCount: 2, sessionPartitionCount: 6, sessionEvictions: 1, acknowledgedRecords: [0, 40, 3, 2, 1] },
+    sessionCount: 2,
+    sessionPartitionCount: 6,
+    sessionEvictions: 1,
+    acknowledgedRecords: [0, 40, 3, 2, 1],
     partitions: [
       {
         group: 'workers',
@@ -324,7 +346,12 @@ test('the page attributes event-loop stalls, including those of the previous scr
   await lines();
   followers[0]?.onLag?.(3_000);
   followers[0]?.onStall?.({
-    ...{ work: 'GET /metrics', heldMs: 3_000, computingMs: 2_000, garbageMs: 500, diskMs: 0, waitingMs: 500 },
+    work: 'GET /metrics',
+    heldMs: 3_000,
+    computingMs: 2_000,
+    garbageMs: 500,
+    diskMs: 0,
+    waitingMs: 500,
   });
   for (const scraper of ['one', 'another']) {
     const page = new Set(await lines());

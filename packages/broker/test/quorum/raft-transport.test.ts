@@ -19,9 +19,19 @@ function transportWith(answering: ReadonlyMap<string, string>) {
   } as unknown as RpcNetwork;
   const ignore = (): void => undefined;
   const transport = new RaftTransport({
-    ...{ rpc, nodeId: 1, timers: { setTimer: () => ({ cancel: ignore }) } },
-    ...{ ownAddress: () => 'one:1', incarnationId: () => 'own', clusterId: () => 'c', registeredAt: () => 'two:1' },
-    ...{ onMessage: ignore, onReached: ignore, onBroken: ignore, onUnreachable: ignore, onNotReached: ignore, onIdTaken: ignore },
+    rpc,
+    nodeId: 1,
+    timers: { setTimer: () => ({ cancel: ignore }) },
+    ownAddress: () => 'one:1',
+    incarnationId: () => 'own',
+    clusterId: () => 'c',
+    registeredAt: () => 'two:1',
+    onMessage: ignore,
+    onReached: ignore,
+    onBroken: ignore,
+    onUnreachable: ignore,
+    onNotReached: ignore,
+    onIdTaken: ignore,
     onRejected: (_peer, reason) => events.push(`refused ${reason}`),
   });
   const connect = async (address: string, incarnationId: string): Promise<void> => {

@@ -26,11 +26,16 @@ function registryAt(level: number, { hasBacklog = false } = {}) {
       records: offset === 0 ? encodeBatch({ records: [record] }) : [],
     });
   const options = {
-    ...{ nodeId: 1, codecs: nodeCodecs, clock: systemPlatform.clock, scheduler: systemPlatform.scheduler },
+    nodeId: 1,
+    codecs: nodeCodecs,
+    clock: systemPlatform.clock,
+    scheduler: systemPlatform.scheduler,
     timers: systemPlatform.scheduler,
     image: () => ({ features: new Map([['jackdaw.version', level]]) }),
     topic: {
-      ...{ image: { id: 'topic', partitions: new Map() }, leaderId: 2, problem: null },
+      image: { id: 'topic', partitions: new Map() },
+      leaderId: 2,
+      problem: null,
       readCopy: (_topicId: string, offset: number) => answer(offset),
       readBacklog: async (_topicId: string, offset: number) =>
         hasBacklog && offset === 0 ? { ...(await answer(0)), isEnd: false } : null,

@@ -48,7 +48,9 @@ test('inter-broker links ignore the http_proxy variable', async (context) => {
   });
   const handlers = { raftLink: () => noStreamEvents, controllerLink: () => noStreamEvents };
   const controllerPing = (): { clusterId: string; nodeId: number; incarnationId: string } => ({
-    ...{ clusterId: '', nodeId: 7, incarnationId: '' },
+    clusterId: '',
+    nodeId: 7,
+    incarnationId: '',
   });
   const server = await network.serve('127.0.0.1', 0, { ...handlers, controllerPing });
   context.after(() => server.close());

@@ -21,7 +21,13 @@ async function send(
   { method = 'GET', headers = {}, body, own }: RequestOptions = {},
 ): Promise<IncomingMessage> {
   const options = {
-    ...{ host: '127.0.0.1', port, path, method, headers, agent: false as const, ca: authority.certificate },
+    host: '127.0.0.1',
+    port,
+    path,
+    method,
+    headers,
+    agent: false as const,
+    ca: authority.certificate,
     ...(own !== undefined && { key: own.key, cert: own.certificate }),
   };
   const response = await new Promise<IncomingMessage>(
@@ -39,13 +45,11 @@ async function statuses(port: number, requestOptions: RequestOptions = {}): Prom
 test('a console cookie authenticates allowed origins on the API port until logout', async (context) => {
   const origin = 'https://shop.example.com';
   const { broker } = await startSecured(context, {
-    ...{
-      ...api,
-      ...tlsSettings(),
-      'admin.port': '0',
-      'admin.security.protocol': 'SSL',
-      listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
-    },
+    ...api,
+    ...tlsSettings(),
+    'admin.port': '0',
+    'admin.security.protocol': 'SSL',
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
     'sasl.enabled.mechanisms': 'PLAIN',
     'listener.name.sasl_plaintext.plain.sasl.jaas.config':
       'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="wonder";',
@@ -70,7 +74,9 @@ test('a console cookie authenticates allowed origins on the API port until logou
 
 test('a client certificate authenticates the caller if the API port requires one', async (context) => {
   const { broker } = await startSecured(context, {
-    ...{ ...api, ...tlsSettings(), listeners: 'SSL://127.0.0.1:0' },
+    ...api,
+    ...tlsSettings(),
+    listeners: 'SSL://127.0.0.1:0',
     'listener.name.schema.registry.ssl.client.auth': 'required',
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   });

@@ -20,8 +20,13 @@ interface Request {
 async function session({ port, own, login }: Request): Promise<Answer> {
   const text = login === undefined ? undefined : JSON.stringify(login);
   const options = {
-    ...{ host: '127.0.0.1', port, path: '/api/v1/session', method: text === undefined ? 'GET' : 'POST', agent: false as const },
-    ...{ ca: authority.certificate, headers: { 'x-jackdaw-console': '1' } },
+    host: '127.0.0.1',
+    port,
+    path: '/api/v1/session',
+    method: text === undefined ? 'GET' : 'POST',
+    agent: false as const,
+    ca: authority.certificate,
+    headers: { 'x-jackdaw-console': '1' },
     ...(own !== undefined && { key: own.key, cert: own.certificate }),
   };
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -39,7 +44,9 @@ test('listener users log in to the console with a secure cookie, and failures ar
   const module = (kind: string, options: string): string =>
     `org.apache.kafka.common.security.${kind}LoginModule required ${options};`;
   const { broker, lines } = await startSecured(context, {
-    ...{ ...admin, ...tlsSettings(), listeners: 'SASL_PLAINTEXT://127.0.0.1:0' },
+    ...admin,
+    ...tlsSettings(),
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256',
     'listener.name.sasl_plaintext.plain.sasl.jaas.config': module('plain.Plain', 'user_alice="wonder"'),
     'listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config': module('scram.Scram', 'username="root" password="s3cret"'),
@@ -64,7 +71,9 @@ test('listener users log in to the console with a secure cookie, and failures ar
 
 test('a client certificate authenticates the user if the admin port requires one', async (context) => {
   const { broker } = await startSecured(context, {
-    ...{ ...admin, ...tlsSettings(), listeners: 'SSL://127.0.0.1:0' },
+    ...admin,
+    ...tlsSettings(),
+    listeners: 'SSL://127.0.0.1:0',
     'listener.name.admin.ssl.client.auth': 'required',
     'ssl.principal.mapping.rules': 'RULE:^CN=([a-z]+).*$/$1/,DEFAULT',
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',

@@ -111,8 +111,13 @@ test('group, member and transactional ids cannot forge a log line', async (conte
   });
   const client = await RawClient.open(secured.broker.port);
   const group = {
-    ...{ groupId: foreign, memberId: '', groupInstanceId: foreign, protocolType: foreign },
-    ...{ sessionTimeoutMs: 6_000, rebalanceTimeoutMs: 6_000, protocols: [{ name: foreign, metadata: Buffer.alloc(0) }] },
+    groupId: foreign,
+    memberId: '',
+    groupInstanceId: foreign,
+    protocolType: foreign,
+    sessionTimeoutMs: 6_000,
+    rebalanceTimeoutMs: 6_000,
+    protocols: [{ name: foreign, metadata: Buffer.alloc(0) }],
   };
   for (const keyType of [0, 1]) {
     await untilAnswered(async () => {

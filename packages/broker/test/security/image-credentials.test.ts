@@ -25,8 +25,13 @@ function storeWith(records: readonly AccessRecord[]) {
 
 const token: AccessRecord = {
   type: 'delegationToken',
-  ...{ owner: 'User:alice', requester: 'User:alice', renewers: [], tokenId: 'id-1' },
-  ...{ issueTimestamp: 0, maxTimestamp: 9_000, expirationTimestamp: 5_000 },
+  owner: 'User:alice',
+  requester: 'User:alice',
+  renewers: [],
+  tokenId: 'id-1',
+  issueTimestamp: 0,
+  maxTimestamp: 9_000,
+  expirationTimestamp: 5_000,
 };
 
 test('bootstrap users authenticate with their password, and only with their own mechanism', async () => {

@@ -32,8 +32,12 @@ describe('dead-letter records', () => {
     assert.deepEqual(
       broker.office.letters.map(({ headers }) => headers),
       ['3', '4'].map((offset) => ({
-        ...{ topic: 'jobs', partition: '0', offset, group: 'workers' },
-        ...{ 'delivery.count': '1', message: 'Offset rejected by client.' },
+        topic: 'jobs',
+        partition: '0',
+        offset,
+        group: 'workers',
+        'delivery.count': '1',
+        message: 'Offset rejected by client.',
       })),
     );
     assert.deepEqual(

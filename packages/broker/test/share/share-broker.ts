@@ -71,9 +71,17 @@ export class ShareBroker {
   readonly timers = new ManualTimers();
   readonly persister = new MemoryPersister();
   readonly config = {
-    ...{ recordLockDurationMs: 30_000, deliveryCountLimit: 5, partitionMaxRecordLocks: 2_000, isRenewEnabled: true },
-    ...{ releaseBackoffMode: 'off', releaseBackoffMs: 0, releaseBackoffMaxMs: 0 },
-    ...{ autoOffsetReset: 'earliest', isolationLevel: 'read_uncommitted', deadLetterTopic: null, copiesDeadLetters: true },
+    recordLockDurationMs: 30_000,
+    deliveryCountLimit: 5,
+    partitionMaxRecordLocks: 2_000,
+    isRenewEnabled: true,
+    releaseBackoffMode: 'off',
+    releaseBackoffMs: 0,
+    releaseBackoffMaxMs: 0,
+    autoOffsetReset: 'earliest',
+    isolationLevel: 'read_uncommitted',
+    deadLetterTopic: null,
+    copiesDeadLetters: true,
   } as { -readonly [K in keyof ShareGroupConfig]: ShareGroupConfig[K] };
   readonly office = new MemoryOffice();
   readonly image: ReturnType<typeof imageOfTopics>;
@@ -100,14 +108,21 @@ export class ShareBroker {
     const replicas = { getById: () => this.#hosted } as unknown as ReplicaManager;
     const common = { clock, timers, image: () => image, replicas };
     const shares = new ShareService({
-      ...{ ...common, persister, configOf: () => this.config, deadLetters: this.office.office },
+      ...common,
+      persister,
+      configOf: () => this.config,
+      deadLetters: this.office.office,
       budget: new ShareStateBudget({ maxBytes: maxStateBytes, clock, onExhausted: () => undefined }),
       maxSessions: () => maxSessions,
       pendingDeadLetters: () => persister.owingLetters(),
     });
     this.office.onReminder = (request) => resumeDeadLetters(shares.partitions, request);
     const services: unknown = {
-      ...{ ...common, nodeId: 1, shares, lifecycle: { isOutOfTouch: false }, responseMemory: new ResponseMemory(systemPlatform) },
+      ...common,
+      nodeId: 1,
+      shares,
+      lifecycle: { isOutOfTouch: false },
+      responseMemory: new ResponseMemory(systemPlatform),
       config: { view: { number: () => 55 << 20 } },
       topicConfigs: { of: () => ({ maxMessageBytes: 1 << 20 }) },
       admission: { limitFetchWait: (maxWaitMs: number) => maxWaitMs },
@@ -122,7 +137,8 @@ export class ShareBroker {
     const log = this.#log;
     const leader = {
       leaderEpoch,
-      ...{ isHighWatermarkReady: true, checkEpoch: () => 0 },
+      isHighWatermarkReady: true,
+      checkEpoch: () => 0,
       get highWatermark() {
         return log.logEndOffset;
       },
@@ -173,8 +189,17 @@ export class TestMember {
   ): Promise<ShareFetchResponseDraft> {
     const partitions = [{ partitionIndex: 0, acknowledgementBatches: acknowledgements }];
     const request: ShareFetchRequest = {
-      ...{ ...this.#names, shareSessionEpoch: this.epoch, maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20, maxRecords: 10 },
-      ...{ batchSize: 10, shareAcquireMode: 1, isRenewAck: false, topics: [{ topicId, partitions }], forgottenTopicsData: [] },
+      ...this.#names,
+      shareSessionEpoch: this.epoch,
+      maxWaitMs: 0,
+      minBytes: 1,
+      maxBytes: 1 << 20,
+      maxRecords: 10,
+      batchSize: 10,
+      shareAcquireMode: 1,
+      isRenewAck: false,
+      topics: [{ topicId, partitions }],
+      forgottenTopicsData: [],
       ...change,
     };
     this.epoch++;

@@ -34,11 +34,18 @@ async function start(context: TestContext, options: Options = {}): Promise<WebSe
     logins: { logIn: () => Promise.resolve(null), userOfCertificate: () => null },
     userOfSession: () => null,
     hostNames: () => ['Schemas.example.com'],
-    ...{ cors, clock },
+    cors,
+    clock,
     ...options.callers,
   });
   const server = await startWebServer({
-    ...{ host: '127.0.0.1', port: 0, tls: null, connections: new HttpConnections(100), callers, cors, timers },
+    host: '127.0.0.1',
+    port: 0,
+    tls: null,
+    connections: new HttpConnections(100),
+    callers,
+    cors,
+    timers,
     applications: [
       {
         name: 'the application',
@@ -149,7 +156,11 @@ test('a password change invalidates the cached password immediately', async () =
   const users = logins();
   const callers = new WebCallers({
     onAuthenticated: () => undefined,
-    ...{ hasUsers: true, logins: users, userOfSession: () => null, hostNames: () => [], clock },
+    hasUsers: true,
+    logins: users,
+    userOfSession: () => null,
+    hostNames: () => [],
+    clock,
     cors: new Cors({ origins: [], methods: [] }),
   });
   const incoming = (login: string): IncomingMessage => ({ headers: basic(login), socket: {} }) as IncomingMessage;

@@ -91,8 +91,12 @@ export async function readBalance(
   const asked = up.includes(controllerId) ? controllerId : up.find((id) => !silent.has(id));
   return {
     ...(await readBalanceConfig(cluster, asked ?? controllerId)),
-    ...{ brokers: described, topics: all.filter(({ errorCode }) => errorCode === 0), ongoing, sizes },
-    ...{ storageReports: { storage, silent }, pace: await readBalancePace(cluster) },
+    brokers: described,
+    topics: all.filter(({ errorCode }) => errorCode === 0),
+    ongoing,
+    sizes,
+    storageReports: { storage, silent },
+    pace: await readBalancePace(cluster),
   };
 }
 

@@ -80,7 +80,10 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
   /** The first offset per partition returned since the last commit. */
   const handedOut = new Map<string, FirstOffset>();
   const consumer = new GroupConsumer(cluster, {
-    ...{ groupId, topics, isolationLevel, autoOffsetReset: start },
+    groupId,
+    topics,
+    isolationLevel,
+    autoOffsetReset: start,
     onCommitted: () => handedOut.clear(),
   });
   const close = async ({ rest, isOutputWhole }: SourceEnd): Promise<void> => {

@@ -125,7 +125,11 @@ export function kafkaGroupMembers({ group }: GroupView, options: { readonly isVe
   const more = options.isVerbose ? ['CURRENT-EPOCH', 'CURRENT-ASSIGNMENT', 'TARGET-EPOCH', 'TARGET-ASSIGNMENT'] : [''];
   const header = ['GROUP', 'CONSUMER-ID', 'HOST', 'CLIENT-ID', '#PARTITIONS', ...more];
   const rows = group.members.map(({ memberId, host, clientId, partitions }, index) => [
-    ...[group.groupId, memberId, host, clientId, String(partitions.length)],
+    group.groupId,
+    memberId,
+    host,
+    clientId,
+    String(partitions.length),
     ...(options.isVerbose ? (assignments[index] ?? []) : ['']),
   ]);
   return [...note, '', ...[header, ...rows].map((cells) => joinCells(cells, widths))];

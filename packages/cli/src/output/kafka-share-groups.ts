@@ -13,9 +13,12 @@ const missing = '-';
 export function kafkaShareOffsets({ group, rows }: GroupView, { isVerbose }: Options): string[] {
   const text = (value: number | null): string => String(value ?? missing);
   const cells = rows.map(({ topic, partition, leaderEpoch, currentOffset, lag }) => [
-    ...[group.groupId, topic, String(partition)],
+    group.groupId,
+    topic,
+    String(partition),
     ...(isVerbose ? [text(leaderEpoch)] : []),
-    ...[text(currentOffset), text(lag)],
+    text(currentOffset),
+    text(lag),
   ]);
   const header = ['GROUP', 'TOPIC', 'PARTITION', ...(isVerbose ? ['LEADER-EPOCH'] : []), 'START-OFFSET', 'LAG'];
   return table(group, [header, ...cells], [15, 15, 10, ...(isVerbose ? [13] : []), 13]);
@@ -23,7 +26,11 @@ export function kafkaShareOffsets({ group, rows }: GroupView, { isVerbose }: Opt
 
 export function kafkaShareMembers({ group }: GroupView, { isVerbose }: Options): string[] {
   const cells = group.members.map(({ memberId, host, clientId, partitions, assigned }) => [
-    ...[group.groupId, memberId, host, clientId, String(partitions.length)],
+    group.groupId,
+    memberId,
+    host,
+    clientId,
+    String(partitions.length),
     ...(isVerbose ? [String(assigned?.memberEpoch ?? missing)] : []),
     assignmentText(partitions),
   ]);
@@ -42,7 +49,9 @@ export function kafkaShareMembers({ group }: GroupView, { isVerbose }: Options):
 export function kafkaShareState({ group, coordinator }: GroupView, { isVerbose }: Options): string[] {
   const epochs = [group.groupEpoch, group.assignmentEpoch].map((epoch) => String(epoch ?? missing));
   const cells = [
-    ...[group.groupId, `${coordinator}  (${group.coordinatorId})`, group.state],
+    group.groupId,
+    `${coordinator}  (${group.coordinatorId})`,
+    group.state,
     ...(isVerbose ? epochs : []),
     String(group.members.length),
   ];

@@ -48,7 +48,10 @@ const placeholders: ReadonlyMap<string, Part> = new Map<string, Part>([
 /** The property names that {@link kafkaWriter} reads. */
 export const formatterProperties = [
   ...['timestamp', 'partition', 'offset', 'delivery', 'epoch', 'headers', 'key', 'value'].map((name) => `print.${name}`),
-  ...['key.separator', 'line.separator', 'headers.separator', 'null.literal'],
+  'key.separator',
+  'line.separator',
+  'headers.separator',
+  'null.literal',
 ];
 
 /** Returns a writer configured by kafka-console-consumer's --formatter-property settings. */

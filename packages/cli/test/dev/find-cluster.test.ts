@@ -20,7 +20,8 @@ function createDirectories(context: TestContext): Directories {
   context.after(() => rmSync(directory, { recursive: true, force: true }));
   const usual = join(directory, 'usual');
   return {
-    ...{ usual, ofStart: join(directory, 'data') },
+    usual,
+    ofStart: join(directory, 'data'),
     dev: (...words) => jackdaw(['dev', ...words], { cwd: directory, env: { JACKDAW_DEV_DIR: usual } }),
   };
 }

@@ -18,8 +18,12 @@ const view: GroupView = {
     coordinatorId: 2,
     members: [
       {
-        ...{ memberId: 'm-1', groupInstanceId: null, clientId: 'c', host: '/10.0.0.1' },
-        ...{ partitions: [{ topic: 't', partition: 0 }], assigned: null },
+        memberId: 'm-1',
+        groupInstanceId: null,
+        clientId: 'c',
+        host: '/10.0.0.1',
+        partitions: [{ topic: 't', partition: 0 }],
+        assigned: null,
       },
     ],
   },
@@ -50,8 +54,16 @@ const view: GroupView = {
       clientId: 'c',
     },
     {
-      ...{ group: 'g', topic: 't', partition: 2, currentOffset: null, leaderEpoch: null, logEndOffset: 9, lag: 9 },
-      ...{ consumerId: null, host: null, clientId: null },
+      group: 'g',
+      topic: 't',
+      partition: 2,
+      currentOffset: null,
+      leaderEpoch: null,
+      logEndOffset: 9,
+      lag: 9,
+      consumerId: null,
+      host: null,
+      clientId: null,
     },
   ],
 };
@@ -86,7 +98,11 @@ test('verbose output shows epochs and target assignments for consumer protocol g
   const assigned = { memberEpoch: 4, rackId: null, subscribedTopics: ['t'], subscribedRegex: null, targetPartitions };
   const group: GroupView['group'] = {
     ...view.group,
-    ...{ type: 'consumer', state: 'Reconciling', groupEpoch: 6, assignmentEpoch: 5, members: [{ ...member, assigned }] },
+    type: 'consumer',
+    state: 'Reconciling',
+    groupEpoch: 6,
+    assignmentEpoch: 5,
+    members: [{ ...member, assigned }],
   };
   const [, warning, , header, row] = kafkaGroupMembers({ ...view, group }, { isVerbose: true });
   assert.equal(warning, "Warning: Consumer group 'g' is rebalancing.");

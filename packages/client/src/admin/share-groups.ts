@@ -31,7 +31,10 @@ export async function describeShareGroup(cluster: Cluster, groupId: string): Pro
       if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION) return null;
       if (group === undefined || errorCode !== ErrorCode.NONE) throw new KafkaError(errorCode, group?.errorMessage ?? undefined);
       return {
-        ...{ groupId, type: 'share', protocolType: 'share', coordinatorId },
+        groupId,
+        type: 'share',
+        protocolType: 'share',
+        coordinatorId,
         state: group.groupState,
         groupEpoch: group.groupEpoch,
         assignmentEpoch: group.assignmentEpoch,
@@ -63,7 +66,9 @@ export function fetchShareOffsets(cluster: Cluster, groupId: string): Promise<Sh
     expectSuccess(group?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
     return (group?.topics ?? []).flatMap(({ topicName: topic, partitions }) =>
       partitions.map(({ partitionIndex: partition, startOffset, leaderEpoch, lag }) => ({
-        ...{ topic, partition, leaderEpoch },
+        topic,
+        partition,
+        leaderEpoch,
         startOffset: startOffset < 0 ? null : startOffset,
         lag: lag < 0 ? null : lag,
       })),

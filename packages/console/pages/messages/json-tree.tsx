@@ -16,7 +16,7 @@ export function JsonTree({ value, name, depth = 0 }: { value: Json; name?: strin
       </div>
     );
   }
-  return <Branch {...{ value, label, depth }} />;
+  return <Branch value={value} label={label} depth={depth} />;
 }
 
 type BranchValue = readonly Json[] | ReadonlyMap<string, Json>;

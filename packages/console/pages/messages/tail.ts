@@ -66,7 +66,10 @@ function follow({ topic, query, held, waiting, flush, setTail }: Following): () 
     if (!held.current) waiting.current = [];
     setTail((before) => ({
       messages: fresh.length === 0 ? before.messages : [...fresh, ...before.messages].slice(0, maxBufferedMessages),
-      ...{ waiting: waiting.current.length, arrived, ...progress, isConnected: true },
+      waiting: waiting.current.length,
+      arrived,
+      ...progress,
+      isConnected: true,
     }));
   };
   const scheduleRender = (): void => {

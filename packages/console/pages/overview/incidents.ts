@@ -39,7 +39,9 @@ export function incidentsOf(events: readonly TimelineEvent[]): readonly Incident
 
 function incidentOf(id: number, events: readonly TimelineEvent[]): Incident {
   return {
-    ...{ id, events, at: events[0]?.at ?? 0 },
+    id,
+    events,
+    at: events[0]?.at ?? 0,
     isFailover: events.some(({ kind }) => failures.has(kind)),
     leadersMs: leadersMsIn(events),
     restoredMs: events.findLast(({ kind }) => kind === 'isr-restored')?.sinceMs ?? null,

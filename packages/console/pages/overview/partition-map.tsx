@@ -65,7 +65,7 @@ export function PartitionMap({ brokers, partitions }: MapProps) {
         />
       </header>
       {error !== null && <Problem text={error} />}
-      <Rows {...{ brokers, cells, grid }} measure={field} />
+      <Rows brokers={brokers} cells={cells} grid={grid} measure={field} />
       {map !== null && map.topics.length < map.total && (
         <p class="quiet">
           Showing the first {count(map.topics.length)} of {plural(map.total, 'topic')}. Search to find others.
@@ -110,7 +110,14 @@ function Rows({ brokers, cells, grid, measure }: RowsProps) {
               <span>{broker.state === 'online' ? plural(broker.leaders, 'leader') : broker.state}</span>
             </div>
             <div class="map-field" ref={row === 0 ? measure : null} style={{ height: `${grid.height}px` }}>
-              <Row {...{ grid, picked }} states={cells.states[row]} label={labelOf(broker)} onPick={setPicked} onOpen={open} />
+              <Row
+                grid={grid}
+                picked={picked}
+                states={cells.states[row]}
+                label={labelOf(broker)}
+                onPick={setPicked}
+                onOpen={open}
+              />
             </div>
           </div>
         ))}
@@ -166,8 +173,10 @@ function Row({ states = new Uint8Array(), grid, picked, label, onPick, onOpen }:
         <i
           class="pick"
           style={{
-            ...{ left: `${(picked % columns) * pitch - 2}px`, top: `${Math.floor(picked / columns) * pitch - 2}px` },
-            ...{ width: `${pitch + 2}px`, height: `${pitch + 2}px` },
+            left: `${(picked % columns) * pitch - 2}px`,
+            top: `${Math.floor(picked / columns) * pitch - 2}px`,
+            width: `${pitch + 2}px`,
+            height: `${pitch + 2}px`,
           }}
         />
       )}

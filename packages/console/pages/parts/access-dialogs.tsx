@@ -15,14 +15,28 @@ function choices(...values: readonly string[]): readonly Choice[] {
 }
 
 const operations = choices(
-  ...['all', 'read', 'write', 'create', 'delete', 'alter', 'describe', 'cluster-action', 'describe-configs', 'alter-configs'],
+  'all',
+  'read',
+  'write',
+  'create',
+  'delete',
+  'alter',
+  'describe',
+  'cluster-action',
+  'describe-configs',
+  'alter-configs',
   'idempotent-write',
 );
 
 export function AclDialog({ onClose, reload }: FormProps) {
   const [row, setRow] = useState<AclRow>({
-    ...{ principal: 'User:', host: '*', operation: 'read', permission: 'allow' },
-    ...{ resourceType: 'topic', resourceName: '', patternType: 'literal' },
+    principal: 'User:',
+    host: '*',
+    operation: 'read',
+    permission: 'allow',
+    resourceType: 'topic',
+    resourceName: '',
+    patternType: 'literal',
   });
   const set = (name: keyof AclRow) => (value: string) => setRow((before) => ({ ...before, [name]: value }));
   return (

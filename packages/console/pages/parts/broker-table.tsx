@@ -12,7 +12,8 @@ const fillingShare = 0.8;
 
 const columns: readonly Column<BrokerRow>[] = [
   {
-    ...{ id: 'id', title: 'Broker' },
+    id: 'id',
+    title: 'Broker',
     cell: ({ id, host, port }) => (
       <a class="line" href={linkTo(['brokers', String(id)])}>
         <b>{id}</b> <span class="quiet minor">{visibleLine(`${host}:${port}`)}</span>
@@ -20,7 +21,8 @@ const columns: readonly Column<BrokerRow>[] = [
     ),
   },
   {
-    ...{ id: 'state', title: 'State' },
+    id: 'state',
+    title: 'State',
     cell: (row) => (
       <span class="line">
         <Badge tone={tones[row.state]}>{row.state}</Badge> {row.isController && <Badge tone="accent">controller</Badge>}

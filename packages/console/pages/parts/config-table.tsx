@@ -10,7 +10,11 @@ import { Table, type Column } from './table.tsx';
 import { Badge, Problem } from './texts.tsx';
 
 const sources: Readonly<Record<ConfigEntry['source'], string>> = {
-  ...{ default: 'default', file: 'static config', cluster: 'cluster', broker: 'this broker', topic: 'this topic' },
+  default: 'default',
+  file: 'static config',
+  cluster: 'cluster',
+  broker: 'this broker',
+  topic: 'this topic',
 };
 
 export function ConfigTable({ path, mayChange }: { path: readonly string[]; mayChange: boolean }) {
@@ -65,7 +69,8 @@ function rankOf(name: string, searchText: string): number {
 function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): readonly Column<ConfigEntry>[] {
   return [
     {
-      ...{ id: 'name', title: 'Key' },
+      id: 'name',
+      title: 'Key',
       cell: ({ name, documentation }) => (
         <div class="config-key">
           <code>{name}</code>
@@ -74,7 +79,8 @@ function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): r
       ),
     },
     {
-      ...{ id: 'value', title: 'Value' },
+      id: 'value',
+      title: 'Value',
       cell: ({ name, type, value, defaultValue, source }) => (
         <div class="config-value">
           <code class={source === 'default' ? 'quiet' : ''}>
@@ -85,13 +91,15 @@ function columnsFor(mayChange: boolean, onEdit: (entry: ConfigEntry) => void): r
       ),
     },
     {
-      ...{ id: 'source', title: 'Source' },
+      id: 'source',
+      title: 'Source',
       cell: ({ source }) => <Badge tone={source === 'default' ? 'quiet' : 'accent'}>{sources[source]}</Badge>,
     },
     ...(mayChange
       ? [
           {
-            ...{ id: 'edit', title: '' },
+            id: 'edit',
+            title: '',
             cell: (entry: ConfigEntry) =>
               !entry.isReadOnly && (
                 <button type="button" class="small" aria-label={`Change ${entry.name}`} onClick={() => onEdit(entry)}>

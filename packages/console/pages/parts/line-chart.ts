@@ -44,7 +44,10 @@ export function lineChart(element: HTMLElement, lines: readonly Line[], format: 
       series: [
         {},
         ...lines.map(({ title, color: name }, index) => ({
-          ...{ label: title, stroke: color(name), width: 1.5, points: { show: false } },
+          label: title,
+          stroke: color(name),
+          width: 1.5,
+          points: { show: false },
           ...(index === 0 ? { fill: color('--accent-faint') } : {}),
         })),
       ],

@@ -122,7 +122,9 @@ const changeColumns: readonly Column<OffsetChange>[] = [
   { id: 'before', title: 'Current offset', isNumber: true, cell: ({ before }) => (before === null ? '–' : count(before)) },
   { id: 'after', title: 'New offset', isNumber: true, cell: ({ after }) => count(after) },
   {
-    ...{ id: 'difference', title: 'Records', isNumber: true },
+    id: 'difference',
+    title: 'Records',
+    isNumber: true,
     cell: ({ before, after }) => {
       if (before === null || before === after) return <span class="quiet">–</span>;
       return after > before ? `${count(after - before)} skipped` : `${count(before - after)} replayed`;

@@ -23,7 +23,10 @@ export interface QueryOptions {
 /** Fetches `path` from the API. No request is sent if `path` is null. */
 export function useApi<Data>(path: readonly string[] | null, { query = {}, everyMs }: QueryOptions = {}): Result<Data> {
   const [state, setState] = useState<{ data: Data | null; error: string | null; isLoading: boolean; path: string }>({
-    ...{ data: null, error: null, isLoading: true, path: '' },
+    data: null,
+    error: null,
+    isLoading: true,
+    path: '',
   });
   const [turn, setTurn] = useState(0);
   const pathKey = JSON.stringify(path);
@@ -48,7 +51,9 @@ export function useApi<Data>(path: readonly string[] | null, { query = {}, every
         isInFlight.current = false;
         setState((before) => ({
           ...(before.path === pathKey ? before : { data: null }),
-          ...{ error: messageOf(error), isLoading: false, path: pathKey },
+          error: messageOf(error),
+          isLoading: false,
+          path: pathKey,
         }));
       },
     );

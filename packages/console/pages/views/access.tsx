@@ -51,7 +51,8 @@ function List<Row>({ kind, columns, keyOf, bodyOf, add, empty, dialog }: ListPro
   const rows = data?.[kind]?.filter((row) => keyOf(row).toLowerCase().includes(searchText)) ?? null;
   const mayAlter = can('alterCluster');
   const remove: Column<Row> = {
-    ...{ id: 'remove', title: '' },
+    id: 'remove',
+    title: '',
     cell: (row) => (
       <button type="button" class="small danger-quiet" onClick={() => setRemoved(row)}>
         Remove
@@ -77,7 +78,9 @@ function List<Row>({ kind, columns, keyOf, bodyOf, add, empty, dialog }: ListPro
       <Table
         label={add}
         columns={mayAlter ? [...columns, remove] : columns}
-        {...{ rows, keyOf, error }}
+        rows={rows}
+        keyOf={keyOf}
+        error={error}
         empty={search === '' ? empty : 'Nothing matches.'}
       />
       {isAdding && dialog({ onClose: () => setIsAdding(false), reload })}
@@ -124,7 +127,8 @@ function Acls() {
 const aclColumns: readonly Column<AclRow>[] = [
   { id: 'principal', title: 'Principal', cell: ({ principal }) => <Name text={principal} /> },
   {
-    ...{ id: 'operation', title: 'Operation' },
+    id: 'operation',
+    title: 'Operation',
     cell: ({ permission, operation }) => (
       <>
         <Badge tone={permission === 'allow' ? 'good' : 'bad'}>{permission}</Badge> {visibleLine(operation)}
@@ -132,7 +136,8 @@ const aclColumns: readonly Column<AclRow>[] = [
     ),
   },
   {
-    ...{ id: 'resource', title: 'Resource' },
+    id: 'resource',
+    title: 'Resource',
     cell: ({ resourceType, resourceName, patternType }) => (
       <>
         <span class="quiet">{visibleLine(resourceType)}</span> <Name text={resourceName} />
@@ -178,7 +183,8 @@ function Quotas() {
       columns={[
         { id: 'entity', title: 'Entity', cell: ({ entity }) => <Name text={entityText(entity)} /> },
         {
-          ...{ id: 'quotas', title: 'Quota values' },
+          id: 'quotas',
+          title: 'Quota values',
           cell: ({ quotas }) => (
             <ul class="plain">
               {Object.entries(quotas).map(([key, value]) => (

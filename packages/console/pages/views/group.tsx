@@ -116,7 +116,8 @@ function Contents({ group }: { group: GroupDetail | null }) {
 function offsetColumns(maxLag: number, share: ShareDetail | null): readonly Column<OffsetRow>[] {
   const columns: readonly Column<OffsetRow>[] = [
     {
-      ...{ id: 'partition', title: 'Partition' },
+      id: 'partition',
+      title: 'Partition',
       cell: ({ topic, partition }) => (
         <a href={linkTo(['topics', topic], { partition })}>
           <Name text={`${topic}-${partition}`} />
@@ -124,7 +125,9 @@ function offsetColumns(maxLag: number, share: ShareDetail | null): readonly Colu
       ),
     },
     {
-      ...{ id: 'lag', title: 'Lag', isNumber: true },
+      id: 'lag',
+      title: 'Lag',
+      isNumber: true,
       cell: ({ lag }) => (
         <span class="lag">
           <Bar share={lag / maxLag} label={`${lag} records behind`} />

@@ -17,7 +17,9 @@ export function groupTone(state: string): Tone {
 
 const columns: readonly Column<GroupRow>[] = [
   {
-    ...{ id: 'name', title: 'Group', isSortable: true },
+    id: 'name',
+    title: 'Group',
+    isSortable: true,
     cell: ({ id }) => (
       <a href={linkTo(['groups', id])}>
         <Name text={id} />
@@ -55,7 +57,9 @@ export function Groups() {
       </header>
       <Table
         label="Groups"
-        {...{ columns, sort, error }}
+        columns={columns}
+        sort={sort}
+        error={error}
         rows={data?.items ?? null}
         keyOf={({ id }) => id}
         empty={search === '' ? <NoGroups /> : `No group matches “${search}”.`}

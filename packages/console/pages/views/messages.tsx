@@ -24,8 +24,8 @@ export function Messages({ topic, partitions, mayWrite }: MessagesProps) {
   const query = queryOf(address);
   return (
     <>
-      <Toolbar {...{ partitions, isLive, query }} />
-      {isLive ? <LiveMessages topic={topic} query={query} /> : <FoundMessages {...{ topic, query, mayWrite }} />}
+      <Toolbar partitions={partitions} isLive={isLive} query={query} />
+      {isLive ? <LiveMessages topic={topic} query={query} /> : <FoundMessages topic={topic} query={query} mayWrite={mayWrite} />}
     </>
   );
 }

@@ -48,7 +48,7 @@ export function Mirrors() {
           label="Mirrored topics"
           columns={topicColumns(rates, mayAlter ? setPromotion : null)}
           rows={data.items}
-          {...{ sort }}
+          sort={sort}
           keyOf={({ topic }) => topic}
           empty={search === '' ? 'No topics are being mirrored.' : `No mirrored topic matches “${search}”.`}
         />
@@ -81,7 +81,8 @@ const mirrorColumns: readonly Column<MirrorRow>[] = [
   { id: 'source', title: 'Source', isMinor: true, cell: ({ source }) => visibleLine(source) },
   { id: 'topics', title: 'Topics', isNumber: true, cell: ({ topics }) => count(topics) },
   {
-    ...{ id: 'state', title: 'State' },
+    id: 'state',
+    title: 'State',
     cell: ({ isPaused }) => <Badge tone={isPaused ? 'warn' : 'good'}>{isPaused ? 'paused' : 'running'}</Badge>,
   },
 ];
@@ -96,7 +97,8 @@ function mirrorActions({
   readonly isBusy: boolean;
 }): Column<MirrorRow> {
   return {
-    ...{ id: 'actions', title: '' },
+    id: 'actions',
+    title: '',
     cell: (row) => (
       <>
         <button type="button" class="small" disabled={isBusy} onClick={() => pause(row)}>
@@ -118,12 +120,16 @@ function topicColumns(
 ): readonly Column<MirroredTopicRow>[] {
   return [
     {
-      ...{ id: 'name', title: 'Topic', isSortable: true },
+      id: 'name',
+      title: 'Topic',
+      isSortable: true,
       cell: ({ topic }) => <a href={linkTo(['topics', topic])}>{visibleLine(topic)}</a>,
     },
     { id: 'mirror', title: 'Mirror', isSortable: true, isMinor: true, cell: ({ mirror }) => visibleLine(mirror) },
     {
-      ...{ id: 'state', title: 'State', isSortable: true },
+      id: 'state',
+      title: 'State',
+      isSortable: true,
       cell: ({ state, problem }) => (
         <Badge tone={problem !== null ? 'bad' : state === 'mirroring' ? 'good' : 'accent'}>
           {problem !== null ? 'stopped' : state}
@@ -132,25 +138,34 @@ function topicColumns(
     },
     { id: 'partitions', title: 'Partitions', isNumber: true, isMinor: true, cell: ({ partitions }) => count(partitions) },
     {
-      ...{ id: 'missing', title: 'Lag', isNumber: true, isSortable: true },
+      id: 'missing',
+      title: 'Lag',
+      isNumber: true,
+      isSortable: true,
       cell: ({ missing }) => (missing === null ? '–' : count(missing)),
     },
     {
-      ...{ id: 'rate', title: 'Records/s', isNumber: true, isMinor: true },
+      id: 'rate',
+      title: 'Records/s',
+      isNumber: true,
+      isMinor: true,
       cell: ({ topic }) => {
         const rate = rates.get(topic);
         return rate === undefined ? '–' : short(Math.round(rate));
       },
     },
     {
-      ...{ id: 'problem', title: 'Problem', isSortable: true },
+      id: 'problem',
+      title: 'Problem',
+      isSortable: true,
       cell: ({ problem }) => problem !== null && <span class="text-bad">{visibleLine(problem)}</span>,
     },
     ...(onPromote === null
       ? []
       : [
           {
-            ...{ id: 'promote', title: '' },
+            id: 'promote',
+            title: '',
             cell: ({ mirror, topic, state }: MirroredTopicRow) =>
               state !== 'promoting' && (
                 <button type="button" class="small" onClick={() => onPromote({ mirror, topic })}>

@@ -16,7 +16,9 @@ const maxRecords = 100;
 
 const columns: readonly Column<WaitingRecord>[] = [
   {
-    ...{ id: 'due', title: 'Due', isNumber: true },
+    id: 'due',
+    title: 'Due',
+    isNumber: true,
     cell: ({ dueMs }) => (
       <span title={exactTime(dueMs)}>
         {dueMs <= now.value ? 'now' : `in ${duration(Math.ceil((dueMs - now.value) / 1000) * 1000)}`}
@@ -24,7 +26,8 @@ const columns: readonly Column<WaitingRecord>[] = [
     ),
   },
   {
-    ...{ id: 'target', title: 'Target' },
+    id: 'target',
+    title: 'Target',
     cell: ({ target }) =>
       target === '' ? (
         <span class="quiet">dead-letter topic</span>
@@ -35,13 +38,18 @@ const columns: readonly Column<WaitingRecord>[] = [
       ),
   },
   {
-    ...{ id: 'deliver-id', title: 'Deliver-id', isMinor: true },
+    id: 'deliver-id',
+    title: 'Deliver-id',
+    isMinor: true,
     cell: ({ deliverId }) => <span class="quiet long">{deliverId === null ? '–' : visibleLine(deliverId)}</span>,
   },
   // This is the format that `jackdaw schedule deliver` accepts.
   { id: 'record', title: 'Record', isNumber: true, cell: ({ partition, offset }) => `${partition}:${offset}` },
   {
-    ...{ id: 'attempt', title: 'Retry', isNumber: true, isMinor: true },
+    id: 'attempt',
+    title: 'Retry',
+    isNumber: true,
+    isMinor: true,
     cell: ({ attempt }) => (attempt === 0 ? <span class="quiet">–</span> : attempt),
   },
   { id: 'bytes', title: 'Size', isNumber: true, isMinor: true, cell: ({ sizeInBytes }) => bytes(sizeInBytes) },
@@ -68,14 +76,15 @@ export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: b
         error={error}
       />
       {data?.records.length === maxRecords && <p class="quiet">Showing the first {maxRecords}.</p>}
-      {decision !== null && <ConfirmDialog {...{ topic, decision }} onDone={reload} onClose={() => setDecision(null)} />}
+      {decision !== null && <ConfirmDialog topic={topic} decision={decision} onDone={reload} onClose={() => setDecision(null)} />}
     </>
   );
 }
 
 function actionsColumn(decide: (decision: Decision) => void): Column<WaitingRecord> {
   return {
-    ...{ id: 'actions', title: '' },
+    id: 'actions',
+    title: '',
     cell: (record) => (
       <>
         <button type="button" class="small" onClick={() => decide({ action: 'deliver', record })}>

@@ -70,12 +70,14 @@ export function Moves() {
 
 const columns: readonly Column<Move>[] = [
   {
-    ...{ id: 'partition', title: 'Partition' },
+    id: 'partition',
+    title: 'Partition',
     cell: ({ topic, partition }) => <a href={linkTo(['topics', topic, 'partitions'])}>{visibleLine(`${topic}-${partition}`)}</a>,
   },
   { id: 'from', title: 'Brokers', cell: ({ from, to }) => `${from.join(', ')} → ${to.join(', ')}` },
   {
-    ...{ id: 'copied', title: 'Copied' },
+    id: 'copied',
+    title: 'Copied',
     cell: ({ copied, total }) => {
       const share = total === 0 ? 1 : copied / total;
       return (
@@ -93,7 +95,8 @@ const columns: readonly Column<Move>[] = [
 
 function cancelColumn(change: (action: () => Promise<unknown>) => void): Column<Move> {
   return {
-    ...{ id: 'cancel', title: '' },
+    id: 'cancel',
+    title: '',
     cell: ({ topic, partition }) => (
       <button
         type="button"

@@ -7,7 +7,9 @@ import { linkTo } from '../state/route.ts';
 
 const columns: readonly Column<SubjectRow>[] = [
   {
-    ...{ id: 'name', title: 'Subject', isSortable: true },
+    id: 'name',
+    title: 'Subject',
+    isSortable: true,
     cell: ({ name }) => (
       <a href={linkTo(['schemas', name])}>
         <Name text={name} />
@@ -36,7 +38,9 @@ export function Schemas() {
       </header>
       <Table
         label="Subjects"
-        {...{ columns, sort, error }}
+        columns={columns}
+        sort={sort}
+        error={error}
         rows={data?.items ?? null}
         keyOf={({ name }) => name}
         empty={

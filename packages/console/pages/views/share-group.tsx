@@ -58,7 +58,8 @@ export function Locks({ share, members }: { share: ShareDetail; members: GroupDe
 function lockColumns(clients: ReadonlyMap<string, string>): readonly Column<LockRow>[] {
   return [
     {
-      ...{ id: 'records', title: 'Records' },
+      id: 'records',
+      title: 'Records',
       cell: ({ topic, partition, first, last }) => (
         <a href={linkTo(['topics', topic], { partition, from: first })}>
           <Name text={`${topic}-${partition}`} /> {first === last ? count(first) : `${count(first)}–${count(last)}`}
@@ -67,12 +68,16 @@ function lockColumns(clients: ReadonlyMap<string, string>): readonly Column<Lock
     },
     { id: 'deliveries', title: 'Deliveries', isNumber: true, cell: ({ deliveries }) => count(deliveries) },
     {
-      ...{ id: 'until', title: 'Lock expires', isNumber: true },
+      id: 'until',
+      title: 'Lock expires',
+      isNumber: true,
       cell: ({ until }) => (until <= now.value ? 'now' : `in ${duration(Math.ceil((until - now.value) / 1000) * 1000)}`),
     },
     { id: 'client', title: 'Client', cell: ({ memberId }) => <Name text={clients.get(memberId) ?? memberId} /> },
     {
-      ...{ id: 'member', title: 'Member', isMinor: true },
+      id: 'member',
+      title: 'Member',
+      isMinor: true,
       cell: ({ memberId }) => <span class="quiet long">{visibleLine(memberId)}</span>,
     },
   ];

@@ -40,7 +40,7 @@ export function Topic({ name, part }: { name: string; part: string }) {
         {data !== null && <Actions topic={data} reload={reload} />}
       </header>
       <Tabs label={`Sections of topic ${name}`} tabs={tabs} current={part} />
-      {data === null && error !== null ? <Problem text={error} /> : <Part {...{ name, part, topic: data }} />}
+      {data === null && error !== null ? <Problem text={error} /> : <Part name={name} part={part} topic={data} />}
     </>
   );
 }
@@ -80,7 +80,8 @@ const partitionColumns: readonly Column<PartitionRow>[] = [
   { id: 'partition', title: 'Partition', cell: ({ partition }) => partition },
   { id: 'leader', title: 'Leader', cell: ({ leader }) => (leader === -1 ? <Badge tone="bad">none</Badge> : `broker ${leader}`) },
   {
-    ...{ id: 'replicas', title: 'Replicas' },
+    id: 'replicas',
+    title: 'Replicas',
     cell: ({ replicas, isr, leader }) => (
       <span class="replicas">
         {replicas.map((id) => {
@@ -115,7 +116,8 @@ function Partitions({ topic }: { topic: TopicDetail | null }) {
 
 const groupColumns: readonly Column<TopicDetail['groups'][number]>[] = [
   {
-    ...{ id: 'id', title: 'Group' },
+    id: 'id',
+    title: 'Group',
     cell: ({ id }) => (
       <a href={linkTo(['groups', id])}>
         <Name text={id} />

@@ -13,12 +13,17 @@ import { go, linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
 
 export const topicTones: Readonly<Record<TopicRow['state'], Tone>> = {
-  ...{ ok: 'good', 'under-replicated': 'warn', 'under-min-isr': 'bad', offline: 'bad' },
+  ok: 'good',
+  'under-replicated': 'warn',
+  'under-min-isr': 'bad',
+  offline: 'bad',
 };
 
 const columns: readonly Column<TopicRow>[] = [
   {
-    ...{ id: 'name', title: 'Name', isSortable: true },
+    id: 'name',
+    title: 'Name',
+    isSortable: true,
     cell: ({ name, state, isInternal }) => (
       <>
         <a href={linkTo(['topics', name])}>
@@ -32,7 +37,11 @@ const columns: readonly Column<TopicRow>[] = [
   { id: 'records', title: 'Records', isNumber: true, isSortable: true, cell: ({ records }) => count(records) },
   { id: 'bytes', title: 'Size', isNumber: true, isSortable: true, cell: (row) => bytes(row.bytes) },
   {
-    ...{ id: 'bytesIn', title: 'Bytes in', isNumber: true, isSortable: true, isMinor: true },
+    id: 'bytesIn',
+    title: 'Bytes in',
+    isNumber: true,
+    isSortable: true,
+    isMinor: true,
     cell: ({ rates }) => `${bytes(rates.bytesIn)}/s`,
   },
   { id: 'lag', title: 'Lag', isNumber: true, isSortable: true, cell: ({ lag }) => <Lag value={lag} /> },
@@ -85,7 +94,9 @@ export function Topics() {
       </header>
       <Table
         label="Topics"
-        {...{ columns, sort, error }}
+        columns={columns}
+        sort={sort}
+        error={error}
         rows={data?.items ?? null}
         keyOf={({ name }) => name}
         empty={search === '' ? <NoTopics /> : `No topic matches “${search}”.`}

@@ -26,7 +26,8 @@ export function Transactions() {
       <Table
         label="Transactions"
         columns={columnsFor(can('alterCluster') ? setAborted : null)}
-        {...{ sort, error }}
+        sort={sort}
+        error={error}
         rows={data?.items ?? null}
         keyOf={({ id }) => id}
         empty={search === '' ? 'There are no transactions yet.' : `No transactional id matches “${search}”.`}
@@ -57,7 +58,9 @@ function columnsFor(onAbort: ((row: TransactionRow) => void) | null): readonly C
   return [
     { id: 'name', title: 'Transactional id', isSortable: true, cell: ({ id }) => <Name text={id} /> },
     {
-      ...{ id: 'state', title: 'State', isSortable: true },
+      id: 'state',
+      title: 'State',
+      isSortable: true,
       cell: ({ state }) => <Badge tone={openStates.has(state) ? 'accent' : 'quiet'}>{state}</Badge>,
     },
     {
@@ -79,7 +82,8 @@ function columnsFor(onAbort: ((row: TransactionRow) => void) | null): readonly C
       ? []
       : [
           {
-            ...{ id: 'abort', title: '' },
+            id: 'abort',
+            title: '',
             cell: (row: TransactionRow) =>
               row.state === 'Ongoing' && (
                 <button type="button" class="small danger-quiet" onClick={() => onAbort(row)}>

@@ -125,8 +125,14 @@ export class Scanner {
     const { isBackward, limit, isCounting = false, topic } = scan.request;
     const { batches, end, isWhole, bytesPerOffset } = batchesWithin(part, topic);
     const result = {
-      ...{ partition: part.partition, found: [] as FoundRecord[], matched: 0, scanned: 0 },
-      ...{ from: part.from, to: part.to, missingFrom: null, bytesPerOffset },
+      partition: part.partition,
+      found: [] as FoundRecord[],
+      matched: 0,
+      scanned: 0,
+      from: part.from,
+      to: part.to,
+      missingFrom: null,
+      bytesPerOffset,
     };
     // Reporting `bytesPerOffset` as 0 puts this partition first in the next step.
     if (isExhausted(scan)) return { ...result, bytesPerOffset: 0 };
@@ -321,7 +327,8 @@ function recordAt(
     ...position,
     offset: header.baseOffset + cursor.offsetDelta,
     timestamp: isTimeOfLog ? header.maxTimestamp : header.baseTimestamp + cursor.timestampDelta,
-    ...{ timestampType: header.timestampType, leaderEpoch: header.leaderEpoch },
+    timestampType: header.timestampType,
+    leaderEpoch: header.leaderEpoch,
     key: cursor.key(),
     value: cursor.value(),
     headers: headersOf(cursor),

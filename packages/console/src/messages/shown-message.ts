@@ -10,7 +10,9 @@ const maxHeaders = 100;
 
 export function shownMessage({ partition, offset, timestamp, key, value, headers }: ConsumedRecord): Message {
   return {
-    ...{ partition, offset, timestamp },
+    partition,
+    offset,
+    timestamp,
     key: shownBytes(key, maxHeaderBytes),
     value: shownBytes(value, maxValueBytes),
     headers: headers

@@ -125,12 +125,10 @@ function kebabCaseOf(name: string): string {
 
 function rowOfAcl(acl: Acl): AclRow {
   return {
-    ...{
-      principal: acl.principal,
-      host: acl.host,
-      operation: kebabCaseOf(acl.operation),
-      resourceType: kebabCaseOf(acl.resourceType),
-    },
+    principal: acl.principal,
+    host: acl.host,
+    operation: kebabCaseOf(acl.operation),
+    resourceType: kebabCaseOf(acl.resourceType),
     permission: acl.permission === 'DENY' ? 'deny' : 'allow',
     resourceName: acl.resourceName,
     patternType: acl.patternType === 'PREFIXED' ? 'prefixed' : 'literal',

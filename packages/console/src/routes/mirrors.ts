@@ -88,7 +88,10 @@ async function mirrorsOf(call: Call): Promise<Mirrors> {
       problem: (topic) => (problemOf(topic) === null ? 1 : 0),
     },
     rowOf: (topic): MirroredTopicRow => ({
-      ...{ topic: topic.topic, mirror: topic.mirror, state: topic.state, partitions: topic.partitionCount },
+      topic: topic.topic,
+      mirror: topic.mirror,
+      state: topic.state,
+      partitions: topic.partitionCount,
       missing: mirrorLag(topic),
       copied: topic.partitions.reduce((sum, { logEndOffset }) => sum + logEndOffset, 0),
       problem: problemOf(topic),

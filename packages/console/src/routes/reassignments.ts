@@ -123,7 +123,8 @@ async function movesOf(call: Call): Promise<Moves> {
       const whole = stats.topics.partitionsOf(topic).get(partition)?.bytes ?? 0;
       const copied = addingReplicas.map((id) => Math.min(whole, sizes.get(id)?.get(partitionKey(topic, partition)) ?? 0));
       return {
-        ...{ topic, partition },
+        topic,
+        partition,
         from: replicas.filter((id) => !addingReplicas.includes(id)),
         to: replicas.filter((id) => !removingReplicas.includes(id)),
         copied: copied.reduce((sum, bytes) => sum + bytes, 0),

@@ -35,7 +35,9 @@ export const schemaRoutes: readonly Route[] = [
     handle: async (call): Promise<SchemaCheck> => {
       const url = `/compatibility/subjects/${encodeURIComponent(call.name)}/versions?verbose=true`;
       const response = await callRegistry<{ readonly is_compatible: boolean; readonly messages?: readonly string[] }>(call, {
-        ...{ method: 'POST', url, body: newSchemaOf(call) },
+        method: 'POST',
+        url,
+        body: newSchemaOf(call),
       });
       return { isCompatible: response.is_compatible, problems: response.messages ?? [] };
     },

@@ -66,7 +66,8 @@ export const topicRoutes: readonly Route[] = [
       const partitions = optionalWhole(fields, 'partitions', partitionCounts);
       const replicationFactor = optionalWhole(fields, 'replicationFactor', replicaCounts);
       const topic = {
-        ...{ name, configs: textsOf(fields, 'configs') },
+        name,
+        configs: textsOf(fields, 'configs'),
         ...(partitions !== undefined && { partitions }),
         ...(replicationFactor !== undefined && { replicationFactor }),
       };
@@ -201,7 +202,7 @@ async function detailOf(call: Call): Promise<TopicDetail> {
       rights.on('TOPIC', name, rightsOfTopic[right]),
     ),
     partitionList: Array.from(topic.partitions, ([partition, { leader, replicas, isr }]) => {
-      return { ...{ partition, leader, replicas, isr }, ...(known.get(partition) ?? { start: 0, end: 0, bytes: 0 }) };
+      return { partition, leader, replicas, isr, ...(known.get(partition) ?? { start: 0, end: 0, bytes: 0 }) };
     }),
     groups: stats.topics.groupsOf(name).filter(({ id }) => rights.on('GROUP', id, 'DESCRIBE')),
     isSchedule: host.topicSettings(name).isSchedule,

@@ -64,8 +64,10 @@ async function describeAll(cluster: Cluster, listed: readonly ListedTransaction[
 
 function rowOf(listed: ListedTransaction, found: TransactionDescription | undefined): TransactionRow {
   return {
-    ...{ id: listed.transactionalId, state: found?.state ?? listed.state },
-    ...{ producerId: listed.producerId, coordinator: listed.coordinatorId },
+    id: listed.transactionalId,
+    state: found?.state ?? listed.state,
+    producerId: listed.producerId,
+    coordinator: listed.coordinatorId,
     startedAt: found?.startedMs ?? null,
     timeoutMs: found?.timeoutMs ?? 0,
     partitions: (found?.partitions ?? []).map(({ topic, partition }) => ({ topic, partition })),

@@ -53,7 +53,10 @@ function describeMember(topics: TopicResolver, { memberId, profile, progress, ta
   const { instanceId, rackId, clientId, clientHost, topicNames, topicPattern } = profile;
   return {
     memberId,
-    ...{ instanceId, rackId, clientId, clientHost },
+    instanceId,
+    rackId,
+    clientId,
+    clientHost,
     memberEpoch: progress.memberEpoch,
     subscribedTopicNames: [...topicNames],
     subscribedTopicRegex: topicPattern ?? '',

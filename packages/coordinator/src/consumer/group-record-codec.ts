@@ -93,7 +93,11 @@ function memberRecordOf(groupId: string, fact: Extract<GroupRecord, { readonly m
 function memberBody(profile: MemberProfile): ConsumerGroupMemberMetadataValue {
   const { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs, classic } = profile;
   return {
-    ...{ instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs },
+    instanceId,
+    rackId,
+    clientId,
+    clientHost,
+    rebalanceTimeoutMs,
     subscribedTopicNames: [...profile.topicNames],
     subscribedTopicRegex: profile.topicPattern,
     serverAssignor: profile.assignor,
@@ -185,7 +189,11 @@ function decodeMemberRecord(
 function profileOf(value: ConsumerGroupMemberMetadataValue): MemberProfile {
   const { instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs, classicMemberMetadata: classic } = value;
   return {
-    ...{ instanceId, rackId, clientId, clientHost, rebalanceTimeoutMs },
+    instanceId,
+    rackId,
+    clientId,
+    clientHost,
+    rebalanceTimeoutMs,
     topicNames: new Set(value.subscribedTopicNames),
     topicPattern: value.subscribedTopicRegex,
     assignor: value.serverAssignor,
@@ -196,7 +204,8 @@ function profileOf(value: ConsumerGroupMemberMetadataValue): MemberProfile {
 function progressOf(value: ConsumerGroupCurrentMemberAssignmentValue): MemberProgress {
   const { memberEpoch, previousMemberEpoch } = value;
   return {
-    ...{ memberEpoch, previousMemberEpoch },
+    memberEpoch,
+    previousMemberEpoch,
     state: statesByNumber.get(value.state) ?? 'unknown',
     assigned: ownedOf(value.assignedPartitions, memberEpoch),
     revoking: ownedOf(value.partitionsPendingRevocation, memberEpoch),

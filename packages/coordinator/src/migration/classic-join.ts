@@ -133,7 +133,9 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
 function profileOf({ request, context }: JoinCall, { subscription }: VersionedSubscription): MemberProfile {
   const { groupInstanceId: instanceId, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = request;
   return {
-    ...{ instanceId, rebalanceTimeoutMs, rackId: subscription.rackId },
+    instanceId,
+    rebalanceTimeoutMs,
+    rackId: subscription.rackId,
     clientId: context.clientId,
     clientHost: context.clientHost,
     topicNames: new Set(subscription.topics.toSorted()),

@@ -112,7 +112,10 @@ function upgradeMember(
 function profileOf(member: ClassicMember, { subscription }: VersionedSubscription): MemberProfile {
   const { groupInstanceId: instanceId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = member;
   return {
-    ...{ instanceId, clientId, clientHost, rebalanceTimeoutMs },
+    instanceId,
+    clientId,
+    clientHost,
+    rebalanceTimeoutMs,
     rackId: subscription.rackId,
     topicNames: new Set(subscription.topics.toSorted()),
     topicPattern: null,

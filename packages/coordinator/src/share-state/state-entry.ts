@@ -41,7 +41,9 @@ export function newState(
   wallMs: number,
 ): ShareStateValue {
   return {
-    ...{ snapshotEpoch, stateEpoch, startOffset },
+    snapshotEpoch,
+    stateEpoch,
+    startOffset,
     leaderEpoch: 0,
     deliveryCompleteCount: startOffset === -1 ? -1 : 0,
     createTimestamp: wallMs,
@@ -56,7 +58,9 @@ export function updateOf(value: ShareStateValue, written: WriteShareState): Shar
   const { startOffset, deliveryCompleteCount } = written.startOffset < value.startOffset ? value : written;
   const isSameStart = written.startOffset === value.startOffset;
   return {
-    ...{ snapshotEpoch, leaderEpoch, startOffset },
+    snapshotEpoch,
+    leaderEpoch,
+    startOffset,
     deliveryCompleteCount: isSameStart ? Math.max(deliveryCompleteCount, value.deliveryCompleteCount) : deliveryCompleteCount,
     stateBatches: combineBatches(written.stateBatches, startOffset),
   };

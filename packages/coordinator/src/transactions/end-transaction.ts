@@ -49,7 +49,8 @@ export function endTransaction(state: TransactionsState, call: Call): void {
   }
   const { isCommit, version } = request;
   decide(state, entry, {
-    ...{ version, next: (end) => ending(value, { ...end, isCommit }) },
+    version,
+    next: (end) => ending(value, { ...end, isCommit }),
     onDone: (errorCode, decided) => respond(call, errorCode, decided === null ? undefined : identityAfter(decided)),
   });
 }

@@ -112,7 +112,11 @@ export function enter(state: TransactionsState, entry: TransactionEntry, before:
   if (!isEnding(value)) return;
   const { producerId, producerEpoch, clientVersion: transactionVersion } = value;
   state.sendMarkers({
-    ...{ transactionalId, producerId, producerEpoch, transactionVersion, coordinatorEpoch: state.coordinatorEpoch },
+    transactionalId,
+    producerId,
+    producerEpoch,
+    transactionVersion,
+    coordinatorEpoch: state.coordinatorEpoch,
     isCommit: value.status === 'PrepareCommit',
     partitions: partitionsOf(value),
     isWanted: () => state.isActive && entry.value === value,

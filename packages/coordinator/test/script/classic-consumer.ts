@@ -54,14 +54,14 @@ export class ClassicConsumer {
     const ownedPartitions = listOf(this.owned);
     const body = encodeBody(consumerProtocolSubscription, 1, { topics: [...this.topicNames], ownedPartitions });
     const request = {
-      ...{
-        groupId,
-        sessionTimeoutMs: 10_000,
-        rebalanceTimeoutMs: 20_000,
-        memberId: this.memberId,
-        groupInstanceId: this.instanceId,
-      },
-      ...{ protocolType: 'consumer', protocols: [{ name: 'cooperative', metadata: Uint8Array.of(0, 1, ...body) }], reason: null },
+      groupId,
+      sessionTimeoutMs: 10_000,
+      rebalanceTimeoutMs: 20_000,
+      memberId: this.memberId,
+      groupInstanceId: this.instanceId,
+      protocolType: 'consumer',
+      protocols: [{ name: 'cooperative', metadata: Uint8Array.of(0, 1, ...body) }],
+      reason: null,
     };
     world.shard.joinGroup(request, world.context(this.name, 9), (response) => {
       if (life !== this.#life) return;
@@ -81,14 +81,12 @@ export class ClassicConsumer {
     const life = this.#life;
     const { memberId, generationId } = this;
     const request = {
-      ...{
-        groupId,
-        memberId,
-        generationId,
-        groupInstanceId: this.instanceId,
-        protocolType: 'consumer',
-        protocolName: 'cooperative',
-      },
+      groupId,
+      memberId,
+      generationId,
+      groupInstanceId: this.instanceId,
+      protocolType: 'consumer',
+      protocolName: 'cooperative',
       assignments: this.#members.length === 0 ? [] : assign(world, this.#members),
     };
     world.shard.syncGroup(request, world.context(this.name, 5), ({ errorCode, assignment }) => {

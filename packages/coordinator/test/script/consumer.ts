@@ -26,8 +26,17 @@ export interface Consumer {
 
 export function newConsumer(memberId: string, instanceId: string | null = null): Consumer {
   return {
-    ...{ memberId, instanceId, epoch: 0, topicNames: ['orders'], topicPattern: null, assignor: null },
-    ...{ rebalanceTimeoutMs: 30_000, owned: new Map(), wanted: null, tellsAll: true, tellsOwned: true },
+    memberId,
+    instanceId,
+    epoch: 0,
+    topicNames: ['orders'],
+    topicPattern: null,
+    assignor: null,
+    rebalanceTimeoutMs: 30_000,
+    owned: new Map(),
+    wanted: null,
+    tellsAll: true,
+    tellsOwned: true,
   };
 }
 
@@ -43,7 +52,11 @@ export function heartbeatOf(consumer: Consumer, groupId: string): ConsumerGroupH
   consumer.tellsAll = false;
   consumer.tellsOwned = false;
   return {
-    ...{ groupId, memberId, memberEpoch: epoch, instanceId, rackId: null },
+    groupId,
+    memberId,
+    memberEpoch: epoch,
+    instanceId,
+    rackId: null,
     rebalanceTimeoutMs: isWhole ? consumer.rebalanceTimeoutMs : -1,
     subscribedTopicNames: isWhole ? [...consumer.topicNames] : null,
     subscribedTopicRegex: isWhole ? consumer.topicPattern : null,

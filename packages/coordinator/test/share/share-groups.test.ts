@@ -192,8 +192,16 @@ test('a consumer group cannot replace a share group', () => {
   group.beat('a', { epoch: -1 });
   let errorCode = 0;
   const request = {
-    ...{ groupId: 'g', memberId: 'c', memberEpoch: 0, instanceId: null, rackId: null, rebalanceTimeoutMs: 1_000 },
-    ...{ subscribedTopicNames: ['orders'], subscribedTopicRegex: null, serverAssignor: null, topicPartitions: [] },
+    groupId: 'g',
+    memberId: 'c',
+    memberEpoch: 0,
+    instanceId: null,
+    rackId: null,
+    rebalanceTimeoutMs: 1_000,
+    subscribedTopicNames: ['orders'],
+    subscribedTopicRegex: null,
+    serverAssignor: null,
+    topicPartitions: [],
   };
   group.world.shard.consumerGroupHeartbeat(request, group.world.context('c', 1), (response) => (errorCode = response.errorCode));
   assert.equal(errorName(errorCode), 'GROUP_ID_NOT_FOUND');

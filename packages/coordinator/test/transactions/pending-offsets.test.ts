@@ -26,7 +26,12 @@ function worldWithPending(): World {
 function commit(world: World, committedOffset: number): void {
   const partition = { partitionIndex: 0, committedOffset, committedLeaderEpoch: -1, committedMetadata: '' };
   const request = {
-    ...{ transactionalId: 't', groupId: 'g', ...producer, generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null },
+    transactionalId: 't',
+    groupId: 'g',
+    ...producer,
+    generationIdOrMemberEpoch: -1,
+    memberId: '',
+    groupInstanceId: null,
     topics: [{ name: 'orders', topicId: zeroUuid, partitions: [partition] }],
   };
   world.shard.transactionalCommit(request, world.context('copier', 5), ({ topics }) => {

@@ -16,7 +16,13 @@ const maxBytes = 1024 * 1024;
 const maxPartitionBytes = 256 * 1024;
 
 const known = new Set([
-  ...['id', 'name', 'format', 'auto.offset.reset', 'auto.commit.enable', 'fetch.min.bytes', 'consumer.request.timeout.ms'],
+  'id',
+  'name',
+  'format',
+  'auto.offset.reset',
+  'auto.commit.enable',
+  'fetch.min.bytes',
+  'consumer.request.timeout.ms',
 ]);
 
 export function instanceOptionsOf({ parameters, user, host }: Call, fields: Fields): InstanceOptions {
@@ -27,7 +33,9 @@ export function instanceOptionsOf({ parameters, user, host }: Call, fields: Fiel
   const name = optionalText(fields, 'id') ?? optionalText(fields, 'name') ?? `rest-consumer-${host.nodeId}-${randomUUID()}`;
   if (name.length > maxNameLength) throw invalid(`the name has ${name.length} characters; the limit is ${maxNameLength}`);
   return {
-    ...{ group, name, user },
+    group,
+    name,
+    user,
     format: choice(fields, 'format', ['binary', 'json', 'avro', 'jsonschema', 'protobuf']) satisfies DataFormat,
     minBytes: Math.max(1, whole(fields, 'fetch.min.bytes', 1)),
     timeoutMs: Math.min(maxTimeoutMs, whole(fields, 'consumer.request.timeout.ms', defaultTimeoutMs)),

@@ -133,7 +133,9 @@ async function produce({ producers, may, host, parameters }: Call, cluster: Clus
   const { partition, key, value, headers, timestamp } = record;
   const written = await producers.send(cluster, may, {
     topic: parameters['topic'] ?? '',
-    ...{ key: key?.bytes ?? null, value: value?.bytes ?? null, headers },
+    key: key?.bytes ?? null,
+    value: value?.bytes ?? null,
+    headers,
     ...(partition !== null && { partition }),
     ...(timestamp !== null && { timestamp }),
   });

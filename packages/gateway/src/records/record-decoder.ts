@@ -185,7 +185,10 @@ function recordAt(cursor: RecordCursor, { fetched, header }: Source): ConsumedRe
   const { topic, partition } = fetched;
   const { baseOffset, baseTimestamp, maxTimestamp, timestampType, leaderEpoch } = header;
   return {
-    ...{ topic, partition, timestampType, leaderEpoch },
+    topic,
+    partition,
+    timestampType,
+    leaderEpoch,
     offset: baseOffset + cursor.offsetDelta,
     timestamp: timestampType === 'LogAppendTime' ? maxTimestamp : baseTimestamp + cursor.timestampDelta,
     ...dataAt(cursor),
@@ -213,7 +216,9 @@ type PrintedRecord = Omit<ConsumedRecord, 'key' | 'value' | 'headers'> & {
 function recordOf(json: string): ConsumedRecord {
   const { key, value, headers, ...rest } = JSON.parse(json) as PrintedRecord;
   return {
-    ...{ ...rest, key: bytesOf(key), value: bytesOf(value) },
+    ...rest,
+    key: bytesOf(key),
+    value: bytesOf(value),
     headers: headers.map((header) => ({ key: header.key, value: bytesOf(header.value) })),
   };
 }

@@ -103,8 +103,11 @@ function brokerOf(call: Call, { brokerId, rack, endPoints }: BrokerState): objec
   const endpoint = endPoints.find(({ name }) => name === shownListener) ?? endPoints[0];
   return {
     ...resource(call, 'KafkaBroker', { path: `/brokers/${brokerId}`, names: `/broker=${brokerId}` }),
-    ...{ cluster_id: call.host.clusterId(), broker_id: brokerId },
-    ...{ host: endpoint?.host ?? null, port: endpoint?.port ?? null, rack },
+    cluster_id: call.host.clusterId(),
+    broker_id: brokerId,
+    host: endpoint?.host ?? null,
+    port: endpoint?.port ?? null,
+    rack,
   };
 }
 
@@ -124,8 +127,11 @@ function topicResource(call: Call, name: string, { partitions, replicationFactor
   const topic = resource(call, 'KafkaTopic', { path: `/topics/${encodeURIComponent(name)}`, names: `/topic=${name}` });
   return {
     ...topic,
-    ...{ cluster_id: call.host.clusterId(), topic_name: name, is_internal: call.host.isInternalTopic(name) },
-    ...{ replication_factor: replicationFactor, partitions_count: partitions },
+    cluster_id: call.host.clusterId(),
+    topic_name: name,
+    is_internal: call.host.isInternalTopic(name),
+    replication_factor: replicationFactor,
+    partitions_count: partitions,
     partitions: { related: `${topic.metadata.self}/partitions` },
   };
 }
@@ -149,7 +155,9 @@ function partitionResource(call: Call, topic: string, [partition, { leader }]: r
   const path = `/topics/${encodeURIComponent(topic)}/partitions/${partition}`;
   return {
     ...resource(call, 'KafkaPartition', { path, names: `/topic=${topic}/partition=${partition}` }),
-    ...{ cluster_id: call.host.clusterId(), topic_name: topic, partition_id: partition },
+    cluster_id: call.host.clusterId(),
+    topic_name: topic,
+    partition_id: partition,
     ...(leader >= 0 && { leader: { related: `${baseUrlOf(call)}${root}/${call.host.clusterId()}/brokers/${leader}` } }),
   };
 }

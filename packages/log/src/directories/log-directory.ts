@@ -159,7 +159,10 @@ export class LogDirectory {
     this.#dueWriter = new CheckpointWriter(fs, join(path, dueOffsetFile), this.dueOffsets);
     this.space = new SpaceGuard({ fs, path, minFreeBytes: options.minFreeBytes ?? (() => 0) });
     this.journal = new SyncJournal({
-      ...{ fs, directory: path, secret: options.newUuid(), maxFileBytes: options.maxJournalBytes },
+      fs,
+      directory: path,
+      secret: options.newUuid(),
+      maxFileBytes: options.maxJournalBytes,
       expectRoom: (bytes) => this.space.expectRoom(bytes, false),
       onFailure: (error) => this.goOffline(error),
     });

@@ -39,7 +39,10 @@ export class LogOpener {
     const { fs, clock, maxProducerIdExpirationMs, codecs, onSynced } = this.#options;
     const { name } = log;
     return PartitionLog.open({
-      ...{ fs, clock, maxProducerIdExpirationMs, ...log },
+      fs,
+      clock,
+      maxProducerIdExpirationMs,
+      ...log,
       ...(codecs === undefined ? {} : { codecs }),
       ...(onSynced === undefined ? {} : { onSynced }),
       directory: path,

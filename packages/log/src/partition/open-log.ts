@@ -84,16 +84,22 @@ export class OpenLog {
     const durable = new DurableEnd(segments, report.wasUnclean ? Math.min(options.recoveryPoint, endOffset) : endOffset);
     this.durable = durable;
     this.recoveryPoint = new RecoveryPoint({
-      ...{ segments, epochs, durable, checkpointed: options.recoveryPoint },
+      segments,
+      epochs,
+      durable,
+      checkpointed: options.recoveryPoint,
       persist: (recoveryPoint) => options.persistRecoveryPoint?.(recoveryPoint),
     });
     this.startCheckpoint = new StartCheckpoint({
-      ...{ segments, durable, checkpointed: options.logStartOffset },
+      segments,
+      durable,
+      checkpointed: options.logStartOffset,
       persist: (startOffset) => options.persistLogStart?.(startOffset),
       request: () => options.requestStartCheckpoint?.(),
     });
     this.status = new LogStatus({
-      ...{ name: options.name, directory: context.directory },
+      name: options.name,
+      directory: context.directory,
       onFailure: (error) => options.onFailure?.(error),
       onFull: () => options.onFull?.(),
     });
@@ -198,7 +204,13 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   fs.makeDirectory(options.directory);
   const directory = new PartitionDirectory(fs, options.directory, options.isNew);
   const loaded = await loadLog({
-    ...{ clock, config, hadCleanShutdown, recoveryPoint, logStartOffset, onDamage, journaled },
+    clock,
+    config,
+    hadCleanShutdown,
+    recoveryPoint,
+    logStartOffset,
+    onDamage,
+    journaled,
     highWatermark: config.flushMode === 'durable' ? (options.highWatermark ?? 0) : 0,
     context: { fs, directory, openSegments, indexIntervalBytes: config.indexIntervalBytes, onDamagedFile: options.onDamagedFile },
     producerExpirationMs: options.maxProducerIdExpirationMs,

@@ -80,7 +80,8 @@ export const electionInParts: RequestSplitter<ElectLeadersRequest, ElectLeadersR
     const isReported = ({ errorCode }: { errorCode: number }): boolean =>
       topicPartitions !== null || errorCode !== ErrorCode.ELECTION_NOT_NEEDED;
     return {
-      ...{ throttleTimeMs: 0, errorCode: responses.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0 },
+      throttleTimeMs: 0,
+      errorCode: responses.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
       replicaElectionResults: responses.flatMap(({ replicaElectionResults }) =>
         replicaElectionResults.map((one) => ({ ...one, partitionResult: one.partitionResult.filter(isReported) })),
       ),

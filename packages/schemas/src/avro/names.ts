@@ -26,8 +26,20 @@ export const legacyNames: NameRules = { pattern: /^(?!.*[\u{10000}-\u{10ffff}])[
 const maxNameLength = 1_000;
 /** Avro's type keywords. A namespaced type with such a name is always written with its full name. */
 const typeKeywords: ReadonlySet<string> = new Set([
-  ...['record', 'enum', 'array', 'map', 'union', 'fixed'],
-  ...['string', 'bytes', 'int', 'long', 'float', 'double', 'boolean', 'null'],
+  'record',
+  'enum',
+  'array',
+  'map',
+  'union',
+  'fixed',
+  'string',
+  'bytes',
+  'int',
+  'long',
+  'float',
+  'double',
+  'boolean',
+  'null',
 ]);
 
 /** Parses a name. A dotted name has its own namespace; otherwise `space` applies. */

@@ -34,8 +34,13 @@ const keywords: ReadonlyMap<string, Kind> = new Map([
 ]);
 /** Keywords that draft 4 lacks or defines differently. */
 const unknownInDraft4: ReadonlySet<string> = new Set([
-  ...['if', 'then', 'else', 'contains', 'propertyNames'],
-  ...['exclusiveMinimum', 'exclusiveMaximum'],
+  'if',
+  'then',
+  'else',
+  'contains',
+  'propertyNames',
+  'exclusiveMinimum',
+  'exclusiveMaximum',
 ]);
 
 function kind(value: Kind): (name: string) => readonly [string, Kind] {

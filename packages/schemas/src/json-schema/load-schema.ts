@@ -196,8 +196,17 @@ function numberSchema({ json }: Source): NumberSchema | undefined {
 }
 
 const objectKeywords = [
-  ...['properties', 'required', 'minProperties', 'maxProperties', 'patternProperties', 'additionalProperties', 'propertyNames'],
-  ...['dependencies', 'dependentRequired', 'dependentSchemas', 'unevaluatedProperties'],
+  'properties',
+  'required',
+  'minProperties',
+  'maxProperties',
+  'patternProperties',
+  'additionalProperties',
+  'propertyNames',
+  'dependencies',
+  'dependentRequired',
+  'dependentSchemas',
+  'unevaluatedProperties',
 ];
 
 const anyObject: ObjectSchema = {
@@ -237,8 +246,16 @@ function objectSchema(source: Source): ObjectSchema | undefined {
 }
 
 const arrayKeywords = [
-  ...['items', 'prefixItems', 'additionalItems', 'unevaluatedItems', 'minItems', 'maxItems', 'uniqueItems'],
-  ...['contains', 'minContains', 'maxContains'],
+  'items',
+  'prefixItems',
+  'additionalItems',
+  'unevaluatedItems',
+  'minItems',
+  'maxItems',
+  'uniqueItems',
+  'contains',
+  'minContains',
+  'maxContains',
 ];
 
 const anyArray: ArraySchema = {

@@ -30,8 +30,19 @@ export interface ConfigChange {
 
 /** The order of properties in a CONFIG record. */
 const configOrder = [
-  ...['alias', 'aliasForDeks', 'normalize', 'validateFields', 'validateNewSchemas', 'validateRules', 'compatibilityLevel'],
-  ...['compatibilityPolicy', 'compatibilityGroup', 'defaultMetadata', 'overrideMetadata', 'defaultRuleSet', 'overrideRuleSet'],
+  'alias',
+  'aliasForDeks',
+  'normalize',
+  'validateFields',
+  'validateNewSchemas',
+  'validateRules',
+  'compatibilityLevel',
+  'compatibilityPolicy',
+  'compatibilityGroup',
+  'defaultMetadata',
+  'overrideMetadata',
+  'defaultRuleSet',
+  'overrideRuleSet',
 ];
 const globalScope = contextPrefix(globalContext);
 

@@ -97,9 +97,19 @@ export class ReplicaSafety implements Family {
     const ghost = this.#ghosts.get(localReplica.topicId, localReplica.partition);
     if (ghost === undefined) return null;
     return {
-      ...{ live, ghost, localReplica, log: null, role: localReplica.role },
-      ...{ highWatermark: -1, logEnd: -1, durable: -1, logStart: -1, truncations: -1 },
-      ...{ maximalIsr: null, partitionEpoch: -1, checkedUpTo: 0 },
+      live,
+      ghost,
+      localReplica,
+      log: null,
+      role: localReplica.role,
+      highWatermark: -1,
+      logEnd: -1,
+      durable: -1,
+      logStart: -1,
+      truncations: -1,
+      maximalIsr: null,
+      partitionEpoch: -1,
+      checkedUpTo: 0,
     };
   }
 

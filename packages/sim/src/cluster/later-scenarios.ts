@@ -12,9 +12,25 @@ import { fastFailover, redundant, faultsOf, topicsOf, type Change, type Scenario
 
 /** A minimal background workload, which keeps these runs fast. */
 const quiet: Partial<WorkloadPlan> = {
-  ...{ idempotentSenders: 1, plainSenders: 0, hastySenders: 0, weakSenders: 0, readers: 1, pauseMs: 200, maxRecords: 10 },
-  ...{ groupMembers: 0, roughMembers: 0, transactors: 0, copiers: 0, hasEndObserver: false, hasCommitter: false },
-  ...{ hasAdmin: false, hasTenant: false, hasTrimmer: false, hasProber: false, hasRepeater: false, hasSeeker: false },
+  idempotentSenders: 1,
+  plainSenders: 0,
+  hastySenders: 0,
+  weakSenders: 0,
+  readers: 1,
+  pauseMs: 200,
+  maxRecords: 10,
+  groupMembers: 0,
+  roughMembers: 0,
+  transactors: 0,
+  copiers: 0,
+  hasEndObserver: false,
+  hasCommitter: false,
+  hasAdmin: false,
+  hasTenant: false,
+  hasTrimmer: false,
+  hasProber: false,
+  hasRepeater: false,
+  hasSeeker: false,
   hasMover: false,
 };
 

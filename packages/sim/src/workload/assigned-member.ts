@@ -210,7 +210,10 @@ export class AssignedMember {
     const ownerSince = isLate ? this.#lostSince : this.#ownerSince;
     const generationId = isLate || prng.chance(0.3) ? ownerSince : this.epoch;
     await commitOnce(this.#context, {
-      ...{ cluster, process: name, group: assignedGroup, offsets: [{ topic, partition, offset }] },
+      cluster,
+      process: name,
+      group: assignedGroup,
+      offsets: [{ topic, partition, offset }],
       member: { memberId: name, generationId, groupInstanceId: this.#instanceId },
       ownerSince,
     });

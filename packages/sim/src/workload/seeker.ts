@@ -110,7 +110,12 @@ class Session {
   /** Sends one fetch. Returns false if the broker has no session for it, or if a partition returns an error. */
   async #fetch(leader: number, changed: readonly SessionPartition[], dropped: readonly SessionPartition[]): Promise<boolean> {
     const draft = {
-      ...{ maxWaitMs: 20, minBytes: 1, maxBytes: 1_048_576, isolationLevel: 0, sessionId: this.#id, sessionEpoch: this.#epoch },
+      maxWaitMs: 20,
+      minBytes: 1,
+      maxBytes: 1_048_576,
+      isolationLevel: 0,
+      sessionId: this.#id,
+      sessionEpoch: this.#epoch,
       topics: changed.map(({ about: { topic, partition }, position }) => ({
         topic,
         partitions: [{ partition, fetchOffset: position, partitionMaxBytes: 2_000 }],

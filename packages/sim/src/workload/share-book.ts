@@ -225,8 +225,14 @@ export class ShareBook {
     let entry = this.#entries.get(name);
     if (entry === undefined) {
       entry = {
-        ...{ deliveries: 0, isDone: false, settledBy: null, lastDelivery: null, holders: new Map() },
-        ...{ mayBeAccepted: false, mayBeRejected: false, isGivenUp: false },
+        deliveries: 0,
+        isDone: false,
+        settledBy: null,
+        lastDelivery: null,
+        holders: new Map(),
+        mayBeAccepted: false,
+        mayBeRejected: false,
+        isGivenUp: false,
       };
       this.#entries.set(name, entry);
     }

@@ -74,7 +74,8 @@ async function configure(
 ): Promise<void> {
   const { hasDeadLetters = false } = context.plan.workload;
   const configs = {
-    ...{ 'share.auto.offset.reset': 'earliest', 'share.delivery.count.limit': String(deliveryCountLimit) },
+    'share.auto.offset.reset': 'earliest',
+    'share.delivery.count.limit': String(deliveryCountLimit),
     ...(hasDeadLetters && deadLetterConfigs),
   };
   const changes = Object.entries(configs).map(([key, value]) => ({ key, operation: 'set' as const, value }));

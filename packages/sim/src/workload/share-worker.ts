@@ -150,7 +150,10 @@ export class ShareWorker {
         session.nodeId,
         apis.shareFetch,
         {
-          ...{ groupId: shareGroup, memberId: session.worker, shareSessionEpoch: session.epoch, ...limits },
+          groupId: shareGroup,
+          memberId: session.worker,
+          shareSessionEpoch: session.epoch,
+          ...limits,
           shareAcquireMode: prng.below(2),
           topics: this.#topicsOf(added, acknowledgements),
           forgottenTopicsData: forgotten.map(({ topic, partition }) => ({ topicId: this.#idOf(topic), partitions: [partition] })),

@@ -36,8 +36,13 @@ function brokerWith(epochLines: readonly string[]) {
     list: () => [...files.keys()].map((path) => path.slice(directory.length + 1)),
   };
   const log = {
-    ...{ name: 't1-0', directory, isOffline: false, truncations: 0 },
-    ...{ segmentBaseOffsets: [0, 10, 20], logStartOffset: 0, latestEpoch: (): number | null => 4 },
+    name: 't1-0',
+    directory,
+    isOffline: false,
+    truncations: 0,
+    segmentBaseOffsets: [0, 10, 20],
+    logStartOffset: 0,
+    latestEpoch: (): number | null => 4,
     epochForOffset: (offset: number) => (offset < 5 ? 3 : 4),
   };
   const services = { logManager: { logs: () => [log] } };

@@ -21,7 +21,14 @@ function partition(overrides: { leader?: number; partitionEpoch?: number } = {})
   const lists = { replicas: [1, 2, 3], isr: [1, 2], removingReplicas: [], addingReplicas: [], directories: [] };
   const rest = { eligibleLeaderReplicas: null, lastKnownElr: null, originalReplicas: null, leaderRecoveryState: 0 };
   return {
-    ...{ type: 'partition', partitionId: 0, topicId, leader: 1, leaderEpoch: 0, partitionEpoch: 0, ...lists, ...rest },
+    type: 'partition',
+    partitionId: 0,
+    topicId,
+    leader: 1,
+    leaderEpoch: 0,
+    partitionEpoch: 0,
+    ...lists,
+    ...rest,
     ...overrides,
   };
 }

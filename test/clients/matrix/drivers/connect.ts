@@ -85,8 +85,13 @@ async function copyExactlyOnce(): Promise<void> {
   const writing = setInterval(() => appendFileSync(file, `${written++}\n`), 5);
   const name = 'org.apache.kafka.connect.file.FileStreamSourceConnector';
   await create('exact', {
-    ...{ 'connector.class': name, file, topic: exactTopic, 'tasks.max': '1', 'batch.size': '1' },
-    ...{ 'exactly.once.support': 'required', 'transaction.boundary': 'poll' },
+    'connector.class': name,
+    file,
+    topic: exactTopic,
+    'tasks.max': '1',
+    'batch.size': '1',
+    'exactly.once.support': 'required',
+    'transaction.boundary': 'poll',
   });
   const cluster = await Cluster.connect({ bootstrapServers: bootstrap });
   const reader = new Consumer(cluster, { isolationLevel: 'read_committed', maxWaitMs: 50 });

@@ -100,8 +100,14 @@ function fetch(label: string, fields: Partial<ShareFetchRequestDraft> & Partitio
     ...(acknowledgements && { acknowledgements }),
   };
   const body = (side: Side): ShareFetchRequestDraft => ({
-    ...{ groupId: queue, memberId: 'one', shareSessionEpoch: 0, ...limits, isRenewAck: false },
-    ...{ topics: places(side, partitionOptions), forgottenTopicsData: [], ...rest },
+    groupId: queue,
+    memberId: 'one',
+    shareSessionEpoch: 0,
+    ...limits,
+    isRenewAck: false,
+    topics: places(side, partitionOptions),
+    forgottenTopicsData: [],
+    ...rest,
   });
   return question(shareFetchRequest, [label, body], options);
 }
@@ -159,8 +165,13 @@ const recordQuestions = [
   fetch('the released one, and one more', { shareSessionEpoch: 15 }),
   fetch('renews in a fetch', { shareSessionEpoch: 16, isRenewAck: true, acknowledgements: say(1, 2, 4) }),
   fetch('renews and fetches nothing', {
-    ...{ shareSessionEpoch: 17, isRenewAck: true, acknowledgements: say(1, 2, 4) },
-    ...{ maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 },
+    shareSessionEpoch: 17,
+    isRenewAck: true,
+    acknowledgements: say(1, 2, 4),
+    maxWaitMs: 0,
+    minBytes: 0,
+    maxBytes: 0,
+    maxRecords: 0,
   }),
   fetch('accepts and gets more', { shareSessionEpoch: 18, acknowledgements: say(1, 2, 1, 3) }),
   fetch('an unknown topic', { shareSessionEpoch: 19, topic: 'nosuch' }),

@@ -29,7 +29,8 @@ export const command = defineCommand({
       name: (row) => row.groupId,
       kafka: () =>
         kafkaGroupList(rows, {
-          ...{ hasTypes: args.type !== undefined, hasStates: args.state !== undefined },
+          hasTypes: args.type !== undefined,
+          hasStates: args.state !== undefined,
           isOfShares: filter.types.join().toLowerCase() === 'share',
         }),
       whenEmpty: args.state === undefined && args.type === undefined ? 'no groups' : 'no groups match that state and type',
