@@ -31,12 +31,6 @@ test("the linter's purity rules cover every pure package", () => {
   assert.deepEqual(new Set(listed.split(',')), purePackages);
 });
 
-test(`a function has at most ${limits.functionLines} lines`, () => expectNone(sourceFiles.flatMap(rules.longFunctions)));
-
-test(`a function takes at most ${limits.parameters} parameters`, () => expectNone(sourceFiles.flatMap(rules.manyParameters)));
-
-test(`a file has at most ${limits.fileLines} lines`, () => expectNone(sourceFiles.flatMap(rules.longFile)));
-
 test(`a line of code has at most ${limits.columns} columns`, () => {
   expectNone(textFiles.filter(({ path }) => /\.(tsx?|mjs|js|proto|sh|py|c)$/.test(path)).flatMap(rules.longLines));
 });

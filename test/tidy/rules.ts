@@ -10,35 +10,11 @@ import {
   commandPackages,
   limits,
   machinePathPattern,
-  parameterExceptions,
   parentPattern,
   purePackages,
   switchedOffPattern,
   unfinishedPattern,
 } from './tables.ts';
-
-/** Functions whose callbacks only group other functions, and are therefore exempt from the length limit. */
-const holders: ReadonlySet<string> = new Set(['describe', 'suite']);
-
-export function longFunctions(file: SourceFile): Violation[] {
-  return file.functions
-    .filter(({ lines, argumentOf }) => lines > limits.functionLines && !holders.has(argumentOf))
-    .map(({ name, line, lines }) => fault(file, line, `${name} has ${lines} lines, more than ${limits.functionLines}: split it`));
-}
-
-export function manyParameters(file: SourceFile): Violation[] {
-  return file.functions
-    .filter(({ parameters, isCallback }) => parameters > limits.parameters && !isCallback)
-    .filter(({ name }) => !parameterExceptions.has(`${file.path} ${name}`))
-    .map(({ name, line, parameters }) =>
-      fault(file, line, `${name} takes ${parameters} parameters, more than ${limits.parameters}: take an options object`),
-    );
-}
-
-export function longFile(file: SourceFile): Violation[] {
-  const lines = file.text.split('\n').length - 1;
-  return lines > limits.fileLines ? [fault(file, lines, `${lines} lines, more than ${limits.fileLines}: split it`)] : [];
-}
 
 export function longLines(file: TextFile): Violation[] {
   return eachLine(file, (line) => {

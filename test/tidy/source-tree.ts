@@ -4,7 +4,6 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { functionsOf, type FunctionShape } from './functions.ts';
 import { stringValue, tokenize, type Token } from './tokens.ts';
 
 /** The repository root. This file runs from dist/test/tidy. */
@@ -24,7 +23,6 @@ export interface SourceFile extends TextFile {
   readonly tokens: readonly Token[];
   /** The tokens, excluding comments. */
   readonly code: readonly Token[];
-  readonly functions: readonly FunctionShape[];
   readonly imports: readonly Import[];
 }
 
@@ -64,7 +62,6 @@ export function sourceFileOf({ path, text }: TextFile): SourceFile {
     part: (isInPackage ? parts[2] : parts[0]) ?? '',
     tokens,
     code,
-    functions: functionsOf(code),
     imports: importsOf(code),
   };
 }

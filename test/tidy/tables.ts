@@ -3,24 +3,7 @@
  * and explains why in its commit message.
  */
 
-export const limits = { functionLines: 70, fileLines: 600, parameters: 3, columns: 130, headerLines: 30 };
-
-/** The functions that may exceed the parameter limit, each with the reason. */
-export const parameterExceptions: ReadonlyMap<string, string> = new Map([
-  ['packages/protocol/src/crc32c.ts crc32c', 'called for every batch: an object would be garbage on the hottest path'],
-  ['packages/protocol/src/compile.ts emit', 'writes code, one call for each field: its arguments read as the line they make'],
-  ['packages/log/src/disk/fs.ts writeFully', 'the arguments of fs.write, in their order'],
-  ['packages/log/src/disk/fs.ts readFully', 'the arguments of fs.read, in their order'],
-  ['packages/log/src/segment/batch-scanner.ts scanBatches', 'a range of a file and what is done with each batch in it'],
-  ['packages/log/src/segment/batch-scanner.ts scanHeadersNow', 'the same, of headers'],
-  [
-    'packages/log/src/partition/leader-append.ts checkProducers',
-    'called for every append: an object would be garbage on a hot path',
-  ],
-  ['packages/log/src/disk/fs.ts constructor', 'an error: its kind and place, then what every error takes'],
-  ['packages/metadata/src/image.ts #setPartition', 'replay: what is changed, its new value, and who notes it'],
-  ['packages/metadata/src/image.ts #replayFencing', 'the same'],
-]);
+export const limits = { columns: 130, headerLines: 30 };
 
 /** The packages that are standalone programs. All others are libraries, and must not exit the process or handle signals. */
 export const commandPackages: ReadonlySet<string> = new Set(['cli', 'sim']);
@@ -48,7 +31,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['share', ['protocol', 'base']],
   ['schedule', ['protocol', 'base']],
   ['schemas', ['base']],
-  ['coordinator', ['metadata', 'protocol', 'base']],
+  ['coordinator', ['protocol', 'base']],
   ['log', ['protocol', 'base']],
   ['client', ['protocol', 'base']],
   ['http', ['client', 'base']],

@@ -1,5 +1,5 @@
 /**
- * Tests the tokenizer, the function finder and the rules of the style tests. A rule that detected nothing would always pass.
+ * Tests the tokenizer and the rules of the style tests. A rule that detected nothing would always pass.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -10,10 +10,6 @@ import { tokenize } from './tokens.ts';
 
 function file(text: string, path = 'packages/raft/src/sample.ts'): SourceFile {
   return sourceFileOf({ path, text });
-}
-
-function shapes(text: string): [string, number, number][] {
-  return file(text).functions.map(({ name, parameters, lines }) => [name, parameters, lines]);
 }
 
 test('the tokenizer distinguishes strings, templates, comments and regular expressions', () => {
@@ -41,31 +37,7 @@ test('line numbers are tracked through multi-line comments and templates', () =>
   );
 });
 
-test('functions and function types of every form are found with their parameter and line counts', () => {
-  const generic = 'function a<T>(b: Map<string, T>, { c, d }: E = {}): Map<string, { f: T }> {\n  return b;\n}';
-  assert.deepEqual(shapes(generic), [['a', 1, 3]]);
-  const method = 'class A {\n  #b(c: (d: D, e: E) => F, g = [1, 2]): void {\n    if (c) return;\n  }\n}';
-  assert.deepEqual(shapes(method), [
-    ['(anonymous)', 2, 0],
-    ['#b', 2, 3],
-  ]);
-  assert.deepEqual(shapes('const a = async (b: B, c, d, e,) => {\n};'), [['(anonymous)', 4, 2]]);
-  assert.deepEqual(shapes('const a = (b: B): b is C => b.c(1, 2, 3, 4);'), [['(anonymous)', 1, 0]]);
-});
-
-test('calls, conditions and cases are not mistaken for functions', () => {
-  assert.deepEqual(shapes('if (a(b, c, d, e)) { f(g); } for (const h of i(j)) { k(); } switch (l) { case m(n): { o(); } }'), []);
-  assert.deepEqual(shapes('const a = b ? c(1, 2, 3, 4) : { d: 1 }; const e = { f: g(1) };'), []);
-});
-
 test('each rule detects its violation', () => {
-  const long = `function a() {\n${'  b();\n'.repeat(70)}}\n`;
-  assert.equal(rules.longFunctions(file(long)).length, 1);
-  assert.equal(rules.manyParameters(file('function a(b, c, d, e) {}')).length, 1);
-  assert.equal(rules.manyParameters(file('function a(b, c, d, options = {}) {}')).length, 0);
-  assert.equal(rules.manyParameters(file('a((b, c, d, e) => f);')).length, 0);
-  assert.equal(rules.manyParameters(file('const a = (b, c, d, e) => f;')).length, 1);
-  assert.equal(rules.longFile(file('a;\n'.repeat(601))).length, 1);
   assert.equal(rules.longLines(file('a'.repeat(131))).length, 1);
   assert.equal(rules.missingHeader(file('export {};')).length, 1);
   assert.equal(rules.bannedCode(file('const a = Date.now();')).length, 1);

@@ -1,6 +1,6 @@
 /**
  * A small TypeScript tokenizer for the style tests. It recognizes strings, templates, comments and regular expressions, so that
- * rules about code do not match text. It has no grammar; functions.ts finds functions in its output.
+ * rules about code do not match text.
  */
 
 export type TokenKind = 'word' | 'number' | 'string' | 'template' | 'regex' | 'comment' | 'punctuator';
