@@ -33,6 +33,11 @@ export function subscribedTopicsOf(metadata: Uint8Array, budget = new ElementBud
   return readVersioned(metadata, budget, (reader) => decodeBody(consumerProtocolSubscription, 0, reader).topics);
 }
 
+/** Returns the number of topics that a subscription declares, without decoding them. Returns 0 if it is malformed. */
+export function subscribedTopicCountOf(metadata: Uint8Array): number {
+  return Math.max(0, readVersioned(metadata, new ElementBudget(0), (reader) => reader.int32()) ?? 0);
+}
+
 export interface VersionedSubscription {
   readonly version: number;
   readonly subscription: ConsumerProtocolSubscription;

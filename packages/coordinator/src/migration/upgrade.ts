@@ -7,7 +7,13 @@
 import { ElementBudget, ErrorCode } from '@jackdaw/protocol';
 import type { ClassicGroup } from '../classic/group.ts';
 import { type ClassicMember, metadataFor } from '../classic/member.ts';
-import { assignmentOf, maxEmbeddedElements, type VersionedSubscription, subscriptionOf } from '../consumer-protocol.ts';
+import {
+  assignmentOf,
+  maxEmbeddedElements,
+  subscribedTopicCountOf,
+  type VersionedSubscription,
+  subscriptionOf,
+} from '../consumer-protocol.ts';
 import type { Partitions } from '../consumer/assignor.ts';
 import { GroupChange } from '../consumer/change.ts';
 import { ConsumerGroup } from '../consumer/group.ts';
@@ -27,6 +33,8 @@ interface Upgraded {
 }
 
 const maxConvertedPartitions = 100_000;
+/** The limit on topic names in the subscriptions of all members together. */
+const maxConvertedTopicNames = 100_000;
 
 export function upgrade(state: ShardState, classic: ClassicGroup): GroupChange | GroupError {
   const { groupId, members } = classic;
@@ -36,6 +44,14 @@ export function upgrade(state: ShardState, classic: ClassicGroup): GroupChange |
   if (migrationPolicy !== 'upgrade' && migrationPolicy !== 'bidirectional') return reject('its migration is disabled');
   if (!classic.usesConsumerProtocol()) return reject(`its protocol type is ${classic.protocolType ?? 'none'}, not consumer`);
   if (members.size > maxSize) return reject(`has ${members.size} members; the limit of consumer groups is ${maxSize}`);
+  let topicNames = 0;
+  for (const member of members.values()) topicNames += subscribedTopicCountOf(subscriptionBytesOf(classic, member));
+  if (topicNames > maxConvertedTopicNames) {
+    return reject(
+      `its subscriptions have ${topicNames} topic names, but at most ${maxConvertedTopicNames} can be converted; ` +
+        'stop its classic members first',
+    );
+  }
   const upgraded: Upgraded[] = [];
   const budget = new ElementBudget(maxEmbeddedElements);
   for (const member of members.values()) {
@@ -95,8 +111,7 @@ function upgradeMember(
   member: ClassicMember,
   { group, budget }: { readonly group: ClassicGroup; readonly budget: ElementBudget },
 ): Upgraded | string {
-  const metadata = group.protocolName === null ? null : metadataFor(member, group.protocolName);
-  const versioned = subscriptionOf(metadata ?? member.protocols[0]?.metadata ?? new Uint8Array(0), budget);
+  const versioned = subscriptionOf(subscriptionBytesOf(group, member), budget);
   const assignment = assignmentOf(member.assignment, budget);
   if (versioned === null || assignment === null) return 'uses an unrecognized consumer protocol format';
   // A custom assignor's user data would be lost in the upgrade.
@@ -107,6 +122,11 @@ function upgradeMember(
     partitions: byTopicId(topics, assignment.assignedPartitions),
     claims: byTopicId(topics, versioned.subscription.ownedPartitions),
   };
+}
+
+function subscriptionBytesOf(group: ClassicGroup, member: ClassicMember): Uint8Array {
+  const metadata = group.protocolName === null ? null : metadataFor(member, group.protocolName);
+  return metadata ?? member.protocols[0]?.metadata ?? new Uint8Array(0);
 }
 
 function profileOf(member: ClassicMember, { subscription }: VersionedSubscription): MemberProfile {

@@ -15,7 +15,7 @@ import { listOfPartitions } from '../partition-lists.ts';
 import { type Call, hasRoomForGroup, type ShardState } from '../shard-state.ts';
 import type { NewSharePartition } from '../types.ts';
 import { ShareGroup } from './group.ts';
-import { initializePartitions, applyNewPartitions } from './state-partitions.ts';
+import { applyNewPartitions, endInitialization, initializePartitions } from './state-partitions.ts';
 import { newShareProgress } from './member.ts';
 import { removeShareMember, restartShareSession } from './sessions.ts';
 import { type ShareChange, applyShareStep } from './step.ts';
@@ -129,7 +129,8 @@ function handleActiveMember(state: ShardState, group: ShareGroup, { request, con
       for (const { topicId } of created) group.initializingTopicIds.add(topicId);
     },
     onDone: (errorCode) => {
-      initializePartitions(state, group, { partitions: errorCode === ErrorCode.NONE ? created : [] });
+      if (errorCode === ErrorCode.NONE) initializePartitions(state, group, { partitions: created });
+      else endInitialization(group, created);
       reply(errorCode === ErrorCode.NONE ? response : shareHeartbeatError(groupError(errorCode, '')));
     },
   });

@@ -16,7 +16,14 @@ import { type Call, hasRoomForGroup, type ShardState } from '../shard-state.ts';
 import type { NewSharePartition } from '../types.ts';
 import type { KnownTopic } from './group-record.ts';
 import { ShareGroup } from './group.ts';
-import { deletePartitionState, initializePartitions, markInitializing, topicsOf, union } from './state-partitions.ts';
+import {
+  deletePartitionState,
+  endInitialization,
+  initializePartitions,
+  markInitializing,
+  topicsOf,
+  union,
+} from './state-partitions.ts';
 import type { ShareChange } from './step.ts';
 
 export type AlterShareOffsetsCall = Call<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>;
@@ -37,7 +44,11 @@ export function shareOffsetsError({ errorCode, errorMessage }: GroupError): {
 export function alterShareGroupOffsets(state: ShardState, { request, reply }: AlterShareOffsetsCall): void {
   const { groupId } = request;
   const isNew = !state.groups.has(groupId);
-  const group = isNew && hasRoomForGroup(state, groupId) ? new ShareGroup(groupId) : emptyGroup(state, groupId);
+  if (isNew && !hasRoomForGroup(state, groupId)) {
+    const message = 'This coordinator has reached its limit on the number of groups.';
+    return reply(shareOffsetsError(groupError(ErrorCode.POLICY_VIOLATION, message)));
+  }
+  const group = isNew ? new ShareGroup(groupId) : emptyGroup(state, groupId);
   if (!(group instanceof ShareGroup)) return reply(shareOffsetsError(group));
   const { topics } = state;
   const partitions: NewSharePartition[] = [];
@@ -61,7 +72,10 @@ export function alterShareGroupOffsets(state: ShardState, { request, reply }: Al
       for (const { topicId } of partitions) group.initializingTopicIds.add(topicId);
     },
     onDone: (errorCode) => {
-      if (errorCode !== ErrorCode.NONE) return reply(shareOffsetsError(groupError(errorCode, '')));
+      if (errorCode !== ErrorCode.NONE) {
+        endInitialization(group, partitions);
+        return reply(shareOffsetsError(groupError(errorCode, '')));
+      }
       initializePartitions(state, group, {
         partitions,
         onDone: (errorCodes) => {

@@ -58,7 +58,7 @@ export function initializePartitions(state: ShardState, group: ShareGroup, { par
     isWanted: () => !isClosed(state, group),
     onDone: (errorCodes) => {
       const done = (): void => onDone?.(errorCodes);
-      for (const { topicId } of partitions) group.initializingTopicIds.delete(topicId);
+      endInitialization(group, partitions);
       if (isClosed(state, group)) return done();
       const requested = topicsOf(state, partitions);
       const succeeded = topicsOf(
@@ -70,6 +70,11 @@ export function initializePartitions(state: ShardState, group: ShareGroup, { par
       submitStateMetadata(state, group, { value, onDone: done });
     },
   });
+}
+
+/** Ends an attempt to initialize the partitions, so that the next heartbeat retries those that still have no state. */
+export function endInitialization(group: ShareGroup, partitions: readonly SharePartition[]): void {
+  for (const { topicId } of partitions) group.initializingTopicIds.delete(topicId);
 }
 
 interface DeleteParams {

@@ -5,6 +5,7 @@
 import { consumerProtocolSubscription, encodeBody, ErrorCode } from '@jackdaw/protocol';
 import { assignmentBytes, assignmentOf, subscriptionOf } from '../../src/consumer-protocol.ts';
 import type { JoinGroupResponseMember } from '../../src/messages.ts';
+import { withPrefix } from '../../src/record-prefix.ts';
 import type { World } from './world.ts';
 
 /** A set of `topic-partition` names. */
@@ -60,7 +61,7 @@ export class ClassicConsumer {
       memberId: this.memberId,
       groupInstanceId: this.instanceId,
       protocolType: 'consumer',
-      protocols: [{ name: 'cooperative', metadata: Uint8Array.of(0, 1, ...body) }],
+      protocols: [{ name: 'cooperative', metadata: withPrefix(1, body) }],
       reason: null,
     };
     world.shard.joinGroup(request, world.context(this.name, 9), (response) => {

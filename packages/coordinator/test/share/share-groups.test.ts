@@ -245,3 +245,26 @@ test('a rejected append leaves the group unchanged', () => {
   assert.equal(group.describe(), 'GROUP_ID_NOT_FOUND');
   assert.deepEqual(group.requests, []);
 });
+
+for (const [name, start] of [
+  ['a heartbeat', (group: ShareWorld) => group.beat('a')],
+  ['AlterShareGroupOffsets', (group: ShareWorld) => group.alter(5)],
+] as const) {
+  test(`partitions are still initialized after the append of ${name} has timed out`, () => {
+    const group = new ShareWorld();
+    group.world.isHolding = true;
+    start(group);
+    group.world.advance(group.world.config.commitTimeoutMs + 1);
+    group.world.isHolding = false;
+    group.world.settle(Infinity, ErrorCode.NONE);
+    assert.deepEqual(group.requests, []);
+    group.beat('a');
+    assert.match(group.beat('a'), /\[0,1\]$/);
+  });
+}
+
+test('AlterShareGroupOffsets for a new group is rejected with POLICY_VIOLATION at the group limit', () => {
+  const group = new ShareWorld();
+  group.world.config = { ...group.world.config, maxGroups: 0 };
+  assert.equal(group.alter(5), 'POLICY_VIOLATION');
+});
