@@ -1,6 +1,7 @@
 /**
  * Enforces the rules of docs/style.md, with one test per rule. A failure lists every violation and how to fix it. The rules are
- * in tidy/rules.ts and tidy/graph.ts, and their limits and patterns in tidy/tables.ts.
+ * in tidy/rules.ts and tidy/graph.ts, and their limits and patterns in tidy/tables.ts. The linter enforces the rest
+ * (.oxlintrc.json).
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -9,7 +10,10 @@ import * as graph from './tidy/graph.ts';
 import { forbiddenPartEdges, partTableFaults } from './tidy/parts.ts';
 import * as rules from './tidy/rules.ts';
 import { root, sourceFiles, textFiles, type Violation } from './tidy/source-tree.ts';
+import { parse } from './tidy/syntax.ts';
 import { emptyNamePattern, limits, partEdges, partExceptions, purePackages } from './tidy/tables.ts';
+
+const parsedFiles = parse(sourceFiles);
 
 function expectNone(violations: readonly Violation[]): void {
   const lines = violations.map(({ path, line, message }) => `  ${path}:${line}: ${message}`);
@@ -17,17 +21,17 @@ function expectNone(violations: readonly Violation[]): void {
 }
 
 test('the source tree is found and has only known packages', () => {
-  assert.ok(sourceFiles.length > 100, `only ${sourceFiles.length} source files under ${graph.treeRoot}`);
-  assert.deepEqual(graph.unknownPackages(sourceFiles), [], 'packages that the table of edges does not know');
+  assert.ok(parsedFiles.length > 100, `only ${parsedFiles.length} source files under ${graph.treeRoot}`);
+  assert.deepEqual(graph.unknownPackages(parsedFiles), [], 'packages that the table of edges does not know');
 });
 
 test('source in a folder named data, and .tsx files, are checked', () => {
-  assert.ok(sourceFiles.some(({ path }) => path.startsWith('packages/schemas/src/data/')));
-  assert.ok(sourceFiles.some(({ path }) => path.endsWith('.tsx')));
+  assert.ok(parsedFiles.some(({ path }) => path.startsWith('packages/schemas/src/data/')));
+  assert.ok(parsedFiles.some(({ path }) => path.endsWith('.tsx')));
 });
 
 test("the linter's purity rules cover every pure package", () => {
-  const [, listed = ''] = /"packages\/\{([a-z,]+)\}\/src\//.exec(readFileSync(`${root}.oxlintrc.json`, 'utf8')) ?? [];
+  const [, listed = ''] = /"files": \["packages\/\{([a-z,]+)\}\/src\//.exec(readFileSync(`${root}.oxlintrc.json`, 'utf8')) ?? [];
   assert.deepEqual(new Set(listed.split(',')), purePackages);
 });
 
@@ -35,34 +39,34 @@ test(`a line of code has at most ${limits.columns} columns`, () => {
   expectNone(textFiles.filter(({ path }) => /\.(tsx?|mjs|js|proto|sh|py|c)$/.test(path)).flatMap(rules.longLines));
 });
 
-test('every file starts with a header comment', () => expectNone(sourceFiles.flatMap(rules.missingHeader)));
+test('every file starts with a header comment', () => expectNone(parsedFiles.flatMap(rules.missingHeader)));
 
 test('no file has a generic name such as utils', () => {
   const empty = textFiles.filter(({ path }) => emptyNamePattern.test(path));
   expectNone(empty.map(({ path }) => ({ path, line: 1, message: 'say what is in it' })));
 });
 
-test('no banned calls are used', () => expectNone(sourceFiles.flatMap(rules.bannedCode)));
+test('no object or array literal is spread', () => expectNone(parsedFiles.flatMap(rules.literalSpreads)));
 
-test('only error classes use inheritance', () => expectNone(sourceFiles.flatMap(rules.inheritance)));
+test('pure packages create no Date', () => expectNone(parsedFiles.flatMap(rules.datesInPureCode)));
 
-test('relative imports end in .ts', () => expectNone(sourceFiles.flatMap(rules.importEndings)));
+test('only error classes use inheritance', () => expectNone(parsedFiles.flatMap(rules.inheritance)));
 
-test('packages import only their allowed dependencies', () => expectNone(sourceFiles.flatMap(graph.forbiddenEdges)));
+test('relative imports end in .ts', () => expectNone(parsedFiles.flatMap(rules.importEndings)));
+
+test('packages import only their allowed dependencies', () => expectNone(parsedFiles.flatMap(graph.forbiddenEdges)));
 
 test('imports between the parts of a package follow its layering', () => {
   const partRules = { edges: partEdges, exceptions: partExceptions };
-  expectNone(forbiddenPartEdges(sourceFiles, partRules));
-  assert.deepEqual(partTableFaults(sourceFiles, partRules), []);
+  expectNone(forbiddenPartEdges(parsedFiles, partRules));
+  assert.deepEqual(partTableFaults(parsedFiles, partRules), []);
 });
 
 test('each package.json declares exactly the dependencies that it uses, with exact versions', () => {
-  expectNone(graph.manifestFaults(sourceFiles, textFiles));
+  expectNone(graph.manifestFaults(parsedFiles, textFiles));
 });
 
-test('no file is unused', () => expectNone(graph.deadFiles(sourceFiles, textFiles)));
-
-test('no test is marked only or todo', () => expectNone(sourceFiles.flatMap(rules.focusedTests)));
+test('no file is unused', () => expectNone(graph.deadFiles(parsedFiles, textFiles)));
 
 test('no marker of unfinished work is left in place of an issue number', () => expectNone(textFiles.flatMap(rules.unfinished)));
 

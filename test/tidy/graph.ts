@@ -4,9 +4,9 @@
  */
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
-import { root, type Import, type SourceFile, type TextFile, type Violation } from './source-tree.ts';
+import type { Import, ParsedFile } from './syntax.ts';
+import { root, type TextFile, type Violation } from './source-tree.ts';
 import { packageEdges, programs, purePackages, subpathExports, testOnlyEdges, thirdPartyEdges } from './tables.ts';
-import { stringValue } from './tokens.ts';
 
 const scope = '@jackdaw/';
 
@@ -19,7 +19,7 @@ function packageName(specifier: string): string {
 }
 
 /** Returns the file's imports that the dependency tables do not allow. */
-export function forbiddenEdges(file: SourceFile): Violation[] {
+export function forbiddenEdges(file: ParsedFile): Violation[] {
   if (file.package === '') return [];
   return file.imports.flatMap(({ specifier, line }) => {
     const message = edgeFault(file, specifier);
@@ -27,7 +27,7 @@ export function forbiddenEdges(file: SourceFile): Violation[] {
   });
 }
 
-function edgeFault(file: SourceFile, specifier: string): string | null {
+function edgeFault(file: ParsedFile, specifier: string): string | null {
   if (specifier.startsWith('.')) return leavesPackage(file, specifier) ? `${specifier}: a sibling is imported by its name` : null;
   const isTest = file.part === 'test';
   if (isBuiltin(specifier)) return purePackages.has(file.package) && !isTest ? `${specifier}: ${file.package} is pure` : null;
@@ -43,12 +43,12 @@ function edgeFault(file: SourceFile, specifier: string): string | null {
   return allowed.includes(sibling) ? null : `${file.package} → ${sibling}: not an edge of the architecture`;
 }
 
-function leavesPackage(file: SourceFile, specifier: string): boolean {
+function leavesPackage(file: ParsedFile, specifier: string): boolean {
   return !posix.join(posix.dirname(file.path), specifier).startsWith(`packages/${file.package}/`);
 }
 
 /** Returns the packages that are missing from the dependency table. */
-export function unknownPackages(files: readonly SourceFile[]): string[] {
+export function unknownPackages(files: readonly ParsedFile[]): string[] {
   const present = new Set(files.map((file) => file.package).filter((name) => name !== ''));
   return [...present].filter((name) => !packageEdges.has(name));
 }
@@ -57,7 +57,7 @@ export function unknownPackages(files: readonly SourceFile[]): string[] {
  * Returns the unreachable files. Sources must be reachable from a package's index or a program, and test helpers from a test. A
  * string with a relative path to a file, such as a worker, counts as an import. So does a program that a script starts.
  */
-export function deadFiles(files: readonly SourceFile[], texts: readonly TextFile[]): Violation[] {
+export function deadFiles(files: readonly ParsedFile[], texts: readonly TextFile[]): Violation[] {
   const byPath = new Map(files.map((file) => [file.path, file]));
   const started = startedPrograms(texts);
   const reached = new Set<string>();
@@ -76,10 +76,8 @@ export function deadFiles(files: readonly SourceFile[], texts: readonly TextFile
     .map(({ path }) => ({ path, line: 1, message: 'nothing imports it and nothing starts it: remove it' }));
 }
 
-function reachedFrom(file: SourceFile): string[] {
-  return file.code
-    .filter(({ kind }) => kind === 'string')
-    .map(stringValue)
+function reachedFrom(file: ParsedFile): string[] {
+  return file.strings
     .filter((text) => /^\.{1,2}\/.*\.(ts|js)$/.test(text))
     .map((text) => posix.join(posix.dirname(file.path), text.replace(/\.js$/, '.ts')));
 }
@@ -103,7 +101,7 @@ interface Manifest {
 }
 
 /** Checks that every import is declared, every declared dependency is used, and every version is exact. */
-export function manifestFaults(files: readonly SourceFile[], texts: readonly TextFile[]): Violation[] {
+export function manifestFaults(files: readonly ParsedFile[], texts: readonly TextFile[]): Violation[] {
   const manifests = texts.filter(({ path }) => /^(packages\/[a-z]+\/)?package\.json$/.test(path));
   const top = manifests.find(({ path }) => path === 'package.json');
   const shared = new Set(Object.keys(top === undefined ? {} : (manifestOf(top).devDependencies ?? {})));
@@ -119,7 +117,7 @@ export function manifestFaults(files: readonly SourceFile[], texts: readonly Tex
 }
 
 function undeclared(
-  files: readonly SourceFile[],
+  files: readonly ParsedFile[],
   names: { declared: ReadonlySet<string>; shared: ReadonlySet<string> },
 ): Violation[] {
   return files.flatMap((file) =>
@@ -131,14 +129,12 @@ function undeclared(
 }
 
 /** Whether tests may import this package: a root dev dependency, or a sibling listed in `testOnlyEdges`. */
-function isForTests(name: string, file: SourceFile, shared: ReadonlySet<string>): boolean {
+function isForTests(name: string, file: ParsedFile, shared: ReadonlySet<string>): boolean {
   return shared.has(name) || (testOnlyEdges.get(file.package) ?? []).includes(name.slice(scope.length));
 }
 
-function unused(manifest: TextFile, files: readonly SourceFile[], declared: ReadonlySet<string>): Violation[] {
-  const named = new Set(
-    files.flatMap((file) => file.code.filter(({ kind }) => kind === 'string').map((token) => packageName(stringValue(token)))),
-  );
+function unused(manifest: TextFile, files: readonly ParsedFile[], declared: ReadonlySet<string>): Violation[] {
+  const named = new Set(files.flatMap((file) => file.strings.map(packageName)));
   return [...declared].filter((name) => !named.has(name)).map((name) => at(manifest, `${name} is declared but not used`));
 }
 

@@ -5,13 +5,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { forbiddenPartEdges, partTableFaults, type PartRules } from './parts.ts';
 import { sourceFileOf, type SourceFile } from './source-tree.ts';
+import { parse } from './syntax.ts';
 
 function file(text: string, path: string): SourceFile {
   return sourceFileOf({ path, text });
 }
 
 test('forbidden imports between parts, and errors in the layering table, are detected', () => {
-  const tree = [
+  const tree = parse([
     file("import './low/a.ts'; import './top.ts';", 'packages/raft/src/index.ts'),
     file("import '../high/b.ts'; import './c.ts';", 'packages/raft/src/low/a.ts'),
     file('', 'packages/raft/src/low/c.ts'),
@@ -19,7 +20,7 @@ test('forbidden imports between parts, and errors in the layering table, are det
     file("import './high/b.ts';", 'packages/raft/src/top.ts'),
     file("import '../src/high/b.ts';", 'packages/raft/test/low/a.test.ts'),
     file("import './b/b.ts';", 'packages/base/src/a.ts'),
-  ];
+  ]);
   const rulesOf = (parts: Record<string, string[]>, ...exceptions: string[]): PartRules => {
     return {
       edges: new Map([['raft', new Map(Object.entries(parts))]]),

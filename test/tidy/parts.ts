@@ -3,7 +3,8 @@
  * tested and changed independently of its users. A part is a folder or a top-level file in `src`.
  */
 import { posix } from 'node:path';
-import type { SourceFile, Violation } from './source-tree.ts';
+import type { Violation } from './source-tree.ts';
+import type { ParsedFile } from './syntax.ts';
 
 export interface PartRules {
   readonly edges: ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>;
@@ -11,7 +12,7 @@ export interface PartRules {
 }
 
 interface PartImport {
-  readonly file: SourceFile;
+  readonly file: ParsedFile;
   readonly line: number;
   readonly from: string;
   readonly to: string;
@@ -21,14 +22,14 @@ interface PartImport {
 const index = 'index';
 
 /** Returns the imports between parts that the table does not allow. Packages that are not in the table are unrestricted. */
-export function forbiddenPartEdges(files: readonly SourceFile[], { edges, exceptions }: PartRules): Violation[] {
+export function forbiddenPartEdges(files: readonly ParsedFile[], { edges, exceptions }: PartRules): Violation[] {
   return importsBetweenParts(files, edges)
     .filter((found) => !isAllowed(found, edges) && !exceptions.has(keyOf(found)))
     .map(({ file, line, from, to }) => ({ path: file.path, line, message: `${from} → ${to}: not an edge of ${file.package}` }));
 }
 
 /** Checks the table itself: it must list every part, have no cycles and have no unused exceptions. */
-export function partTableFaults(files: readonly SourceFile[], { edges, exceptions }: PartRules): string[] {
+export function partTableFaults(files: readonly ParsedFile[], { edges, exceptions }: PartRules): string[] {
   const faults: string[] = [];
   for (const [name, parts] of edges) {
     const present = new Set(files.filter((file) => file.package === name && file.part === 'src').map(partOf));
@@ -53,7 +54,7 @@ function keyOf({ file, to }: PartImport): string {
   return `${file.path} ${to}`;
 }
 
-function importsBetweenParts(files: readonly SourceFile[], edges: PartRules['edges']): PartImport[] {
+function importsBetweenParts(files: readonly ParsedFile[], edges: PartRules['edges']): PartImport[] {
   return files
     .filter((file) => file.part === 'src' && edges.has(file.package))
     .flatMap((file) =>
@@ -64,7 +65,7 @@ function importsBetweenParts(files: readonly SourceFile[], edges: PartRules['edg
     );
 }
 
-function targetOf(file: SourceFile, specifier: string): Pick<SourceFile, 'path'> {
+function targetOf(file: ParsedFile, specifier: string): Pick<ParsedFile, 'path'> {
   return { path: posix.join(posix.dirname(file.path), specifier) };
 }
 
@@ -72,6 +73,6 @@ function targetOf(file: SourceFile, specifier: string): Pick<SourceFile, 'path'>
  * Returns a file's component: `segment` for `packages/log/src/segment/segment.ts`, or `log-config` for
  * `packages/log/src/log-config.ts`.
  */
-function partOf({ path }: Pick<SourceFile, 'path'>): string {
+function partOf({ path }: Pick<ParsedFile, 'path'>): string {
   return (path.split('/')[3] ?? '').replace(/\.ts$/, '');
 }

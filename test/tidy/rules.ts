@@ -1,20 +1,9 @@
 /**
- * The per-file style rules. Each takes a file and returns its violations. tidy.test.ts runs them all.
+ * The per-file style rules that the linter lacks. Each takes a file and returns its violations. tidy.test.ts runs them all.
  */
-import type { SourceFile, TextFile, Violation } from './source-tree.ts';
-import { violationsOf } from './source-tree.ts';
-import {
-  bannedEverywhere,
-  bannedInLibraries,
-  bannedInPure,
-  commandPackages,
-  limits,
-  machinePathPattern,
-  parentPattern,
-  purePackages,
-  switchedOffPattern,
-  unfinishedPattern,
-} from './tables.ts';
+import type { TextFile, Violation } from './source-tree.ts';
+import type { ParsedFile } from './syntax.ts';
+import { limits, machinePathPattern, parentPattern, purePackages, switchedOffPattern, unfinishedPattern } from './tables.ts';
 
 export function longLines(file: TextFile): Violation[] {
   return eachLine(file, (line) => {
@@ -24,57 +13,40 @@ export function longLines(file: TextFile): Violation[] {
 }
 
 /** Every file must start with a header comment of limited length. */
-export function missingHeader(file: SourceFile): Violation[] {
-  const first = file.tokens[0];
-  if (first === undefined) return [fault(file, 1, 'an empty file: remove it')];
-  if (first.kind !== 'comment') return [fault(file, 1, 'no header comment: what is this file, why, where in the flow?')];
-  const lines = first.endLine - first.line + 1;
+export function missingHeader(file: TextFile): Violation[] {
+  if (file.text.trim() === '') return [fault(file, 1, 'an empty file: remove it')];
+  const [, header] = /^(?:#!.*\n)?\s*(\/\/.*|\/\*[^]*?\*\/)/.exec(file.text) ?? [];
+  if (header === undefined) return [fault(file, 1, 'no header comment: what is this file, why, where in the flow?')];
+  const lines = header.split('\n').length;
   return lines > limits.headerLines ? [fault(file, 1, `a header of ${lines} lines, more than ${limits.headerLines}`)] : [];
 }
 
-export function bannedCode(file: SourceFile): Violation[] {
-  const isSource = file.part === 'src';
-  const banned = [
-    ...bannedEverywhere,
-    ...(isSource && purePackages.has(file.package) ? bannedInPure : []),
-    ...(isSource && !commandPackages.has(file.package) ? bannedInLibraries : []),
-  ];
-  const sequences = banned.map(([text, instead]) => ({ words: text.split(' '), instead }));
-  return violationsOf(file, (_token, index) => {
-    const found = sequences.find(({ words }) => words.every((word, offset) => file.code[index + offset]?.text === word));
-    if (found === undefined || isMember(file, index, found.words)) return null;
-    return `${found.words.join(' ')}: write ${found.instead}`;
-  });
-}
-
-/** Whether the token is a property, as in `this.process.x`, rather than the global of the same name. */
-function isMember(file: SourceFile, index: number, words: readonly string[]): boolean {
-  return words[0] !== '.' && ['.', '?.'].includes(file.code[index - 1]?.text ?? '');
+/** The linter can only ban `Date` as a whole, and pure packages may use `Date.UTC`. */
+export function datesInPureCode(file: ParsedFile): Violation[] {
+  if (file.part !== 'src' || !purePackages.has(file.package)) return [];
+  return file.newDateLines.map((line) => fault(file, line, 'new Date: use the injected Clock; milliseconds are numbers'));
 }
 
 /** Only error classes may use inheritance. Other classes use composition. */
-export function inheritance(file: SourceFile): Violation[] {
-  return violationsOf(file, (token, index) => {
-    if (token.text !== 'extends' || file.code[index - 2]?.text !== 'class') return null;
-    const parent = file.code[index + 1]?.text ?? '';
-    return parentPattern.test(parent) ? null : `a class that extends ${parent}: hold one instead; only errors have parents`;
-  });
+export function inheritance(file: ParsedFile): Violation[] {
+  return file.baseClasses
+    .filter(({ name }) => !parentPattern.test(name))
+    .map(({ name, line }) => fault(file, line, `a class that extends ${name}: hold one instead; only errors have parents`));
+}
+
+/**
+ * Forbids `...{ a, b }` and `...[a, b]`. The linter's `no-useless-spread` is no substitute: it also rejects the copy that a loop
+ * needs when it modifies its collection.
+ */
+export function literalSpreads(file: ParsedFile): Violation[] {
+  return file.literalSpreadLines.map((line) => fault(file, line, 'a spread of a literal: list its members directly'));
 }
 
 /** A relative import must use the source file's extension. */
-export function importEndings(file: SourceFile): Violation[] {
+export function importEndings(file: ParsedFile): Violation[] {
   return file.imports
     .filter(({ specifier }) => specifier.startsWith('.') && !/\.tsx?$/.test(specifier))
     .map(({ specifier, line }) => fault(file, line, `${specifier}: a relative import ends in .ts or .tsx`));
-}
-
-/** Forbids `only`, which hides the other tests, and `todo`. A test that cannot run must skip at run time with a reason. */
-export function focusedTests(file: SourceFile): Violation[] {
-  return violationsOf(file, (token, index) => {
-    const isTest = ['test', 'it', 'suite', 'describe'].includes(token.text) && file.code[index + 1]?.text === '.';
-    const word = file.code[index + 2]?.text ?? '';
-    return isTest && ['only', 'todo'].includes(word) ? `${token.text}.${word}: run it, or remove it` : null;
-  });
 }
 
 export function unfinished(file: TextFile): Violation[] {

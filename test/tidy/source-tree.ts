@@ -1,10 +1,8 @@
 /**
- * Reads and tokenizes the repository's files once for the style tests, and determines each one's package and part (src, test or
- * bin).
+ * Reads the repository's files once for the style tests, and determines each one's package and part (src, test or bin).
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { stringValue, tokenize, type Token } from './tokens.ts';
 
 /** The repository root. This file runs from dist/test/tidy. */
 export const root = fileURLToPath(new URL('../../../', import.meta.url));
@@ -20,15 +18,6 @@ export interface SourceFile extends TextFile {
   readonly package: string;
   /** `src`, `test` or `bin` within a package, and otherwise the top-level directory. */
   readonly part: string;
-  readonly tokens: readonly Token[];
-  /** The tokens, excluding comments. */
-  readonly code: readonly Token[];
-  readonly imports: readonly Import[];
-}
-
-export interface Import {
-  readonly specifier: string;
-  readonly line: number;
 }
 
 export interface Violation {
@@ -51,8 +40,6 @@ export const textFiles: readonly TextFile[] = walk('')
 export const sourceFiles: readonly SourceFile[] = textFiles.filter(({ path }) => /\.tsx?$/.test(path)).map(sourceFileOf);
 
 export function sourceFileOf({ path, text }: TextFile): SourceFile {
-  const tokens = tokenize(text);
-  const code = tokens.filter(({ kind }) => kind !== 'comment');
   const parts = path.split('/');
   const isInPackage = parts[0] === 'packages';
   return {
@@ -60,30 +47,7 @@ export function sourceFileOf({ path, text }: TextFile): SourceFile {
     text,
     package: isInPackage ? (parts[1] ?? '') : '',
     part: (isInPackage ? parts[2] : parts[0]) ?? '',
-    tokens,
-    code,
-    imports: importsOf(code),
   };
-}
-
-/** Returns a violation for each code token for which the callback returns a message. */
-export function violationsOf(file: SourceFile, faultOf: (token: Token, index: number) => string | null): Violation[] {
-  return file.code.flatMap((token, index) => {
-    const message = faultOf(token, index);
-    return message === null ? [] : [{ path: file.path, line: token.line, message }];
-  });
-}
-
-/** Finds the static imports, dynamic imports and re-exports. */
-function importsOf(code: readonly Token[]): Import[] {
-  const imports: Import[] = [];
-  for (const [index, token] of code.entries()) {
-    if (token.kind !== 'string') continue;
-    const before = code[index - 1]?.text;
-    const isDynamic = before === '(' && code[index - 2]?.text === 'import';
-    if (before === 'from' || before === 'import' || isDynamic) imports.push({ specifier: stringValue(token), line: token.line });
-  }
-  return imports;
 }
 
 function walk(prefix: string): string[] {

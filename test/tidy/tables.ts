@@ -5,9 +5,6 @@
 
 export const limits = { columns: 130, headerLines: 30 };
 
-/** The packages that are standalone programs. All others are libraries, and must not exit the process or handle signals. */
-export const commandPackages: ReadonlySet<string> = new Set(['cli', 'sim']);
-
 /** The packages without I/O. They may not use clocks, timers, randomness or Node APIs. */
 export const purePackages: ReadonlySet<string> = new Set([
   'base',
@@ -198,35 +195,6 @@ export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['yargs', ['cli']],
   ['yaml', ['broker', 'cli']],
 ]);
-
-/** Token sequences that are banned in all files, each with its replacement. */
-export const bannedEverywhere: readonly (readonly [string, string])[] = [
-  ['new Buffer (', 'Buffer.alloc or Buffer.from'],
-  ['. substr (', 'slice'],
-  ['as any', 'the type, or unknown with a check'],
-];
-
-/** Token sequences that are banned in libraries. Only a standalone program may control its process. */
-export const bannedInLibraries: readonly (readonly [string, string])[] = [
-  ['JSON . parse ( JSON . stringify', 'structuredClone, or a function that copies what is meant'],
-  ['process . exit (', 'an error that reaches whoever started this'],
-  ['process . on (', 'a callback; signals belong to the command'],
-];
-
-/** Token sequences that are banned in pure packages, each with its replacement. */
-export const bannedInPure: readonly (readonly [string, string])[] = [
-  ['Date . now', 'the injected Clock'],
-  ['new Date', 'the injected Clock; milliseconds are numbers'],
-  ['Math . random', 'the injected Prng'],
-  ['performance .', 'the injected Clock'],
-  ['setTimeout (', 'a deadline that the driver asks for'],
-  ['setInterval (', 'a deadline that the driver asks for'],
-  ['console .', 'an event or an effect that the driver logs'],
-  ['process .', 'a value that is passed in'],
-  ['Buffer .', 'Uint8Array and DataView'],
-  ['async function', 'a synchronous step that returns effects'],
-  ['new Promise', 'an effect; the driver waits'],
-];
 
 /** Matches the names of the classes that may be extended, which are only errors. */
 export const parentPattern = /Error$/;

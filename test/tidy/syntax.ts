@@ -1,0 +1,94 @@
+/**
+ * Parses TypeScript files with the compiler, and collects the syntax that the style tests need and the linter has no rule for.
+ * This is the only user of the compiler's API, which TypeScript 7 still labels unstable.
+ */
+import {
+  SyntaxKind,
+  isArrayLiteralExpression,
+  isHeritageClause,
+  isInterfaceDeclaration,
+  isJsxSpreadAttribute,
+  isNewExpression,
+  isObjectLiteralExpression,
+  isParenthesizedExpression,
+  isSpreadAssignment,
+  isSpreadElement,
+  isStringLiteral,
+  type Node,
+  type SourceFile as Tree,
+} from 'typescript/unstable/ast';
+import { createVirtualFileSystem } from 'typescript/unstable/fs';
+import { API } from 'typescript/unstable/sync';
+import type { SourceFile } from './source-tree.ts';
+
+export interface ParsedFile extends SourceFile {
+  /** Static imports, dynamic imports and re-exports, including those of types. */
+  readonly imports: readonly Import[];
+  /** The values of the string literals. */
+  readonly strings: readonly string[];
+  /** The expression after `extends` in each class that has one. */
+  readonly baseClasses: readonly { readonly name: string; readonly line: number }[];
+  /** The lines with `new Date`. */
+  readonly newDateLines: readonly number[];
+  /** The lines on which an object or array literal is spread. */
+  readonly literalSpreadLines: readonly number[];
+}
+
+export interface Import {
+  readonly specifier: string;
+  readonly line: number;
+}
+
+/** The root of the in-memory file system that the compiler sees. */
+const virtualRoot = process.platform === 'win32' ? 'c:/tidy' : '/tidy';
+
+/** Parses all files in one compiler process. Imports are not resolved, and nothing is type-checked. */
+export function parse(files: readonly SourceFile[]): ParsedFile[] {
+  const configPath = `${virtualRoot}/tsconfig.json`;
+  const config = {
+    compilerOptions: { noResolve: true, noLib: true, types: [], jsx: 'preserve' },
+    files: files.map(({ path }) => path),
+  };
+  const fs = createVirtualFileSystem({
+    ...Object.fromEntries(files.map(({ path, text }) => [`${virtualRoot}/${path}`, text])),
+    [configPath]: JSON.stringify(config),
+  });
+  const api = new API({ fs });
+  try {
+    const project = api.updateSnapshot({ openProjects: [configPath] }).getProject(configPath);
+    return files.map((file) => {
+      const tree = project?.program.getSourceFile(`${virtualRoot}/${file.path}`);
+      if (tree === undefined) throw new Error(`the compiler did not parse ${file.path}`);
+      return collectSyntax(file, tree);
+    });
+  } finally {
+    api.close();
+  }
+}
+
+function collectSyntax(file: SourceFile, tree: Tree): ParsedFile {
+  const lineOf = (node: Node): number => tree.getLineAndCharacterOfPosition(node.getStart(tree)).line + 1;
+  const strings: string[] = [];
+  const baseClasses: { name: string; line: number }[] = [];
+  const newDateLines: number[] = [];
+  const literalSpreadLines: number[] = [];
+  const visit = (node: Node): void => {
+    if (isStringLiteral(node)) strings.push(node.text);
+    if ((isSpreadElement(node) || isSpreadAssignment(node) || isJsxSpreadAttribute(node)) && isLiteral(node.expression)) {
+      literalSpreadLines.push(lineOf(node));
+    }
+    if (isNewExpression(node) && node.expression.getText(tree) === 'Date') newDateLines.push(lineOf(node));
+    if (isHeritageClause(node) && node.token === SyntaxKind.ExtendsKeyword && !isInterfaceDeclaration(node.parent)) {
+      for (const { expression } of node.types) baseClasses.push({ name: expression.getText(tree), line: lineOf(node) });
+    }
+    node.forEachChild(visit);
+  };
+  visit(tree);
+  const imports = tree.imports.filter(isStringLiteral).map((node) => ({ specifier: node.text, line: lineOf(node) }));
+  return { ...file, imports, strings, baseClasses, newDateLines, literalSpreadLines };
+}
+
+function isLiteral(node: Node): boolean {
+  if (isParenthesizedExpression(node)) return isLiteral(node.expression);
+  return isObjectLiteralExpression(node) || isArrayLiteralExpression(node);
+}
