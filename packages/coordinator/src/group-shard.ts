@@ -13,25 +13,28 @@ import { joinGroup } from './classic/join-group.ts';
 import { leaveGroup } from './classic/leave-group.ts';
 import { syncGroup } from './classic/sync-group.ts';
 import type { Partitions } from './consumer/assignor.ts';
-import { consumerGroupError, describeConsumerGroup } from './consumer/describe.ts';
-import { heartbeatError, groupError } from './consumer/heartbeat-request.ts';
+import { describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat } from './consumer/heartbeat.ts';
 import { continueMatching } from './consumer/patterns.ts';
-import { TopicHashes } from './consumer/subscriptions.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';
+import { groupError } from './group-error.ts';
 import { growthOf, sizeOfGroup, type GroupGrowth } from './group-size.ts';
 import { listGroups } from './list-groups.ts';
 import { onGroupsLoaded, openRecords, replayMarker, replayRecord, snapshotRecords } from './loading.ts';
-import type * as messages from './messages.ts';
+import { describeGroupError } from './modern/describe.ts';
+import { heartbeatError } from './modern/heartbeat.ts';
+import { TopicHashes } from './modern/metadata-hash.ts';
 import { offsetCommit } from './offsets/offset-commit.ts';
 import { offsetFetch } from './offsets/offset-fetch.ts';
 import { OffsetStore } from './offsets/offset-store.ts';
 import { deleteGroups, expireOffsets, offsetDelete, onTopicsDeleted } from './offsets/remove-offsets.ts';
 import { endOffsetsOfTransaction, transactionalCommit } from './offsets/transactional-commit.ts';
 import { TransactionalOffsets } from './offsets/transactional-offsets.ts';
-import { describeShareGroup, shareGroupError } from './share/describe.ts';
-import { shareGroupHeartbeat, shareHeartbeatError } from './share/heartbeat.ts';
-import { removeDeletedShareTopics } from './share/state-partitions.ts';
+import { joinGroupError, leaveGroupError, offsetFetchError, syncGroupError } from './responses.ts';
+import type { GroupShardApi, Reply } from './shard-api.ts';
+import type { ShardState } from './shard-state.ts';
+import { describeShareGroup } from './share/describe.ts';
+import { shareGroupHeartbeat } from './share/heartbeat.ts';
 import {
   alterShareGroupOffsets,
   deleteShareGroupOffsets,
@@ -39,24 +42,24 @@ import {
   shareOffsetsError,
   sharePartitionsOf,
 } from './share/offsets.ts';
-import { joinGroupError, leaveGroupError, offsetFetchError, syncGroupError } from './responses.ts';
-import type { GroupShardApi, Reply } from './shard-api.ts';
-import type { ShardState } from './shard-state.ts';
-import { defaultConsumerGroupConfig, defaultShareGroupConfig } from './types.ts';
-import type {
-  CoordinatorRecord,
-  DeletedTopic,
-  EndOfTransaction,
-  GroupCounts,
-  GroupOffset,
-  GroupShardOptions,
-  GroupView,
-  Now,
-  OpenRecords,
-  RequestContext,
-  ShareStatePort,
-  TransactionOfRecord,
+import { removeDeletedShareTopics } from './share/state-partitions.ts';
+import {
+  defaultConsumerGroupConfig,
+  defaultShareGroupConfig,
+  type CoordinatorRecord,
+  type DeletedTopic,
+  type EndOfTransaction,
+  type GroupCounts,
+  type GroupOffset,
+  type GroupShardOptions,
+  type GroupView,
+  type Now,
+  type OpenRecords,
+  type RequestContext,
+  type ShareStatePort,
+  type TransactionOfRecord,
 } from './types.ts';
+import type * as messages from './messages.ts';
 
 type Phase = 'loading' | 'active' | 'resigned';
 
@@ -139,7 +142,7 @@ export class GroupShard implements GroupShardApi {
   ): void {
     const error = this.#enter(context);
     if (error === ErrorCode.NONE) shareGroupHeartbeat(this.#state, { request, context, reply });
-    else reply(shareHeartbeatError(groupError(error, '')));
+    else reply(heartbeatError(groupError(error, '')));
   }
 
   alterShareGroupOffsets(
@@ -216,14 +219,14 @@ export class GroupShard implements GroupShardApi {
   describeConsumerGroups(groupIds: readonly string[], context: RequestContext): messages.DescribedConsumerGroup[] {
     const error = this.#enter(context);
     return groupIds.map((groupId) =>
-      error === ErrorCode.NONE ? describeConsumerGroup(this.#state, groupId) : consumerGroupError(groupId, groupError(error, '')),
+      error === ErrorCode.NONE ? describeConsumerGroup(this.#state, groupId) : describeGroupError(groupId, groupError(error, '')),
     );
   }
 
   describeShareGroups(groupIds: readonly string[], context: RequestContext): messages.DescribedShareGroup[] {
     const error = this.#enter(context);
     return groupIds.map((groupId) =>
-      error === ErrorCode.NONE ? describeShareGroup(this.#state, groupId) : shareGroupError(groupId, groupError(error, '')),
+      error === ErrorCode.NONE ? describeShareGroup(this.#state, groupId) : describeGroupError(groupId, groupError(error, '')),
     );
   }
 

@@ -4,11 +4,11 @@
  * A request that does not grow its group, such as a rejoin or a commit for known partitions, counts as zero.
  */
 import { ClassicGroup } from './classic/group.ts';
-import { ConsumerGroup } from './consumer/group.ts';
-import type * as messages from './messages.ts';
+import { isConsumerGroup } from './consumer/group.ts';
 import { offsetBytes } from './offsets/offset-store.ts';
-import { ShareGroup } from './share/group.ts';
 import type { ShardState } from './shard-state.ts';
+import { isShareGroup } from './share/group.ts';
+import type * as messages from './messages.ts';
 
 type Heartbeat = Pick<
   messages.ShareGroupHeartbeatRequest,
@@ -50,19 +50,19 @@ export function sizeOfGroup(state: ShardState, groupId: string): number {
     }
     return bytes + entryBytes * (group.subscribedTopics?.size ?? 0);
   }
-  if (group instanceof ConsumerGroup) {
+  if (isConsumerGroup(group)) {
     for (const { memberId, profile, target } of group.members.values()) {
       bytes += memberBytes + textBytes(memberId, profile.clientId, profile.instanceId, profile.rackId, profile.topicPattern);
       bytes += sizeOfTopics(profile.topicNames) + sizeOfProtocols(profile.classic?.protocols ?? []) + sizeOfTarget(target);
     }
-    for (const matcher of group.matchers.values()) bytes += matcher.sizeBytes;
-    for (const { topics } of group.patterns.values()) bytes += entryBytes * topics.size;
-  } else if (group instanceof ShareGroup) {
+    for (const matcher of group.extension.matchers.values()) bytes += matcher.sizeBytes;
+    for (const { topics } of group.extension.patterns.values()) bytes += entryBytes * topics.size;
+  } else if (isShareGroup(group)) {
     for (const { memberId, profile, target } of group.members.values()) {
       bytes += memberBytes + textBytes(memberId, profile.clientId, profile.rackId);
       bytes += sizeOfTopics(profile.topicNames) + sizeOfTarget(target);
     }
-    for (const topics of [group.kept.initializing, group.kept.initialized]) {
+    for (const topics of [group.extension.kept.initializing, group.extension.kept.initialized]) {
       for (const { partitions } of topics.values()) bytes += assignedTopicBytes + 3 * partitionBytes * partitions.size;
     }
   }
@@ -94,7 +94,7 @@ function growthOfJoin(state: ShardState, { request, clientId }: GrowthOf<'join'>
   let known: Parameters<typeof sizeOfProtocols>[0] | undefined;
   if (group instanceof ClassicGroup) {
     known = group.members.get((groupInstanceId === null ? null : group.staticMemberId(groupInstanceId)) ?? memberId)?.protocols;
-  } else if (group instanceof ConsumerGroup) known = group.members.get(memberId)?.profile.classic?.protocols;
+  } else if (isConsumerGroup(group)) known = group.members.get(memberId)?.profile.classic?.protocols;
   if (known === undefined)
     return memberBytes + textBytes(clientId, groupInstanceId, request.protocolType) + sizeOfProtocols(protocols);
   return significantGrowth(sizeOfProtocols(protocols), sizeOfProtocols(known));
@@ -114,10 +114,11 @@ function significantGrowth(bytes: number, knownBytes: number): number {
 function growthOfHeartbeat(state: ShardState, { request, clientId }: GrowthOf<'heartbeat'>): number {
   const { memberId, instanceId = null, rackId, subscribedTopicNames: topics, subscribedTopicRegex: pattern = null } = request;
   const group = state.groups.get(request.groupId);
-  const replaced = group instanceof ConsumerGroup && instanceId !== null ? group.staticMember(instanceId) : undefined;
-  const isKnownKind = group instanceof ConsumerGroup || group instanceof ShareGroup;
+  const replaced = isConsumerGroup(group) && instanceId !== null ? group.staticMember(instanceId) : undefined;
+  const isKnownKind = isConsumerGroup(group) || isShareGroup(group);
   const profile = (replaced ?? (isKnownKind ? group.members.get(memberId) : undefined))?.profile;
-  const isNewPattern = pattern !== null && pattern !== '' && !(group instanceof ConsumerGroup && group.patternCount(pattern) > 0);
+  const isNewPattern =
+    pattern !== null && pattern !== '' && !(isConsumerGroup(group) && group.extension.patternCount(pattern) > 0);
   const bytes = isNewPattern ? memberBytes + entryBytes * pattern.length : 0;
   if (profile === undefined)
     return bytes + memberBytes + textBytes(memberId, clientId, instanceId, rackId) + sizeOfTopics(topics ?? []);
@@ -149,7 +150,7 @@ function growthOfShareOffsets(state: ShardState, { groupId, topics }: messages.A
   let bytes = 0;
   for (const { topicName, partitions } of topics) {
     const topicId = state.topics.topicIdOf(topicName);
-    const known = group instanceof ShareGroup ? group.kept.initialized.get(topicId ?? '')?.partitions.size : 0;
+    const known = isShareGroup(group) ? group.extension.kept.initialized.get(topicId ?? '')?.partitions.size : 0;
     if (topicId !== null) bytes += 3 * partitionBytes * Math.max(0, partitions.length - (known ?? 0));
   }
   return bytes;

@@ -9,16 +9,17 @@ import { ClassicGroup } from './classic/group.ts';
 import { newMember } from './classic/joining.ts';
 import { restartSession } from './classic/member.ts';
 import { prepareRebalance } from './classic/rebalance.ts';
+import { consumerGroupDefinition } from './consumer/definition.ts';
 import type { GroupRecord } from './consumer/group-record.ts';
-import { ConsumerGroup } from './consumer/group.ts';
-import { startMemberTimers } from './consumer/sessions.ts';
 import { maxMembersPerGroup } from './limits.ts';
+import type { GroupDefinition, GroupSchema } from './modern/definition.ts';
+import { ModernGroup, isGroupOf } from './modern/group.ts';
+import { startMemberTimers } from './modern/sessions.ts';
 import type { CommittedOffset, OffsetKey } from './offsets/offset-store.ts';
 import { decodeRecord, offsetCommitRecord } from './records.ts';
 import { classicGroup, createGroup, type ShardState } from './shard-state.ts';
+import { shareGroupDefinition } from './share/definition.ts';
 import type { ShareGroupRecord } from './share/group-record.ts';
-import { ShareGroup } from './share/group.ts';
-import { startShareSessions } from './share/sessions.ts';
 import type { CoordinatorRecord, OpenRecords, TransactionOfRecord } from './types.ts';
 
 /**
@@ -51,10 +52,10 @@ export function replayRecord(
         });
       return;
     case 'consumer':
-      groupOfRecord(state, record, ConsumerGroup)?.set(record.fact);
+      groupOfRecord(state, record, consumerGroupDefinition)?.set(record.fact);
       return;
     case 'share':
-      groupOfRecord(state, record, ShareGroup)?.set(record.fact);
+      groupOfRecord(state, record, shareGroupDefinition)?.set(record.fact);
       return;
     case 'unknown':
       state.onEvent({ kind: 'record-skipped', recordType: record.recordType });
@@ -98,18 +99,18 @@ interface LoadedRecord {
  * Returns the consumer or share group that a record belongs to, creating it if necessary. Returns null for a group tombstone,
  * which deletes the group, and for a tombstone whose group is no longer in the log.
  */
-function groupOfRecord<G extends ConsumerGroup | ShareGroup>(
+function groupOfRecord<S extends GroupSchema>(
   state: ShardState,
   { groupId, fact }: LoadedRecord,
-  Kind: new (groupId: string) => G,
-): G | null {
+  definition: GroupDefinition<S>,
+): ModernGroup<S> | null {
   const existing = state.groups.get(groupId);
-  let group = existing instanceof Kind ? existing : null;
+  let group = isGroupOf(existing, definition) ? existing : null;
   if (fact.value === null && (group === null || fact.kind === 'group')) {
     if (group !== null) state.groups.delete(groupId);
     return null;
   }
-  if (group === null) state.groups.set(groupId, (group = new Kind(groupId)));
+  if (group === null) state.groups.set(groupId, (group = new ModernGroup(groupId, definition)));
   return group;
 }
 
@@ -149,13 +150,9 @@ export function onGroupsLoaded(state: ShardState): void {
   for (const group of state.groups.values()) {
     if (group.members.size > 0) sometimes('groups: group with members loaded');
     if (group instanceof ClassicGroup) onClassicGroupLoaded(state, group);
-    if (group instanceof ConsumerGroup) {
+    else if (group instanceof ModernGroup) {
       group.onLoaded();
       startMemberTimers(state, group);
-    }
-    if (group instanceof ShareGroup) {
-      group.onLoaded();
-      startShareSessions(state, group);
     }
   }
 }

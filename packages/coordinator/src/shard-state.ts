@@ -6,10 +6,10 @@
  */
 import type { AppendQueue } from './append-queue.ts';
 import { ClassicGroup } from './classic/group.ts';
-import type { TopicHashes } from './consumer/subscriptions.ts';
 import type { Deadlines } from './deadlines.ts';
 import type { Group } from './group.ts';
 import { maxGroups } from './limits.ts';
+import type { TopicHashes } from './modern/metadata-hash.ts';
 import type { OffsetStore } from './offsets/offset-store.ts';
 import type { TransactionalOffsets } from './offsets/transactional-offsets.ts';
 import type { Reply } from './shard-api.ts';

@@ -3,7 +3,7 @@
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
-import { ConsumerGroup } from '../consumer/group.ts';
+import { isConsumerGroup } from '../consumer/group.ts';
 import type { HeartbeatRequest } from '../messages.ts';
 import { heartbeatToConsumerGroup } from '../migration/classic-requests.ts';
 import type { ShardState } from '../shard-state.ts';
@@ -16,7 +16,7 @@ export function heartbeat(state: ShardState, request: HeartbeatRequest): number 
   const group = state.groups.get(request.groupId);
   if (group === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
   if (group.state === 'Dead') return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-  if (group instanceof ConsumerGroup) return heartbeatToConsumerGroup(state, group, request);
+  if (isConsumerGroup(group)) return heartbeatToConsumerGroup(state, group, request);
   if (!(group instanceof ClassicGroup)) return ErrorCode.UNKNOWN_MEMBER_ID;
   const error = group.validateMember(request.memberId, request.groupInstanceId);
   if (error !== ErrorCode.NONE) return error;

@@ -7,7 +7,7 @@
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
-import { ConsumerGroup } from '../consumer/group.ts';
+import { isConsumerGroup } from '../consumer/group.ts';
 import { writeGroup } from '../group-writes.ts';
 import type { Group } from '../group.ts';
 import {
@@ -80,7 +80,7 @@ function joinGroupOfAnyKind(state: ShardState, group: Group, call: JoinCall): vo
   else if (group.state === 'Dead') call.reply(joinGroupError(ErrorCode.COORDINATOR_NOT_AVAILABLE, memberId));
   else if (group.isEmpty() && memberId !== '') call.reply(joinGroupError(ErrorCode.UNKNOWN_MEMBER_ID, memberId));
   else if (group.isEmpty()) joinNewGroup(state, group, call);
-  else if (group instanceof ConsumerGroup) {
+  else if (isConsumerGroup(group)) {
     joinConsumerGroup(state, group, { call, joinClassic: (again) => joinExistingOrNewGroup(state, again) });
   } else call.reply(joinGroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId));
 }

@@ -7,9 +7,9 @@
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
-import { ConsumerGroup } from '../consumer/group.ts';
-import { leaveConsumerGroup } from '../migration/classic-requests.ts';
+import { isConsumerGroup } from '../consumer/group.ts';
 import type { LeaveGroupMember, LeaveGroupRequest, LeaveGroupResponse } from '../messages.ts';
+import { leaveConsumerGroup } from '../migration/classic-requests.ts';
 import { leaveGroupError, leaveGroupMember } from '../responses.ts';
 import { type Call, classicGroup, type ShardState } from '../shard-state.ts';
 import type { ClassicGroup } from './group.ts';
@@ -31,7 +31,7 @@ export function leaveGroup(state: ShardState, call: LeaveCall): void {
     return;
   }
   const existing = state.groups.get(request.groupId);
-  if (existing instanceof ConsumerGroup && !existing.isDead) {
+  if (isConsumerGroup(existing) && !existing.isDead) {
     leaveConsumerGroup(state, existing, { members, reply });
     return;
   }

@@ -6,10 +6,10 @@
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
-import { ConsumerGroup } from '../consumer/group.ts';
+import { isConsumerGroup } from '../consumer/group.ts';
 import { writeGroup } from '../group-writes.ts';
-import { syncConsumerGroup } from '../migration/classic-requests.ts';
 import type { SyncGroupRequest, SyncGroupResponse } from '../messages.ts';
+import { syncConsumerGroup } from '../migration/classic-requests.ts';
 import { groupMetadataRecord } from '../records.ts';
 import { syncGroupError } from '../responses.ts';
 import { type Call, classicGroup, type ShardState } from '../shard-state.ts';
@@ -34,7 +34,7 @@ export function syncGroup(state: ShardState, call: SyncCall): void {
     return;
   }
   const existing = state.groups.get(request.groupId);
-  if (existing instanceof ConsumerGroup && !existing.isDead) {
+  if (isConsumerGroup(existing) && !existing.isDead) {
     syncConsumerGroup(state, existing, { request, reply });
     return;
   }

@@ -8,8 +8,8 @@
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Committer } from '../group.ts';
-import type { ConsumerGroup } from './group.ts';
-import type { ConsumerMember } from './member.ts';
+import type { ConsumerGroup, ConsumerMember } from './group.ts';
+import { isClassic } from './member.ts';
 
 /** The first OffsetCommit version that supports member epoch errors. */
 const memberEpochVersion = 9;
@@ -21,7 +21,7 @@ export function acceptCommit(group: ConsumerGroup, committer: Committer): number
   if (isTransactional && epoch === -1 && memberId === '' && groupInstanceId === null) return ErrorCode.NONE;
   const member = group.members.get(memberId);
   if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-  if (!isTransactional && !member.isClassic && committer.apiVersion < memberEpochVersion) return ErrorCode.UNSUPPORTED_VERSION;
+  if (!isTransactional && !isClassic(member) && committer.apiVersion < memberEpochVersion) return ErrorCode.UNSUPPORTED_VERSION;
   if (epoch === member.progress.memberEpoch) return ErrorCode.NONE;
   if (epoch > member.progress.memberEpoch) return staleError(member);
   sometimes('groups: commit of an earlier member epoch');
@@ -38,7 +38,7 @@ function epochOf({ progress }: ConsumerMember, topicId: string, partition: numbe
 }
 
 function staleError(member: ConsumerMember): number {
-  return member.isClassic ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
+  return isClassic(member) ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
 }
 
 /** Validates an OffsetFetch and returns 0 or an error. Admin and older clients send no member id. */

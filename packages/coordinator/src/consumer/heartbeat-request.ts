@@ -2,37 +2,14 @@
  * Stateless validation of ConsumerGroupHeartbeat requests.
  */
 import { ErrorCode } from '@jackdaw/protocol';
+import { type GroupError, groupError } from '../group-error.ts';
 import { maxMemberIdLength } from '../limits.ts';
-import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse } from '../messages.ts';
+import type { ConsumerGroupHeartbeatRequest } from '../messages.ts';
+import { joinEpoch, leaveEpoch } from '../modern/heartbeat.ts';
 import { staticLeaveEpoch } from './member.ts';
-
-export const joinEpoch = 0;
-export const leaveEpoch = -1;
 
 /** The first version in which clients generate their own member ids (KIP-1082). */
 const ownMemberIdVersion = 1;
-
-/** The error code and message for a rejected request. */
-export interface GroupError {
-  readonly errorCode: number;
-  readonly errorMessage: string;
-}
-
-export function groupError(errorCode: number, errorMessage: string): GroupError {
-  return { errorCode, errorMessage };
-}
-
-export function heartbeatError({ errorCode, errorMessage }: GroupError): ConsumerGroupHeartbeatResponse {
-  return {
-    throttleTimeMs: 0,
-    errorCode,
-    errorMessage: errorMessage === '' ? null : errorMessage,
-    memberId: null,
-    memberEpoch: 0,
-    heartbeatIntervalMs: 0,
-    assignment: null,
-  };
-}
 
 /** Returns the request's validation error, or null if it is valid. */
 export function validateHeartbeatRequest(

@@ -6,35 +6,38 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import { ClassicGroup } from '../classic/group.ts';
-import { maxMembersPerGroup, maxPendingAppends } from '../limits.ts';
+import { type GroupError, groupError, wrongGroupType } from '../group-error.ts';
 import type { ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse } from '../messages.ts';
 import { upgrade } from '../migration/upgrade.ts';
-import { listOfPartitions, partitionsOfList } from '../partition-lists.ts';
-import { ShareGroup } from '../share/group.ts';
-import { type Call, hasRoomForGroup, type ShardState } from '../shard-state.ts';
-import type { Partitions } from './assignor.ts';
-import { GroupChange, submitChange } from './change.ts';
-import { removeMembers, cancelTimers } from './fence.ts';
-import { ConsumerGroup } from './group.ts';
+import { GroupChange, submitChange } from '../modern/change.ts';
+import { ModernGroup } from '../modern/group.ts';
 import {
   heartbeatError,
   joinEpoch,
   leaveEpoch,
-  type GroupError,
-  groupError,
-  validateHeartbeatRequest,
-} from './heartbeat-request.ts';
+  checkGroupSize,
+  checkPendingAppends,
+  completeLeave,
+  nextHeartbeatMs,
+  openNewGroup,
+  heartbeatSuccess,
+} from '../modern/heartbeat.ts';
+import { restartSession, startMemberTimers } from '../modern/sessions.ts';
+import { listOfPartitions, partitionsOfList } from '../partition-lists.ts';
+import type { Call, ShardState } from '../shard-state.ts';
+import type { Partitions } from './assignor.ts';
+import { consumerGroupDefinition } from './definition.ts';
+import { removeMembers } from './fence.ts';
+import { type ConsumerGroup, type ConsumerMember, type ConsumerChange, isConsumerGroup } from './group.ts';
+import { validateHeartbeatRequest } from './heartbeat-request.ts';
 import { maybeReplace, validateMember } from './joining.ts';
-import { staticLeaveEpoch, blankProfile, type ConsumerMember, isSameOwned, type MemberProgress } from './member.ts';
+import { staticLeaveEpoch, blankProfile, isSameOwned, type MemberProgress } from './member.ts';
 import { validatePattern } from './patterns.ts';
 import { profileAfter } from './profile.ts';
-import { restartSession, startRebalanceTimeout, startMemberTimers } from './sessions.ts';
+import { startRebalanceTimeout } from './rebalance-timeout.ts';
 import { applyStep } from './step.ts';
 
 export type HeartbeatCall = Call<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>;
-
-/** The heartbeat interval for a member that is waiting for released partitions or for the next assignment. */
-const waitingHeartbeatMs = 1_000;
 
 export function consumerGroupHeartbeat(state: ShardState, call: HeartbeatCall): void {
   const { request, context, reply } = call;
@@ -58,56 +61,30 @@ export function consumerGroupHeartbeat(state: ShardState, call: HeartbeatCall): 
   else leave(state, group, known);
 }
 
-export function checkPendingAppends(state: ShardState, { groupId }: { readonly groupId: string }): GroupError | null {
-  if (state.appends.size < maxPendingAppends) return null;
-  state.onEvent({ kind: 'limit-reached', limit: 'maxPendingAppends', groupId });
-  return groupError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, '');
-}
-
 /** Starts a change on the request's group. For a joining member, this may create the group or upgrade a classic one. */
-function openGroup(state: ShardState, { groupId, memberEpoch }: ConsumerGroupHeartbeatRequest): GroupChange | GroupError {
+function openGroup(state: ShardState, request: ConsumerGroupHeartbeatRequest): ConsumerChange | GroupError {
+  const { groupId, memberEpoch } = request;
   const group = state.groups.get(groupId);
-  if (group === undefined) {
-    if (memberEpoch !== joinEpoch) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
-    if (hasRoomForGroup(state, groupId)) return new GroupChange(new ConsumerGroup(groupId));
-    return groupError(ErrorCode.POLICY_VIOLATION, 'This coordinator has reached its limit on the number of groups.');
-  }
+  if (group === undefined) return openNewGroup(state, consumerGroupDefinition, request);
   if (group.state === 'Dead') return groupError(ErrorCode.COORDINATOR_NOT_AVAILABLE, '');
-  if (group instanceof ConsumerGroup) return new GroupChange(group);
-  if (memberEpoch === joinEpoch && group.isEmpty() && !(group instanceof ShareGroup)) {
-    return new GroupChange(new ConsumerGroup(groupId), group);
+  if (isConsumerGroup(group)) return new GroupChange(group);
+  if (memberEpoch === joinEpoch && group.isEmpty() && group instanceof ClassicGroup) {
+    return new GroupChange(new ModernGroup(groupId, consumerGroupDefinition), group);
   }
   if (memberEpoch === joinEpoch && group instanceof ClassicGroup) return upgrade(state, group);
-  return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`);
+  return wrongGroupType(groupId, 'consumer');
 }
 
-/** Enforces the group size limit. Existing members, identified by member id or instance id, are always admitted. */
-function checkGroupSize(state: ShardState, group: ConsumerGroup, request: ConsumerGroupHeartbeatRequest): GroupError | null {
-  const limit = Math.min(state.consumerConfigOf(group.groupId).maxSize, maxMembersPerGroup);
-  const { memberId, instanceId } = request;
-  if (group.members.size < limit || group.members.has(memberId)) return null;
-  if (instanceId !== null && group.staticMember(instanceId) !== undefined) return null;
-  return groupError(ErrorCode.GROUP_MAX_SIZE_REACHED, `The group has ${group.members.size} members; the limit is ${limit}.`);
-}
-
-function handleActiveMember(state: ShardState, change: GroupChange, call: HeartbeatCall): void {
+function handleActiveMember(state: ShardState, change: ConsumerChange, call: HeartbeatCall): void {
   const { group } = change;
   const { request, reply } = call;
   const { memberId } = request;
-  const replacedMember = request.instanceId === null ? undefined : group.staticMember(request.instanceId);
-  let before: MemberProgress;
-  try {
-    before = applyHeartbeat(state, change, call);
-  } catch (error) {
-    change.rollBack();
-    throw error;
-  }
+  const before = change.applyAtomically(() => applyHeartbeat(state, change, call));
   const member = group.members.get(memberId);
   if (member === undefined) return;
   const response = buildResponse(state, group, { member, before, request });
   submitChange(state, change, {
     onAccepted: () => {
-      if (replacedMember !== undefined && replacedMember !== member) cancelTimers(replacedMember);
       if (change.replaced !== null) startMemberTimers(state, group);
       restartSession(state, group, member);
       if (member.progress === before) return;
@@ -119,7 +96,7 @@ function handleActiveMember(state: ShardState, change: GroupChange, call: Heartb
 }
 
 /** Applies the heartbeat to the group. Returns the member's previous assignment state. */
-function applyHeartbeat(state: ShardState, change: GroupChange, { request, context }: HeartbeatCall): MemberProgress {
+function applyHeartbeat(state: ShardState, change: ConsumerChange, { request, context }: HeartbeatCall): MemberProgress {
   const { memberId } = request;
   if (request.memberEpoch === joinEpoch) maybeReplace(change, memberId, request.instanceId);
   const profile = profileAfter(change.group.members.get(memberId)?.profile ?? blankProfile, { request, context });
@@ -139,9 +116,9 @@ interface ResponseParams {
 function buildResponse(state: ShardState, group: ConsumerGroup, params: ResponseParams): ConsumerGroupHeartbeatResponse {
   const { member, before, request } = params;
   const { memberEpoch, assigned, state: memberState } = member.progress;
-  const { heartbeatIntervalMs } = state.consumerConfigOf(group.groupId);
-  const isMatching = group.matchers.size > 0 && [...group.matchers.values()].some(({ isIdle }) => !isIdle);
-  const isWaiting = memberState === 'unreleased' || group.epoch > group.targetEpoch || isMatching;
+  const { matchers } = group.extension;
+  const isMatching = matchers.size > 0 && [...matchers.values()].some(({ isIdle }) => !isIdle);
+  const isWaiting = memberState === 'unreleased' || isMatching;
   // A full request gets the full assignment in response.
   const isFullRequest =
     request.memberEpoch === joinEpoch ||
@@ -149,26 +126,17 @@ function buildResponse(state: ShardState, group: ConsumerGroup, params: Response
       (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null) &&
       request.topicPartitions !== null);
   return {
-    throttleTimeMs: 0,
-    errorCode: ErrorCode.NONE,
-    errorMessage: null,
-    memberId: member.memberId,
-    memberEpoch,
-    heartbeatIntervalMs: isWaiting ? Math.min(heartbeatIntervalMs, waitingHeartbeatMs) : heartbeatIntervalMs,
+    ...heartbeatSuccess(member.memberId, memberEpoch),
+    heartbeatIntervalMs: nextHeartbeatMs(state, group, { isWaiting }),
     assignment: isFullRequest || !isSameOwned(before.assigned, assigned) ? { topicPartitions: listOfPartitions(assigned) } : null,
   };
 }
 
 /** Handles a leave. A static member may leave temporarily and keeps its partitions until its session expires. */
-function leave(state: ShardState, group: ConsumerGroup, { request, reply }: HeartbeatCall): void {
-  const { memberId, memberEpoch } = request;
+function leave(state: ShardState, group: ConsumerGroup, call: HeartbeatCall): void {
+  const { memberId, memberEpoch } = call.request;
   const member = group.members.get(memberId) as ConsumerMember;
-  const onDone = (errorCode: number): void => {
-    const reason = memberEpoch === leaveEpoch ? 'left' : 'left temporarily';
-    if (errorCode === ErrorCode.NONE) state.onEvent({ kind: 'member-left', groupId: group.groupId, memberId, reason });
-    const response = { ...heartbeatError(groupError(errorCode, '')), memberId, memberEpoch };
-    reply(errorCode === ErrorCode.NONE ? response : heartbeatError(groupError(errorCode, '')));
-  };
+  const onDone = (errorCode: number): void => completeLeave(state, call, errorCode);
   if (memberEpoch === leaveEpoch) {
     removeMembers(state, group, { members: [member], onDone });
     return;

@@ -6,12 +6,12 @@
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
+import { type GroupError, groupError } from '../group-error.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../messages.ts';
-import type { GroupChange } from './change.ts';
-import { applyRemoval } from './fence.ts';
-import type { ConsumerGroup } from './group.ts';
-import { joinEpoch, type GroupError, groupError } from './heartbeat-request.ts';
-import { staticLeaveEpoch, type ConsumerMember, type OwnedPartitions } from './member.ts';
+import { joinEpoch, unknownMember } from '../modern/heartbeat.ts';
+import { applyRemoval } from '../modern/sessions.ts';
+import type { ConsumerGroup, ConsumerMember, ConsumerChange } from './group.ts';
+import { staticLeaveEpoch, type OwnedPartitions, isClassic } from './member.ts';
 
 /** Returns the error for an unknown or fenced member, or null. The request's `memberId` must already be assigned. */
 export function validateMember(group: ConsumerGroup, request: ConsumerGroupHeartbeatRequest): GroupError | null {
@@ -23,8 +23,7 @@ export function validateMember(group: ConsumerGroup, request: ConsumerGroupHeart
     const error = validateInstanceId(holder, request);
     if (error !== null) return error;
   }
-  if (member === undefined)
-    return groupError(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
+  if (member === undefined) return unknownMember(request);
   return memberEpoch < joinEpoch ? null : validateEpoch(member, request);
 }
 
@@ -36,7 +35,7 @@ function validateJoin(group: ConsumerGroup, { memberId, instanceId }: ConsumerGr
   }
   const holder = instanceId === null ? undefined : group.staticMember(instanceId);
   // A member that rejoins with its own id lost its join response or was fenced, so it is readmitted.
-  if (holder === undefined || holder === member || holder.isClassic || holder.progress.memberEpoch === staticLeaveEpoch)
+  if (holder === undefined || holder === member || isClassic(holder) || holder.progress.memberEpoch === staticLeaveEpoch)
     return null;
   const message = `Instance id ${instanceId} belongs to member ${holder.memberId}, which has not left.`;
   return groupError(ErrorCode.UNRELEASED_INSTANCE_ID, message);
@@ -76,7 +75,7 @@ function isPartOf(owned: ConsumerGroupHeartbeatRequest['topicPartitions'], assig
 }
 
 /** If a static member returns with a new member id, transfers the old member's state to it. */
-export function maybeReplace(change: GroupChange, memberId: string, instanceId: string | null): void {
+export function maybeReplace(change: ConsumerChange, memberId: string, instanceId: string | null): void {
   const { group } = change;
   const holder = instanceId === null ? undefined : group.staticMember(instanceId);
   if (holder === undefined || holder.memberId === memberId) return;

@@ -1,11 +1,6 @@
 /**
- * A member of a consumer group (KIP-848): its metadata, target assignment and current assignment.
- *
- * Each of the three is immutable and stored as a separate record.
+ * The metadata and current assignment of a consumer group member (KIP-848).
  */
-import { emptyBytes } from '../classic/member.ts';
-import type { Deadline } from '../deadlines.ts';
-import type { GroupMemberView } from '../types.ts';
 import type { Partitions } from './assignor.ts';
 
 /** Partitions by topic id, each with the epoch in which it was assigned. Commits with an older epoch are stale (KIP-1251). */
@@ -77,47 +72,9 @@ export const newProgress: MemberProgress = {
   revoking: nothingOwned,
 };
 
-const neverEnding = { atMs: Number.POSITIVE_INFINITY };
-
-export class ConsumerMember implements GroupMemberView {
-  readonly memberId: string;
-  profile: MemberProfile = blankProfile;
-  target: Partitions = noPartitions;
-  progress: MemberProgress = newProgress;
-  /** Fires when the member's session times out. */
-  sessionDeadline: Deadline | null = null;
-  /** Fires if the member does not revoke its partitions, or rejoin, within its rebalance timeout. */
-  rebalanceDeadline: Deadline | null = null;
-  sessionTimeoutMs = 0;
-
-  constructor(memberId: string) {
-    this.memberId = memberId;
-  }
-
-  get groupInstanceId(): string | null {
-    return this.profile.instanceId;
-  }
-
-  /** Always empty, because only members of classic groups have a serialized assignment. */
-  get assignment(): Uint8Array {
-    return emptyBytes;
-  }
-
-  get session(): { readonly atMs: number } {
-    return this.sessionDeadline ?? neverEnding;
-  }
-
-  get isNew(): boolean {
-    return false;
-  }
-
-  get isClassic(): boolean {
-    return this.profile.classic !== null;
-  }
-
-  isReconciledTo(epoch: number): boolean {
-    return this.progress.state === 'stable' && this.progress.memberEpoch === epoch;
-  }
+/** Whether the member uses the classic protocol. */
+export function isClassic({ profile }: { readonly profile: MemberProfile }): boolean {
+  return profile.classic !== null;
 }
 
 export function isSamePartitions(a: Partitions, b: Partitions): boolean {

@@ -9,10 +9,9 @@
  * result, as in Kafka.
  */
 import { ErrorCode } from '@jackdaw/protocol';
+import { type GroupError, groupError } from '../group-error.ts';
 import type { ShardState } from '../shard-state.ts';
-import type { GroupChange } from './change.ts';
-import { ConsumerGroup } from './group.ts';
-import { type GroupError, groupError } from './heartbeat-request.ts';
+import { type ConsumerGroup, type ConsumerChange, isConsumerGroup } from './group.ts';
 import { PatternMatcher, type MayRead } from './pattern-matcher.ts';
 import { compilePattern } from './subscription-pattern.ts';
 
@@ -20,28 +19,29 @@ import { compilePattern } from './subscription-pattern.ts';
 const maxStepsPerCall = 200_000;
 
 export function validatePattern(group: ConsumerGroup, pattern: string | null): GroupError | null {
-  if (pattern === null || pattern === '' || group.patternCount(pattern) > 0) return null;
+  if (pattern === null || pattern === '' || group.extension.patternCount(pattern) > 0) return null;
   const compiled = compilePattern(pattern);
   if (!('error' in compiled)) return null;
   return groupError(ErrorCode.INVALID_REGULAR_EXPRESSION, `${pattern} is not a valid RE2 regular expression: ${compiled.error}`);
 }
 
 /** Updates the topics matched by the group's patterns. Returns whether they changed. */
-export function updatePatternMatches(state: ShardState, change: GroupChange, mayRead: MayRead): boolean {
+export function updatePatternMatches(state: ShardState, change: ConsumerChange, mayRead: MayRead): boolean {
   const { group } = change;
   let isChanged = false;
-  for (const pattern of [...group.patterns.keys()]) {
-    if (group.patternCount(pattern) > 0) continue;
+  for (const pattern of [...group.extension.patterns.keys()]) {
+    if (group.extension.patternCount(pattern) > 0) continue;
     change.apply({ kind: 'pattern', pattern, value: null });
     isChanged = true;
   }
   const isOutdated = isScanDue(state, group);
-  for (const pattern of group.matchers.keys()) if (group.patternCount(pattern) === 0) group.matchers.delete(pattern);
+  for (const pattern of group.extension.matchers.keys())
+    if (group.extension.patternCount(pattern) === 0) group.extension.matchers.delete(pattern);
   const budget = { steps: maxStepsPerCall };
-  for (const pattern of group.subscribedPatterns()) {
-    const before = group.patterns.get(pattern);
-    let matcher = group.matchers.get(pattern);
-    if (matcher === undefined) group.matchers.set(pattern, (matcher = new PatternMatcher(pattern)));
+  for (const pattern of group.extension.subscribedPatterns()) {
+    const before = group.extension.patterns.get(pattern);
+    let matcher = group.extension.matchers.get(pattern);
+    if (matcher === undefined) group.extension.matchers.set(pattern, (matcher = new PatternMatcher(pattern)));
     if (isOutdated || (before === undefined && matcher.isIdle)) matcher.requestScan(mayRead);
     matcher.advance(state.topics, budget);
     const topics = matcher.takeResult();
@@ -51,11 +51,12 @@ export function updatePatternMatches(state: ShardState, change: GroupChange, may
     change.apply({ kind: 'pattern', pattern, value });
     isChanged = true;
   }
-  if (isOutdated) group.patternsSeen = { version: state.topics.version, atMs: state.deadlines.nowMs };
+  if (isOutdated) group.extension.patternsSeen = { version: state.topics.version, atMs: state.deadlines.nowMs };
   return isChanged;
 }
 
-function isScanDue({ topics, deadlines, consumerConfigOf }: ShardState, { groupId, patternsSeen }: ConsumerGroup): boolean {
+function isScanDue({ topics, deadlines, consumerConfigOf }: ShardState, { groupId, extension }: ConsumerGroup): boolean {
+  const { patternsSeen } = extension;
   if (patternsSeen === null || patternsSeen.version !== topics.version) return true;
   return deadlines.nowMs >= patternsSeen.atMs + consumerConfigOf(groupId).regexRefreshIntervalMs;
 }
@@ -63,9 +64,9 @@ function isScanDue({ topics, deadlines, consumerConfigOf }: ShardState, { groupI
 /** Continues the group's pattern scans. Returns whether work remains. */
 export function continueMatching(state: ShardState, groupId: string): boolean {
   const group = state.groups.get(groupId);
-  if (!(group instanceof ConsumerGroup) || group.matchers.size === 0) return false;
+  if (!isConsumerGroup(group) || group.extension.matchers.size === 0) return false;
   const budget = { steps: maxStepsPerCall };
-  for (const matcher of group.matchers.values()) matcher.advance(state.topics, budget);
+  for (const matcher of group.extension.matchers.values()) matcher.advance(state.topics, budget);
   return budget.steps <= 0;
 }
 

@@ -1,17 +1,17 @@
 /**
- * Resolves a consumer group's subscribed topics and detects changes to them.
+ * Resolves the topic names and patterns that members subscribe to.
  */
 import type { TopicResolver } from '../types.ts';
-import type { ConsumerGroup } from './group.ts';
+import type { ConsumerGroup, ConsumerExtension } from './group.ts';
 import type { MemberProfile } from './member.ts';
 
 export function isSubscribedTo(group: ConsumerGroup, profile: MemberProfile, topic: string): boolean {
-  return profile.topicNames.has(topic) || matchedTopics(group, profile).has(topic);
+  return profile.topicNames.has(topic) || matchedTopics(group.extension, profile).has(topic);
 }
 
 const noTopics: ReadonlySet<string> = new Set();
 
-type Patterned = Pick<ConsumerGroup, 'patterns'>;
+type Patterned = Pick<ConsumerExtension, 'patterns'>;
 type Subscription = Pick<MemberProfile, 'topicNames' | 'topicPattern'>;
 
 function matchedTopics({ patterns }: Patterned, { topicPattern }: Subscription): ReadonlySet<string> {
@@ -39,76 +39,5 @@ export class SubscribedIds {
       this.#known.set(key, ids);
     }
     return ids;
-  }
-}
-
-/**
- * Hashes the ids, names, partition counts and racks of the group's existing subscribed topics. Kafka uses a different hash, so
- * a group migrated from Kafka gets one extra epoch bump.
- */
-export function metadataHashOf(group: Pick<ConsumerGroup, 'subscribedTopics'>, { topics, topicHashes }: Hashed): number {
-  const hash = new Hash();
-  let isEmpty = true;
-  for (const name of [...group.subscribedTopics].sort()) {
-    const topicId = topics.topicIdOf(name);
-    if (topicId === null) continue;
-    isEmpty = false;
-    hash.add(topicHashes.of(topics, name, topicId));
-  }
-  return isEmpty ? 0 : hash.value();
-}
-
-interface Hashed {
-  readonly topics: TopicResolver;
-  readonly topicHashes: TopicHashes;
-}
-
-/** Caches each topic's hash until the topic metadata changes, because thousands of members may join at once. */
-export class TopicHashes {
-  #version = -1;
-  readonly #byId = new Map<string, number>();
-
-  of(topics: TopicResolver, name: string, topicId: string): number {
-    if (this.#version !== topics.version) this.#byId.clear();
-    this.#version = topics.version;
-    let hash = this.#byId.get(topicId);
-    if (hash === undefined) this.#byId.set(topicId, (hash = topicHashOf(topics, name, topicId)));
-    return hash;
-  }
-}
-
-function topicHashOf(topics: TopicResolver, name: string, topicId: string): number {
-  const hash = new Hash();
-  const partitions = topics.partitionCountOf(topicId);
-  hash.addText(topicId);
-  hash.addText(name);
-  hash.add(partitions);
-  for (let partition = 0; partition < partitions; partition++) {
-    const racks = topics.racksOf(topicId, partition);
-    hash.add(racks.size);
-    for (const rack of [...racks].sort()) hash.addText(rack);
-  }
-  return hash.value();
-}
-
-/** A two-lane FNV-1a hash, truncated to the 53 bits that a number can hold exactly. */
-class Hash {
-  #high = 0x811c_9dc5;
-  #low = 0xc9dc_5811;
-
-  /** Mixes in all 53 bits of the value. */
-  add(value: number): void {
-    this.#high = Math.imul(this.#high ^ Math.floor(value / 0x1_0000_0000), 0x0100_0193);
-    this.#low = Math.imul(this.#low ^ value ^ (this.#high >>> 15), 0x0100_0193);
-    this.#high = Math.imul(this.#high ^ (this.#low >>> 13), 0x0100_0193);
-  }
-
-  addText(text: string): void {
-    this.add(text.length);
-    for (let i = 0; i < text.length; i++) this.add(text.charCodeAt(i));
-  }
-
-  value(): number {
-    return ((this.#high >>> 0) & 0x1f_ffff) * 0x1_0000_0000 + (this.#low >>> 0);
   }
 }

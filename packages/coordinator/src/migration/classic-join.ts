@@ -6,15 +6,16 @@
 import { ErrorCode } from '@jackdaw/protocol';
 import type { JoinCall } from '../classic/joining.ts';
 import { consumerProtocolType, type VersionedSubscription, subscriptionOf } from '../consumer-protocol.ts';
-import { GroupChange, submitChange } from '../consumer/change.ts';
-import { removeMembers, cancelTimers } from '../consumer/fence.ts';
-import type { ConsumerGroup } from '../consumer/group.ts';
+import { removeMembers } from '../consumer/fence.ts';
+import type { ConsumerGroup, ConsumerMember } from '../consumer/group.ts';
 import { maybeReplace } from '../consumer/joining.ts';
-import type { ConsumerMember, MemberProfile } from '../consumer/member.ts';
-import { restartSession, startRebalanceTimeout } from '../consumer/sessions.ts';
+import { type MemberProfile, isClassic } from '../consumer/member.ts';
+import { startRebalanceTimeout } from '../consumer/rebalance-timeout.ts';
 import { applyStep } from '../consumer/step.ts';
 import { maxMembersPerGroup } from '../limits.ts';
 import type { JoinGroupRequest } from '../messages.ts';
+import { GroupChange, submitChange } from '../modern/change.ts';
+import { restartSession } from '../modern/sessions.ts';
 import { joinGroupError } from '../responses.ts';
 import type { ShardState } from '../shard-state.ts';
 import { isDowngrade, mayDowngrade } from './downgrade.ts';
@@ -61,7 +62,7 @@ export function joinConsumerGroup(state: ShardState, group: ConsumerGroup, { cal
 
 /** Whether removing this member leaves only classic members, or none, so that the group can be downgraded. */
 function isLastOfItsKind(state: ShardState, group: ConsumerGroup, member: ConsumerMember): boolean {
-  if (member.isClassic) return false;
+  if (isClassic(member)) return false;
   return group.members.size === 1 ? mayDowngrade(state, group.groupId) : isDowngrade(state, group, [member]);
 }
 
@@ -77,7 +78,9 @@ function validateJoin(state: ShardState, group: ConsumerGroup, { request, subscr
   const holder = groupInstanceId === null ? undefined : group.staticMember(groupInstanceId);
   const isKnownMember = group.members.has(memberId) || holder !== undefined;
   if (!isKnownMember && group.members.size >= Math.min(maxSize, maxMembersPerGroup)) return ErrorCode.GROUP_MAX_SIZE_REACHED;
-  const isCommon = protocols.some(({ name }) => group.classicProtocolCount(name) === group.classicMemberCount);
+  const isCommon = protocols.some(
+    ({ name }) => group.extension.classicProtocolCount(name) === group.extension.classicMemberCount,
+  );
   if (protocolType !== consumerProtocolType || subscription === null || !isCommon) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   // The member was removed without knowing it. This error makes it drop its partitions, which others may now own.
   const isExpelled = memberId !== '' && !group.members.has(memberId) && subscription.subscription.ownedPartitions.length > 0;
@@ -96,9 +99,8 @@ interface Joining {
 function join(state: ShardState, group: ConsumerGroup, { call, subscription }: Joining): void {
   const { request, context, reply } = call;
   const { memberId, groupInstanceId } = request;
-  const replaced = groupInstanceId === null ? undefined : group.staticMember(groupInstanceId);
   const change = new GroupChange(group);
-  try {
+  change.applyAtomically(() => {
     maybeReplace(change, memberId, groupInstanceId);
     applyStep(state, change, {
       memberId,
@@ -107,15 +109,11 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
       owned: byTopicId(state.topics, subscription.subscription.ownedPartitions),
       mayRead: context.mayRead,
     });
-  } catch (error) {
-    change.rollBack();
-    throw error;
-  }
+  });
   const member = group.members.get(memberId) as ConsumerMember;
   const { memberEpoch: generationId } = member.progress;
   submitChange(state, change, {
     onAccepted: () => {
-      if (replaced !== undefined && replaced !== member) cancelTimers(replaced);
       restartSession(state, group, member);
       // The member must send SyncGroup within its rebalance timeout.
       startRebalanceTimeout(state, group, member);

@@ -5,12 +5,12 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
 import { assignmentBytes, consumerProtocolType } from '../consumer-protocol.ts';
 import { removeMembers } from '../consumer/fence.ts';
-import type { ConsumerGroup } from '../consumer/group.ts';
-import type { ConsumerMember } from '../consumer/member.ts';
-import { restartSession, startRebalanceTimeout } from '../consumer/sessions.ts';
-import { haveTopicsChanged } from '../consumer/step.ts';
-import { isAssignmentDue } from '../consumer/target.ts';
+import type { ConsumerGroup, ConsumerMember } from '../consumer/group.ts';
+import { isClassic } from '../consumer/member.ts';
+import { startRebalanceTimeout } from '../consumer/rebalance-timeout.ts';
 import type { HeartbeatRequest, LeaveGroupMember, LeaveGroupResponse, SyncGroupRequest, SyncGroupResponse } from '../messages.ts';
+import { haveTopicsChanged, isAssignmentDue } from '../modern/epochs.ts';
+import { restartSession } from '../modern/sessions.ts';
 import { leaveGroupError, leaveGroupMember, syncGroupError } from '../responses.ts';
 import type { Reply } from '../shard-api.ts';
 import type { ShardState } from '../shard-state.ts';
@@ -27,7 +27,7 @@ function memberOf(group: ConsumerGroup, { memberId, groupInstanceId, generationI
     if (holder.memberId !== memberId) return ErrorCode.FENCED_INSTANCE_ID;
   }
   const member = group.members.get(memberId);
-  if (member?.isClassic !== true) return ErrorCode.UNKNOWN_MEMBER_ID;
+  if (member === undefined || !isClassic(member)) return ErrorCode.UNKNOWN_MEMBER_ID;
   return member.progress.memberEpoch === generationId ? member : ErrorCode.ILLEGAL_GENERATION;
 }
 
@@ -85,7 +85,7 @@ function hasReasonToJoin(state: ShardState, group: ConsumerGroup, { memberId, pr
   if (progress.state !== 'unreleased') return false;
   for (const [topicId, partitions] of target) {
     for (const partition of partitions) {
-      const owner = group.ownership.ownerOf(topicId, partition);
+      const owner = group.extension.ownership.ownerOf(topicId, partition);
       if (owner !== null && owner !== memberId) return false;
     }
   }

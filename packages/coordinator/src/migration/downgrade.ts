@@ -12,11 +12,11 @@ import { restartSession } from '../classic/member.ts';
 import { prepareRebalance } from '../classic/rebalance.ts';
 import { assignmentBytes, consumerProtocolType, subscriptionOf } from '../consumer-protocol.ts';
 import type { Partitions } from '../consumer/assignor.ts';
-import type { Departure } from '../consumer/fence.ts';
-import type { ConsumerGroup } from '../consumer/group.ts';
-import type { ConsumerMember, MemberProgress } from '../consumer/member.ts';
+import type { ConsumerGroup, ConsumerMember, ConsumerSchema } from '../consumer/group.ts';
+import { type MemberProgress, isClassic } from '../consumer/member.ts';
 import { Gate } from '../gate.ts';
 import { maxMembersPerGroup } from '../limits.ts';
+import type { Departure } from '../modern/definition.ts';
 import { groupMetadataRecord } from '../records.ts';
 import type { ShardState } from '../shard-state.ts';
 import { byTopicName } from './topic-names.ts';
@@ -30,7 +30,7 @@ export function mayDowngrade(state: ShardState, groupId: string): boolean {
 export function isDowngrade(state: ShardState, group: ConsumerGroup, leaving: readonly ConsumerMember[]): boolean {
   if (!mayDowngrade(state, group.groupId)) return false;
   const staying = group.members.size - leaving.length;
-  const classic = group.classicMemberCount - leaving.filter((member) => member.isClassic).length;
+  const classic = group.extension.classicMemberCount - leaving.filter((member) => isClassic(member)).length;
   if (staying === 0 || staying !== classic || staying > Math.min(state.config.maxSize, maxMembersPerGroup)) return false;
   return isOneClassicGroup([...group.members.values()].filter((member) => !leaving.includes(member)));
 }
@@ -43,7 +43,11 @@ function isOneClassicGroup(members: readonly ConsumerMember[]): boolean {
   return new Set(instanceIds).size === instanceIds.length && [...(named[0] ?? [])].some(isCommon);
 }
 
-export function downgrade(state: ShardState, group: ConsumerGroup, { members: leaving, onDone }: Departure): void {
+export function downgrade(
+  state: ShardState,
+  group: ConsumerGroup,
+  { members: leaving, onDone }: Departure<ConsumerSchema>,
+): void {
   const classic = classicGroupOf(state, group, leaving);
   const { groupId } = group;
   state.groups.set(groupId, classic);

@@ -15,11 +15,13 @@ import {
   subscriptionOf,
 } from '../consumer-protocol.ts';
 import type { Partitions } from '../consumer/assignor.ts';
-import { GroupChange } from '../consumer/change.ts';
-import { ConsumerGroup } from '../consumer/group.ts';
-import { type GroupError, groupError } from '../consumer/heartbeat-request.ts';
+import { consumerGroupDefinition } from '../consumer/definition.ts';
+import type { ConsumerGroup, ConsumerChange } from '../consumer/group.ts';
 import type { MemberProfile, OwnedPartitions } from '../consumer/member.ts';
-import { metadataHashOf } from '../consumer/subscriptions.ts';
+import { type GroupError, groupError } from '../group-error.ts';
+import { GroupChange } from '../modern/change.ts';
+import { ModernGroup } from '../modern/group.ts';
+import { metadataHashOf } from '../modern/metadata-hash.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { TopicResolver } from '../types.ts';
 import { byTopicId } from './topic-names.ts';
@@ -36,7 +38,7 @@ const maxConvertedPartitions = 100_000;
 /** The limit on topic names in the subscriptions of all members together. */
 const maxConvertedTopicNames = 100_000;
 
-export function upgrade(state: ShardState, classic: ClassicGroup): GroupChange | GroupError {
+export function upgrade(state: ShardState, classic: ClassicGroup): ConsumerChange | GroupError {
   const { groupId, members } = classic;
   const { migrationPolicy, maxSize } = state.consumerConfigOf(groupId);
   const reject = (why: string): GroupError =>
@@ -80,8 +82,8 @@ function countOf(members: readonly Upgraded[], kind: 'partitions' | 'claims'): n
   return count;
 }
 
-function applyUpgrade(state: ShardState, classic: ClassicGroup, members: readonly Upgraded[]): GroupChange {
-  const group = new ConsumerGroup(classic.groupId);
+function applyUpgrade(state: ShardState, classic: ClassicGroup, members: readonly Upgraded[]): ConsumerChange {
+  const group = new ModernGroup(classic.groupId, consumerGroupDefinition);
   const change = new GroupChange(group, classic);
   // The epoch must be at least 1, because 0 means a request to join.
   const epoch = Math.max(1, classic.generationId);

@@ -1,8 +1,8 @@
 /**
- * The decoded records of a share group. As with a consumer group, its state is the latest value for each record key.
+ * The decoded records of a share group.
  */
 import type { Partitions } from '../consumer/assignor.ts';
-import type { GroupEpoch, TargetEpoch } from '../consumer/group-record.ts';
+import type { CommonRecord } from '../modern/group-record.ts';
 
 /** A member's metadata and subscription. */
 export interface ShareProfile {
@@ -39,11 +39,10 @@ export interface StatePartitionMetadata {
   readonly deleting: ReadonlyMap<string, string>;
 }
 
-/** A null value is a tombstone. */
-export type ShareGroupRecord =
-  | { readonly kind: 'group'; readonly value: GroupEpoch | null }
-  | { readonly kind: 'target-epoch'; readonly value: TargetEpoch | null }
-  | { readonly kind: 'kept'; readonly value: StatePartitionMetadata | null }
-  | { readonly kind: 'member'; readonly memberId: string; readonly value: ShareProfile | null }
-  | { readonly kind: 'target'; readonly memberId: string; readonly value: Partitions | null }
-  | { readonly kind: 'progress'; readonly memberId: string; readonly value: ShareProgress | null };
+/** The record that only share groups have. A null value is a tombstone. */
+export interface ShareExtensionRecord {
+  readonly kind: 'kept';
+  readonly value: StatePartitionMetadata | null;
+}
+
+export type ShareGroupRecord = CommonRecord<ShareProfile, Partitions, ShareProgress> | ShareExtensionRecord;

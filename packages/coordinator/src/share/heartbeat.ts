@@ -4,50 +4,46 @@
  * As in a KIP-848 consumer group, each heartbeat advances the group by one step, written as one batch, and the response waits
  * for it to commit. Partitions with no share state are then initialized, and are assigned in a later heartbeat.
  */
+import { expectDefined } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
-import { GroupChange, submitChange } from '../consumer/change.ts';
-import { joinEpoch, leaveEpoch, type GroupError, groupError } from '../consumer/heartbeat-request.ts';
-import { checkPendingAppends } from '../consumer/heartbeat.ts';
-import { isSamePartitions } from '../consumer/member.ts';
-import { maxMembersPerGroup } from '../limits.ts';
+import { isSamePartitions, noPartitions } from '../consumer/member.ts';
+import { type GroupError, groupError, wrongGroupType } from '../group-error.ts';
 import type { ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse } from '../messages.ts';
+import { GroupChange, submitChange } from '../modern/change.ts';
+import {
+  joinEpoch,
+  leaveEpoch,
+  checkPendingAppends,
+  checkGroupSize,
+  completeLeave,
+  heartbeatError,
+  nextHeartbeatMs,
+  openNewGroup,
+  unknownMember,
+  heartbeatSuccess,
+} from '../modern/heartbeat.ts';
+import { restartSession } from '../modern/sessions.ts';
 import { listOfPartitions } from '../partition-lists.ts';
-import { type Call, hasRoomForGroup, type ShardState } from '../shard-state.ts';
-import type { NewSharePartition } from '../types.ts';
-import { ShareGroup } from './group.ts';
+import type { Call, ShardState } from '../shard-state.ts';
+import { shareGroupDefinition } from './definition.ts';
+import { type ShareGroup, type ShareChange, isShareGroup } from './group.ts';
 import { applyNewPartitions, endInitialization, initializePartitions } from './state-partitions.ts';
-import { newShareProgress } from './member.ts';
-import { removeShareMember, restartShareSession } from './sessions.ts';
-import { type ShareChange, applyShareStep } from './step.ts';
+import { applyShareStep } from './step.ts';
 
 export type ShareHeartbeatCall = Call<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>;
 
 /** The length of a UUID string. Kafka's clients generate no longer member ids. */
 const maxShareMemberIdLength = 36;
-/** The heartbeat interval for a member that is waiting for an assignment. */
-const waitingHeartbeatMs = 1_000;
 
 export function shareGroupHeartbeat(state: ShardState, call: ShareHeartbeatCall): void {
   const { request, reply } = call;
-  const requestError = validateRequest(request) ?? checkPendingAppends(state, request);
-  const group = requestError ?? openGroup(state, request);
-  const error = group instanceof ShareGroup ? validateMember(state, group, request) : group;
-  if (error !== null || !(group instanceof ShareGroup))
-    reply(shareHeartbeatError(error ?? groupError(ErrorCode.INVALID_REQUEST, '')));
-  else if (request.memberEpoch === leaveEpoch) leave(state, group, call);
-  else handleActiveMember(state, group, call);
-}
-
-export function shareHeartbeatError({ errorCode, errorMessage }: GroupError): ShareGroupHeartbeatResponse {
-  return {
-    throttleTimeMs: 0,
-    errorCode,
-    errorMessage: errorMessage === '' ? null : errorMessage,
-    memberId: null,
-    memberEpoch: 0,
-    heartbeatIntervalMs: 0,
-    assignment: null,
-  };
+  const change = validateRequest(request) ?? checkPendingAppends(state, request) ?? openGroup(state, request);
+  if (!(change instanceof GroupChange)) return reply(heartbeatError(change));
+  const { group } = change;
+  if (request.memberEpoch === leaveEpoch) return leave(state, group, call);
+  const error = checkGroupSize(state, group, request) ?? validateMember(group, request);
+  if (error === null) handleActiveMember(state, change, call);
+  else reply(heartbeatError(error));
 }
 
 /** Returns the request's validation error, or null. Does not check any group state. */
@@ -66,84 +62,61 @@ function validateFields({ groupId, memberId, memberEpoch, rackId, ...rest }: Sha
   return 'A joining member must provide its subscribed topics.';
 }
 
-/** Returns the share group, creating it for a joining member. A group of another type is never replaced. */
-function openGroup(state: ShardState, { groupId, memberEpoch }: ShareGroupHeartbeatRequest): ShareGroup | GroupError {
-  const group = state.groups.get(groupId);
-  if (group === undefined) {
-    if (memberEpoch !== joinEpoch) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
-    if (hasRoomForGroup(state, groupId)) return new ShareGroup(groupId);
-    return groupError(ErrorCode.POLICY_VIOLATION, 'This coordinator has reached its limit on the number of groups.');
-  }
-  if (!(group instanceof ShareGroup)) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
-  return group.isDead ? groupError(ErrorCode.COORDINATOR_NOT_AVAILABLE, '') : group;
+/** Starts a change on the request's group, creating it for a joining member. A group of another type is never replaced. */
+function openGroup(state: ShardState, request: ShareGroupHeartbeatRequest): ShareChange | GroupError {
+  const group = state.groups.get(request.groupId);
+  if (group === undefined) return openNewGroup(state, shareGroupDefinition, request);
+  if (!isShareGroup(group)) return wrongGroupType(request.groupId, 'share');
+  return group.isDead ? groupError(ErrorCode.COORDINATOR_NOT_AVAILABLE, '') : new GroupChange(group);
 }
 
-function validateMember(
-  state: ShardState,
-  group: ShareGroup,
-  { memberId, memberEpoch }: ShareGroupHeartbeatRequest,
-): GroupError | null {
-  const member = group.members.get(memberId);
-  const limit = Math.min(state.shareConfigOf(group.groupId).maxSize, maxMembersPerGroup);
-  if (memberEpoch !== leaveEpoch && member === undefined && group.members.size >= limit) {
-    return groupError(ErrorCode.GROUP_MAX_SIZE_REACHED, `The group has ${group.members.size} members; the limit is ${limit}.`);
-  }
+function validateMember(group: ShareGroup, request: ShareGroupHeartbeatRequest): GroupError | null {
+  const { memberId, memberEpoch } = request;
   if (memberEpoch === joinEpoch) return null;
-  if (member === undefined)
-    return groupError(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
+  const member = group.members.get(memberId);
+  if (member === undefined) return unknownMember(request);
   const { memberEpoch: known, previousMemberEpoch } = member.progress;
   const isBehind = memberEpoch < known && memberEpoch === previousMemberEpoch;
-  if (memberEpoch === leaveEpoch || memberEpoch === known || isBehind) return null;
+  if (memberEpoch === known || isBehind) return null;
   return groupError(
     ErrorCode.FENCED_MEMBER_EPOCH,
     `Expected member epoch ${known}, but got ${memberEpoch}. The member must rejoin.`,
   );
 }
 
-function handleActiveMember(state: ShardState, group: ShareGroup, { request, context, reply }: ShareHeartbeatCall): void {
+function handleActiveMember(state: ShardState, change: ShareChange, { request, context, reply }: ShareHeartbeatCall): void {
+  const { group } = change;
   const { memberId } = request;
-  const { assigned: before } = group.members.get(memberId)?.progress ?? newShareProgress;
-  const change: ShareChange = new GroupChange(group);
-  let created: readonly NewSharePartition[];
-  try {
+  const before = group.members.get(memberId)?.progress.assigned ?? noPartitions;
+  const created = change.applyAtomically(() => {
     applyShareStep(state, change, { request, context });
-    created = applyNewPartitions(state, change);
-  } catch (error) {
-    change.rollBack();
-    throw error;
-  }
-  const { memberEpoch, assigned } = group.members.get(memberId)?.progress ?? newShareProgress;
-  const { heartbeatIntervalMs } = state.shareConfigOf(group.groupId);
-  const isWaiting = group.epoch > group.targetEpoch || created.length > 0 || group.initializingTopicIds.size > 0;
+    return applyNewPartitions(state, change);
+  });
+  const member = expectDefined(group.members.get(memberId), 'a heartbeat adds its member to the group');
+  const { memberEpoch, assigned } = member.progress;
+  const isWaiting = created.length > 0 || group.extension.initializingTopicIds.size > 0;
   const isFullRequest = request.memberEpoch === joinEpoch || request.subscribedTopicNames !== null;
   const response: ShareGroupHeartbeatResponse = {
-    ...shareHeartbeatError(groupError(ErrorCode.NONE, '')),
-    memberId,
-    memberEpoch,
-    heartbeatIntervalMs: isWaiting ? Math.min(heartbeatIntervalMs, waitingHeartbeatMs) : heartbeatIntervalMs,
+    ...heartbeatSuccess(memberId, memberEpoch),
+    heartbeatIntervalMs: nextHeartbeatMs(state, group, { isWaiting }),
     assignment: isFullRequest || !isSamePartitions(before, assigned) ? { topicPartitions: listOfPartitions(assigned) } : null,
   };
   submitChange(state, change, {
     onAccepted: () => {
-      restartShareSession(state, group, memberId);
-      for (const { topicId } of created) group.initializingTopicIds.add(topicId);
+      restartSession(state, group, member);
+      for (const { topicId } of created) group.extension.initializingTopicIds.add(topicId);
     },
     onDone: (errorCode) => {
       if (errorCode === ErrorCode.NONE) initializePartitions(state, group, { partitions: created });
       else endInitialization(group, created);
-      reply(errorCode === ErrorCode.NONE ? response : shareHeartbeatError(groupError(errorCode, '')));
+      reply(errorCode === ErrorCode.NONE ? response : heartbeatError(groupError(errorCode, '')));
     },
   });
 }
 
-function leave(state: ShardState, group: ShareGroup, { request, reply }: ShareHeartbeatCall): void {
-  const { memberId, memberEpoch } = request;
-  removeShareMember(state, group, {
-    memberId,
-    onDone: (errorCode) => {
-      if (errorCode === ErrorCode.NONE) state.onEvent({ kind: 'member-left', groupId: group.groupId, memberId, reason: 'left' });
-      const response = shareHeartbeatError(groupError(errorCode, ''));
-      reply(errorCode === ErrorCode.NONE ? { ...response, memberId, memberEpoch } : response);
-    },
-  });
+function leave(state: ShardState, group: ShareGroup, call: ShareHeartbeatCall): void {
+  const member = group.members.get(call.request.memberId);
+  if (member === undefined) return call.reply(heartbeatError(unknownMember(call.request)));
+  const onDone = (errorCode: number): void => completeLeave(state, call, errorCode);
+  group.definition.removeMembers(state, group, { members: [member], onDone });
 }

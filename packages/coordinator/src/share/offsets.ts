@@ -4,18 +4,20 @@
  */
 import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { Partitions } from '../consumer/assignor.ts';
-import { GroupChange, submitChange } from '../consumer/change.ts';
-import { type GroupError, groupError } from '../consumer/heartbeat-request.ts';
+import { type GroupError, groupError, groupNotFound, wrongGroupType } from '../group-error.ts';
 import type {
   AlterShareGroupOffsetsRequest,
   AlterShareGroupOffsetsResponse,
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponse,
 } from '../messages.ts';
+import { GroupChange, submitChange } from '../modern/change.ts';
+import { ModernGroup } from '../modern/group.ts';
 import { type Call, hasRoomForGroup, type ShardState } from '../shard-state.ts';
 import type { NewSharePartition } from '../types.ts';
+import { shareGroupDefinition } from './definition.ts';
 import type { KnownTopic } from './group-record.ts';
-import { ShareGroup } from './group.ts';
+import { type ShareGroup, isShareGroup } from './group.ts';
 import {
   deletePartitionState,
   endInitialization,
@@ -24,7 +26,6 @@ import {
   topicsOf,
   union,
 } from './state-partitions.ts';
-import type { ShareChange } from './step.ts';
 
 export type AlterShareOffsetsCall = Call<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>;
 export type DeleteShareOffsetsCall = Call<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>;
@@ -48,8 +49,8 @@ export function alterShareGroupOffsets(state: ShardState, { request, reply }: Al
     const message = 'This coordinator has reached its limit on the number of groups.';
     return reply(shareOffsetsError(groupError(ErrorCode.POLICY_VIOLATION, message)));
   }
-  const group = isNew ? new ShareGroup(groupId) : emptyGroup(state, groupId);
-  if (!(group instanceof ShareGroup)) return reply(shareOffsetsError(group));
+  const group = isNew ? new ModernGroup(groupId, shareGroupDefinition) : emptyGroup(state, groupId);
+  if ('errorCode' in group) return reply(shareOffsetsError(group));
   const { topics } = state;
   const partitions: NewSharePartition[] = [];
   const responses = request.topics.map(({ topicName, partitions: requested }) => {
@@ -65,11 +66,11 @@ export function alterShareGroupOffsets(state: ShardState, { request, reply }: Al
   });
   const response = { ...shareOffsetsError(groupError(ErrorCode.NONE, '')), responses };
   if (partitions.length === 0) return reply(response);
-  const change: ShareChange = new GroupChange(group);
+  const change = new GroupChange(group);
   markInitializing(change, topicsOf(state, partitions));
   submitChange(state, change, {
     onAccepted: () => {
-      for (const { topicId } of partitions) group.initializingTopicIds.add(topicId);
+      for (const { topicId } of partitions) group.extension.initializingTopicIds.add(topicId);
     },
     onDone: (errorCode) => {
       if (errorCode !== ErrorCode.NONE) {
@@ -103,16 +104,16 @@ function partitionResult(
 
 function emptyGroup(state: ShardState, groupId: string): ShareGroup | GroupError {
   const group = state.groups.get(groupId);
-  if (group === undefined) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`);
-  if (!(group instanceof ShareGroup)) return groupError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`);
+  if (group === undefined) return groupNotFound(groupId);
+  if (!isShareGroup(group)) return wrongGroupType(groupId, 'share');
   if (group.isDead) return groupError(ErrorCode.COORDINATOR_NOT_AVAILABLE, '');
   return group.isEmpty() ? group : groupError(ErrorCode.NON_EMPTY_GROUP, 'The group is not empty.');
 }
 
 export function deleteShareGroupOffsets(state: ShardState, { request, reply }: DeleteShareOffsetsCall): void {
   const group = emptyGroup(state, request.groupId);
-  if (!(group instanceof ShareGroup)) return reply(shareOffsetsError(group));
-  const { initialized, deleting } = group.kept;
+  if ('errorCode' in group) return reply(shareOffsetsError(group));
+  const { initialized, deleting } = group.extension.kept;
   const topics = new Map<string, KnownTopic>();
   const results = request.topics.map(({ topicName }) => {
     const topicId = state.topics.topicIdOf(topicName);
@@ -158,15 +159,15 @@ export function deleteShareGroupState(
   const failed = new Map<string, number>();
   const groups = [...new Set(groupIds)]
     .map((groupId) => state.groups.get(groupId))
-    .filter((group) => group instanceof ShareGroup)
-    .filter(
-      (group) =>
-        group.isEmpty() && [group.kept.initializing, group.kept.initialized, group.kept.deleting].some(({ size }) => size > 0),
-    );
+    .filter(isShareGroup)
+    .filter((group) => {
+      const { initializing, initialized, deleting } = group.extension.kept;
+      return group.isEmpty() && initializing.size + initialized.size + deleting.size > 0;
+    });
   let open = groups.length;
   if (open === 0) return onDone(failed);
   for (const group of groups) {
-    const { initializing, initialized, deleting } = group.kept;
+    const { initializing, initialized, deleting } = group.extension.kept;
     const partlyDeleted = Array.from(deleting, ([topicId, name]): [string, KnownTopic] => [
       topicId,
       wholeTopic(state, topicId, name),
@@ -185,6 +186,6 @@ export function deleteShareGroupState(
 /** Returns the partitions for which the group has state, by topic id. Empty if the group does not exist. */
 export function sharePartitionsOf({ groups }: ShardState, groupId: string): Partitions {
   const group = groups.get(groupId);
-  if (!(group instanceof ShareGroup)) return new Map();
-  return new Map(Array.from(group.committed().kept.initialized, ([topicId, { partitions }]) => [topicId, partitions]));
+  if (!isShareGroup(group)) return new Map();
+  return new Map(Array.from(group.committed().extension.kept.initialized, ([topicId, { partitions }]) => [topicId, partitions]));
 }

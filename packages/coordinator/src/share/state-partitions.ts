@@ -6,22 +6,21 @@
  * retries any whose outcome is unknown. Only initialized partitions are assigned, so such a retry cannot undo any progress.
  */
 import { ErrorCode } from '@jackdaw/protocol';
-import { GroupChange, submitChange } from '../consumer/change.ts';
+import { GroupChange, submitChange } from '../modern/change.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { NewSharePartition, SharePartition } from '../types.ts';
 import type { StatePartitionMetadata, KnownTopic, KnownTopics } from './group-record.ts';
-import { ShareGroup } from './group.ts';
-import type { ShareChange } from './step.ts';
+import { type ShareGroup, type ShareChange, isShareGroup } from './group.ts';
 
 /** Marks the subscribed partitions that have no state yet as initializing, and returns them. */
 export function applyNewPartitions(state: ShardState, change: ShareChange): NewSharePartition[] {
   const { topics } = state;
   const { group } = change;
-  const { initialized } = group.kept;
+  const { initialized } = group.extension.kept;
   const missing = new Map<string, KnownTopic>();
   for (const topicName of group.subscribedTopics) {
     const topicId = topics.topicIdOf(topicName);
-    if (topicId === null || group.initializingTopicIds.has(topicId)) continue;
+    if (topicId === null || group.extension.initializingTopicIds.has(topicId)) continue;
     const known = initialized.get(topicId)?.partitions ?? new Set();
     const count = topics.partitionCountOf(topicId);
     if (known.size >= count) continue;
@@ -38,7 +37,7 @@ export function applyNewPartitions(state: ShardState, change: ShareChange): NewS
 }
 
 export function markInitializing(change: ShareChange, topics: KnownTopics): void {
-  const { initializing, initialized, deleting } = change.group.kept;
+  const { initializing, initialized, deleting } = change.group.extension.kept;
   const stillDeleting = new Map([...deleting].filter(([topicId]) => !topics.has(topicId)));
   change.apply({ kind: 'kept', value: { initializing: union(initializing, topics), initialized, deleting: stillDeleting } });
 }
@@ -65,7 +64,7 @@ export function initializePartitions(state: ShardState, group: ShareGroup, { par
         state,
         partitions.filter((_, i) => errorCodes[i] === ErrorCode.NONE),
       );
-      const { initializing, initialized, deleting } = group.kept;
+      const { initializing, initialized, deleting } = group.extension.kept;
       const value = { initializing: without(initializing, requested), initialized: union(initialized, succeeded), deleting };
       submitStateMetadata(state, group, { value, onDone: done });
     },
@@ -74,7 +73,7 @@ export function initializePartitions(state: ShardState, group: ShareGroup, { par
 
 /** Ends an attempt to initialize the partitions, so that the next heartbeat retries those that still have no state. */
 export function endInitialization(group: ShareGroup, partitions: readonly SharePartition[]): void {
-  for (const { topicId } of partitions) group.initializingTopicIds.delete(topicId);
+  for (const { topicId } of partitions) group.extension.initializingTopicIds.delete(topicId);
 }
 
 interface DeleteParams {
@@ -88,7 +87,7 @@ export function deletePartitionState(state: ShardState, group: ShareGroup, { top
   const errors = new Map<string, number>(Array.from(topics.keys(), (topicId) => [topicId, ErrorCode.NONE]));
   if (topics.size === 0) return onDone(errors);
   const isOther = ([topicId]: readonly [string, unknown]): boolean => !topics.has(topicId);
-  const { initializing, initialized, deleting } = group.kept;
+  const { initializing, initialized, deleting } = group.extension.kept;
   const value = {
     initializing: new Map([...initializing].filter(isOther)),
     initialized: new Map([...initialized].filter(isOther)),
@@ -103,7 +102,7 @@ export function deletePartitionState(state: ShardState, group: ShareGroup, { top
       if (errorCode !== ErrorCode.NONE) errors.set(topicId, errorCode);
     }
     if (isClosed(state, group)) return onDone(errors);
-    const { deleting: all, ...rest } = group.kept;
+    const { deleting: all, ...rest } = group.extension.kept;
     const left = new Map([...all].filter(([topicId]) => errors.get(topicId) !== ErrorCode.NONE));
     submitStateMetadata(state, group, { value: { ...rest, deleting: left }, onDone: () => onDone(errors) });
   };
@@ -128,7 +127,7 @@ interface StateMetadataChange {
 }
 
 function submitStateMetadata(state: ShardState, group: ShareGroup, { value, onDone }: StateMetadataChange): void {
-  const change: ShareChange = new GroupChange(group);
+  const change = new GroupChange(group);
   change.apply({ kind: 'kept', value });
   submitChange(state, change, { onDone });
 }
@@ -168,8 +167,8 @@ function without(some: KnownTopics, others: KnownTopics): KnownTopics {
 export function removeDeletedShareTopics(state: ShardState, topicIds: ReadonlySet<string>): void {
   const isThere = ([topicId]: readonly [string, unknown]): boolean => !topicIds.has(topicId);
   for (const group of [...state.groups.values()]) {
-    if (!(group instanceof ShareGroup) || group.isDead) continue;
-    const { initializing, initialized, deleting } = group.kept;
+    if (!isShareGroup(group) || group.isDead) continue;
+    const { initializing, initialized, deleting } = group.extension.kept;
     if ([initializing, initialized, deleting].every((topics) => [...topics].every(isThere))) continue;
     const value = {
       initializing: new Map([...initializing].filter(isThere)),

@@ -3,21 +3,16 @@
  * topics changed, recomputes the target assignment if needed, and updates the member's assignment.
  */
 import type { AssignorMember, Partitions } from '../consumer/assignor.ts';
-import type { GroupChange } from '../consumer/change.ts';
 import { isSamePartitions } from '../consumer/member.ts';
 import { isSameSet } from '../consumer/profile.ts';
-import { maybeRaiseEpoch } from '../consumer/step.ts';
 import { SubscribedIds } from '../consumer/subscriptions.ts';
-import { isDue, applyTargets } from '../consumer/target.ts';
 import type { ShareGroupHeartbeatRequest } from '../messages.ts';
+import { maybeRaiseEpoch, applyTargets, isAssignmentDue } from '../modern/epochs.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { RequestContext } from '../types.ts';
-import type { KnownTopics, ShareGroupRecord, ShareProfile } from './group-record.ts';
-import type { ShareGroup } from './group.ts';
-import { blankShareProfile } from './member.ts';
+import type { KnownTopics, ShareProfile } from './group-record.ts';
+import type { ShareChange, ShareGroup } from './group.ts';
 import { assignSimply } from './simple-assignor.ts';
-
-export type ShareChange = GroupChange<ShareGroupRecord, ShareGroup>;
 
 interface Heartbeat {
   readonly request: ShareGroupHeartbeatRequest;
@@ -37,7 +32,8 @@ export function applyShareStep(state: ShardState, change: ShareChange, heartbeat
 /** Updates the member's metadata. Returns whether its subscription changed. */
 function applyProfile(change: ShareChange, { request, context }: Heartbeat): boolean {
   const { memberId, rackId, subscribedTopicNames: names } = request;
-  const before = change.group.members.get(memberId)?.profile ?? blankShareProfile;
+  const { blankProfile } = change.group.definition;
+  const before = change.group.members.get(memberId)?.profile ?? blankProfile;
   const profile: ShareProfile = {
     rackId: rackId ?? before.rackId,
     clientId: context.clientId,
@@ -50,30 +46,32 @@ function applyProfile(change: ShareChange, { request, context }: Heartbeat): boo
     before.rackId === profile.rackId &&
     before.clientId === profile.clientId &&
     before.clientHost === profile.clientHost;
-  if (before === blankShareProfile || !isSame) change.apply({ kind: 'member', memberId, value: profile });
+  if (before === blankProfile || !isSame) change.apply({ kind: 'member', memberId, value: profile });
   return hasNewSubscription;
 }
 
 /** Whether the target assignment covers every initialized, subscribed partition. False after new ones are initialized. */
 function isCovered(group: ShareGroup): boolean {
-  const { initialized } = group.kept;
-  if (group.covered === initialized || group.members.size === 0) return true;
+  const { initialized } = group.extension.kept;
+  if (group.extension.covered === initialized || group.members.size === 0) return true;
   const targets = Array.from(group.members.values(), ({ target }) => target);
   for (const [topicId, { topicName, partitions }] of initialized) {
     if (!group.subscribedTopics.has(topicName)) continue;
     const assigned = new Set(targets.flatMap((target) => [...(target.get(topicId) ?? [])]));
     if (assigned.size !== partitions.size) return false;
   }
-  group.covered = initialized;
+  group.extension.covered = initialized;
   return true;
 }
 
 function maybeAssign(state: ShardState, change: ShareChange): void {
   const { group } = change;
-  if (!isDue(state, group, state.shareConfigOf(group.groupId).assignmentIntervalMs)) return;
-  const targets = assignSimply({ members: membersOf(state, group), partitions: readableOf(state, group.kept.initialized) });
+  if (!isAssignmentDue(state, group)) return;
+  const targets = assignSimply({
+    members: membersOf(state, group),
+    partitions: readableOf(state, group.extension.kept.initialized),
+  });
   applyTargets(state, change, targets);
-  group.assignedAtMs = state.deadlines.nowMs;
 }
 
 function membersOf({ topics }: ShardState, group: ShareGroup): Map<string, Pick<AssignorMember, 'topicIds' | 'assignment'>> {

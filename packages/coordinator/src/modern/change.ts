@@ -1,5 +1,5 @@
 /**
- * An atomic change to a consumer or share group, written as one batch of group records.
+ * An atomic change to a modern group, written as one batch of group records.
  *
  * Each record is applied in memory immediately, so later decisions build on it, but responses wait until it is committed. If
  * the log rejects the batch, it does so synchronously, and the change is rolled back before any other request is handled.
@@ -12,59 +12,47 @@ import { Gate } from '../gate.ts';
 import type { Group } from '../group.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { CoordinatorRecord } from '../types.ts';
-import type { GroupRecord } from './group-record.ts';
-import type { ConsumerGroup } from './group.ts';
+import type { GroupSchema, RecordOf } from './definition.ts';
+import type { ModernGroup } from './group.ts';
 
-/** A group whose state changes only by applying records: a consumer group or a share group. */
-export interface RecordBasedGroup<F> extends Group {
-  readonly epoch: number;
-  /** The epoch of the target assignment. It is below the group epoch while the assignment is out of date. */
-  readonly targetEpoch: number;
-  /** The undo records of each uncommitted change, oldest first. */
-  readonly pendingChanges: (readonly F[])[];
-  seenTopicsVersion: number;
-  assignedAtMs: number | null;
-  /** Applies a record, and returns the record that undoes it. */
-  set(record: F): F;
-  recordOf(record: F): CoordinatorRecord;
-  /** Called after a rollback, to invalidate derived state. */
-  onRolledBack(): void;
-  /** Called once the log has accepted the last change, so that removed members need not be kept for a rollback. */
-  forgetRemoved(): void;
-}
-
-/** The field common to all group records. */
-interface GroupRecordBase {
-  readonly kind: string;
-}
-
-export class GroupChange<F extends GroupRecordBase = GroupRecord, G = ConsumerGroup> {
-  readonly group: G & RecordBasedGroup<F>;
+export class GroupChange<S extends GroupSchema> {
+  readonly group: ModernGroup<S>;
   readonly replaced: Group | null;
   readonly records: CoordinatorRecord[];
   /** The record that undoes each applied record. */
-  readonly undo: F[] = [];
+  readonly undo: RecordOf<S>[] = [];
 
   /** `replaced` is an existing group with the same id, which this change deletes. */
-  constructor(group: G & RecordBasedGroup<F>, replaced: Group | null = null) {
+  constructor(group: ModernGroup<S>, replaced: Group | null = null) {
     this.group = group;
     this.replaced = replaced;
     this.records = replaced === null ? [] : [...replaced.tombstones()];
   }
 
-  apply(record: F): void {
+  apply(record: RecordOf<S>): void {
     // Encode first, so that an encoding error leaves the group unchanged.
-    this.records.push(this.group.recordOf(record));
+    this.records.push(this.group.definition.encode(this.group.groupId, record));
     this.undo.push(this.group.set(record));
+  }
+
+  /** Runs a function that applies records, and rolls the whole change back if it throws. */
+  applyAtomically<T>(applyRecords: () => T): T {
+    try {
+      return applyRecords();
+    } catch (error) {
+      this.rollBack();
+      throw error;
+    }
   }
 
   rollBack(): void {
     sometimes('groups: change of a consumer group taken back');
     for (const record of this.undo.toReversed()) this.group.set(record);
+    this.group.forgetRemoved();
     // The rolled-back change may have included a topic check or an assignment, so redo them.
     this.group.seenTopicsVersion = -1;
     this.group.assignedAtMs = null;
-    this.group.onRolledBack();
+    this.group.extension.onRolledBack();
   }
 }
 
@@ -76,9 +64,9 @@ export interface ChangeOutcome {
 }
 
 /** Writes the change. If it is empty, the response still waits for the group's pending changes to commit. */
-export function submitChange<F extends GroupRecordBase>(
+export function submitChange<S extends GroupSchema>(
   state: ShardState,
-  change: GroupChange<F, unknown>,
+  change: GroupChange<S>,
   { onAccepted, onDone }: ChangeOutcome,
 ): void {
   const { group, records, undo } = change;
@@ -98,7 +86,7 @@ export function submitChange<F extends GroupRecordBase>(
     onRejected: () => {
       isRejected = true;
       // A late rejection means that leadership was lost. Later changes depend on this one, so close the group.
-      if (group.pendingChanges.at(-1) !== undo) return group.close(ErrorCode.NOT_COORDINATOR, state.wallMs);
+      if (group.pendingChanges.at(-1) !== undo) return group.close();
       group.pendingChanges.pop();
       change.rollBack();
       if (before === undefined) state.groups.delete(group.groupId);
@@ -125,7 +113,7 @@ export function submitChange<F extends GroupRecordBase>(
   gate.open();
 }
 
-function emitEvents<F extends GroupRecordBase>(state: ShardState, { group, undo }: GroupChange<F, unknown>): void {
+function emitEvents<S extends GroupSchema>(state: ShardState, { group, undo }: GroupChange<S>): void {
   const { groupId, members } = group;
   if (undo.some(({ kind }) => kind === 'group')) {
     const reason = "the group's members, subscriptions or topics changed";

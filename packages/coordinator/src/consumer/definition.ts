@@ -1,0 +1,42 @@
+/**
+ * The rules that make a `ModernGroup` a consumer group (KIP-848).
+ */
+import { sometimes } from '@jackdaw/base';
+import { consumerProtocolType } from '../consumer-protocol.ts';
+import type { GroupDefinition } from '../modern/definition.ts';
+import { acceptCommit, fetchError } from './commit.ts';
+import { removeMembers } from './fence.ts';
+import { recordOf } from './group-record-codec.ts';
+import { ConsumerExtension, type ConsumerGroup, type ConsumerSchema } from './group.ts';
+import { blankProfile, isSamePartitions, newProgress, noPartitions, isClassic } from './member.ts';
+import { startRebalanceTimeout } from './rebalance-timeout.ts';
+
+export const consumerGroupDefinition: GroupDefinition<ConsumerSchema> = {
+  type: 'consumer',
+  protocolType: consumerProtocolType,
+  blankProfile,
+  emptyTarget: noPartitions,
+  newProgress,
+  extensionRecordsPosition: 'after-group-epoch',
+  offsetRules: { acceptCommit, fetchError },
+  newExtension: () => new ConsumerExtension(),
+  encode: recordOf,
+  configOf: (state, groupId) => state.consumerConfigOf(groupId),
+  isSameTarget: isSamePartitions,
+  activeState,
+  subscribedTopics: ({ extension }) => extension.subscribedTopics(),
+  removeMembers,
+  sessionTimeoutMsOf: ({ profile }) => profile.classic?.sessionTimeoutMs,
+  resumeTimers: (state, group, member) => {
+    if (member.progress.state === 'unrevoked' && !isClassic(member)) startRebalanceTimeout(state, group, member);
+  },
+  onSessionExpired: () => sometimes('groups: session of a consumer ended'),
+};
+
+function activeState({ epoch, targetEpoch, members }: ConsumerGroup): string {
+  if (epoch > targetEpoch) return 'Assigning';
+  for (const { progress } of members.values()) {
+    if (progress.state !== 'stable' || progress.memberEpoch !== targetEpoch) return 'Reconciling';
+  }
+  return 'Stable';
+}

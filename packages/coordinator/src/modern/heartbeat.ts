@@ -1,0 +1,105 @@
+/**
+ * The checks and responses that the heartbeat APIs of all modern groups share.
+ */
+import { ErrorCode } from '@jackdaw/protocol';
+import { type GroupError, groupError, groupNotFound } from '../group-error.ts';
+import { maxMembersPerGroup, maxPendingAppends } from '../limits.ts';
+import type { Reply } from '../shard-api.ts';
+import { hasRoomForGroup, type ShardState } from '../shard-state.ts';
+import { GroupChange } from './change.ts';
+import type { GroupDefinition, GroupSchema } from './definition.ts';
+import { ModernGroup } from './group.ts';
+
+export const joinEpoch = 0;
+export const leaveEpoch = -1;
+
+/** The heartbeat interval for a member that is waiting for released partitions or for the next assignment. */
+const waitingHeartbeatMs = 1_000;
+
+interface HeartbeatRequest {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly memberEpoch: number;
+}
+
+/** A heartbeat response that carries no assignment. */
+export interface EmptyHeartbeatResponse {
+  readonly throttleTimeMs: number;
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+  readonly memberId: string | null;
+  readonly memberEpoch: number;
+  readonly heartbeatIntervalMs: number;
+  readonly assignment: null;
+}
+
+export function heartbeatError({ errorCode, errorMessage }: GroupError): EmptyHeartbeatResponse {
+  return {
+    throttleTimeMs: 0,
+    errorCode,
+    errorMessage: errorMessage === '' ? null : errorMessage,
+    memberId: null,
+    memberEpoch: 0,
+    heartbeatIntervalMs: 0,
+    assignment: null,
+  };
+}
+
+export function heartbeatSuccess(memberId: string, memberEpoch: number): EmptyHeartbeatResponse {
+  return { ...heartbeatError(groupError(ErrorCode.NONE, '')), memberId, memberEpoch };
+}
+
+export function checkPendingAppends(state: ShardState, { groupId }: { readonly groupId: string }): GroupError | null {
+  if (state.appends.size < maxPendingAppends) return null;
+  state.onEvent({ kind: 'limit-reached', limit: 'maxPendingAppends', groupId });
+  return groupError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, '');
+}
+
+/** Starts the change that creates the request's group, which does not exist. Only a joining member may create a group. */
+export function openNewGroup<S extends GroupSchema>(
+  state: ShardState,
+  definition: GroupDefinition<S>,
+  { groupId, memberEpoch }: HeartbeatRequest,
+): GroupChange<S> | GroupError {
+  if (memberEpoch !== joinEpoch) return groupNotFound(groupId);
+  if (hasRoomForGroup(state, groupId)) return new GroupChange(new ModernGroup(groupId, definition));
+  return groupError(ErrorCode.POLICY_VIOLATION, 'This coordinator has reached its limit on the number of groups.');
+}
+
+/** Enforces the group size limit. Existing members, identified by member id or instance id, are always admitted. */
+export function checkGroupSize<S extends GroupSchema>(
+  state: ShardState,
+  group: ModernGroup<S>,
+  { memberId, instanceId = null }: { readonly memberId: string; readonly instanceId?: string | null },
+): GroupError | null {
+  const limit = Math.min(group.definition.configOf(state, group.groupId).maxSize, maxMembersPerGroup);
+  if (group.members.size < limit || group.members.has(memberId)) return null;
+  if (instanceId !== null && group.staticMember(instanceId) !== undefined) return null;
+  return groupError(ErrorCode.GROUP_MAX_SIZE_REACHED, `The group has ${group.members.size} members; the limit is ${limit}.`);
+}
+
+export function unknownMember({ groupId, memberId }: HeartbeatRequest): GroupError {
+  return groupError(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${groupId}.`);
+}
+
+/** Returns the time until the member's next heartbeat, which is shorter while it waits for something or an assignment is due. */
+export function nextHeartbeatMs<S extends GroupSchema>(
+  state: ShardState,
+  group: ModernGroup<S>,
+  { isWaiting }: { readonly isWaiting: boolean },
+): number {
+  const { heartbeatIntervalMs } = group.definition.configOf(state, group.groupId);
+  return isWaiting || group.epoch > group.targetEpoch ? Math.min(heartbeatIntervalMs, waitingHeartbeatMs) : heartbeatIntervalMs;
+}
+
+/** Responds to a leaving member once its change has been written. */
+export function completeLeave(
+  state: ShardState,
+  { request, reply }: { readonly request: HeartbeatRequest; readonly reply: Reply<EmptyHeartbeatResponse> },
+  errorCode: number,
+): void {
+  if (errorCode !== ErrorCode.NONE) return reply(heartbeatError(groupError(errorCode, '')));
+  const { groupId, memberId, memberEpoch } = request;
+  state.onEvent({ kind: 'member-left', groupId, memberId, reason: memberEpoch === leaveEpoch ? 'left' : 'left temporarily' });
+  reply(heartbeatSuccess(memberId, memberEpoch));
+}

@@ -1,0 +1,37 @@
+/**
+ * The rules that make a `ModernGroup` a share group (KIP-932).
+ */
+import { sometimes } from '@jackdaw/base';
+import { isSamePartitions, noPartitions } from '../consumer/member.ts';
+import { GroupChange } from '../modern/change.ts';
+import type { GroupDefinition } from '../modern/definition.ts';
+import { applyRemoval, submitRemoval } from '../modern/sessions.ts';
+import { encodeShareGroupRecord } from './group-record-codec.ts';
+import { ShareExtension, type ShareSchema } from './group.ts';
+
+export const shareGroupDefinition: GroupDefinition<ShareSchema> = {
+  type: 'share',
+  protocolType: 'share',
+  blankProfile: { rackId: null, clientId: '', clientHost: '', topicNames: new Set() },
+  emptyTarget: noPartitions,
+  newProgress: { memberEpoch: 0, previousMemberEpoch: -1, assigned: noPartitions },
+  extensionRecordsPosition: 'last',
+  offsetRules: null,
+  newExtension: () => new ShareExtension(),
+  encode: encodeShareGroupRecord,
+  configOf: (state, groupId) => state.shareConfigOf(groupId),
+  isSameTarget: isSamePartitions,
+  activeState: () => 'Stable',
+  subscribedTopics: ({ members }) => {
+    const all = new Set<string>();
+    for (const { profile } of members.values()) for (const name of profile.topicNames) all.add(name);
+    return all;
+  },
+  // Partition leaders release a removed member's records independently.
+  removeMembers: (state, group, { members, onDone }) => {
+    const change = new GroupChange(group);
+    for (const { memberId } of members) applyRemoval(change, memberId);
+    submitRemoval(state, change, onDone);
+  },
+  onSessionExpired: () => sometimes('groups: session of a share consumer ended'),
+};
