@@ -5,14 +5,18 @@
  * Any statistic that requires scanning all partitions is computed once per page.
  */
 import { coordinatorFamilies } from './coordinator-families.ts';
+import type { Family, HistogramFamily, Labels } from './family.ts';
 import type { CountedSources, Counting, GroupOffsetStats, MetricSources, PartitionStats } from './metric-sources.ts';
-import { groupFamilies, groupLabels, partitionFamilies, requestFamilies } from './partition-families.ts';
+import type { MetricRegistry } from './metric-registry.ts';
+import { groupFamilies, groupLabels, partitionFamilies } from './partition-families.ts';
 import { mirrorFamilies } from './mirror-families.ts';
+import type { PagePart } from './page-stream.ts';
+import { requestFamilies } from './request-families.ts';
 import type { ApiMetrics } from './request-metrics.ts';
 import { scalarFamilies } from './scalar-families.ts';
 import { scheduleFamilies } from './schedule-families.ts';
-import { shareFamilies } from './share-families.ts';
-import { familyParts, histogramText, labelsText, type Family, type HistogramFamily, type Labels } from './text-format.ts';
+import { shareFamilies, sharePartitionFamilies } from './share-families.ts';
+import { familyParts, labelsText } from './text-format.ts';
 import { topicFamilies } from './topic-families.ts';
 import { webFamilies } from './web-families.ts';
 
@@ -24,6 +28,7 @@ const itemsInPart = 100;
 
 export interface PageContent {
   readonly sources: MetricSources;
+  readonly registry: MetricRegistry;
   readonly perPartition: 'auto' | 'on' | 'off';
   readonly apis: readonly ApiMetrics[];
   /** The process and event-loop metrics. */
@@ -31,13 +36,21 @@ export interface PageContent {
   readonly histograms: readonly HistogramFamily[];
 }
 
-export function* pageParts({ perPartition, apis, families, histograms, ...content }: PageContent): Generator<string> {
+export function* pageParts(content: PageContent): Generator<PagePart> {
+  const { registry, perPartition } = content;
   const sources = yield* counted(content.sources);
-  const ofCoordinators = [...coordinatorFamilies(sources), ...shareFamilies(sources)];
-  const ofParts = [...scalarFamilies(sources), ...ofCoordinators, ...mirrorFamilies(sources), ...scheduleFamilies(sources)];
-  const few = [...ofParts, ...webFamilies(sources), ...families, ...requestFamilies(apis)];
-  for (const family of few) yield* familyParts(family);
-  for (const histogram of histograms) yield histogramText(histogram);
+  const bounded = [
+    ...scalarFamilies(sources),
+    ...coordinatorFamilies(sources),
+    ...shareFamilies(sources),
+    ...webFamilies(sources),
+    ...content.families,
+    ...requestFamilies(content.apis),
+  ];
+  for (const family of bounded) yield registry.render(family);
+  for (const histogram of content.histograms) yield registry.renderHistogram(histogram);
+  const features = [...sharePartitionFamilies(sources), ...mirrorFamilies(sources), ...scheduleFamilies(sources)];
+  for (const family of features) yield* familyParts(family);
   const topics = yield* labelled(sources.topics(), ({ topic }) => ({ topic }));
   for (const family of topicFamilies(sources.traffic(), topics)) yield* familyParts(family);
   if (perPartition === 'off') return;

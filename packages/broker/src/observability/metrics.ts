@@ -1,20 +1,19 @@
 /**
- * One broker's metrics. Components keep plain counters, which are read when /metrics is scraped. prom-client adds the process
- * metrics.
+ * One broker's metrics. Components keep plain counters, which are read when /metrics is scraped.
  */
 
 import { prometheusContentType } from 'prom-client';
 import type { Timer } from '@jackdaw/base';
 import type { Platform } from '../platform/platform.ts';
+import { gauge, type Family, type HistogramFamily } from './family.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import { LoopStats } from './loop-stats.ts';
+import { MetricRegistry } from './metric-registry.ts';
 import type { MetricSources } from './metric-sources.ts';
 import { pageParts } from './metrics-page.ts';
-import { pageStream, type PagePiece } from './page-stream.ts';
+import { pageStream, type PagePart, type PagePiece } from './page-stream.ts';
 import { ProcessMetrics } from './process-metrics.ts';
 import { RequestMetrics } from './request-metrics.ts';
-import { gauge } from './scalar-families.ts';
-import type { Family, HistogramFamily } from './text-format.ts';
 
 /**
  * A scrape within this time gets the same text, so many scrapers cost no more than one. After a denied request the page is built
@@ -58,6 +57,7 @@ export class BrokerMetrics {
     partition: new LatencyHistogram(),
   };
   readonly #options: MetricsOptions;
+  readonly #registry = new MetricRegistry();
   readonly #loop: LoopStats;
   readonly #process: ProcessMetrics | null;
   /** The cached page. Its whole text stays in memory while it is referenced here. */
@@ -96,10 +96,17 @@ export class BrokerMetrics {
 
   async #newPage(): Promise<PagePiece> {
     const { sources, perPartition, platform } = this.#options;
-    const ofProcess = (await this.#process?.text()) ?? '';
-    const [apis, families, histograms] = [[...this.requests.apis()], this.#ownFamilies(), this.#histograms()];
-    const parts = pageParts({ sources, perPartition, apis, families, histograms });
-    return await pageStream(after(ofProcess, parts), 'GET /metrics', platform);
+    const processFamilies = (await this.#process?.families()) ?? [];
+    const processText = (await this.#process?.text()) ?? '';
+    const parts = pageParts({
+      sources,
+      registry: this.#registry,
+      perPartition,
+      apis: [...this.requests.apis()],
+      families: [...processFamilies, ...this.#ownFamilies()],
+      histograms: this.#histograms(),
+    });
+    return await pageStream(after(processText, parts), 'GET /metrics', platform);
   }
 
   #ownFamilies(): Family[] {
@@ -142,7 +149,7 @@ export class BrokerMetrics {
   }
 }
 
-function* after(first: string, parts: Iterable<string>): Generator<string> {
+function* after(first: string, parts: Iterable<PagePart>): Generator<PagePart> {
   if (first !== '') yield first;
   yield* parts;
 }

@@ -2,7 +2,7 @@
  * Metric families for mirrors: the bytes that this broker has copied, and the lag of the partitions that it leads.
  */
 import type { CountedSources, MirrorStats } from './metric-sources.ts';
-import type { Family } from './text-format.ts';
+import type { Family } from './family.ts';
 
 export function mirrorFamilies({ mirrors }: CountedSources): Family[] {
   const ofEach = (name: string, help: string, read: (topic: MirrorStats['topics'][number]) => number | null): Family => ({

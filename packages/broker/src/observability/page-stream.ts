@@ -12,11 +12,14 @@ export interface PagePiece {
   next(): Promise<PagePiece | null>;
 }
 
+/** A small part of the text. A promise must resolve without waiting for I/O or a timer. */
+export type PagePart = string | Promise<string>;
+
 /** The target length of a piece, which may be slightly exceeded. */
 const pieceLength = 64 * 1024;
 
 /** Returns the first piece, which is empty for an empty text. Each part must be small, because it is generated synchronously. */
-export async function pageStream(parts: Iterator<string, void>, work: string, loop: EventLoop): Promise<PagePiece> {
+export async function pageStream(parts: Iterator<PagePart, void>, work: string, loop: EventLoop): Promise<PagePiece> {
   const read = async (): Promise<PagePiece | null> => {
     const slices = new Slices(work, loop);
     const texts: string[] = [];
@@ -24,8 +27,9 @@ export async function pageStream(parts: Iterator<string, void>, work: string, lo
     while (length < pieceLength) {
       const part = parts.next();
       if (part.done === true) break;
-      texts.push(part.value);
-      length += part.value.length;
+      const text = typeof part.value === 'string' ? part.value : await part.value;
+      texts.push(text);
+      length += text.length;
       if (slices.isOver) await new Promise<void>(slices.next);
     }
     return length === 0 ? null : pieceOf(texts.join(''));

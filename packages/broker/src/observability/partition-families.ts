@@ -1,14 +1,13 @@
 /**
- * Per-partition, per-group and per-request metric families. Each partition series comes from only one broker (the leader or the
+ * Per-partition and per-group metric families. Each partition series comes from only one broker (the leader or the
  * coordinator), or dashboards would count it twice. As in Kafka, `kafka_log_log_*` is the exception and is reported by every
  * replica.
  */
 
 import { groupLabel } from './group-label.ts';
-import type { DurationCounts } from './duration-counts.ts';
+import type { Labels, Sample } from './family.ts';
 import type { GroupOffsetStats, PartitionStats } from './metric-sources.ts';
-import type { ApiMetrics } from './request-metrics.ts';
-import { labelsText, type Family, type Labels, type Sample } from './text-format.ts';
+import { labelsText, type StreamedFamily } from './text-format.ts';
 
 type PartitionRow = readonly [name: string, help: string, read: (stats: PartitionStats) => number];
 
@@ -75,10 +74,10 @@ export interface LabelledPartition {
   readonly item: PartitionStats;
 }
 
-export function partitionFamilies(partitions: readonly LabelledPartition[]): Family[] {
+export function partitionFamilies(partitions: readonly LabelledPartition[]): StreamedFamily[] {
   const leaders = partitions.filter(({ item }) => item.isLeader);
   const followers = partitions.filter(({ item }) => !item.isLeader);
-  const families = (rows: readonly PartitionRow[], stats: readonly LabelledPartition[]): Family[] =>
+  const families = (rows: readonly PartitionRow[], stats: readonly LabelledPartition[]): StreamedFamily[] =>
     rows.map(([name, help, read]) => ({ name, help, type: 'gauge', samples: () => samplesOf(stats, read) }));
   const firsts = leaders.filter(({ item }) => item.partition === 0);
   return [
@@ -101,7 +100,7 @@ export function groupLabels({ group, topic, partition }: GroupOffsetStats): Labe
   return { consumergroup: groupLabel(group), topic, partition };
 }
 
-export function groupFamilies(offsets: readonly LabelledOffset[]): Family[] {
+export function groupFamilies(offsets: readonly LabelledOffset[]): StreamedFamily[] {
   return [
     {
       name: 'kafka_consumergroup_current_offset',
@@ -121,55 +120,10 @@ export function groupFamilies(offsets: readonly LabelledOffset[]): Family[] {
   ];
 }
 
-const quantiles = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999];
-const timings: readonly (readonly [name: string, help: string, read: (api: ApiMetrics) => DurationCounts])[] = [
-  ['totaltimems', 'Milliseconds from the request to its response', (api) => api.total],
-  ['localtimems', 'Milliseconds in the handler', (api) => api.local],
-  ['remotetimems', 'Milliseconds spent waiting for replicas, data or a group', (api) => api.remote],
-  ['throttletimems', 'Milliseconds for which clients were throttled by their quotas', (api) => api.throttle],
-];
-
-export function requestFamilies(apis: readonly ApiMetrics[]): Family[] {
-  const prefix = 'kafka_network_requestmetrics_';
-  return [
-    {
-      name: `${prefix}requests_total`,
-      help: 'Requests by API and version',
-      type: 'counter',
-      samples: () =>
-        apis.flatMap(({ api, requests }) =>
-          [...requests].map(([version, value]) => ({ labels: { request: api, version }, value })),
-        ),
-    },
-    {
-      name: `${prefix}errors_total`,
-      help: 'Responses by API and request-level error code, 0 for none',
-      type: 'counter',
-      samples: () =>
-        apis.flatMap(({ api, errors }) => [...errors].map(([error, value]) => ({ labels: { request: api, error }, value }))),
-    },
-    ...timings.flatMap(([name, help, read]): Family[] => [
-      {
-        name: `${prefix}${name}`,
-        help,
-        type: 'gauge',
-        samples: () => apis.flatMap((api) => quantileSamples(api.api, read(api))),
-      },
-      {
-        name: `${prefix}${name}_count`,
-        help: `${help}: number of samples`,
-        type: 'counter',
-        samples: () => apis.map((api) => ({ labels: { request: api.api }, value: api.sinceStart.count })),
-      },
-    ]),
-  ];
-}
-
-function quantileSamples(request: string, durations: DurationCounts): Sample[] {
-  return quantiles.map((quantile) => ({ labels: { request, quantile }, value: durations.quantileMs(quantile) }));
-}
-
-function* samplesOf(partitions: readonly LabelledPartition[], read: (stats: PartitionStats) => number): Generator<Sample> {
+function* samplesOf(
+  partitions: readonly LabelledPartition[],
+  read: (stats: PartitionStats) => number,
+): Generator<Sample<string>> {
   for (const { labels, item } of partitions) yield { labels, value: read(item) };
 }
 

@@ -4,9 +4,8 @@
  */
 import { readdir, stat } from 'node:fs/promises';
 import { collectDefaultMetrics, Registry } from 'prom-client';
+import { gauge, type Family } from './family.ts';
 import type { LoopStats } from './loop-stats.ts';
-import { gauge } from './scalar-families.ts';
-import { familyParts, type Family } from './text-format.ts';
 
 /** prom-client's event-loop timer cannot be disabled, so it gets the longest possible interval. */
 const neverMs = 2 ** 31 - 1;
@@ -24,14 +23,18 @@ export class ProcessMetrics {
     for (const { name } of loop.processFamilies()) this.#registry.removeSingleMetric(name);
   }
 
-  /** Returns the metrics in Prometheus' text format. */
-  async text(): Promise<string> {
+  /** Returns prom-client's default metrics in Prometheus' text format. */
+  text(): Promise<string> {
+    return this.#registry.metrics();
+  }
+
+  /** Returns the families that replace some of prom-client's defaults. */
+  async families(): Promise<Family[]> {
     const files = await countDescriptors();
-    const own: Family[] = [
+    return [
       ...this.#loop.processFamilies(),
       ...(files === null ? [] : [gauge(openFiles, 'Number of open file descriptors.', () => files)]),
     ];
-    return [await this.#registry.metrics(), ...own.flatMap((family) => [...familyParts(family)])].join('');
   }
 
   close(): void {

@@ -1,11 +1,10 @@
 /**
- * Metric families with few series, named as by the JMX exporter so that the popular Kafka dashboards work. Each meter is
- * exported as both `…_total` and Kafka's `…persec`, because dashboards use either.
+ * Metric families with few series, named as by the JMX exporter so that the popular Kafka dashboards work.
  */
 
 import type { ControllerStats, CountedSources, RaftState, RaftStats, ReplicaStats } from './metric-sources.ts';
 import type { LoginCounts } from '../security/listener-guard.ts';
-import type { Family, Sample } from './text-format.ts';
+import { gauge, meter, type Family, type Sample } from './family.ts';
 
 export function scalarFamilies(sources: CountedSources): Family[] {
   return [
@@ -284,18 +283,4 @@ function securityFamilies(sources: CountedSources): Family[] {
         })),
     },
   ];
-}
-
-export function gauge(name: string, help: string, read: () => number): Family {
-  return { name, help, type: 'gauge', samples: () => [{ labels: {}, value: read() }] };
-}
-
-interface Meter {
-  readonly stem: string;
-  readonly help: string;
-  readonly samples: () => Iterable<Sample>;
-}
-
-export function meter({ stem, help, samples }: Meter): Family[] {
-  return [`${stem}_total`, `${stem}persec`].map((name) => ({ name, help, type: 'counter', samples }));
 }

@@ -2,7 +2,7 @@
  * Metric families for schedule topics: how many records are pending, and whether they are delivered on time.
  */
 import type { CountedSources, SchedulePartitionStats } from './metric-sources.ts';
-import type { Family } from './text-format.ts';
+import type { Family } from './family.ts';
 
 export function scheduleFamilies({ schedules }: CountedSources): Family[] {
   const ofEach = (name: string, help: string, read: (stats: SchedulePartitionStats) => number): Family => ({

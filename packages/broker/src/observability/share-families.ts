@@ -4,8 +4,7 @@
  */
 import { groupLabel } from './group-label.ts';
 import type { CountedSources, SharePartitionStats } from './metric-sources.ts';
-import { gauge, meter } from './scalar-families.ts';
-import type { Family, Labels } from './text-format.ts';
+import { gauge, meter, type Family, type Labels } from './family.ts';
 
 const sessions = 'kafka_server_sharesessioncache_';
 const partitions = 'kafka_server_sharepartitionmetrics_';
@@ -13,12 +12,6 @@ const partitions = 'kafka_server_sharepartitionmetrics_';
 const acknowledgeTypes = ['Accept', 'Release', 'Reject', 'Renew'];
 
 export function shareFamilies({ shares }: CountedSources): Family[] {
-  const ofEach = (name: string, help: string, read: (stats: SharePartitionStats) => number): Family => ({
-    name: `${partitions}${name}`,
-    help,
-    type: 'gauge',
-    samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: read(stats) })),
-  });
   return [
     gauge(`${sessions}sharesessionscount`, 'Open share sessions', () => shares().sessionCount),
     gauge(`${sessions}sharepartitionscount`, 'Partitions in all share sessions', () => shares().sessionPartitionCount),
@@ -33,6 +26,17 @@ export function shareFamilies({ shares }: CountedSources): Family[] {
       samples: () =>
         acknowledgeTypes.map((ackType, i) => ({ labels: { ackType }, value: shares().acknowledgedRecords[i + 1] ?? 0 })),
     }),
+  ];
+}
+
+export function sharePartitionFamilies({ shares }: CountedSources): Family[] {
+  const ofEach = (name: string, help: string, read: (stats: SharePartitionStats) => number): Family => ({
+    name: `${partitions}${name}`,
+    help,
+    type: 'gauge',
+    samples: () => shares().partitions.map((stats) => ({ labels: labelsOf(stats), value: read(stats) })),
+  });
+  return [
     ...meter({
       stem: `${partitions}acquisitionlocktimeout`,
       help: 'Records whose acquisition lock timed out',

@@ -2,8 +2,8 @@
  * Per-topic metric families. As in JMX, each also has an unlabeled series with the total.
  */
 import type { TopicCounters, TrafficCounts } from './metric-sources.ts';
-import { meter } from './scalar-families.ts';
-import type { Family, Sample } from './text-format.ts';
+import { meter, type Sample } from './family.ts';
+import type { StreamedFamily } from './text-format.ts';
 
 const topicMeters: readonly (readonly [string, keyof TrafficCounts, string])[] = [
   ['messagesin', 'messagesIn', 'Records that producers wrote'],
@@ -21,8 +21,8 @@ export interface LabelledTopic {
   readonly item: TopicCounters;
 }
 
-export function topicFamilies(total: TrafficCounts, topics: readonly LabelledTopic[]): Family[] {
-  const samplesOf = function* (field: keyof TrafficCounts): Generator<Sample> {
+export function topicFamilies(total: TrafficCounts, topics: readonly LabelledTopic[]): StreamedFamily[] {
+  const samplesOf = function* (field: keyof TrafficCounts): Generator<Sample<string>> {
     yield { labels: '', value: total[field] };
     for (const { labels, item } of topics) yield { labels, value: item[field] };
   };

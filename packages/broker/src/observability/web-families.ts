@@ -3,7 +3,7 @@
  * none of them, unless it leads `_schemas` and registers schemas on behalf of other brokers.
  */
 import type { CountedSources } from './metric-sources.ts';
-import type { Family } from './text-format.ts';
+import type { Family } from './family.ts';
 
 export function webFamilies(sources: CountedSources): Family[] {
   const web = sources.web();

@@ -2,7 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { register } from 'prom-client';
 import { ManualClock } from '@jackdaw/base';
+import { gauge, type Sample } from '../../src/observability/family.ts';
+import { MetricRegistry } from '../../src/observability/metric-registry.ts';
 import { LatencyHistogram } from '../../src/observability/latency-histogram.ts';
 import type { Counting, MetricSources, PartitionStats, TopicCounters } from '../../src/observability/metric-sources.ts';
 import type { LoopFollower, LoopWatch } from '../../src/platform/loop-watch.ts';
@@ -10,7 +13,7 @@ import { maxAutoPartitions } from '../../src/observability/metrics-page.ts';
 import { BrokerMetrics, type MetricsOptions } from '../../src/observability/metrics.ts';
 import { RequestMetrics } from '../../src/observability/request-metrics.ts';
 import { bytesOf } from '../../src/observability/page-stream.ts';
-import { familyParts, type Sample } from '../../src/observability/text-format.ts';
+import { familyParts } from '../../src/observability/text-format.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 
 function partitionStats(partition: number, isLeader: boolean): PartitionStats {
@@ -407,6 +410,37 @@ test('label values cannot break out of their quotes', () => {
     [...familyParts({ name: 'x', help: 'h', type: 'gauge', samples })].join(''),
     '# HELP x h\n# TYPE x gauge\nx{a="q\\"\\\\\\n}"} 1\n',
   );
+});
+
+test('brokers in one process keep their metrics apart, and out of the global registry', async () => {
+  const pages = await Promise.all(
+    [1, 2].map((state) => pageOf({ sources: { ...sources, brokerState: () => state }, includeProcess: true })),
+  );
+  assert.deepEqual(
+    pages.map((page) => /^kafka_server_brokerstate (\d+)/m.exec(page)?.[1]),
+    ['1', '2'],
+  );
+  assert.deepEqual(register.getMetricsAsArray(), []);
+});
+
+test('a registered family shows only its current samples, and disappears with the last one', async () => {
+  const registry = new MetricRegistry();
+  const render = (...samples: Sample[]): Promise<string> =>
+    registry.render({ name: 'x', help: 'h', type: 'counter', samples: () => samples });
+  const head = '# HELP x h\n# TYPE x counter\n';
+  const [a, b] = [
+    { labels: { k: 'a' }, value: 1 },
+    { labels: { k: 'q"\\\n' }, value: 2 },
+  ];
+  assert.equal(await render(a, b), `${head}x{k="a"} 1\nx{k="q\\"\\\\\\n"} 2\n`);
+  assert.equal(await render(a), `${head}x{k="a"} 1\n`);
+  assert.equal(await render(), '');
+});
+
+test('a counter that rounds to just below 0 does not fail the scrape, and a gauge may be negative', async () => {
+  const registry = new MetricRegistry();
+  assert.match(await registry.render({ ...gauge('x', 'h', () => -1e-18), type: 'counter' }), /^x 0$/m);
+  assert.match(await registry.render(gauge('y', 'h', () => -1)), /^y -1$/m);
 });
 
 test('a denial replaces the cached page, but only once', async () => {

@@ -1,0 +1,41 @@
+/**
+ * The description of a metric family, whose samples are read when /metrics is scraped. Families of bounded size are registered
+ * with prom-client (metric-registry.ts), and those that grow with topics, partitions or groups are streamed (text-format.ts).
+ */
+import type { LatencyHistogram } from './latency-histogram.ts';
+
+export type Labels = Readonly<Record<string, string | number>>;
+
+export interface Sample<SampleLabels = Labels> {
+  readonly labels: SampleLabels;
+  readonly value: number;
+}
+
+export interface Family<SampleLabels = Labels> {
+  readonly name: string;
+  readonly help: string;
+  readonly type: 'gauge' | 'counter';
+  /** Called lazily, when the page reaches this family. A family without samples is omitted. */
+  readonly samples: () => Iterable<Sample<SampleLabels>>;
+}
+
+export interface HistogramFamily {
+  readonly name: string;
+  readonly help: string;
+  readonly series: readonly { readonly labels: Labels; readonly histogram: LatencyHistogram }[];
+}
+
+export function gauge(name: string, help: string, read: () => number): Family {
+  return { name, help, type: 'gauge', samples: () => [{ labels: {}, value: read() }] };
+}
+
+interface Meter<SampleLabels> {
+  readonly stem: string;
+  readonly help: string;
+  readonly samples: () => Iterable<Sample<SampleLabels>>;
+}
+
+/** A meter is exported as both `…_total` and Kafka's `…persec`, because dashboards use either. */
+export function meter<SampleLabels = Labels>({ stem, help, samples }: Meter<SampleLabels>): Family<SampleLabels>[] {
+  return [`${stem}_total`, `${stem}persec`].map((name) => ({ name, help, type: 'counter', samples }));
+}
