@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, test, type TestContext } from 'node:test';
-import { issueCertificate, saltedPassword, type IssuedCertificate } from '@jackdaw/client/security';
+import { saltedPassword } from '@jackdaw/client/security';
+import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
 import { alterUserScramCredentialsRequest, alterUserScramCredentialsResponse } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import * as kafkajs from 'kafkajs';

@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { alterConfigs, apis, describeConfigs, mirroredPartitions } from '@jackdaw/client';
-import { issueCertificate } from '@jackdaw/client/security';
+import { issueCertificate } from '@jackdaw/pki';
 import { startCluster } from '@jackdaw/testing';
 import { root } from '../tidy/source-tree.ts';
 import { startTenants, type Tenants } from './tenants.ts';

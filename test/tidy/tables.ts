@@ -30,7 +30,8 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ['schemas', ['base']],
   ['coordinator', ['protocol', 'base']],
   ['log', ['protocol', 'base']],
-  ['client', ['protocol', 'base']],
+  ['pki', []],
+  ['client', ['pki', 'protocol', 'base']],
   ['http', ['client', 'base']],
   ['mirror', ['client', 'protocol', 'base']],
   ['registry', ['http', 'schemas', 'base']],
@@ -47,6 +48,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
       'log',
       'protocol',
       'client',
+      'pki',
       'http',
       'console',
       'base',
@@ -59,7 +61,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
   ],
   ['testing', ['broker', 'client', 'log', 'protocol', 'base']],
   ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'schedule', 'protocol', 'base']],
-  ['cli', ['broker', 'client', 'log', 'metadata', 'mirror', 'protocol', 'schemas', 'base', 'testing']],
+  ['cli', ['broker', 'client', 'log', 'metadata', 'mirror', 'pki', 'protocol', 'schemas', 'base', 'testing']],
 ]);
 
 /**
@@ -168,7 +170,7 @@ export const partExceptions: ReadonlyMap<string, string> = new Map();
 /** The subpath exports that may be imported, each with the reason. */
 export const subpathExports: ReadonlyMap<string, string> = new Map([
   ['@jackdaw/broker/codecs', 'commands that read records need the codecs without the whole broker'],
-  ['@jackdaw/client/security', 'the broker needs keys, certificates and SCRAM, and not the client'],
+  ['@jackdaw/client/security', 'the broker needs JAAS, SCRAM and config providers, and not the client'],
   ['@jackdaw/log/system-files', 'commands for development clusters and tests need these few functions without the whole log'],
 ]);
 

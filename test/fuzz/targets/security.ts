@@ -5,7 +5,8 @@
 import { createPrivateKey, createPublicKey, sign } from 'node:crypto';
 import type { Prng } from '@jackdaw/base';
 import type { CredentialStore } from '@jackdaw/broker';
-import { issueCertificate, parseJaasFile, parseJaasLine, readKeyStore, subjectOf } from '@jackdaw/client/security';
+import { parseJaasFile, parseJaasLine } from '@jackdaw/client/security';
+import { issueCertificate, readKeyStore, subjectOf } from '@jackdaw/pki';
 import type * as JsonWebToken from '../../../packages/broker/src/security/json-web-token.ts';
 import type * as PlainExchange from '../../../packages/broker/src/security/plain-exchange.ts';
 import type * as SaslExchange from '../../../packages/broker/src/security/sasl-exchange.ts';

@@ -5,7 +5,8 @@
  * `mirror.*` configs therefore require ALTER_CONFIGS on the cluster, like the mirror itself, and a mirror that copies ACLs
  * requires the same permission as CreateAcls.
  */
-import { JaasError, parseJaasLine, pemProblem } from '@jackdaw/client/security';
+import { JaasError, parseJaasLine } from '@jackdaw/client/security';
+import { pemProblem } from '@jackdaw/pki';
 import { apiError, configResourceTypes, isMirrorConnectionKey, mirrorTokenUrlKey, type ApiError } from '@jackdaw/metadata';
 import { clusterResourceName } from '@jackdaw/protocol';
 import { disallowedUrl } from '../mirror/allowed-urls.ts';

@@ -4,7 +4,7 @@
  * Failures are counted and logged as on a Kafka port. Every failure takes the same time, so that timing does not reveal which
  * users exist.
  */
-import { subjectOf } from '@jackdaw/client/security';
+import { subjectOf } from '@jackdaw/pki';
 import type { Clock, Timers } from '@jackdaw/base';
 import type { ConsoleUser } from '@jackdaw/console';
 import type { ClientListeners } from '../net/client-listeners.ts';

@@ -6,7 +6,7 @@
  */
 import type { Server } from 'node:tls';
 import { setRepeating, type NodeId, type Timer } from '@jackdaw/base';
-import { subjectOf } from '@jackdaw/client/security';
+import { subjectOf } from '@jackdaw/pki';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ListenerConfig } from '../config/network-config.ts';

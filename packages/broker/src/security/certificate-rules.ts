@@ -4,7 +4,7 @@
  * are reported before startup.
  */
 import type { X509Certificate } from 'node:crypto';
-import { issuerOf, subjectOf, type KeyEntry } from '@jackdaw/client/security';
+import { issuerOf, subjectOf, type KeyEntry } from '@jackdaw/pki';
 import { isNamedFor } from '../rpc/link-security.ts';
 import type { ListenerSettings } from './listener-settings.ts';
 import { TlsSettingError, type TlsIdentity } from './tls-identity.ts';

@@ -7,7 +7,7 @@
 import type { Buffer } from 'node:buffer';
 import { Socket } from 'node:net';
 import { assert, type Clock, type Timers } from '@jackdaw/base';
-import { subjectOf } from '@jackdaw/client/security';
+import { subjectOf } from '@jackdaw/pki';
 import type { ClientSocket } from '../platform/socket-network.ts';
 import type { Notices } from '../logging/notices.ts';
 import { anonymous, userPrincipal, type Principal } from './principal.ts';

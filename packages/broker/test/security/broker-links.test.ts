@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { test, type TestContext } from 'node:test';
 import { Cluster, createTopics, describeCluster } from '@jackdaw/client';
-import { issueCertificate, type IssuedCertificate } from '@jackdaw/client/security';
+import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
 import { createGrpcNetwork } from '../../src/rpc/grpc-network.ts';
 import type { LinkSecurity } from '../../src/rpc/link-security.ts';
 import type { RpcMethod } from '../../src/rpc/rpc-network.ts';

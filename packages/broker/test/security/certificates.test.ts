@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { test } from 'node:test';
 import { alterConfigs, Cluster, createTopics, Producer } from '@jackdaw/client';
-import { issueCertificate } from '@jackdaw/client/security';
+import { issueCertificate } from '@jackdaw/pki';
 import { authority, certificateOf, days, loopback, startSecured } from './secured-brokers.ts';
 
 /** Returns the serial number of the certificate that the listener presents for an SNI name. */

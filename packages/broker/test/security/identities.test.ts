@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, type ConnectionOptions } from 'node:tls';
-import { issueCertificate, type IssuedCertificate } from '@jackdaw/client/security';
+import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
 import { authority, certificateOf, days, freePorts, loopback, startSecured, tlsSettings } from './secured-brokers.ts';
 
 const apiVersions = Buffer.from('0000000a00120000000000080000', 'hex');

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { test } from 'node:test';
 import { Cluster, KafkaError, type ClientOptions } from '@jackdaw/client';
 import { authority, certificateOf, days, startSecured, tlsSettings } from './secured-brokers.ts';
-import { issueCertificate } from '@jackdaw/client/security';
+import { issueCertificate } from '@jackdaw/pki';
 
 const module = (kind: string, options: string): string =>
   `org.apache.kafka.common.security.${kind}LoginModule required ${options};`;

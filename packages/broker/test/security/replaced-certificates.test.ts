@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { issueCertificate, type CertificateRequest, type IssuedCertificate } from '@jackdaw/client/security';
+import { issueCertificate, type CertificateRequest, type IssuedCertificate } from '@jackdaw/pki';
 import { loadConfig } from '../../src/load-config.ts';
 import { linkSecurityOf } from '../../src/security/link-settings.ts';
 import { ListenerSettings } from '../../src/security/listener-settings.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import type { TestContext } from 'node:test';
-import { issueCertificate, type IssuedCertificate } from '@jackdaw/client/security';
+import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
 import { startBroker, type Broker } from '../../src/node/broker.ts';
 import { loadConfig } from '../../src/load-config.ts';
 import { createLogger } from '../../src/logging/logger.ts';

@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs';
 import { createServer as createTcpServer, type AddressInfo, type Server } from 'node:net';
 import { test } from 'node:test';
 import { connect, createServer, type ConnectionOptions } from 'node:tls';
-import { issueCertificate, type IssuedCertificate } from '@jackdaw/client/security';
+import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
 import { loadConfig } from '../../src/load-config.ts';
 import { ListenerSettings } from '../../src/security/listener-settings.ts';
 import { TlsAcceptor } from '../../src/security/tls-acceptor.ts';

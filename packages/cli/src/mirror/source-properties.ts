@@ -3,7 +3,7 @@
  * keys and certificates are inlined as PEM text.
  */
 import { readFileSync } from 'node:fs';
-import { readKeyStore, type KeyStore } from '@jackdaw/client/security';
+import { readKeyStore, type KeyStore } from '@jackdaw/pki';
 import { UsageError } from '../failure.ts';
 import { mirrorSettings } from './connection-keys.ts';
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, createServer } from 'node:tls';
-import { issueCertificate } from '@jackdaw/client/security';
+import { issueCertificate } from '@jackdaw/pki';
 import { connectionSettings } from '../../src/settings.ts';
 
 const dates = { notBefore: new Date(Date.now() - 3_600_000), notAfter: new Date(Date.now() + 86_400_000) };

@@ -5,11 +5,11 @@
 import type { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
+import { KeyStoreError, readKeyStore, readPem, type KeyStore } from '@jackdaw/pki';
 import type { ClientOptions, SaslOptions } from '../options.ts';
 import { accessTokens } from './access-token.ts';
 import { openSslCipher, protocolRange } from './ciphers.ts';
 import { JaasError, parseJaasLine } from './jaas.ts';
-import { KeyStoreError, readKeyStore, readPem, type KeyStore } from './key-store.ts';
 import { trustOptions } from './trust.ts';
 
 /** An invalid security property. The message names the property, but never includes a value that could be secret. */

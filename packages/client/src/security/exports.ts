@@ -1,24 +1,13 @@
 /**
- * The entry point `@jackdaw/client/security`: keystores, certificates, JAAS, SCRAM and config providers. It is shared by the
+ * The entry point `@jackdaw/client/security`: TLS options, JAAS, SCRAM and config providers. It is shared by the
  * broker, the CLI and the client.
  */
 export { accessTokens, type TokenSource } from './access-token.ts';
 export { openSslCipher, protocolRange } from './ciphers.ts';
 export { clientSecurity, ClientSecurityError } from './client-security.ts';
 export { ConfigProviders, type ProviderSources, type Resolved } from './config-providers.ts';
-export { issuerOf, subjectOf } from './distinguished-name.ts';
 export { HttpError, requestJson, type JsonRequest } from './http-json.ts';
-export { issueCertificate, type CertificateRequest, type IssuedCertificate } from './issue-certificate.ts';
 export { JaasError, parseJaasFile, parseJaasLine, type LoginModule } from './jaas.ts';
-export {
-  KeyStoreError,
-  pemProblem,
-  readKeyStore,
-  readPem,
-  type KeyEntry,
-  type KeyStore,
-  type StorePasswords,
-} from './key-store.ts';
 export { expandJavaProperties, javaProperties } from './java-properties.ts';
 export {
   joinedLines,

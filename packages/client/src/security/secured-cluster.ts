@@ -4,7 +4,7 @@
  * Keys and certificates are embedded as PEM text, so each broker needs only its own config file.
  */
 import { randomBytes } from 'node:crypto';
-import { issueCertificate, type IssuedCertificate } from './issue-certificate.ts';
+import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
 
 export const firstMechanism = 'SCRAM-SHA-512';
 

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { decryptRc2Cbc } from '../../src/security/rc2.ts';
-import { readKeyStore, readPem, type KeyStore } from '../../src/security/key-store.ts';
+import { decryptRc2Cbc } from '../src/rc2.ts';
+import { readKeyStore, readPem, type KeyStore } from '../src/key-store.ts';
 
-const testdata = new URL('../../../test/security/testdata/', import.meta.url);
+const testdata = new URL('../../test/testdata/', import.meta.url);
 const bytesOf = (name: string): Buffer => readFileSync(new URL(name, testdata));
 const subjects = (store: KeyStore): string[] => store.entries.map(({ chain }) => chain.map(({ subject }) => subject).join(' < '));
 
