@@ -1,6 +1,8 @@
 /** Tests producing and reading records, and describing topics, over plain HTTP. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { nodeCodecs } from '@jackdaw/broker';
+import { Cluster, createTopics, Producer } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { binaryRecords, HttpClient, jsonRecords } from './http-client.ts';
 
@@ -83,4 +85,22 @@ test('invalid requests are rejected with the error codes of the REST Proxy', asy
   assert.equal(await http.errorOf('PUT', '/topics/orders'), '405 405');
   assert.equal(await http.errorOf('GET', '/topics/orders/more'), '404 404');
   assert.equal(await http.errorOf('GET', '/topics/%ff'), '400 400');
+});
+
+test('a read returns the records before one that is too large or in another format', async () => {
+  const client = await Cluster.connect({ bootstrapServers: cluster.bootstrapServers, codecs: nodeCodecs });
+  await createTopics(client, [{ name: 'mixed', partitions: 1, replicationFactor: 1 }]);
+  const producer = new Producer(client, { compression: 'gzip', maxRequestSizeBytes: 4 * 1024 * 1024 });
+  for (const value of ['0', Buffer.alloc(3 * 1024 * 1024), '2', '3', 'not JSON', '5'])
+    await producer.send({ topic: 'mixed', value });
+  await producer.close();
+  await client.close();
+  const read = async (offset: number): Promise<number[] | string> => {
+    const path = `/topics/mixed/partitions/0/records?offset=${offset}`;
+    const { status, json, text } = await http.request('GET', path, { accept: jsonRecords });
+    return status === 200
+      ? (json as { offset: number }[]).map((row) => row.offset)
+      : `${status} ${/at offset \d+/.exec(text)?.[0]}`;
+  };
+  assert.deepEqual(await Promise.all([0, 1, 2, 4, 5].map(read)), [[0], '422 at offset 1', [2, 3], '422 at offset 4', [5]]);
 });

@@ -26,6 +26,7 @@ describe('large batches over HTTP on a broker with 1 GiB', { skip: skipUnlessLin
     for (const topic of ['plain', 'zipped', 'beyond']) await broker.capped.createTopic(topic, { configs });
     assert.deepEqual(await broker.produce('plain', batchOf(values(198))), [0]);
     assert.deepEqual(await broker.produce('zipped', batchOf(values(198), codecGzip)), [0]);
+    assert.deepEqual(await broker.produce('beyond', batchOf(values(1), codecGzip)), [0]);
     assert.deepEqual(await broker.produce('beyond', batchOf(values(220), codecGzip)), [0]);
   });
   after(() => broker.stop());
@@ -54,8 +55,10 @@ describe('large batches over HTTP on a broker with 1 GiB', { skip: skipUnlessLin
     await Promise.all([...times(6, (i) => readAll(i < 4 ? 'plain' : 'zipped')), broker.expectServing()]);
   });
 
-  test('a batch beyond the limit gets a non-retriable error', async () => {
-    const { status, text } = await broker.api('mallory').request('GET', '/topics/beyond/partitions/0/records');
+  test('a batch beyond the limit gets a non-retriable error, after the records before it', async () => {
+    const path = '/topics/beyond/partitions/0/records';
+    assert.equal(firstOffsetOf(await broker.api('mallory').request('GET', path)), 0);
+    const { status, text } = await broker.api('mallory').request('GET', `${path}?offset=1`);
     assert.equal(status, 422);
     assert.match(text, /more than 104857600 bytes after decompression.*Kafka client/);
   });

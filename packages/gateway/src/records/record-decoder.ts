@@ -112,6 +112,8 @@ export class RecordDecoder {
     try {
       bytes = uncompressedRecords(batch, this.#host.codecs, { maxDecompressedBytes });
     } catch (error) {
+      // A large or corrupt batch may fail the read, so return the records before it first.
+      if (found.records.length > 0) return false;
       if (!(error instanceof DecompressedTooLargeError)) throw error;
       return this.#readLarge(source, found);
     }
@@ -136,7 +138,7 @@ export class RecordDecoder {
   async #readLarge({ fetched, header, batch, memory }: Source, found: Found): Promise<boolean> {
     const { topic, partition } = fetched;
     const to = header.lastOffset + 1;
-    const limits = { maxRecords: Math.max(1, maxRecords - found.records.length), maxText: maxBytes, maxRecordText };
+    const limits = { maxRecords, maxText: maxBytes, maxRecordText };
     const range = { topic, partition, from: found.nextOffset, to };
     const { records, next } = await this.#host.decodeLarge({ ...range, ...limits, bytes: batch, owner: memory.owner });
     for (const { json, ...at } of records) {

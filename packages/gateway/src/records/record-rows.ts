@@ -5,7 +5,8 @@ import { Slices } from '@jackdaw/base';
 import type { ConsumedRecord } from '@jackdaw/client';
 import type { RouteResponse, Call } from '../http/call.ts';
 import { mediaTypeOf } from '../http/media-types.ts';
-import { decodeData, type DataFormat } from './data-formats.ts';
+import { RestError } from '../http/rest-error.ts';
+import { decodeData, type DataFormat, type DataSource } from './data-formats.ts';
 
 /** The response size limit. Escaping and schemas can make the JSON many times larger than the records. */
 const maxRowsBytes = 8 * 1024 * 1024;
@@ -16,7 +17,7 @@ export interface Rows {
   readonly count: number;
 }
 
-/** Builds the response. Throws if a record is not in the requested format. */
+/** Builds the response. It ends before a record that cannot be converted, and throws if that is the first one. */
 export async function rowsOf(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows> {
   for (;;) {
     const rowsOrSize = await fittingRows(call, records, format);
@@ -31,14 +32,16 @@ async function fittingRows(call: Call, records: readonly ConsumedRecord[], forma
   const slices = new Slices('records for an HTTP answer', host, { owner: scope.owner });
   const rows: string[] = [];
   let length = 0;
-  for (const { topic, partition, offset, key, value } of records) {
+  for (const record of records) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    const location = `of ${topic}-${partition} at offset ${offset}`;
-    const source = { record: `the record ${location}`, slices, schemas };
-    const keyText = await decodeData(format, key, { what: `the key ${location}`, ...source });
-    const valueText = await decodeData(format, value, { what: `the value ${location}`, ...source });
-    const data = `"key":${keyText},"value":${valueText}`;
-    const row = `{"topic":${JSON.stringify(topic)},${data},"partition":${partition},"offset":${offset}}`;
+    let row: string;
+    try {
+      row = await rowOf(record, format, { slices, schemas });
+    } catch (error) {
+      // Return the records before this one. A client that skips the offset named in the error would otherwise miss them.
+      if (rows.length > 0 && error instanceof RestError) break;
+      throw error;
+    }
     const size = Buffer.byteLength(row) + 1;
     length += size;
     if (rows.length === 0) {
@@ -48,4 +51,16 @@ async function fittingRows(call: Call, records: readonly ConsumedRecord[], forma
   }
   scope.signal.throwIfAborted();
   return { answer: { status: 200, text: `[${rows.join(',')}]`, contentType: mediaTypeOf(format) }, count: rows.length };
+}
+
+async function rowOf(
+  { topic, partition, offset, key, value }: ConsumedRecord,
+  format: DataFormat,
+  { slices, schemas }: Pick<DataSource, 'slices' | 'schemas'>,
+): Promise<string> {
+  const location = `of ${topic}-${partition} at offset ${offset}`;
+  const source = { record: `the record ${location}`, slices, schemas };
+  const keyText = await decodeData(format, key, { what: `the key ${location}`, ...source });
+  const valueText = await decodeData(format, value, { what: `the value ${location}`, ...source });
+  return `{"topic":${JSON.stringify(topic)},"key":${keyText},"value":${valueText},"partition":${partition},"offset":${offset}}`;
 }
