@@ -1,9 +1,17 @@
-/** Calls `visit` for every item, with limited concurrency. Rejects with the first error. */
+/**
+ * Calls `visit` for every item, with limited concurrency. After an error, no further visit starts, and the promise rejects with
+ * that error once those in progress have ended.
+ */
 export async function visitAll<T>(items: Iterable<T>, concurrency: number, visit: (item: T) => Promise<void>): Promise<void> {
-  const left = [...items];
-  let next = 0;
+  const left = [...items].values();
+  const errors: unknown[] = [];
   const work = async (): Promise<void> => {
-    for (let item = left[next++]; item !== undefined; item = left[next++]) await visit(item);
+    try {
+      for (let next = left.next(); next.done !== true && errors.length === 0; next = left.next()) await visit(next.value);
+    } catch (error) {
+      errors.push(error);
+    }
   };
   await Promise.all(Array.from({ length: concurrency }, work));
+  if (errors.length > 0) throw errors[0];
 }
