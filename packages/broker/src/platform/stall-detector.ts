@@ -12,6 +12,8 @@ import type { ThreadTimes } from './thread-time.ts';
 export interface Stall {
   /** What ran: an API, an HTTP path, a job, a timer or {@link unnamedWork}. `after …` means that work's promise continuations. */
   readonly work: string;
+  /** The start of a timer callback's source code, which identifies the timer in the log. */
+  readonly source?: string;
   readonly heldMs: number;
   /** This thread's CPU time, excluding garbage collection. */
   readonly computingMs: number;
@@ -154,7 +156,7 @@ export class StallDetector implements TurnWatch {
     const asleepMs = Math.max(0, heldMs - computingMs - (times.queuedMs - queuedMs));
     const diskMs = Math.min(asleepMs, this.#diskMs);
     const waitingMs = heldMs - computingMs - diskMs;
-    return { work: nameOf(this.#longest), heldMs, computingMs, diskMs, waitingMs, sinceMs, untilMs: times.nowMs };
+    return { ...labelOf(this.#longest), heldMs, computingMs, diskMs, waitingMs, sinceMs, untilMs: times.nowMs };
   }
 }
 
@@ -167,12 +169,10 @@ function withCollections({ sinceMs, untilMs, ...stall }: PendingStall, collectio
   return { ...stall, garbageMs, computingMs: computingMs - garbageMs };
 }
 
-function nameOf({ work, after }: Stretch): string {
-  if (work !== null) return textOf(work);
-  return after === null ? unnamedWork : `after ${textOf(after)}`;
-}
-
-/** Labels an unnamed callback with the start of its source code, as in `timer () => this.#beat()`. */
-function textOf(work: Work): string {
-  return typeof work === 'string' ? work : `timer ${work.toString().replace(/\s+/g, ' ').slice(0, maxSourceLength)}`;
+function labelOf({ work, after }: Stretch): Pick<Stall, 'work' | 'source'> {
+  const cause = work ?? after;
+  if (cause === null) return { work: unnamedWork };
+  const prefix = work === null ? 'after ' : '';
+  if (typeof cause === 'string') return { work: prefix + cause };
+  return { work: `${prefix}timer`, source: cause.toString().replace(/\s+/g, ' ').slice(0, maxSourceLength) };
 }

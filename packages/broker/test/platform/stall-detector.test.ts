@@ -110,7 +110,7 @@ test('unnamed work is counted, and asynchronous work can be named afterward', ()
   );
 });
 
-test('a timer is named by its source unless it runs named work, and the outermost name wins', () => {
+test('the source of a timer is not part of its name, and the outermost named work in it wins', () => {
   const loop = new FakeLoop();
   const unnamed = loop.detector.begin(() => loop.idle(1));
   loop.compute(30);
@@ -122,8 +122,11 @@ test('a timer is named by its source unless it runs named work, and the outermos
   loop.detector.end(outer);
   loop.look();
   assert.deepEqual(
-    loop.settled().map(({ work }) => work),
-    ['timer () => loop.idle(1)', 'retention'],
+    loop.settled().map(({ work, source }) => [work, source]),
+    [
+      ['timer', '() => loop.idle(1)'],
+      ['retention', undefined],
+    ],
   );
 });
 
