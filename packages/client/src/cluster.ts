@@ -9,7 +9,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import { Connection, type CallOptions } from './connection.ts';
 import { errorText } from './error-texts.ts';
-import { ConnectionError, expectSuccess, isRetriable, KafkaError, TimeoutError } from './errors.ts';
+import { ConnectionError, describeError, expectSuccess, isRetriable, KafkaError, TimeoutError } from './errors.ts';
 import { overdueAfterMs, whileOverdue, type LeaderWatch } from './leader-watch.ts';
 import { findPartition, toMetadata, type ClusterMetadata, type LeaderAndEpoch, type TopicMetadata } from './metadata.ts';
 import { formatAddress, resolveOptions, type ClientOptions, type ResolvedOptions } from './options.ts';
@@ -278,7 +278,7 @@ export class Cluster {
         const backoffMs = this.backoffMs(failures);
         if (!isRetriable(error) || this.#isClosed || options.signal?.aborted === true) throw error;
         if (this.#nowMs() - startMs + backoffMs > deadlineMs) {
-          throw new TimeoutError(`${options.what}: timed out after ${deadlineMs} ms; last error: ${messageOf(error)}`, {
+          throw new TimeoutError(`${options.what}: timed out after ${deadlineMs} ms; last error: ${describeError(error)}`, {
             cause: error,
           });
         }
@@ -428,8 +428,4 @@ interface SendOptions {
 
 function isReadOnly(api: AnyApi): boolean {
   return /^(ApiVersions|Describe|FindCoordinator|List|Metadata)/.test(apiNameOf(api));
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -47,6 +47,12 @@ export class UnsupportedError extends Error {
   override readonly name = 'UnsupportedError';
 }
 
+/** Returns the error's message, preceded by the name of its Kafka error code if it has one. */
+export function describeError(error: unknown): string {
+  if (error instanceof KafkaError) return `${error.codeName}: ${error.message}`;
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** Throws the code as a {@link KafkaError} unless it is 0. */
 export function expectSuccess(code: number, detail?: string | null): void {
   if (code !== 0) throw new KafkaError(code, detail);

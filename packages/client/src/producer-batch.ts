@@ -39,6 +39,8 @@ export class ProducerBatch {
   baseSequence = -1;
   /** The number of times that the batch has been sent. */
   attempts = 0;
+  /** The names of the retriable errors that those attempts got, for the message of a timeout. */
+  retriedErrors: Set<string> | null = null;
   /** The topic id that was used for the last attempt. */
   topicId: string | undefined;
   #encoded: Uint8Array | undefined;

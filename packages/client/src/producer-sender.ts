@@ -10,7 +10,7 @@ import type { Timer } from '@jackdaw/base';
 import { ErrorCode, zeroUuid, type ProduceRequestDraft, type ProduceResponse } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
-import { expectSuccess, isRetriable, KafkaError, TimeoutError } from './errors.ts';
+import { describeError, expectSuccess, isRetriable, KafkaError, TimeoutError } from './errors.ts';
 import type { ClientPlatform } from './platform.ts';
 import { noIdentity, type PartitionQueue, type ProducerBatch, type ProducerIdentity } from './producer-batch.ts';
 import type { CompressionName } from './producer-options.ts';
@@ -180,8 +180,9 @@ export class ProducerSender {
 
   #expiryError(batch: ProducerBatch): TimeoutError {
     const { topic, partition } = batch.queue;
-    const last = this.#lastError === undefined ? '' : `; last: ${this.#lastError.message}`;
-    const text = `${topic}-${partition}: not acknowledged within ${this.#setup.options.deliveryTimeoutMs} ms${last}`;
+    const retried = batch.retriedErrors === null ? '' : `; retried after ${[...batch.retriedErrors].join(', ')}`;
+    const last = this.#lastError === undefined ? '' : `; last: ${describeError(this.#lastError)}`;
+    const text = `${topic}-${partition}: not acknowledged within ${this.#setup.options.deliveryTimeoutMs} ms${retried}${last}`;
     return new TimeoutError(text, { cause: this.#lastError });
   }
 
@@ -376,6 +377,7 @@ export class ProducerSender {
     const isOutOfOrder = code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
     const mayRetry = isRetriable(error) || (isOutOfOrder && batch.queue.hasEarlier(batch));
     const isExpired = this.#nowMs() - batch.createdAtMs > this.#setup.options.deliveryTimeoutMs;
+    if (mayRetry) (batch.retriedErrors ??= new Set()).add(error instanceof KafkaError ? error.codeName : error.name);
     if (mayRetry && !isExpired) {
       batch.queue.requeue(batch);
       if ((this.#leaderOf(batch.queue) ?? sentTo) === sentTo) this.#pauseFor(() => this.#refreshMetadata());

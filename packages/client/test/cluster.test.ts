@@ -38,7 +38,10 @@ test('a retriable error is retried until the deadline, and the timeout reports t
   );
   assert.deepEqual([result, attempts], ['done', 4]);
   const failing = cluster.retrying(() => Promise.reject(new KafkaError(ErrorCode.NOT_CONTROLLER)), { what: 'try for ever' });
-  await assert.rejects(failing, /try for ever: timed out after 400 ms; last error: the broker is not the controller/);
+  await assert.rejects(
+    failing,
+    /try for ever: timed out after 400 ms; last error: NOT_CONTROLLER: the broker is not the controller/,
+  );
   await cluster.close();
   await broker.close();
 });
