@@ -55,9 +55,12 @@ function isAbsoluteProgram(program: string): boolean {
   return /^(node )?["']?(\/|[A-Za-z]:\\)/.test(program);
 }
 
+/** A command in backticks. A backtick within a quoted argument does not end it. */
+const quotedCommand = /`jackdaw ((?:'[^']*'|"[^"]*"|\\'|\\(?!')|[^`'"\\])+)`/g;
+
 /** Rewrites each backticked `jackdaw` command in the text so that it can be run as printed. */
 export function expandCommands(text: string, call: Invocation): string {
-  return text.replace(/`jackdaw ([^`]+)`/g, (_whole, commandArgs: string) => `\`${completeCommand(commandArgs, call)}\``);
+  return text.replace(quotedCommand, (_whole, commandArgs: string) => `\`${completeCommand(commandArgs, call)}\``);
 }
 
 /** Builds a runnable command line from the arguments that follow `jackdaw`. */

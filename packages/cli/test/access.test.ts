@@ -105,6 +105,15 @@ test('passwords are read from a file, standard input or, with a warning, the com
   ]);
 });
 
+test('the hint of user delete quotes the name for the shell', { skip: process.platform === 'win32' }, async () => {
+  await run('user create a;b --password-file -', 'secret');
+  await expectOutputs([
+    ['acl allow User:a;b read --topic t', 0, /allowed/],
+    ['user delete a;b', 0, /acl remove 'User:a;b'/],
+  ]);
+  await run('acl remove User:a;b --yes');
+});
+
 test('quotas can be set, listed in table and Kafka formats, and removed', async () => {
   await expectOutputs([
     ['quota set produce=10MB consume=20MiB/s --user alice', 0, /user alice +9\.5 MiB\/s +20 MiB\/s/],

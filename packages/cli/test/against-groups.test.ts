@@ -147,6 +147,13 @@ test('each record of a share group is printed once unless it is released', { ski
   assert.match(deleted.stdout, /Deletion of requested share groups \('.*'\) was successful/);
 });
 
+test('hints quote the group id for the shell', { skip: skip || process.platform === 'win32' }, async () => {
+  for (const options of [['--offset=3'], ['--share', '--from-beginning'], ['--share', '--isolation-level=read_committed']]) {
+    const { stderr } = await jackdaw(['consume', topic, '-b', bootstrap, '-g', 'my $group', ...options]);
+    assert.match(stderr, /^hint: .* group (reset-offsets|config set) 'my \$group'/m);
+  }
+});
+
 test('--share rejects filter, start offset and isolation level options', { skip }, async () => {
   for (const [option, reason] of [
     ['--filter=true', /the group would lose the records/],

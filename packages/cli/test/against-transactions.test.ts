@@ -48,6 +48,9 @@ test('an open transaction can be listed, described and aborted', { skip }, async
   const producer = await TransactionalProducer.open(cluster, { transactionalId });
   producer.begin();
   await producer.send({ topic, value: 'open' });
+  const consume = `consume ${topic} --isolation-level read_committed`;
+  assert.equal(await committed(), '1\n2\n', '--exit ends at the last stable offset');
+  assert.equal((await run(`${consume} --range 0:0-100`)).stdout, '1\n2\n');
   assert.ok((await run('transaction list --state Ongoing -o name')).stdout.split('\n').includes(transactionalId));
   const described = JSON.parse((await run(`transaction describe ${transactionalId} -o json`)).stdout) as TransactionDescription[];
   assert.equal(described[0]?.state, 'Ongoing');

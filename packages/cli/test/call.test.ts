@@ -35,6 +35,12 @@ test('a suggested command repeats the connection options and masks secrets', () 
   assert.equal(completeCommand('dev down', dev), String.raw`npx jackdaw dev down --data-dir 'it'\''s here'`);
 });
 
+test('a backtick in a quoted argument does not end a suggested command', () => {
+  const call = { program: 'jackdaw', connection: ' -b prod:9092', place: '', directory: null };
+  const command = `jackdaw acl remove ${shellQuote("User:it's `id`", 'linux')}`;
+  assert.equal(expandCommands(`run \`${command}\``, call), `run \`${command} -b prod:9092\``);
+});
+
 test('arguments are quoted for the shell of each platform', () => {
   assert.deepEqual(
     ['a-b/c.d', 'a b', '$x'].map((word) => shellQuote(word, 'linux')),

@@ -2,7 +2,7 @@
  * Tests that a broker that crashes right after each start is not restarted forever (B18).
  */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -42,8 +42,19 @@ test('B18: after ten consecutive fast crashes, startup fails and reports the las
 test('B18: a long run or a clean shutdown resets the crash count', () => {
   const directory = newDirectory();
   for (let i = 0; i < 3 * maxFastCrashes; i++) crashAfter(directory, i % maxFastCrashes === 7 ? fastCrashMs : 100);
-  new CrashLoop(directory, () => 0).onStopped();
+  new CrashLoop(directory, () => 0).reset();
   for (let i = 0; i < maxFastCrashes; i++) crashAfter(directory, 0);
+});
+
+test('B18: a long run resets the crash count even if the broker is then killed', (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const directory = newDirectory();
+  for (let i = 0; i < maxFastCrashes - 1; i++) crashAfter(directory, 100);
+  new CrashLoop(directory, () => 0).resetWhenStable();
+  t.mock.timers.tick(fastCrashMs - 1);
+  assert.ok(existsSync(join(directory, 'crashes.json')));
+  t.mock.timers.tick(1);
+  for (let i = 0; i < maxFastCrashes; i++) crashAfter(directory, 100);
 });
 
 test('B18: a corrupt or unwritable crash file does not prevent startup', () => {

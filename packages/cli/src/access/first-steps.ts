@@ -40,6 +40,6 @@ function allowing(name: string): string {
  * Formats a user name as a `jackdaw acl` argument. Adds `User:` if the name could be mistaken for a principal type or an
  * option.
  */
-function principalArg(name: string): string {
+export function principalArg(name: string): string {
   return /^\w[\w.@-]*$/.test(name) ? name : shellQuote(`User:${name}`);
 }

@@ -8,7 +8,7 @@ import { listOffsets, listTopics, partitionKey, type Cluster, type ConsumedRecor
 import { defineCommand, type Context } from '../command.ts';
 import { printRecords } from '../consume/print-records.ts';
 import { openRanges } from '../consume/range-source.ts';
-import { openGroup, openPartitions, type RecordSource } from '../consume/record-source.ts';
+import { openGroup, openPartitions, type RecordSource, type SourceOptions } from '../consume/record-source.ts';
 import { openShare, shareChoiceOf } from '../consume/share-source.ts';
 import { exitCodes, MissingName, UsageError } from '../failure.ts';
 import { flag, integer, namesFrom, repeated, text } from '../input/options.ts';
@@ -81,7 +81,7 @@ export const command = defineCommand({
       write: (record: ConsumedRecord) => write(decoder.shown(record)),
       filter: filter && ((records: readonly ConsumedRecord[]) => filter(records.map(decoder.shown))),
     };
-    const ends = source.ends ?? (args.exit ? await endOffsets(cluster, source.partitions) : undefined);
+    const ends = source.ends ?? (args.exit ? await endOffsets(setup, source.partitions) : undefined);
     const limits = {
       maxMessages,
       timeoutMs: args['timeout-ms'] ?? Infinity,
@@ -135,10 +135,15 @@ function recordWriter(context: Context, { format, properties, decoder }: WriterC
   return kafkaWriter(given);
 }
 
-async function endOffsets(cluster: Cluster, partitions: readonly TopicPartition[]): Promise<Map<string, number>> {
+/** With `read_committed`, a partition ends at its last stable offset. */
+async function endOffsets(
+  { cluster, isolationLevel }: Pick<SourceOptions, 'cluster' | 'isolationLevel'>,
+  partitions: readonly TopicPartition[],
+): Promise<Map<string, number>> {
   const found = await listOffsets(
     cluster,
     partitions.map((one) => ({ ...one, at: 'latest' as const })),
+    { isolationLevel },
   );
   return new Map(found.map((one) => [partitionKey(one.topic, one.partition), one.offset]));
 }

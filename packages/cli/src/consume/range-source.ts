@@ -27,6 +27,7 @@ export async function openRanges(
   const logs = await listOffsets(
     cluster,
     ranges.map(({ partition }) => ({ topic, partition, at: 'latest' as const })),
+    { isolationLevel },
   );
   const ends = new Map(
     ranges.map(({ partition, to }, i) => [partitionKey(topic, partition), Math.min(to, logs[i]?.offset ?? to)]),

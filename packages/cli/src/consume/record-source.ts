@@ -5,6 +5,7 @@ import { Consumer, GroupConsumer, partitionKey, type Cluster, type ConsumedRecor
 import { ErrorCode } from '@jackdaw/protocol';
 import { UsageError } from '../failure.ts';
 import { startsOf, type OffsetRange } from '../input/start-offset.ts';
+import { shellQuote } from '../invocation.ts';
 
 export interface RecordSource {
   /** Warnings to show before the first record. */
@@ -52,7 +53,7 @@ export async function openPartitions({
     all.push(...(partitions ?? known).map((partition) => ({ topic, partition })));
   }
   const consumer = new Consumer(cluster, { isolationLevel, autoOffsetReset: 'earliest' });
-  const { assignments, warnings } = await startsOf(cluster, all, range);
+  const { assignments, warnings } = await startsOf({ cluster, isolationLevel }, all, range);
   consumer.assign(assignments);
   return {
     warnings,
@@ -72,7 +73,7 @@ export async function openGroup(options: SourceOptions, groupId: string): Promis
   if ((start !== 'earliest' && start !== 'latest') || range.untilTimestamp !== undefined) {
     throw new UsageError(
       'with --group, --offset must be start or end, and applies only to partitions without a committed offset',
-      `to change the group's offsets, use \`jackdaw group reset-offsets ${groupId}\``,
+      `to change the group's offsets, use \`jackdaw group reset-offsets ${shellQuote(groupId)}\``,
     );
   }
   const known = await cluster.fetchMetadata(topics);

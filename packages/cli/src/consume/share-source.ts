@@ -7,6 +7,7 @@
 import { ShareConsumer, type AcknowledgeType, type Cluster, type ConsumedRecord, type SharedRecord } from '@jackdaw/client';
 import { UsageError } from '../failure.ts';
 import type { RecordSource } from './record-source.ts';
+import { shellQuote } from '../invocation.ts';
 
 export interface ShareArgs {
   readonly share: boolean;
@@ -41,14 +42,14 @@ export function shareChoiceOf(args: ShareArgs & Readonly<Record<string, unknown>
   if (positionOption !== undefined) {
     throw new UsageError(
       `--${positionOption} cannot be combined with --share: all members share the group's position`,
-      `to start a new group at the earliest offset, run \`jackdaw group config set ${group} ` +
+      `to start a new group at the earliest offset, run \`jackdaw group config set ${shellQuote(group)} ` +
         'share.auto.offset.reset=earliest`',
     );
   }
   if (args['isolation-level'] === 'read_committed') {
     throw new UsageError(
       '--isolation-level cannot be combined with --share: it is a group config',
-      `\`jackdaw group config set ${group} share.isolation.level=read_committed\``,
+      `\`jackdaw group config set ${shellQuote(group)} share.isolation.level=read_committed\``,
     );
   }
   return { groupId: group, type: reject ? 'reject' : release ? 'release' : 'accept' };

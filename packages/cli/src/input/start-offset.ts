@@ -34,12 +34,19 @@ export interface Starts {
   readonly warnings: readonly string[];
 }
 
+interface Reader {
+  readonly cluster: Cluster;
+  readonly isolationLevel: 'read_uncommitted' | 'read_committed';
+}
+
 /** Resolves the start position for each partition, clamping offsets to the log's range. */
-export async function startsOf(cluster: Cluster, partitions: readonly TopicPartition[], { start }: OffsetRange): Promise<Starts> {
+export async function startsOf(reader: Reader, partitions: readonly TopicPartition[], { start }: OffsetRange): Promise<Starts> {
   if (typeof start !== 'number' && (typeof start !== 'object' || 'timestamp' in start))
     return { assignments: partitions.map((one) => ({ ...one, start })), warnings: [] };
-  const ends = await offsetsAt(cluster, partitions, 'latest');
-  const firsts = await offsetsAt(cluster, partitions, 'earliest');
+  // `-N` counts back from the end that this reader can see. Any other offset is valid up to the high watermark.
+  const isFromEnd = typeof start === 'object' && 'beforeEnd' in start;
+  const ends = await offsetsAt(isFromEnd ? reader : { ...reader, isolationLevel: 'read_uncommitted' }, partitions, 'latest');
+  const firsts = await offsetsAt(reader, partitions, 'earliest');
   const warnings: string[] = [];
   const assignments = partitions.map((one, i) => {
     const [first, end] = [firsts[i] as number, ends[i] as number];
@@ -55,11 +62,16 @@ export async function startsOf(cluster: Cluster, partitions: readonly TopicParti
   return { assignments, warnings };
 }
 
-async function offsetsAt(cluster: Cluster, partitions: readonly TopicPartition[], at: 'earliest' | 'latest'): Promise<number[]> {
+async function offsetsAt(
+  { cluster, isolationLevel }: Reader,
+  partitions: readonly TopicPartition[],
+  at: 'earliest' | 'latest',
+): Promise<number[]> {
   return (
     await listOffsets(
       cluster,
       partitions.map(({ topic, partition }) => ({ topic, partition, at })),
+      { isolationLevel },
     )
   ).map((found) => found.offset);
 }

@@ -11,6 +11,7 @@ import { preview, type PreviewedTopic } from '../../mirror/preview.ts';
 import { keptProperties } from '../../mirror/source-properties.ts';
 import { sourceProperties } from '../../settings.ts';
 import type { Listing } from '../../output/output.ts';
+import { shellQuote } from '../../invocation.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -64,7 +65,9 @@ export const command = defineCommand({
     const changes = Array.from(settings, ([key, value]): ConfigChange => ({ key, value, operation: 'set' }));
     const { error } = await alterConfigs(target, { type: 'mirror', name: args.name }, changes);
     if (error !== undefined) throw error;
-    context.out.note(`started mirror ${args.name}; follow its progress with \`jackdaw mirror status ${args.name} --watch\``);
+    context.out.note(
+      `started mirror ${args.name}; follow its progress with \`jackdaw mirror status ${shellQuote(args.name)} --watch\``,
+    );
   },
 });
 

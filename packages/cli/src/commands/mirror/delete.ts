@@ -5,6 +5,7 @@ import { describeConfigs, mirroredTopics } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { CommandError } from '../../failure.ts';
 import { changeMirror } from '../../mirror/change-mirror.ts';
+import { shellQuote } from '../../invocation.ts';
 
 export const command = defineCommand({
   build: (yargs) => yargs.positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' }),
@@ -15,7 +16,7 @@ export const command = defineCommand({
       const some = topics.slice(0, 3).map(({ topic }) => topic);
       const names = topics.length > some.length ? `${some.join(', ')} and ${topics.length - some.length} more` : some.join(', ');
       throw new CommandError('MIRROR_IN_USE', `mirror ${name} is still copying ${names}`, {
-        hint: `promote them with \`jackdaw mirror promote ${name}\`, or delete them`,
+        hint: `promote them with \`jackdaw mirror promote ${shellQuote(name)}\`, or delete them`,
       });
     }
     const [settings] = await describeConfigs(cluster, [{ type: 'mirror', name }]);

@@ -19,6 +19,7 @@ import { confirm } from '../../input/confirm.ts';
 import { flag } from '../../input/options.ts';
 import { expectMirror } from '../../mirror/change-mirror.ts';
 import { printOutcomes } from '../../outcomes.ts';
+import { shellQuote } from '../../invocation.ts';
 
 const intervalMs = 300;
 const remindMs = 5_000;
@@ -56,7 +57,7 @@ async function expectRunning(cluster: Cluster, mirror: string): Promise<void> {
   const [configs] = await describeConfigs(cluster, [{ type: 'mirror', name: mirror }], { keys: ['mirror.state'] });
   if (configs?.entries[0]?.value !== 'paused') return;
   throw new CommandError('MIRROR_PAUSED', `mirror ${mirror} is paused, so it cannot copy the remaining records`, {
-    hint: `run \`jackdaw mirror resume ${mirror}\`, or pass --now to promote without them`,
+    hint: `run \`jackdaw mirror resume ${shellQuote(mirror)}\`, or pass --now to promote without them`,
   });
 }
 

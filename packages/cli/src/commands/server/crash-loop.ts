@@ -59,8 +59,12 @@ export class CrashLoop {
     }
   }
 
-  /** Resets the count after a clean shutdown. */
-  onStopped(): void {
+  /** Resets the count once the broker has run for {@link fastCrashMs}, in case it is later killed instead of stopped. */
+  resetWhenStable(): void {
+    setTimeout(() => this.reset(), fastCrashMs).unref();
+  }
+
+  reset(): void {
     try {
       removeFile(this.#path);
     } catch {

@@ -30,6 +30,7 @@ export const command: Command = defineCommand({
     await tuneHeap();
     const crashLoop = new CrashLoop(loaded.config.logDirs[0] ?? loaded.config.metadataLogDir, () => performance.now());
     crashLoop.expectBelowLimit();
+    crashLoop.resetWhenStable();
     process.on('uncaughtExceptionMonitor', (error) => crashLoop.onCrash(error));
     const startBroker = await fromBroker('startBroker');
     const fatal = new AbortController();
@@ -63,7 +64,7 @@ export const command: Command = defineCommand({
       if (!(error instanceof CommandError) || error.code !== idTaken) crashLoop.onCrash(fatal.signal.reason);
       throw error;
     }
-    crashLoop.onStopped();
+    crashLoop.reset();
     return exitCodes.done;
   },
 });

@@ -5,6 +5,7 @@
 import { findHangingTransactions } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { duration, namesFrom } from '../../input/options.ts';
+import { shellQuote } from '../../invocation.ts';
 
 /** The default `transaction.max.timeout.ms`. Any older transaction should already have been aborted. */
 const defaultAgeMs = 900_000;
@@ -37,7 +38,7 @@ export const command = defineCommand({
     });
     const [first] = rows;
     if (first === undefined) return;
-    const abortOptions = `--topic ${first.topic} --partition ${first.partition} --start-offset ${first.transactionStart}`;
+    const abortOptions = `--topic ${shellQuote(first.topic)} --partition ${first.partition} --start-offset ${first.transactionStart}`;
     context.out.note(`to abort the first one: \`jackdaw transaction abort ${abortOptions}\``);
   },
 });

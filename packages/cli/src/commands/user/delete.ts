@@ -3,6 +3,7 @@
  */
 import { deleteUser, listAcls, type Cluster } from '@jackdaw/client';
 import { allAcls } from '../../access/authorizer-settings.ts';
+import { principalArg } from '../../access/first-steps.ts';
 import { expectUser } from '../../access/user-options.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { MissingName } from '../../failure.ts';
@@ -30,6 +31,7 @@ export const command = defineCommand({
 /** Reports the user's remaining ACLs, which a future user with the same name would inherit. */
 async function reportRemainingAcls(context: Context, cluster: Cluster, name: string): Promise<void> {
   const left = await listAcls(cluster, { principal: `User:${name}` }, allAcls).catch(() => []);
-  if (left.length > 0)
-    context.out.note(`${left.length} ACL(s) still refer to User:${name}; remove them with \`jackdaw acl remove ${name}\``);
+  if (left.length === 0) return;
+  const remedy = `remove them with \`jackdaw acl remove ${principalArg(name)}\``;
+  context.out.note(`${left.length} ACL(s) still refer to User:${name}; ${remedy}`);
 }
