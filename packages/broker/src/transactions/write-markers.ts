@@ -8,7 +8,8 @@
  */
 import type { EndOfTransaction } from '@jackdaw/coordinator';
 import { encodeEndTxnMarker, ErrorCode, type WriteTxnMarkersRequest, type WriteTxnMarkersResponseDraft } from '@jackdaw/protocol';
-import { findLeaderPartition, findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
+import type { PartitionLeader } from '@jackdaw/replication';
+import { findLeaderPartition, findTopic } from '../replica/topic-lookup.ts';
 import { startInSlices } from '../time/start-in-slices.ts';
 import type { TransactionalBroker } from './transactional-broker.ts';
 import { offsetsTopic } from '../groups/group-service.ts';
@@ -18,6 +19,17 @@ type Marker = WriteTxnMarkersRequest['markers'][number];
 interface PartitionResult {
   readonly partitionIndex: number;
   errorCode: number;
+}
+
+/** The markers that a request has appended to one partition. They share one wait, because there can be thousands. */
+interface AppendedMarkers {
+  endOffset: number;
+  readonly results: PartitionResult[];
+}
+
+interface AppendedMarker {
+  readonly leader: PartitionLeader;
+  readonly endOffset: number;
 }
 
 export async function writeMarkers(
@@ -37,17 +49,32 @@ export async function writeMarkers(
   const writes = results.flatMap(({ marker, topics }) =>
     topics.flatMap(({ name, partitions }) => partitions.map((result) => ({ marker, topic: name, result }))),
   );
-  await startInSlices({ work: 'transaction markers', loop: broker }, writes, async ({ marker, topic, result }) => {
-    result.errorCode = await writeMarker(broker, marker, { topic, partition: result.partitionIndex });
+  const appended = new Map<PartitionLeader, AppendedMarkers>();
+  const slicing = { work: 'transaction markers', loop: broker };
+  await startInSlices(slicing, writes, async ({ marker, topic, result }) => {
+    const outcome = writeMarker(broker, marker, { topic, partition: result.partitionIndex });
+    if (typeof outcome === 'number') result.errorCode = outcome;
+    else if (outcome instanceof Promise) result.errorCode = await outcome;
+    else {
+      const ofPartition = appended.get(outcome.leader) ?? { endOffset: 0, results: [] };
+      ofPartition.endOffset = outcome.endOffset;
+      ofPartition.results.push(result);
+      appended.set(outcome.leader, ofPartition);
+    }
+  });
+  await startInSlices(slicing, [...appended], async ([leader, ofPartition]) => {
+    const errorCode = await whenReplicated(broker, leader, ofPartition.endOffset);
+    for (const result of ofPartition.results) result.errorCode = errorCode;
   });
   return { markers: results.map(({ marker, topics }) => ({ producerId: marker.producerId, topics })) };
 }
 
+/** Returns the marker that has yet to be replicated, or the final error code. */
 function writeMarker(
   broker: TransactionalBroker,
   marker: Marker,
   { topic, partition }: { readonly topic: string; readonly partition: number },
-): Promise<number> | number {
+): AppendedMarker | Promise<number> | number {
   const found = findTopic(broker.image(), { name: topic, id: '' });
   if (typeof found === 'number') return found;
   const leaderPartition = findLeaderPartition(broker, found, partition);
@@ -60,7 +87,7 @@ function writeMarker(
   const { transactionVersion, ...end } = endOf(marker);
   const batch = encodeEndTxnMarker({ ...end, timestamp: broker.clock.wallMs() });
   const result = leaderPartition.replica.append(leaderPartition.leader, batch, { origin: 'coordinator', transactionVersion });
-  return result.kind === 'error' ? result.error : whenReplicated(broker, leaderPartition, result.lastOffset + 1);
+  return result.kind === 'error' ? result.error : { leader: leaderPartition.leader, endOffset: result.lastOffset + 1 };
 }
 
 function endOf({ transactionResult: isCommit, ...marker }: Marker): EndOfTransaction {
@@ -68,7 +95,7 @@ function endOf({ transactionResult: isCommit, ...marker }: Marker): EndOfTransac
   return { producerId, producerEpoch, coordinatorEpoch, transactionVersion, isCommit };
 }
 
-function whenReplicated(broker: TransactionalBroker, { leader }: LeaderPartition, endOffset: number): Promise<number> {
+function whenReplicated(broker: TransactionalBroker, leader: PartitionLeader, endOffset: number): Promise<number> {
   return new Promise((resolve) => {
     const timeoutMs = broker.config.view.number('request.timeout.ms');
     const timer = broker.timers.setTimer(timeoutMs, () => {

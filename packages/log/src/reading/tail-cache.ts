@@ -13,6 +13,9 @@ const minShareOfBuffer = 0.5;
 /** A smaller append is copied out of its buffer, unless the buffer is at most this fraction of the total limit. */
 const maxShareOfLimit = 1 / 16;
 
+/** Roughly the memory of an entry's objects. It limits the number of entries, because a batch can be far smaller than that. */
+const bytesPerEntry = 512;
+
 export interface TailEntry {
   baseOffset: Offset;
   /** Offset after the last record. */
@@ -39,6 +42,7 @@ export class TailCacheBudget {
   readonly maxTotalBytes: number;
   readonly maxBytesPerLog: number;
   #totalBytes = 0;
+  #entries = 0;
   #oldest: Node | null = null;
   #newest: Node | null = null;
 
@@ -60,11 +64,15 @@ export class TailCacheBudget {
     if (this.#newest === null) this.#oldest = node;
     else this.#newest.newer = node;
     this.#newest = node;
-    while (this.#totalBytes > this.maxTotalBytes && this.#oldest !== null) this.#oldest.owner.dropOldest();
+    this.#entries++;
+    while (Math.max(this.#totalBytes, this.#entries * bytesPerEntry) > this.maxTotalBytes && this.#oldest !== null) {
+      this.#oldest.owner.dropOldest();
+    }
   }
 
   /** @internal Called by TailCache. */
   unlink(node: Node): void {
+    this.#entries--;
     if (node.older === null) this.#oldest = node.newer;
     else node.older.newer = node.newer;
     if (node.newer === null) this.#newest = node.older;
@@ -161,7 +169,7 @@ export class TailCache {
     this.#release(node);
     // Release the bytes now. The array slot is removed later, in bulk.
     node.bytes = noBytes;
-    if (this.#dropped > 64 && this.#dropped * 2 > this.#nodes.length) this.#compact();
+    if (this.#dropped > 8 && this.#dropped * 2 > this.#nodes.length) this.#compact();
   }
 
   #release(node: Node): void {

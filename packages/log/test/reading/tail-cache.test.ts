@@ -48,6 +48,15 @@ test('above the shared limit, the oldest entry of any log is evicted first', () 
   assert.deepEqual([one.indexOf(0), other.indexOf(0), budget.totalBytes], [-1, 0, 3 * kib]);
 });
 
+test('the objects of tiny batches, such as transaction markers, count toward the shared limit', () => {
+  const budget = new TailCacheBudget({ maxTotalBytes: 64 * kib, maxBytesPerLog: 64 * kib });
+  const cache = new TailCache(budget);
+  for (let offset = 0; offset < 500; offset++) cache.append(entry(offset, new Uint8Array(78)));
+  assert.equal(cache.sizeBytes, 128 * 78);
+  assert.equal(cache.indexOf(371), -1);
+  assert.equal(cache.at(cache.indexOf(372))?.baseOffset, 372);
+});
+
 test('a truncation evicts the entries above it', () => {
   const budget = new TailCacheBudget({ maxTotalBytes: 4 * kib, maxBytesPerLog: 4 * kib });
   const cache = new TailCache(budget);
