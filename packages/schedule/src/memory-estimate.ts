@@ -14,12 +14,26 @@ export function idBytes(id: string | null): number {
   return id === null ? 0 : 100 + id.length;
 }
 
-/** Returns the memory that a batch adds. Cancellations take none, unless they are held until their transaction commits. */
+/**
+ * Returns the memory to reserve for a batch, including a route for each target but the first. Most batches have one target,
+ * whose route already exists.
+ */
 export function plannedBytes(records: readonly PlannedRecord[], isTransactional: boolean): number {
+  const targets = new Set<string>();
+  return recordsBytes(records, isTransactional, targets) + routeBytes * Math.max(0, targets.size - 1);
+}
+
+/**
+ * Returns the memory of the records without their routes, and adds their targets to `targets`. Cancellations take none, unless
+ * they are held until their transaction commits.
+ */
+export function recordsBytes(records: readonly PlannedRecord[], isTransactional: boolean, targets: Set<string>): number {
   let bytes = 0;
-  for (const { dueMs, id } of records) {
+  for (const { dueMs, target, id } of records) {
+    const isCancellation = id !== null && dueMs < 0;
+    if (!isCancellation) targets.add(target);
     if (isTransactional) bytes += stagedRecordBytes + idBytes(id);
-    else if (id === null || dueMs >= 0) bytes += recordBytes + idBytes(id);
+    else if (!isCancellation) bytes += recordBytes + idBytes(id);
   }
   return bytes;
 }

@@ -16,7 +16,7 @@ import {
   isTransactionalBatch,
   readEndTxnMarker,
 } from '@jackdaw/protocol';
-import { idBytes, offsetEntryBytes, plannedBytes, recordBytes, routeBytes } from './memory-estimate.ts';
+import { idBytes, offsetEntryBytes, recordBytes, recordsBytes, routeBytes } from './memory-estimate.ts';
 import {
   readNote,
   type CancelledNote,
@@ -95,7 +95,8 @@ export class SchedulePartition {
   #written: { readonly notes: WrittenNote[]; endOffset: Offset } = { notes: [], endOffset: -1 };
   /** The records of open transactions, by producer ID. */
   readonly #staged = new Map<number, Entry[]>();
-  readonly #stagedBytes = new Map<number, number>();
+  /** The memory of each open transaction's records, and its targets, for which a commit may create routes. */
+  readonly #stagedSizes = new Map<number, { bytes: number; readonly targets: Set<string> }>();
   /** Indexes the pending records that have a `deliver-id`. */
   readonly #byId = new SplitMap<string, Offset>(partOfText);
   readonly #idOf = new SplitMap<Offset, string>(rangeOf);
@@ -131,7 +132,8 @@ export class SchedulePartition {
       yield [name.writer, routeBytes + (heap.size + taken.length) * bytesPerRecord];
     }
     for (const [producerId, [first]] of this.#staged) {
-      if (first !== undefined) yield [first.writer, this.#stagedBytes.get(producerId) ?? 0];
+      const size = this.#stagedSizes.get(producerId);
+      if (first !== undefined && size !== undefined) yield [first.writer, size.bytes + routeBytes * size.targets.size];
     }
   }
 
@@ -269,9 +271,10 @@ export class SchedulePartition {
     const staged = isTransactionalBatch(batch, 0) ? (this.#staged.get(batchProducerId(batch, 0)) ?? []) : null;
     if (staged !== null) {
       const producerId = batchProducerId(batch, 0);
-      const bytes = notes.reduce((sum, { records }) => sum + plannedBytes(records, true), 0);
+      const size = this.#stagedSizes.get(producerId) ?? { bytes: 0, targets: new Set<string>() };
+      for (const { records } of notes) size.bytes += recordsBytes(records, true, size.targets);
       this.#staged.set(producerId, staged);
-      this.#stagedBytes.set(producerId, (this.#stagedBytes.get(producerId) ?? 0) + bytes);
+      this.#stagedSizes.set(producerId, size);
     }
     let offset = baseOffset;
     for (const { records } of notes) {
@@ -288,7 +291,7 @@ export class SchedulePartition {
     if (marker === null) return;
     const entries = this.#staged.get(marker.producerId) ?? [];
     this.#staged.delete(marker.producerId);
-    this.#stagedBytes.delete(marker.producerId);
+    this.#stagedSizes.delete(marker.producerId);
     if (marker.isCommit) for (const entry of entries) this.#add(entry);
   }
 

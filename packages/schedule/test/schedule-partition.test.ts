@@ -18,6 +18,7 @@ import {
   encodeDecision,
   encodeNotes,
   encodeWritten,
+  plannedBytes,
   SchedulePartition,
   type PlannedRecord,
   type RoundNote,
@@ -370,3 +371,17 @@ for (let seed = 1; seed <= 20; seed++) {
     assert.equal(leader.state.waiting, 0);
   });
 }
+
+test('the memory reserved for a batch covers the routes to its targets, also in an open transaction', () => {
+  const records = Array.from({ length: 50 }, (_, index) => ({ dueMs: 1_000, target: `topic-${index}`, id: null }));
+  const usedBytes = (log: Log): number => [...new Leader(log).state.sizes()].reduce((sum, [, bytes]) => sum + bytes, 0);
+  const plain = new Log();
+  plain.schedule(records);
+  assert.equal(usedBytes(plain) - plannedBytes(records, false), 2_000, 'only the first route is not reserved');
+  const open = new Log();
+  open.schedule(records, 7);
+  assert.ok(usedBytes(open) >= usedBytes(plain));
+  open.schedule(records, 7);
+  assert.ok(usedBytes(open) < 1.5 * usedBytes(plain), 'a transaction counts each target once');
+  assert.equal(plannedBytes([{ dueMs: -1, target: '', id: 'cancelled' }], false), 0);
+});
