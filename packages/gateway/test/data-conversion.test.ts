@@ -48,3 +48,20 @@ test('writing a sparse Protobuf record does not spell out its defaults', () => {
   assert.equal(new DataConverter('quick').convert(task(100))?.problem, '');
   assert.match(converter.convert(task(3_000))?.problem ?? '', /could not be read over HTTP/);
 });
+
+function writeWith(effort: 'quick' | 'full', text: string, value: object) {
+  const task = { schema: { ...schema, text }, to: 'write', bytes: Buffer.from(JSON.stringify(value)) } as const;
+  return new DataConverter(effort).convert(task);
+}
+
+test('an ordinary record of a wide Protobuf message is written without a worker thread', () => {
+  const wide = Array.from({ length: 100 }, (_, i) => `string f${i} = ${i + 1};`).join(' ');
+  assert.equal(writeWith('quick', `syntax = "proto3"; message M { ${wide} }`, { f0: 'x'.repeat(4_000) })?.problem, '');
+});
+
+test('a small Protobuf record is not written if its enum names make it too large to read', () => {
+  const text = `syntax = "proto3"; message M { repeated E e = 1; } enum E { ${'A'.repeat(1_000)} = 0; }`;
+  const problemOf = (count: number) => writeWith('full', text, { e: Array.from({ length: count }, () => 0) })?.problem;
+  assert.equal(problemOf(6_000), '');
+  assert.match(problemOf(6_300) ?? '', /could not be read over HTTP/);
+});

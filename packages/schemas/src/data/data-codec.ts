@@ -63,6 +63,7 @@ export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): Data
     },
     expectReadable(record) {
       const data = record.subarray(headerSize);
+      if (form.isSurelyReadable?.(data) === true) return;
       // Spelling out the defaults of a wide message costs far more than encoding it, so it is done only near the limit.
       const sparse = form.decodeSparse?.(data);
       if (sparse !== undefined && limitedJsonText(sparse.json, effort).length + sparse.maxDefaultsLength <= maxDecodedLength)

@@ -6,6 +6,8 @@ export interface DataForm {
   encode(json: unknown): Uint8Array;
   /** Throws only InvalidDataError for invalid bytes, however malformed they are. */
   decode(bytes: Uint8Array): unknown;
+  /** True if bytes that `encode` has returned are certain to decode within the limits. False if that is unknown. */
+  isSurelyReadable?(bytes: Uint8Array): boolean;
   /** Like `decode`, for a format that fills in defaults. It leaves them out, and returns an upper bound of their JSON length. */
   decodeSparse?(bytes: Uint8Array): { readonly json: unknown; readonly maxDefaultsLength: number };
 }

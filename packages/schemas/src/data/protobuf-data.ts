@@ -16,6 +16,7 @@ import { ByteWriter } from './byte-writer.ts';
 import type { DataForm } from './data-form.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
+import { alwaysReadableBytesOf } from './protobuf-expansion.ts';
 import { mayBePacked, packedItemsIn } from './protobuf-packed.ts';
 
 /** The maximum nesting depth of message types in an index path. */
@@ -55,15 +56,23 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
       return { type, json: protojson.toJson(type, message) as unknown };
     });
   };
+  // Records are always written as the file's first message type.
+  const writtenPath = [0];
+  const prefix = pathBytes(writtenPath);
+  let writtenType: protobuf.Type | undefined;
+  let alwaysReadableBytes: number | undefined;
   return {
     encode(json) {
-      expectAffordable(objectsIn(json));
-      const path = [0];
-      const type = messages.at(path);
+      if (effort === 'quick') expectAffordable(objectsIn(json));
+      const type = (writtenType ??= messages.at(writtenPath));
       return asInvalidData(() => {
-        const message = messageOf(type, withoutBigints(json));
-        return joinedBytes(pathBytes(path), type.encode(message).finish());
+        const message = messageOf(type, hasBigint(json) ? withoutBigints(json) : json);
+        return joinedBytes(prefix, type.encode(message).finish());
       });
+    },
+    isSurelyReadable(bytes) {
+      alwaysReadableBytes ??= alwaysReadableBytesOf(messages.at(writtenPath), defaultsLengthOf);
+      return bytes.length <= alwaysReadableBytes;
     },
     decode(bytes) {
       const { type, json } = decoded(bytes);
@@ -196,6 +205,10 @@ function fieldsIn(type: protobuf.Type, message: object): number {
     for (const inner of messages) count += fieldsIn(field.resolvedType, inner);
   }
   return count;
+}
+
+function hasBigint(json: unknown): boolean {
+  return typeof json === 'object' && json !== null ? Object.values(json).some(hasBigint) : typeof json === 'bigint';
 }
 
 /** Converts bigints to strings, which Protobuf's JSON mapping accepts for integers. */
