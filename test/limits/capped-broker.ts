@@ -84,6 +84,12 @@ export class CappedBroker {
     return Number(this.#readProc(`task/${this.process.pid}/schedstat`).split(' ')[0]) / 1e6;
   }
 
+  /** Time for which that thread was running or waiting for a core. */
+  get eventLoopRunnableMs(): number {
+    const [runningNs, waitingNs] = this.#readProc(`task/${this.process.pid}/schedstat`).split(' ');
+    return (Number(runningNs) + Number(waitingNs)) / 1e6;
+  }
+
   /** Bytes that the process has read from files and sockets. */
   get readBytes(): number {
     return Number(/^rchar: (\d+)$/m.exec(this.#readProc('io'))?.[1]);

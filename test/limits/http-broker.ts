@@ -17,7 +17,13 @@ type Batch = Parameters<typeof encodeBatch>[0];
 
 /** The limit on event-loop CPU time per stall. It is generous because it includes garbage collection and code loading. */
 const maxStallMs = 1_000;
+const maxBusyCpuMs = 120_000;
 const maxGrowthBytes = 300 * mebibyte;
+/**
+ * Any sustained load brings a new broker to this size, as its heap grows and its threads start. Growth is measured from here at
+ * least, so that a test has the same limit whether it runs first or after others.
+ */
+const warmBytes = 200 * mebibyte;
 
 export class HttpBroker {
   readonly capped: CappedBroker;
@@ -126,13 +132,13 @@ export class HttpBroker {
   async expectBounded(context: TestContext, work: () => Promise<unknown>): Promise<void> {
     const { capped } = this;
     capped.resetPeakRss();
-    const beforeBytes = capped.peakRssBytes;
+    const beforeBytes = Math.max(capped.peakRssBytes, warmBytes);
     try {
       const stallMs = await capped.longestStallMs(async () => {
         await work();
         await this.expectServing();
       });
-      const growthBytes = capped.peakRssBytes - beforeBytes;
+      const growthBytes = Math.max(0, capped.peakRssBytes - beforeBytes);
       const [growth, peak] = [growthBytes, capped.peakRssBytes].map((bytes) => Math.round(bytes / mebibyte));
       context.diagnostic(`longest stall ${Math.round(stallMs)} ms of CPU, memory +${growth} MiB, peak ${peak} MiB`);
       assert.ok(stallMs < maxStallMs, `another client waited for ${Math.round(stallMs)} ms of CPU time`);
@@ -142,12 +148,18 @@ export class HttpBroker {
     }
   }
 
-  /** Resolves when the broker has finished processing everything that it was sent. */
+  /**
+   * Resolves when the broker has finished processing everything that it was sent. The limit is on CPU time, because a busy
+   * machine stretches the same work. There, a broker that uses little CPU may also just be waiting for a core.
+   */
   async whenIdle(): Promise<void> {
-    const deadlineMs = performance.now() + 120_000;
-    for (let beforeMs = -Infinity; this.capped.cpuMs - beforeMs > 100; await sleep(1_000)) {
-      assert.ok(performance.now() < deadlineMs, 'the broker stays busy');
-      beforeMs = this.capped.cpuMs;
+    const { capped } = this;
+    const startMs = capped.cpuMs;
+    for (;;) {
+      const { cpuMs, eventLoopRunnableMs } = capped;
+      await sleep(1_000);
+      if (capped.cpuMs - cpuMs <= 100 && capped.eventLoopRunnableMs - eventLoopRunnableMs < 500) return;
+      assert.ok(capped.cpuMs - startMs < maxBusyCpuMs, 'the broker stays busy');
     }
   }
 

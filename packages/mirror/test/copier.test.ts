@@ -24,11 +24,12 @@ test('mirroring finishes at the true end offset even if a new source leader has 
       return { highWatermark: source.knows, records };
     },
   };
-  const { copier } = copyFrom(context, { source, partitions: [partition] });
+  const { copier, seen } = copyFrom(context, { source, partitions: [partition] });
   partition.end = 'when complete';
   copier.onChange();
   await until('the first half', () => partition.logEndOffset === 5);
-  await sleep(250);
+  const requests = seen.requests;
+  await until('further fetches at the stale high watermark', () => seen.requests >= requests + 3 || partition.finishes > 0);
   assert.equal(partition.finishes, 0, 'five records are missing');
   source.knows = 10;
   await until('the end', () => partition.isFinished);

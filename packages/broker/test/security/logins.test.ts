@@ -4,7 +4,8 @@ import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import { Cluster, KafkaError, type ClientOptions } from '@jackdaw/client';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { apis, Cluster, KafkaError, type ClientOptions } from '@jackdaw/client';
 import { authority, certificateOf, days, startSecured, tlsSettings } from './secured-brokers.ts';
 import { issueCertificate } from '@jackdaw/pki';
 
@@ -136,13 +137,14 @@ test('clients re-authenticate before their session expires, or are disconnected'
   const untilMs = performance.now() + 1_500;
   while (performance.now() < untilMs) {
     await cluster.fetchMetadata(null);
-    await new Promise((resolve) => void setTimeout(resolve, 50));
+    await sleep(50);
   }
   assert.equal(lines('the SASL session expired').length, 0);
   const connection = await cluster.connectionTo([...cluster.brokers.keys()][0] ?? 1);
-  await new Promise((resolve) => void setTimeout(resolve, 700));
-  const { apis } = await import('@jackdaw/client');
-  await assert.rejects(connection.call(apis.metadata, { topics: [] }));
+  await assert.rejects(async () => {
+    for (let i = 0; i < 200; i++) await sleep(50).then(() => connection.call(apis.metadata, { topics: [] }));
+  });
+  assert.equal(lines('the SASL session expired').length, 1);
   await cluster.close();
 });
 

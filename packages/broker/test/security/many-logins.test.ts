@@ -70,9 +70,9 @@ test('hundreds of mostly invalid logins do not stall a producer', { timeout: 60_
   const longestMs = Math.max(...waits);
   assert.ok(waits.length > 20 && longestMs < 3_000, `${waits.length} records, the slowest after ${Math.round(longestMs)} ms`);
   // All logins may have happened within one second. The count of omitted lines appears in the next second's first line.
-  await new Promise((resolve) => setTimeout(resolve, 1_000));
-  await logIn(broker.port, 'the-last-guess', 'wonder');
-  const refusals = lines('"msg":"authentication failed for').filter((line) => !line.includes('"level":"debug"'));
+  const logged = (): string[] => lines('"msg":"authentication failed for').filter((line) => !line.includes('"level":"debug"'));
+  while (!logged().some((line) => line.includes('the-last-guess'))) await logIn(broker.port, 'the-last-guess', 'wonder');
+  const refusals = logged();
   assert.ok(refusals.length >= 20 && refusals.length < 360, `${refusals.length} lines about refused logins`);
   assert.ok(refusals.some((line) => line.includes('"leftOut":')));
 });
