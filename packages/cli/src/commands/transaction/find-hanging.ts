@@ -38,7 +38,8 @@ export const command = defineCommand({
     });
     const [first] = rows;
     if (first === undefined) return;
-    const abortOptions = `--topic ${shellQuote(first.topic)} --partition ${first.partition} --start-offset ${first.transactionStart}`;
+    const { topic, partition, transactionStart } = first;
+    const abortOptions = `--topic ${shellQuote(topic)} --partition ${partition} --start-offset ${transactionStart}`;
     context.out.note(`to abort the first one: \`jackdaw transaction abort ${abortOptions}\``);
   },
 });
