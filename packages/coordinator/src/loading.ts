@@ -10,16 +10,15 @@ import { newMember } from './classic/joining.ts';
 import { restartSession } from './classic/member.ts';
 import { prepareRebalance } from './classic/rebalance.ts';
 import { consumerGroupDefinition } from './consumer/definition.ts';
-import type { GroupRecord } from './consumer/group-record.ts';
 import { maxMembersPerGroup } from './limits.ts';
-import type { GroupDefinition, GroupSchema } from './modern/definition.ts';
+import type { GroupDefinition, GroupSchema, RecordOf } from './modern/definition.ts';
 import { ModernGroup, isGroupOf } from './modern/group.ts';
+import type { DecodedGroupRecord } from './modern/record-codec.ts';
 import { startMemberTimers } from './modern/sessions.ts';
 import type { CommittedOffset, OffsetKey } from './offsets/offset-store.ts';
 import { decodeRecord, offsetCommitRecord } from './records.ts';
 import { classicGroup, createGroup, type ShardState } from './shard-state.ts';
 import { shareGroupDefinition } from './share/definition.ts';
-import type { ShareGroupRecord } from './share/group-record.ts';
 import type { CoordinatorRecord, OpenRecords, TransactionOfRecord } from './types.ts';
 
 /**
@@ -31,34 +30,34 @@ export function replayRecord(
   { key, value }: CoordinatorRecord,
   transaction: TransactionOfRecord | null,
 ): void {
-  const record = decodeRecord(key, value === null ? null : new Uint8Array(value));
-  switch (record.kind) {
+  const decoded = decodeRecord(key, value === null ? null : new Uint8Array(value));
+  switch (decoded.kind) {
     case 'offset':
-      if (record.value !== null && !state.groups.has(record.key.groupId)) loadSimpleGroup(state, record.key.groupId);
-      if (transaction === null || record.value === null) loadOffset(state, record.key, record.value);
+      if (decoded.value !== null && !state.groups.has(decoded.key.groupId)) loadSimpleGroup(state, decoded.key.groupId);
+      if (transaction === null || decoded.value === null) loadOffset(state, decoded.key, decoded.value);
       else {
-        const offset = { key: record.key, value: record.value, order: state.offsets.nextOrder(), isInLog: true };
+        const offset = { key: decoded.key, value: decoded.value, order: state.offsets.nextOrder(), isInLog: true };
         sometimes('transactions: pending offset loaded');
         state.transactions.add(transaction, offset);
       }
       return;
     case 'group':
-      if (record.value === null) removeClassicGroup(state, record.groupId);
+      if (decoded.value === null) removeClassicGroup(state, decoded.groupId);
       else
         loadGroup(state, {
-          groupId: record.groupId,
-          value: record.value,
+          groupId: decoded.groupId,
+          value: decoded.value,
           record: { key: new Uint8Array(key), value: value === null ? null : new Uint8Array(value) },
         });
       return;
     case 'consumer':
-      groupOfRecord(state, record, consumerGroupDefinition)?.set(record.fact);
+      groupOfRecord(state, decoded, consumerGroupDefinition)?.set(decoded.record);
       return;
     case 'share':
-      groupOfRecord(state, record, shareGroupDefinition)?.set(record.fact);
+      groupOfRecord(state, decoded, shareGroupDefinition)?.set(decoded.record);
       return;
     case 'unknown':
-      state.onEvent({ kind: 'record-skipped', recordType: record.recordType });
+      state.onEvent({ kind: 'record-skipped', recordType: decoded.recordType });
   }
 }
 
@@ -90,23 +89,18 @@ function removeClassicGroup(state: ShardState, groupId: string): void {
   if (classicGroup(state, groupId) !== undefined) state.groups.delete(groupId);
 }
 
-interface LoadedRecord {
-  readonly groupId: string;
-  readonly fact: GroupRecord | ShareGroupRecord;
-}
-
 /**
  * Returns the consumer or share group that a record belongs to, creating it if necessary. Returns null for a group tombstone,
  * which deletes the group, and for a tombstone whose group is no longer in the log.
  */
 function groupOfRecord<S extends GroupSchema>(
   state: ShardState,
-  { groupId, fact }: LoadedRecord,
+  { groupId, record }: DecodedGroupRecord<RecordOf<S>>,
   definition: GroupDefinition<S>,
 ): ModernGroup<S> | null {
   const existing = state.groups.get(groupId);
   let group = isGroupOf(existing, definition) ? existing : null;
-  if (fact.value === null && (group === null || fact.kind === 'group')) {
+  if (record.value === null && (group === null || record.kind === 'group')) {
     if (group !== null) state.groups.delete(groupId);
     return null;
   }

@@ -20,7 +20,7 @@ import {
 } from '@jackdaw/protocol';
 import type { ClassicGroup } from './classic/group.ts';
 import { metadataFor } from './classic/member.ts';
-import { decodeGroupRecord } from './consumer/group-record-codec.ts';
+import { decodeConsumerGroupRecord } from './consumer/group-record-codec.ts';
 import type { GroupRecord } from './consumer/group-record.ts';
 import type { CommittedOffset, OffsetKey } from './offsets/offset-store.ts';
 import { decodeValue, prefixOf, withPrefix } from './record-prefix.ts';
@@ -106,8 +106,8 @@ function groupKey(groupId: string): Uint8Array {
 export type DecodedRecord =
   | { readonly kind: 'offset'; readonly key: OffsetKey; readonly value: CommittedOffset | null }
   | { readonly kind: 'group'; readonly groupId: string; readonly value: GroupMetadataValue | null }
-  | { readonly kind: 'consumer'; readonly groupId: string; readonly fact: GroupRecord }
-  | { readonly kind: 'share'; readonly groupId: string; readonly fact: ShareGroupRecord }
+  | { readonly kind: 'consumer'; readonly groupId: string; readonly record: GroupRecord }
+  | { readonly kind: 'share'; readonly groupId: string; readonly record: ShareGroupRecord }
   | { readonly kind: 'unknown'; readonly recordType: number };
 
 /** Decodes a record. Throws ProtocolError if it is malformed. Byte fields are views into `value`. */
@@ -127,9 +127,9 @@ export function decodeRecord(key: Uint8Array, value: Uint8Array | null): Decoded
       return { kind: 'group', groupId: group, value: value === null ? null : groupOf(value) };
     }
     default: {
-      const consumerRecord = decodeGroupRecord(key, value);
+      const consumerRecord = decodeConsumerGroupRecord({ key, value });
       if (consumerRecord !== null) return { kind: 'consumer', ...consumerRecord };
-      const shareRecord = decodeShareGroupRecord(key, value);
+      const shareRecord = decodeShareGroupRecord({ key, value });
       return shareRecord === null ? { kind: 'unknown', recordType } : { kind: 'share', ...shareRecord };
     }
   }

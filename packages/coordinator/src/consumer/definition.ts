@@ -6,7 +6,7 @@ import { consumerProtocolType } from '../consumer-protocol.ts';
 import type { GroupDefinition } from '../modern/definition.ts';
 import { acceptCommit, fetchError } from './commit.ts';
 import { removeMembers } from './fence.ts';
-import { recordOf } from './group-record-codec.ts';
+import { encodeConsumerGroupRecord } from './group-record-codec.ts';
 import { ConsumerExtension, type ConsumerGroup, type ConsumerSchema } from './group.ts';
 import { blankProfile, isSamePartitions, newProgress, noPartitions, isClassic } from './member.ts';
 import { startRebalanceTimeout } from './rebalance-timeout.ts';
@@ -20,7 +20,7 @@ export const consumerGroupDefinition: GroupDefinition<ConsumerSchema> = {
   extensionRecordsPosition: 'after-group-epoch',
   offsetRules: { acceptCommit, fetchError },
   newExtension: () => new ConsumerExtension(),
-  encode: recordOf,
+  encode: encodeConsumerGroupRecord,
   configOf: (state, groupId) => state.consumerConfigOf(groupId),
   isSameTarget: isSamePartitions,
   activeState,

@@ -20,73 +20,89 @@ import {
   decodeBody,
   encodeBody,
 } from '@jackdaw/protocol';
+import {
+  type DecodedGroupRecord,
+  decodeCommonRecord,
+  encodeCommonRecord,
+  groupEpochConversions,
+  recordFormat,
+  targetEpochConversions,
+} from '../modern/record-codec.ts';
 import { listOfPartitions, partitionsOfList } from '../partition-lists.ts';
-import { decodeValue, encodeValue, prefixOf, withPrefix } from '../record-prefix.ts';
+import { prefixOf, withPrefix } from '../record-prefix.ts';
 import type { CoordinatorRecord } from '../types.ts';
-import type { GroupRecord } from './group-record.ts';
+import type { Partitions } from './assignor.ts';
+import type { GroupRecord, MatchedTopics } from './group-record.ts';
 import type { MemberProfile, MemberProgress, MemberState, OwnedPartitions } from './member.ts';
 
-const recordTypes = { group: 3, oldTopics: 4, member: 5, targetEpoch: 6, target: 7, progress: 8, pattern: 16 } as const;
+const formats = {
+  group: recordFormat({
+    recordType: 3,
+    key: consumerGroupMetadataKey,
+    value: consumerGroupMetadataValue,
+    ...groupEpochConversions,
+  }),
+  member: recordFormat({
+    recordType: 5,
+    key: consumerGroupMemberMetadataKey,
+    value: consumerGroupMemberMetadataValue,
+    toBody: memberBody,
+    fromBody: profileOf,
+  }),
+  targetEpoch: recordFormat({
+    recordType: 6,
+    key: consumerGroupTargetAssignmentMetadataKey,
+    value: consumerGroupTargetAssignmentMetadataValue,
+    ...targetEpochConversions,
+  }),
+  target: recordFormat({
+    recordType: 7,
+    key: consumerGroupTargetAssignmentMemberKey,
+    value: consumerGroupTargetAssignmentMemberValue,
+    toBody: (target: Partitions) => ({ topicPartitions: listOfPartitions(target) }),
+    fromBody: ({ topicPartitions }) => partitionsOfList(topicPartitions),
+  }),
+  progress: recordFormat({
+    recordType: 8,
+    key: consumerGroupCurrentMemberAssignmentKey,
+    value: consumerGroupCurrentMemberAssignmentValue,
+    toBody: progressBody,
+    fromBody: progressOf,
+  }),
+  pattern: recordFormat({
+    recordType: 16,
+    key: consumerGroupRegularExpressionKey,
+    value: consumerGroupRegularExpressionValue,
+    toBody: ({ topics, version, timestampMs }: MatchedTopics) => ({ topics: [...topics], version, timestamp: timestampMs }),
+    fromBody: ({ topics, version, timestamp }): MatchedTopics => ({ topics: new Set(topics), version, timestampMs: timestamp }),
+  }),
+};
+/** Kafka 4.0's subscription metadata. Its value is never decoded, and it is only written as a tombstone. */
+const oldTopicsRecordType = 4;
 const prefixBytes = 2;
 
-const stateNumbers: ReadonlyMap<MemberState, number> = new Map([
-  ['stable', 0],
-  ['unrevoked', 1],
-  ['unreleased', 2],
-  ['unknown', 127],
-]);
-const statesByNumber: ReadonlyMap<number, MemberState> = new Map(Array.from(stateNumbers, ([state, number]) => [number, state]));
+const stateNumbers: Readonly<Record<MemberState, number>> = { stable: 0, unrevoked: 1, unreleased: 2, unknown: 127 };
+const knownStates = ['stable', 'unrevoked', 'unreleased'] as const;
 
-export function recordOf(groupId: string, fact: GroupRecord): CoordinatorRecord {
-  switch (fact.kind) {
-    case 'group':
-      return {
-        key: withPrefix(recordTypes.group, encodeBody(consumerGroupMetadataKey, 0, { groupId })),
-        value: fact.value && encodeValue(consumerGroupMetadataValue, fact.value),
-      };
-    case 'old-topics':
-      // This legacy record is only ever written as a tombstone.
-      return {
-        key: withPrefix(recordTypes.oldTopics, encodeBody(consumerGroupPartitionMetadataKey, 0, { groupId })),
-        value: null,
-      };
-    case 'target-epoch': {
-      const key = withPrefix(recordTypes.targetEpoch, encodeBody(consumerGroupTargetAssignmentMetadataKey, 0, { groupId }));
-      if (fact.value === null) return { key, value: null };
-      const { epoch: assignmentEpoch, timestampMs: assignmentTimestamp } = fact.value;
-      return { key, value: encodeValue(consumerGroupTargetAssignmentMetadataValue, { assignmentEpoch, assignmentTimestamp }) };
-    }
-    case 'pattern': {
-      const body = encodeBody(consumerGroupRegularExpressionKey, 0, { groupId, regularExpression: fact.pattern });
-      const key = withPrefix(recordTypes.pattern, body);
-      if (fact.value === null) return { key, value: null };
-      const { topics, version, timestampMs: timestamp } = fact.value;
-      return { key, value: encodeValue(consumerGroupRegularExpressionValue, { topics: [...topics], version, timestamp }) };
-    }
-    default:
-      return memberRecordOf(groupId, fact);
-  }
+export function encodeConsumerGroupRecord(groupId: string, record: GroupRecord): CoordinatorRecord {
+  if (record.kind === 'pattern') return formats.pattern.encode({ groupId, regularExpression: record.pattern }, record.value);
+  if (record.kind !== 'old-topics') return encodeCommonRecord(formats, groupId, record);
+  return { key: withPrefix(oldTopicsRecordType, encodeBody(consumerGroupPartitionMetadataKey, 0, { groupId })), value: null };
 }
 
-function memberRecordOf(groupId: string, fact: Extract<GroupRecord, { readonly memberId: string }>): CoordinatorRecord {
-  const id = { groupId, memberId: fact.memberId };
-  switch (fact.kind) {
-    case 'member':
-      return {
-        key: withPrefix(recordTypes.member, encodeBody(consumerGroupMemberMetadataKey, 0, id)),
-        value: fact.value && encodeValue(consumerGroupMemberMetadataValue, memberBody(fact.value)),
-      };
-    case 'target':
-      return {
-        key: withPrefix(recordTypes.target, encodeBody(consumerGroupTargetAssignmentMemberKey, 0, id)),
-        value:
-          fact.value && encodeValue(consumerGroupTargetAssignmentMemberValue, { topicPartitions: listOfPartitions(fact.value) }),
-      };
-    case 'progress':
-      return {
-        key: withPrefix(recordTypes.progress, encodeBody(consumerGroupCurrentMemberAssignmentKey, 0, id)),
-        value: fact.value && encodeValue(consumerGroupCurrentMemberAssignmentValue, progressBody(fact.value)),
-      };
+/** Returns null for other record types, and throws ProtocolError if the record is malformed. */
+export function decodeConsumerGroupRecord(stored: CoordinatorRecord): DecodedGroupRecord<GroupRecord> | null {
+  switch (prefixOf(stored.key)) {
+    case oldTopicsRecordType: {
+      const { groupId } = decodeBody(consumerGroupPartitionMetadataKey, 0, stored.key.subarray(prefixBytes));
+      return { groupId, record: { kind: 'old-topics', value: stored.value === null ? null : true } };
+    }
+    case formats.pattern.recordType: {
+      const { groupId, regularExpression: pattern, value } = formats.pattern.decode(stored);
+      return { groupId, record: { kind: 'pattern', pattern, value } };
+    }
+    default:
+      return decodeCommonRecord(formats, stored);
   }
 }
 
@@ -112,7 +128,7 @@ function progressBody(progress: MemberProgress): ConsumerGroupCurrentMemberAssig
   return {
     memberEpoch: progress.memberEpoch,
     previousMemberEpoch: progress.previousMemberEpoch,
-    state: stateNumbers.get(progress.state) ?? 0,
+    state: stateNumbers[progress.state],
     assignedPartitions: ownedList(progress.assigned),
     partitionsPendingRevocation: ownedList(progress.revoking),
   };
@@ -126,64 +142,6 @@ function ownedList(owned: OwnedPartitions): OwnedTopic[] {
     partitions: [...ofTopic.keys()],
     assignmentEpochs: [...ofTopic.values()],
   }));
-}
-
-/** Decodes a consumer group record. Returns null for other record types, and throws ProtocolError if it is malformed. */
-export function decodeGroupRecord(
-  key: Uint8Array,
-  value: Uint8Array | null,
-): { readonly groupId: string; readonly fact: GroupRecord } | null {
-  const body = key.subarray(prefixBytes);
-  switch (prefixOf(key)) {
-    case recordTypes.group: {
-      const { groupId } = decodeBody(consumerGroupMetadataKey, 0, body);
-      return { groupId, fact: { kind: 'group', value: value && decodeValue(consumerGroupMetadataValue, value) } };
-    }
-    case recordTypes.oldTopics: {
-      const { groupId } = decodeBody(consumerGroupPartitionMetadataKey, 0, body);
-      return { groupId, fact: { kind: 'old-topics', value: value === null ? null : true } };
-    }
-    case recordTypes.targetEpoch: {
-      const { groupId } = decodeBody(consumerGroupTargetAssignmentMetadataKey, 0, body);
-      const decoded = value && decodeValue(consumerGroupTargetAssignmentMetadataValue, value);
-      const epochs = decoded && { epoch: decoded.assignmentEpoch, timestampMs: decoded.assignmentTimestamp };
-      return { groupId, fact: { kind: 'target-epoch', value: epochs } };
-    }
-    case recordTypes.pattern: {
-      const { groupId, regularExpression: pattern } = decodeBody(consumerGroupRegularExpressionKey, 0, body);
-      const decoded = value && decodeValue(consumerGroupRegularExpressionValue, value);
-      const matched = decoded && { topics: new Set(decoded.topics), version: decoded.version, timestampMs: decoded.timestamp };
-      return { groupId, fact: { kind: 'pattern', pattern, value: matched } };
-    }
-    default:
-      return decodeMemberRecord(key, value);
-  }
-}
-
-function decodeMemberRecord(
-  key: Uint8Array,
-  value: Uint8Array | null,
-): { readonly groupId: string; readonly fact: GroupRecord } | null {
-  const body = key.subarray(prefixBytes);
-  switch (prefixOf(key)) {
-    case recordTypes.member: {
-      const { groupId, memberId } = decodeBody(consumerGroupMemberMetadataKey, 0, body);
-      const profile = value && profileOf(decodeValue(consumerGroupMemberMetadataValue, value));
-      return { groupId, fact: { kind: 'member', memberId, value: profile } };
-    }
-    case recordTypes.target: {
-      const { groupId, memberId } = decodeBody(consumerGroupTargetAssignmentMemberKey, 0, body);
-      const list = value && decodeValue(consumerGroupTargetAssignmentMemberValue, value).topicPartitions;
-      return { groupId, fact: { kind: 'target', memberId, value: list && partitionsOfList(list) } };
-    }
-    case recordTypes.progress: {
-      const { groupId, memberId } = decodeBody(consumerGroupCurrentMemberAssignmentKey, 0, body);
-      const progress = value && progressOf(decodeValue(consumerGroupCurrentMemberAssignmentValue, value));
-      return { groupId, fact: { kind: 'progress', memberId, value: progress } };
-    }
-    default:
-      return null;
-  }
 }
 
 function profileOf(value: ConsumerGroupMemberMetadataValue): MemberProfile {
@@ -206,7 +164,7 @@ function progressOf(value: ConsumerGroupCurrentMemberAssignmentValue): MemberPro
   return {
     memberEpoch,
     previousMemberEpoch,
-    state: statesByNumber.get(value.state) ?? 'unknown',
+    state: knownStates.find((state) => stateNumbers[state] === value.state) ?? 'unknown',
     assigned: ownedOf(value.assignedPartitions, memberEpoch),
     revoking: ownedOf(value.partitionsPendingRevocation, memberEpoch),
   };

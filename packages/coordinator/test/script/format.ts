@@ -14,9 +14,9 @@ export function formatRecord({ key, value }: CoordinatorRecord): string {
     case 'unknown':
       return `type ${record.recordType}`;
     case 'consumer':
-      return formatGroupRecord(record.groupId, record.fact);
+      return formatGroupRecord(record.groupId, record.record);
     case 'share':
-      return `share ${record.fact.kind} ${record.groupId}${record.fact.value === null ? ' tombstone' : ''}`;
+      return `share ${record.record.kind} ${record.groupId}${record.record.value === null ? ' tombstone' : ''}`;
     case 'offset': {
       const { groupId, topic, partition } = record.key;
       const name = `Offset ${groupId}/${topic}-${partition}`;
