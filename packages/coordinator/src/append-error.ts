@@ -4,7 +4,7 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 
-export function coordinatorErrorOf(appendError: number): number {
+export function coordinatorErrorOf(appendError: ErrorCode): ErrorCode {
   switch (appendError) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
     case ErrorCode.NOT_ENOUGH_REPLICAS:

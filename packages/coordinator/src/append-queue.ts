@@ -20,15 +20,15 @@ export interface Write {
   readonly onCommitted: () => void;
   /** Called when the append has failed for good, to discard its pending state. */
   readonly onFailed: () => void;
-  /** Called exactly once with 0, the append's error or REQUEST_TIMED_OUT. Unless it timed out, it follows the callbacks above. */
-  readonly onDone: (errorCode: number) => void;
+  /** Called once with NONE, the append's error or REQUEST_TIMED_OUT. Unless it timed out, it follows the callbacks above. */
+  readonly onDone: (errorCode: ErrorCode) => void;
 }
 
 interface Pending {
   readonly write: Write;
   readonly timeout: Deadline;
   /** The append's error code, or null while it is in flight. */
-  result: number | null;
+  result: ErrorCode | null;
   isCompleted: boolean;
   /** A barrier appends nothing and takes the result of the preceding append. */
   isBarrier: boolean;
@@ -61,7 +61,7 @@ export class AppendQueue {
 
   submit(write: Write): void {
     const pending = this.#enqueue(write);
-    const onResult = (errorCode: number): void => {
+    const onResult = (errorCode: ErrorCode): void => {
       if (this.#isClosed) return;
       if (pending.result === null && errorCode !== ErrorCode.NONE) write.onRejected?.();
       pending.result ??= errorCode;
@@ -72,7 +72,7 @@ export class AppendQueue {
   }
 
   /** Calls back once all appends submitted so far have completed, with the last one's result or REQUEST_TIMED_OUT. */
-  afterPending(callback: (errorCode: number) => void): void {
+  afterPending(callback: (errorCode: ErrorCode) => void): void {
     if (this.#pending.length === 0) {
       callback(ErrorCode.NONE);
       return;
@@ -82,7 +82,7 @@ export class AppendQueue {
   }
 
   /** Fails all pending appends with this error and ignores later results. Called when the coordinator resigns. */
-  close(errorCode: number): void {
+  close(errorCode: ErrorCode): void {
     this.#isClosed = true;
     const pending = this.#pending;
     if (pending.length > 0) sometimes('groups: coordinator resigned with appends open');
@@ -106,7 +106,7 @@ export class AppendQueue {
     if (this.#isDraining) return;
     this.#isDraining = true;
     let done = 0;
-    let result: number | null = null;
+    let result: ErrorCode | null = null;
     try {
       for (;;) {
         const first = this.#pending[done];
@@ -125,7 +125,7 @@ export class AppendQueue {
     }
   }
 
-  #complete(pending: Pending, errorCode: number): void {
+  #complete(pending: Pending, errorCode: ErrorCode): void {
     if (pending.isCompleted) return;
     pending.isCompleted = true;
     pending.timeout.cancel();

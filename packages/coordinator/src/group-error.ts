@@ -5,11 +5,11 @@ import { ErrorCode } from '@jackdaw/protocol';
 
 /** The error code and message for a rejected request. */
 export interface GroupError {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string;
 }
 
-export function groupError(errorCode: number, errorMessage: string): GroupError {
+export function groupError(errorCode: ErrorCode, errorMessage: string): GroupError {
   return { errorCode, errorMessage };
 }
 

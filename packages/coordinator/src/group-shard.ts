@@ -183,7 +183,7 @@ export class GroupShard implements GroupShardApi {
     transactionalCommit(this.#state, { request, context, reply }, error);
   }
 
-  endTransaction(end: EndOfTransaction, now: Now, reply: Reply<number>): void {
+  endTransaction(end: EndOfTransaction, now: Now, reply: Reply<ErrorCode>): void {
     const error = this.#enter(now);
     if (error === ErrorCode.NONE) endOffsetsOfTransaction(this.#state, end, reply);
     else reply(error);
@@ -230,7 +230,7 @@ export class GroupShard implements GroupShardApi {
     );
   }
 
-  sharePartitions(groupId: string, context: RequestContext): Partitions | number {
+  sharePartitions(groupId: string, context: RequestContext): Partitions | ErrorCode {
     const error = this.#enter(context);
     return error === ErrorCode.NONE ? sharePartitionsOf(this.#state, groupId) : error;
   }
@@ -238,7 +238,7 @@ export class GroupShard implements GroupShardApi {
   listGroups(
     request: messages.ListGroupsRequest,
     context: RequestContext,
-  ): { errorCode: number; groups: messages.ListedGroup[] } {
+  ): { errorCode: ErrorCode; groups: messages.ListedGroup[] } {
     const error = this.#enter(context);
     // If the partition has moved, its new coordinator lists these groups.
     if (error === ErrorCode.NOT_COORDINATOR) return { errorCode: ErrorCode.NONE, groups: [] };
@@ -359,8 +359,8 @@ export class GroupShard implements GroupShardApi {
     return { groups: groups.size, groupsByState, members, offsets: offsets.committedCount, pendingAppends: appends.size };
   }
 
-  /** Updates the clocks at the start of every call. Returns 0 if the shard is active, otherwise the error to return. */
-  #enter(now: Now): number {
+  /** Updates the clocks at the start of every call. Returns NONE if the shard is active, otherwise the error to return. */
+  #enter(now: Now): ErrorCode {
     // Do not advance the clock while loading, so that nothing expires however long it takes.
     if (this.#phase === 'loading') sometimes('groups: request while the partition is loaded');
     if (this.#phase === 'loading') return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;

@@ -15,8 +15,8 @@ export interface GroupWrite {
   readonly record: CoordinatorRecord;
   /** A group of another type that this record replaces. It is restored if the append is rejected. */
   readonly replaced?: Group | null;
-  /** Called with 0 or the error code to return to the client. */
-  readonly onDone: (errorCode: number) => void;
+  /** Called with NONE or the error code to return to the client. */
+  readonly onDone: (errorCode: ErrorCode) => void;
 }
 
 export function writeGroup(state: ShardState, { group, record, replaced = null, onDone }: GroupWrite): void {

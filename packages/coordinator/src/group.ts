@@ -4,6 +4,7 @@
  * Type-specific logic lives in subfolders such as `classic/`. Those operations use lookups such as `classicGroup` in
  * `shard-state.ts`, which treat a group of another type as missing.
  */
+import type { ErrorCode } from '@jackdaw/protocol';
 import type { OffsetCommitRequest } from './messages.ts';
 import type { CoordinatorRecord, GroupView } from './types.ts';
 
@@ -35,12 +36,12 @@ export interface Group extends GroupView {
   isUnused(): boolean;
   /** Whether a member subscribes to the topic. Returns true if unknown, so that offsets in use are never removed. */
   isSubscribedTo(topic: string): boolean;
-  /** Returns the error for an OffsetDelete request, or 0 if it is allowed. */
-  offsetDeleteError(): number;
-  /** Validates an offset commit and returns 0 or an error. An accepted commit may also renew the member's session. */
-  acceptCommit(committer: Committer): number;
-  /** Validates an OffsetFetch and returns 0 or an error. Non-members pass null and −1. */
-  fetchError(memberId: string | null, memberEpoch: number): number;
+  /** Returns the error for an OffsetDelete request, or NONE if it is allowed. */
+  offsetDeleteError(): ErrorCode;
+  /** Validates an offset commit and returns NONE or an error. An accepted commit may also renew the member's session. */
+  acceptCommit(committer: Committer): ErrorCode;
+  /** Validates an OffsetFetch and returns NONE or an error. Non-members pass null and −1. */
+  fetchError(memberId: string | null, memberEpoch: number): ErrorCode;
   /** Returns the function that gives each offset's retention start, or null if no offsets may expire now. */
   expiryBase(): ExpiryBase | null;
   /** Returns records for the group's full state, including uncommitted changes. */
@@ -48,7 +49,7 @@ export interface Group extends GroupView {
   /** Returns the tombstones that delete the group. */
   tombstones(): readonly CoordinatorRecord[];
   /** Shuts the group down: fails its pending requests and cancels its timers. */
-  close(errorCode: number, wallMs: number): void;
+  close(errorCode: ErrorCode, wallMs: number): void;
   /** Restores the group as empty after its tombstones could not be written. */
   reopen(wallMs: number): void;
 }

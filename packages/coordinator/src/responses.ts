@@ -14,7 +14,7 @@ import type {
   SyncGroupResponse,
 } from './messages.ts';
 
-export function joinGroupError(errorCode: number, memberId = ''): JoinGroupResponse {
+export function joinGroupError(errorCode: ErrorCode, memberId = ''): JoinGroupResponse {
   return {
     throttleTimeMs: 0,
     errorCode,
@@ -28,27 +28,27 @@ export function joinGroupError(errorCode: number, memberId = ''): JoinGroupRespo
   };
 }
 
-export function syncGroupError(errorCode: number): SyncGroupResponse {
+export function syncGroupError(errorCode: ErrorCode): SyncGroupResponse {
   return { throttleTimeMs: 0, errorCode, protocolType: null, protocolName: null, assignment: emptyBytes };
 }
 
-export function leaveGroupError(errorCode: number): LeaveGroupResponse {
+export function leaveGroupError(errorCode: ErrorCode): LeaveGroupResponse {
   return { throttleTimeMs: 0, errorCode, members: [] };
 }
 
-export function leaveGroupMember(member: LeaveGroupMember, errorCode: number): LeaveGroupMemberResponse {
+export function leaveGroupMember(member: LeaveGroupMember, errorCode: ErrorCode): LeaveGroupMemberResponse {
   return { memberId: member.memberId, groupInstanceId: member.groupInstanceId, errorCode };
 }
 
 /** Builds the result for a partition that has no committed offset or has an error. */
-export function noOffset(partitionIndex: number, errorCode: number = ErrorCode.NONE): OffsetFetchResponsePartition {
+export function noOffset(partitionIndex: number, errorCode: ErrorCode = ErrorCode.NONE): OffsetFetchResponsePartition {
   return { partitionIndex, committedOffset: -1, committedLeaderEpoch: -1, metadata: '', errorCode };
 }
 
 /** Builds an OffsetFetch error. It is reported per group from version 2, and per partition before that. */
 export function offsetFetchError(
   group: OffsetFetchRequestGroup,
-  errorCode: number,
+  errorCode: ErrorCode,
   apiVersion: number,
 ): OffsetFetchResponseGroup {
   if (apiVersion >= 2) return { groupId: group.groupId, topics: [], errorCode };

@@ -4,6 +4,7 @@
  * Each `reply` is called exactly once, either synchronously or from a later call (an append result, a tick, another member's
  * request, or resignation). Replies must not throw; the broker only queues them.
  */
+import type { ErrorCode } from '@jackdaw/protocol';
 import type { Partitions } from './consumer/assignor.ts';
 import type {
   AlterShareGroupOffsetsRequest,
@@ -84,7 +85,7 @@ export interface GroupShardApi {
   /** Commits offsets in a transaction. They take effect with its commit marker. */
   transactionalCommit(request: TxnOffsetCommitRequest, context: RequestContext, reply: Reply<TxnOffsetCommitResponse>): void;
   /** Appends a transaction marker. The reply gets 0 or the log's error code. */
-  endTransaction(end: EndOfTransaction, now: Now, reply: Reply<number>): void;
+  endTransaction(end: EndOfTransaction, now: Now, reply: Reply<ErrorCode>): void;
   /** Fetches one group's offsets. `offsetFetchGroupsOf` and `offsetFetchResponseOf` split requests and merge responses. */
   offsetFetch(request: OffsetFetchOfGroup, context: RequestContext, reply: Reply<OffsetFetchResponseGroup>): void;
   offsetDelete(request: OffsetDeleteRequest, context: RequestContext, reply: Reply<OffsetDeleteResponse>): void;
@@ -94,9 +95,9 @@ export interface GroupShardApi {
   describeConsumerGroups(groupIds: readonly string[], context: RequestContext): DescribedConsumerGroup[];
   describeShareGroups(groupIds: readonly string[], context: RequestContext): DescribedShareGroup[];
   /** Returns the partitions for which a share group has state, by topic id, or an error code. */
-  sharePartitions(groupId: string, context: RequestContext): Partitions | number;
+  sharePartitions(groupId: string, context: RequestContext): Partitions | ErrorCode;
   /** Lists this shard's groups that match the filters. The list is empty unless the shard is active. */
-  listGroups(request: ListGroupsRequest, context: RequestContext): { errorCode: number; groups: ListedGroup[] };
+  listGroups(request: ListGroupsRequest, context: RequestContext): { errorCode: ErrorCode; groups: ListedGroup[] };
   /** Deletes groups. The ids must belong to this shard (see `partitionFor`). */
   deleteGroups(groupIds: readonly string[], context: RequestContext, reply: Reply<DeletableGroupResult[]>): void;
 

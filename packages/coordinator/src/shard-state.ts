@@ -4,6 +4,7 @@
  * An operation is a function of this state and a request. It persists changes by submitting records to `appends`, and must not
  * reveal them to clients before they are committed.
  */
+import type { ErrorCode } from '@jackdaw/protocol';
 import type { AppendQueue } from './append-queue.ts';
 import { ClassicGroup } from './classic/group.ts';
 import type { Deadlines } from './deadlines.ts';
@@ -70,7 +71,7 @@ export function hasRoomForGroup(state: ShardState, groupId: string): boolean {
 }
 
 /** Removes a group and fails its pending requests with the error. */
-export function dropGroup(state: ShardState, group: Group, errorCode: number): void {
+export function dropGroup(state: ShardState, group: Group, errorCode: ErrorCode): void {
   group.close(errorCode, state.wallMs);
   if (state.groups.get(group.groupId) === group) state.groups.delete(group.groupId);
 }

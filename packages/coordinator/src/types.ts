@@ -5,6 +5,7 @@
  * There is one `GroupShard` for each partition of `__consumer_offsets` that this broker leads. It owns no timers, sockets or
  * files: the broker calls it, supplies the time and performs its appends.
  */
+import type { ErrorCode } from '@jackdaw/protocol';
 
 /** Group settings, named after Kafka's configs. Times are in milliseconds. */
 export interface GroupConfig {
@@ -104,7 +105,7 @@ export interface ShareStateRequest<Partition extends SharePartition> {
    */
   readonly isWanted: () => boolean;
   /** Called asynchronously, exactly once, with an error code for each partition in request order. */
-  readonly onDone: (errorCodes: readonly number[]) => void;
+  readonly onDone: (errorCodes: readonly ErrorCode[]) => void;
 }
 
 /** The interface to the share coordinators, which may be on other brokers. */
@@ -180,7 +181,7 @@ export interface OpenRecords {
  */
 export type Append = (
   records: readonly CoordinatorRecord[],
-  onResult: (errorCode: number) => void,
+  onResult: (errorCode: ErrorCode) => void,
   transaction?: TransactionPart,
 ) => void;
 
@@ -214,7 +215,7 @@ export type GroupEvent =
   | { readonly kind: 'offsets-committed'; readonly groupId: string; readonly count: number }
   | { readonly kind: 'offsets-expired'; readonly count: number }
   | { readonly kind: 'offsets-deleted'; readonly groupId: string; readonly count: number }
-  | { readonly kind: 'append-failed'; readonly groupId: string; readonly errorCode: number }
+  | { readonly kind: 'append-failed'; readonly groupId: string; readonly errorCode: ErrorCode }
   | { readonly kind: 'record-skipped'; readonly recordType: number }
   | { readonly kind: 'clock-stalled'; readonly latenessMs: number }
   | { readonly kind: 'limit-reached'; readonly limit: string; readonly groupId: string };

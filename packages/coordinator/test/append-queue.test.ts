@@ -8,7 +8,7 @@ import { AppendQueue } from '../src/append-queue.ts';
 import { Deadlines } from '../src/deadlines.ts';
 
 function newQueue() {
-  const results: ((errorCode: number) => void)[] = [];
+  const results: ((errorCode: ErrorCode) => void)[] = [];
   const deadlines = new Deadlines();
   deadlines.advanceTo(0);
   const events: string[] = [];

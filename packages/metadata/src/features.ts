@@ -6,6 +6,7 @@
  * after upgrading every node. New clusters start at the latest level.
  */
 
+import type { ValidationError } from '@jackdaw/base';
 import type { ImageContents } from './image-parts.ts';
 import type { BrokerFeature } from './records.ts';
 
@@ -54,7 +55,7 @@ export function reasonNotSupported(
   node: string,
   features: readonly BrokerFeature[],
   { name, level }: { name: string; level: number },
-): string | null {
+): ValidationError | null {
   const feature = features.find((one) => one.name === name && one.maxSupportedVersion > 0);
   if (feature === undefined) return level === 0 ? null : `${node} does not support this feature.`;
   const { minSupportedVersion: min, maxSupportedVersion: max } = feature;

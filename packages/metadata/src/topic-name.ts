@@ -4,6 +4,7 @@
  * Names are used in directory names and metric labels, so their characters and length are restricted. Names that differ only in
  * `.` and `_` would share a metric and are rejected as collisions.
  */
+import type { ValidationError } from '@jackdaw/base';
 
 /** Keeps the directory name `<topic>-<partition>` within the 255-byte file name limit. */
 export const maxTopicNameLength = 249;
@@ -23,7 +24,7 @@ const internalTopicNames: ReadonlySet<string> = new Set([
 const legalName = /^[a-zA-Z0-9._-]+$/;
 
 /** Returns Kafka's error message for an invalid topic name, or null if it is valid. */
-export function invalidTopicName(name: string): string | null {
+export function invalidTopicName(name: string): ValidationError | null {
   const reason = reasonInvalid(name);
   return reason === null ? null : `Topic name is invalid: ${reason}`;
 }
@@ -42,7 +43,7 @@ export function unifyCollisionChars(name: string): string {
   return name.replaceAll('.', '_');
 }
 
-function reasonInvalid(name: string): string | null {
+function reasonInvalid(name: string): ValidationError | null {
   if (name === '') return 'the empty string is not allowed';
   if (name === '.') return "'.' is not allowed";
   if (name === '..') return "'..' is not allowed";

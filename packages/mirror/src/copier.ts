@@ -323,8 +323,8 @@ export class Copier {
         if (part.errorCode === ErrorCode.NONE) copy.lastResponseMs = this.#nowMs();
         try {
           const taken = copy.take(part);
-          if ('retry' in taken) failed.set(copy, taken.retry);
-          else if (taken.bytes > 0) this.#options.onCopied(taken.bytes);
+          if (taken.kind === 'failed') failed.set(copy, taken.errorCode);
+          else if (taken.appendedBytes > 0) this.#options.onCopied(taken.appendedBytes);
           // The response had only batches that are already in the log. Back off to avoid a busy loop.
           else if (bytes > 0) copy.pausedUntilMs = this.#nowMs() + errorPauseMs;
         } catch (error) {

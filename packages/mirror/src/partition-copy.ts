@@ -25,6 +25,11 @@ import type { CopiedPartition } from './host.ts';
 
 export type FetchedPart = FetchResponse['responses'][number]['partitions'][number];
 
+/** `errorCode` comes from the source cluster, so this release may not know it. */
+export type TakeResult =
+  | { readonly kind: 'handled'; readonly appendedBytes: number }
+  | { readonly kind: 'failed'; readonly errorCode: number };
+
 export interface CopyProgress {
   /** The source's high watermark, or −1 before the first response. */
   readonly sourceEnd: number;
@@ -144,24 +149,24 @@ export class PartitionCopy {
     return { fetchOffset, lastFetchedEpoch: this.#sourceEpoch };
   }
 
-  /** Appends the fetched records. Returns the number of bytes appended, or the source's error code. */
-  take(part: FetchedPart): { readonly bytes: number } | { readonly retry: number } {
+  /** Appends the fetched records, or stops mirroring if the response shows a permanent problem. */
+  take(part: FetchedPart): TakeResult {
     this.seemsComplete = false;
     // Discard the response. The records are fetched again once appends are allowed.
-    if (!this.partition.mayAppend || this.partition.isEnding) return { bytes: 0 };
+    if (!this.partition.mayAppend || this.partition.isEnding) return { kind: 'handled', appendedBytes: 0 };
     switch (part.errorCode) {
       case ErrorCode.NONE:
-        return { bytes: this.#takeRecords(part) };
+        return { kind: 'handled', appendedBytes: this.#takeRecords(part) };
       case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
         this.#problem = `the mirror is not authorized to read the source topic ${this.partition.sourceTopic}`;
-        return { bytes: 0 };
+        return { kind: 'handled', appendedBytes: 0 };
       case ErrorCode.CLUSTER_AUTHORIZATION_FAILED:
         this.#problem =
           `the source topic ${this.partition.sourceTopic} has jackdaw.delivery.delay.ms: to copy its delayed records, ` +
           'the mirror needs CLUSTER_ACTION on the source cluster';
-        return { bytes: 0 };
+        return { kind: 'handled', appendedBytes: 0 };
       default:
-        return { retry: part.errorCode };
+        return { kind: 'failed', errorCode: part.errorCode };
     }
   }
 

@@ -203,3 +203,8 @@ export function isKnownError(code: number): code is ErrorCode {
 export function isRetriable(code: number): boolean {
   return retriable.has(code);
 }
+
+/** Converts a number to an error code. As in Kafka's `Errors.forCode`, an unknown code becomes UNKNOWN_SERVER_ERROR. */
+export function toErrorCode(code: number): ErrorCode {
+  return isKnownError(code) ? code : ErrorCode.UNKNOWN_SERVER_ERROR;
+}

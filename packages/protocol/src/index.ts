@@ -45,3 +45,4 @@ export { int32Max, int64Max, type Body, type Draft, type MessageInfo, type Messa
 export { isUuid, metadataTopicUuid, uuidBytes, uuidFromBytes, uuidOf, uuidToBytes, zeroUuid } from './uuid.ts';
 export * from './messages/exports.ts';
 export * from './records/exports.ts';
+export { toErrorCode } from './error-codes.ts';

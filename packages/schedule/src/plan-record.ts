@@ -1,7 +1,7 @@
 /**
  * Determines a record's due time and target: from its headers in a schedule topic, and from the topic config in a retry topic.
  */
-import { durationMs, utf8Decode } from '@jackdaw/base';
+import { durationMs, utf8Decode, type ValidationError } from '@jackdaw/base';
 import type { DecodedRecord, RecordHeader } from '@jackdaw/protocol';
 import type { PlannedRecord } from './notes.ts';
 import { parseTimestamp } from './timestamp.ts';
@@ -12,8 +12,7 @@ export type ScheduleSettings =
   /** A retry topic redelivers each record to `to` after the delay for its attempt. */
   | { readonly kind: 'retry'; readonly to: string; readonly delaysMs: readonly number[]; readonly deadLetterTopic: string };
 
-/** The delivery plan, or an error message if the record is invalid. */
-export type SchedulePlan = PlannedRecord | string;
+export type SchedulePlan = PlannedRecord | ValidationError;
 
 /** The header with a record's retry count. The broker sets it, and consumers pass it on when they retry the record. */
 export const attemptHeader = 'retry-attempt';
@@ -69,12 +68,12 @@ function planDelivery({ value, headers }: GivenRecord, nowMs: number): ScheduleP
   return { dueMs, target, id };
 }
 
-function dueAfter(text: string, nowMs: number): number | string {
+function dueAfter(text: string, nowMs: number): number | ValidationError {
   const delayMs = durationMs(text);
   return delayMs === null ? `deliver-after is '${shown(text)}', not a duration like 500, 30s, 10m, 2h or 7d` : nowMs + delayMs;
 }
 
-function dueAt(text: string): number | string {
+function dueAt(text: string): number | ValidationError {
   if (/^\d{1,16}$/.test(text)) {
     if (Number(text) >= minMillis) return Number(text);
     return `deliver-at is ${text}, which is before 1974: use milliseconds since 1970, not seconds`;

@@ -2,7 +2,7 @@
  * Reads a client's record at a bounded cost. Decoding allocates objects for every header, and a compressed batch of a few hundred
  * bytes can have a million of them.
  */
-import { utf8Encode, type Offset } from '@jackdaw/base';
+import { utf8Encode, type Offset, type ValidationError } from '@jackdaw/base';
 import { readHeaders, readVarint, RecordCursor, type DecodedRecord, type RecordHeader } from '@jackdaw/protocol';
 import { attemptHeader, maxScheduleHeaderBytes, scheduleHeaders } from './plan-record.ts';
 
@@ -47,8 +47,8 @@ function knownKeyAt(bytes: Uint8Array, position: number, length: number): string
   return null;
 }
 
-/** Returns why the cursor's record has too many headers to be scheduled, or null. */
-export function headerCountProblem({ headersCount }: RecordCursor): string | null {
+/** Checks that the cursor's record has few enough headers to be scheduled. */
+export function headerCountProblem({ headersCount }: RecordCursor): ValidationError | null {
   if (headersCount <= maxScheduledHeaders) return null;
   return `the record has ${headersCount} headers, and a scheduled record can have at most ${maxScheduledHeaders}`;
 }

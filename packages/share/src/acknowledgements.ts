@@ -36,7 +36,7 @@ export interface Acknowledgement {
 export function parseAcknowledgements(
   batches: readonly AcknowledgementBatch[],
   { mayRenew }: { readonly mayRenew: boolean },
-): readonly Acknowledgement[] | number {
+): readonly Acknowledgement[] | ErrorCode {
   const ranges: Acknowledgement[] = [];
   let previousOffset = -1;
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {

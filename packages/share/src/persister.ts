@@ -24,14 +24,17 @@ export interface ShareState {
   readonly batches: readonly StateBatch[];
 }
 
+/** An error code from the share coordinator's response. It is not an `ErrorCode`, because a newer broker may send others. */
+type ResponseErrorCode = number;
+
 /**
  * Reads and writes share partition state at the responsible coordinator. Retriable errors are retried internally, and other
  * failures are returned as Kafka error codes.
  */
 export interface SharePersister {
-  read(key: SharePartitionKey, leaderEpoch: number): Promise<ShareState | number>;
+  read(key: SharePartitionKey, leaderEpoch: number): Promise<ShareState | ResponseErrorCode>;
   write(
     key: SharePartitionKey,
     state: ShareState & { readonly leaderEpoch: number; readonly deliveryCompleteCount: number },
-  ): Promise<number>;
+  ): Promise<ResponseErrorCode>;
 }

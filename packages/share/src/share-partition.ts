@@ -224,7 +224,7 @@ export class SharePartition {
    * Applies a member's acknowledgements atomically. Returns an error code, the write to persist, or null if there is nothing to
    * persist.
    */
-  acknowledge(memberId: string, ranges: readonly Acknowledgement[], nowMs: number): ShareWrite | number | null {
+  acknowledge(memberId: string, ranges: readonly Acknowledgement[], nowMs: number): ShareWrite | ErrorCode | null {
     const settings = this.#settings();
     for (const range of ranges) {
       const error = this.#checkOwner(memberId, range);
@@ -254,7 +254,7 @@ export class SharePartition {
     return this.#toWrite(changed, write, mustPersistStart);
   }
 
-  #checkOwner(memberId: string, { firstOffset, lastOffset }: Acknowledgement): number {
+  #checkOwner(memberId: string, { firstOffset, lastOffset }: Acknowledgement): ErrorCode {
     const { startOffset, endOffset } = this.#runs;
     // These records were already deleted by retention or completed earlier.
     if (lastOffset < startOffset) return ErrorCode.NONE;

@@ -16,7 +16,7 @@ import {
   type Now,
   type RequestContext,
 } from '@jackdaw/coordinator';
-import { apiDefinitions, ApiKey, decodeBody, encodeBody, ProtocolError } from '@jackdaw/protocol';
+import { apiDefinitions, ApiKey, decodeBody, encodeBody, ProtocolError, type ErrorCode } from '@jackdaw/protocol';
 import type * as messages from '@jackdaw/protocol';
 import { RequestGenerator } from '../../hardening/request-generator.ts';
 import type { Field } from '../engine/fields.ts';
@@ -34,7 +34,7 @@ type OffsetFetchResponseGroup = messages.OffsetFetchResponse['groups'][number];
 
 interface Append {
   readonly records: readonly CoordinatorRecord[];
-  readonly onResult: (errorCode: number) => void;
+  readonly onResult: (errorCode: ErrorCode) => void;
 }
 
 type Respond = (response: unknown) => void;
@@ -67,7 +67,7 @@ class ShardHarness {
     }
   }
 
-  settle(errorCode: number): void {
+  settle(errorCode: ErrorCode): void {
     for (let left = 50; this.#waiting.length > 0; left--) {
       expect(left > 0, 'an append that is committed is always followed by another');
       const waiting = this.#waiting;
@@ -113,7 +113,7 @@ class ShardHarness {
   }
 }
 
-function newShard(append: (records: readonly CoordinatorRecord[], onResult: (errorCode: number) => void) => void): GroupShard {
+function newShard(append: (records: readonly CoordinatorRecord[], onResult: (errorCode: ErrorCode) => void) => void): GroupShard {
   let uuids = 0;
   return new GroupShard({
     config: { ...defaultGroupConfig, maxSize: 4, offsetMetadataMaxBytes: 64 },

@@ -25,6 +25,7 @@ import { mapInSlices } from '../time/map-in-slices.ts';
 
 type Resource = DescribeConfigsRequest['resources'][number];
 type Result = DescribeConfigsResponseDraft['results'][number];
+type ResultError = Pick<Result, 'errorCode' | 'errorMessage'>;
 
 const knownTypes: ReadonlySet<number> = new Set(Object.values(configResourceTypes));
 
@@ -64,7 +65,7 @@ function distinct(resources: readonly Resource[]): Resource[] {
   return [...new Map(resources.map((resource) => [`${resource.resourceType}/${resource.resourceName}`, resource])).values()];
 }
 
-function rejectAll(request: DescribeConfigsRequest, error: ApiError): DescribeConfigsResponseDraft {
+function rejectAll(request: DescribeConfigsRequest, error: ResultError): DescribeConfigsResponseDraft {
   return { throttleTimeMs: 0, results: request.resources.map((resource) => failed(resource, error)) };
 }
 
@@ -140,6 +141,6 @@ function checkOwnLogger(nodeId: number, name: string): ApiError | null {
   return id === nodeId ? null : apiError('INVALID_REQUEST', `Unexpected broker id, expected ${nodeId} but received ${name}`);
 }
 
-function failed({ resourceType, resourceName }: Resource, { errorCode, errorMessage }: ApiError): Result {
+function failed({ resourceType, resourceName }: Resource, { errorCode, errorMessage }: ResultError): Result {
   return { errorCode, errorMessage: errorMessage ?? '', resourceType, resourceName, configs: [] };
 }

@@ -39,7 +39,13 @@ export interface AlteredResource extends ConfigResource {
   readonly configs: readonly { readonly name: string; readonly value: string | null }[];
 }
 
-export interface ResourceOutcome extends ApiError {
+/** A local error, or a result in the controller's response. */
+interface AlterationResult {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+}
+
+export interface ResourceOutcome extends AlterationResult {
   readonly resourceType: number;
   readonly resourceName: string;
 }
@@ -48,7 +54,7 @@ export interface AlterationRoute<R extends AlteredResource> {
   /** Returns the result if this broker handles the resource itself, or null to forward it to the controller. */
   readonly handleLocally: (resource: R) => ApiError | null;
   /** Forwards the remaining resources to the controller, and returns their results in the same order. */
-  readonly forward: (left: readonly R[]) => Promise<readonly ApiError[]>;
+  readonly forward: (left: readonly R[]) => Promise<readonly AlterationResult[]>;
 }
 
 export async function alterResources<R extends AlteredResource>(
@@ -115,7 +121,10 @@ export function intOf(name: string): number | null {
   return /^[+-]?\d{1,10}$/.test(name) ? Number(name) : null;
 }
 
-function outcomeOf({ resourceType, resourceName }: ConfigResource, { errorCode, errorMessage }: ApiError): ResourceOutcome {
+function outcomeOf(
+  { resourceType, resourceName }: ConfigResource,
+  { errorCode, errorMessage }: AlterationResult,
+): ResourceOutcome {
   return { errorCode, errorMessage, resourceType, resourceName };
 }
 

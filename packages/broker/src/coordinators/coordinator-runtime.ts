@@ -12,7 +12,7 @@ import { assert, buggify, during, sometimes, type Clock, type Offset, type Sched
 import { maxTickIntervalMs, type CoordinatorRecord, type Now, type OpenRecords } from '@jackdaw/coordinator';
 import type { TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator';
 import type { PartitionLog } from '@jackdaw/log';
-import { ErrorCode, type Codecs } from '@jackdaw/protocol';
+import { ErrorCode, type Codecs, toErrorCode } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition } from '../replica/partition.ts';
 import { batchesOf, batchFor, replayLog, whenCommitted } from './state-log.ts';
@@ -41,7 +41,7 @@ export interface CoordinatorShard {
 /** Appends a shard's records as one batch. `onResult` is called when they commit or fail. */
 export type AppendRecords = (
   records: readonly CoordinatorRecord[],
-  onResult: (errorCode: number) => void,
+  onResult: (errorCode: ErrorCode) => void,
   transaction?: TransactionPart,
 ) => void;
 
@@ -229,28 +229,28 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     return this.#shards.get(active.replica.partition) === active && active.replica.leader === active.leader;
   }
 
-  #append(to: ActiveShard<Shard>, entry: LogEntry, onResult: (errorCode: number) => void): void {
+  #append(to: ActiveShard<Shard>, entry: LogEntry, onResult: (errorCode: ErrorCode) => void): void {
     const { leader } = to;
     if (!this.#isCurrent(to)) return onResult(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     const appendError = leader.checkAppend(-1);
     if (appendError !== ErrorCode.NONE) sometimes('broker: group record refused because the ISR is too small');
-    if (appendError !== ErrorCode.NONE) return onResult(appendError);
+    if (appendError !== ErrorCode.NONE) return onResult(toErrorCode(appendError));
     const written = this.#write(to, entry);
     if (written.error !== ErrorCode.NONE) return onResult(written.error);
     leader.whenCommitted(written.endOffset, (errorCode) => {
       to.shard.passTime(this.now());
-      onResult(errorCode);
+      onResult(toErrorCode(errorCode));
     });
   }
 
   /** Appends one batch. Returns the new log end offset, or an error if nothing was appended. */
-  #write({ replica, leader }: ActiveShard<Shard>, { records, transaction }: LogEntry): { error: number; endOffset: Offset } {
+  #write({ replica, leader }: ActiveShard<Shard>, { records, transaction }: LogEntry): { error: ErrorCode; endOffset: Offset } {
     const batch = batchFor(records, this.#options.clock.wallMs(), transaction);
     const transactionVersion = transaction?.marker?.transactionVersion ?? 0;
     const result = replica.append(leader, batch, { origin: 'coordinator', transactionVersion });
     assert(result.kind !== 'duplicate', 'records of a coordinator have no sequence numbers');
     if (result.kind === 'appended') return { error: ErrorCode.NONE, endOffset: result.lastOffset + 1 };
-    return { error: result.error, endOffset: -1 };
+    return { error: toErrorCode(result.error), endOffset: -1 };
   }
 
   /** Schedules a tick within `delayMs`. No timer runs while the broker has no shards. */

@@ -10,7 +10,7 @@ import {
   type ConfigView,
   type MetadataImage,
 } from '@jackdaw/metadata';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, toErrorCode } from '@jackdaw/protocol';
 import type { ShareStateClient } from '../share-state/share-state-client.ts';
 
 /** Whether the feature level guarantees that every broker supports share groups. */
@@ -88,10 +88,10 @@ interface ShareStateEvents {
 
 /** Adapts the share state client to the callback interface that the group coordinator uses. */
 export function shareStatePort(keeper: ShareStateKeeper, { passTime, onFailure }: ShareStateEvents): ShareStatePort {
-  const complete = (pending: Promise<number[]>, count: number, onDone: (errorCodes: readonly number[]) => void): void => {
+  const complete = (pending: Promise<number[]>, count: number, onDone: (errorCodes: readonly ErrorCode[]) => void): void => {
     const done = (errorCodes: readonly number[]): void => {
       passTime();
-      onDone(errorCodes);
+      onDone(errorCodes.map(toErrorCode));
     };
     pending.then(done, (error: unknown) => {
       onFailure(error);

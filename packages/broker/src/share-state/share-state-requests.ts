@@ -6,12 +6,13 @@
  */
 import { shareStateFailure, type ShareStateCall, type ShareStateFailure, type ShareStateShard } from '@jackdaw/coordinator';
 import type { ShareStateRead, ShareStateResult, ShareStateSummary } from '@jackdaw/coordinator';
-import type {
-  DeleteShareGroupStateRequest,
-  InitializeShareGroupStateRequest,
-  ReadShareGroupStateRequest,
-  ReadShareGroupStateSummaryRequest,
-  WriteShareGroupStateRequest,
+import {
+  type DeleteShareGroupStateRequest,
+  type InitializeShareGroupStateRequest,
+  type ReadShareGroupStateRequest,
+  type ReadShareGroupStateSummaryRequest,
+  type WriteShareGroupStateRequest,
+  toErrorCode,
 } from '@jackdaw/protocol';
 import { startInSlices } from '../time/start-in-slices.ts';
 import type { ShareStateService } from './share-state-service.ts';
@@ -68,7 +69,7 @@ export function shareStateErrorResponse(
   { topics }: StateRequest<HasPartition>,
   errorCode: number,
 ): StateResponse<ShareStateFailure> {
-  const failure = shareStateFailure(errorCode);
+  const failure = shareStateFailure(toErrorCode(errorCode));
   return {
     results: topics.map(({ topicId, partitions }) => ({
       topicId,
@@ -91,7 +92,7 @@ async function handleEachPartition<PartitionRequest extends HasPartition, Result
     const { partition } = asked;
     const key = { groupId, topicId, partition };
     const shard = states.shardOf(key);
-    if (typeof shard === 'number') return { ...shareStateFailure(shard), partition };
+    if (typeof shard === 'number') return { ...shareStateFailure(toErrorCode(shard)), partition };
     const result = await new Promise<Result>((reply) => handle(shard, { key, asked, now: states.now(), reply }));
     return { ...result, partition };
   };

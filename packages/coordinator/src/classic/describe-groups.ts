@@ -23,7 +23,7 @@ export function describeGroup(state: ShardState, groupId: string, apiVersion: nu
   };
 }
 
-export function describeError(groupId: string, errorCode: number): DescribedGroup {
+export function describeError(groupId: string, errorCode: ErrorCode): DescribedGroup {
   return {
     errorCode,
     errorMessage: null,

@@ -130,16 +130,16 @@ export class ClassicGroup implements Group {
   }
 
   /** A non-empty group allows offset deletion only if its members are consumers, whose subscriptions are known. */
-  offsetDeleteError(): number {
+  offsetDeleteError(): ErrorCode {
     return this.isEmpty() || this.usesConsumerProtocol() ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP;
   }
 
-  acceptCommit(committer: Committer): number {
+  acceptCommit(committer: Committer): ErrorCode {
     return acceptCommit(this, committer);
   }
 
   /** OffsetFetch needs no member validation in a classic group. */
-  fetchError(): number {
+  fetchError(): ErrorCode {
     return ErrorCode.NONE;
   }
 
@@ -167,7 +167,7 @@ export class ClassicGroup implements Group {
   }
 
   /** Returns 0, or the error for a request from an unknown or fenced member. */
-  validateMember(memberId: string, groupInstanceId: string | null): number {
+  validateMember(memberId: string, groupInstanceId: string | null): ErrorCode {
     if (groupInstanceId !== null) {
       const current = this.staticMemberId(groupInstanceId);
       if (current === null) return ErrorCode.UNKNOWN_MEMBER_ID;
@@ -363,7 +363,7 @@ export class ClassicGroup implements Group {
     this.transitionTo('Empty', wallMs);
   }
 
-  close(errorCode: number, wallMs: number): void {
+  close(errorCode: ErrorCode, wallMs: number): void {
     this.transitionTo('Dead', wallMs);
     this.joinDeadline.cancel();
     this.syncDeadline.cancel();

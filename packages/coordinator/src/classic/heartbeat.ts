@@ -11,7 +11,7 @@ import { ClassicGroup } from './group.ts';
 import { restartSession } from './member.ts';
 
 /** Handles a heartbeat and returns the response's error code. */
-export function heartbeat(state: ShardState, request: HeartbeatRequest): number {
+export function heartbeat(state: ShardState, request: HeartbeatRequest): ErrorCode {
   if (request.groupId === '') return ErrorCode.INVALID_GROUP_ID;
   const group = state.groups.get(request.groupId);
   if (group === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;

@@ -46,7 +46,7 @@ export function joinGroup(state: ShardState, call: JoinCall): void {
   joinExistingOrNewGroup(state, { request: { ...request, rebalanceTimeoutMs }, context, reply });
 }
 
-function validateJoin(state: ShardState, request: JoinGroupRequest): number {
+function validateJoin(state: ShardState, request: JoinGroupRequest): ErrorCode {
   if (request.groupId === '') return ErrorCode.INVALID_GROUP_ID;
   const { minSessionTimeoutMs, maxSessionTimeoutMs } = state.config;
   if (request.sessionTimeoutMs < minSessionTimeoutMs || request.sessionTimeoutMs > maxSessionTimeoutMs) {

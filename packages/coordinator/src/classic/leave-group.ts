@@ -48,7 +48,7 @@ export function leaveGroup(state: ShardState, call: LeaveCall): void {
   const responses = members.map((member) => leaveGroupMember(member, removeMember(state, group, member)));
   const appendsBefore = state.appends.size;
   if (responses.some(({ errorCode }) => errorCode === ErrorCode.NONE)) afterLeaving(state, group);
-  const respond = (error: number): void => {
+  const respond = (error: ErrorCode): void => {
     reply(error === ErrorCode.NONE ? { ...leaveGroupError(error), members: responses } : leaveGroupError(error));
   };
   // If the last member left, the response must wait until the empty generation is committed.
@@ -56,8 +56,8 @@ export function leaveGroup(state: ShardState, call: LeaveCall): void {
   else state.appends.afterPending((error) => respond(coordinatorErrorOf(error)));
 }
 
-/** Removes one member. Returns 0 or that member's error. */
-function removeMember(state: ShardState, group: ClassicGroup, member: LeaveGroupMember): number {
+/** Removes one member. Returns NONE or that member's error. */
+function removeMember(state: ShardState, group: ClassicGroup, member: LeaveGroupMember): ErrorCode {
   const { groupInstanceId } = member;
   let memberId = member.memberId;
   if (memberId === '') {
@@ -81,5 +81,7 @@ function afterLeaving(state: ShardState, group: ClassicGroup): void {
 
 function forVersion(response: LeaveGroupResponse, apiVersion: number): LeaveGroupResponse {
   if (apiVersion >= manyMembersVersion) return response;
-  return leaveGroupError(response.errorCode === ErrorCode.NONE ? (response.members[0]?.errorCode ?? 0) : response.errorCode);
+  // Older versions name a single member, and report its error at the top level.
+  const { errorCode } = response.errorCode === ErrorCode.NONE ? (response.members[0] ?? response) : response;
+  return { ...response, errorCode, members: [] };
 }

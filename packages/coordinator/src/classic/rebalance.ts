@@ -140,7 +140,7 @@ export function onSynced(group: ClassicGroup, memberId: string): void {
 }
 
 /** Discards this generation's assignments and fails all parked SyncGroup requests. */
-export function propagateError(group: ClassicGroup, errorCode: number): void {
+export function propagateError(group: ClassicGroup, errorCode: ErrorCode): void {
   for (const member of group.members.values()) {
     member.assignment = emptyBytes;
     if (group.respondToSync(member, syncGroupError(errorCode))) restartSession(member);

@@ -96,7 +96,7 @@ function writeReplacement(state: ShardState, group: ClassicGroup, replacement: W
 }
 
 /** Restores the old member after the new id could not be written. The client must retry. */
-function revert(state: ShardState, group: ClassicGroup, replacement: WrittenReplacement & { readonly error: number }): void {
+function revert(state: ShardState, group: ClassicGroup, replacement: WrittenReplacement & { readonly error: ErrorCode }): void {
   const { member, oldMember, oldLeader, error } = replacement;
   const response = currentGeneration(group, '', { withMembers: false });
   group.respondToJoin(member, { ...response, leader: oldLeader ?? '', errorCode: error });

@@ -61,7 +61,7 @@ export function syncGroup(state: ShardState, call: SyncCall): void {
   }
 }
 
-function validateSync(group: ClassicGroup, request: SyncGroupRequest): number {
+function validateSync(group: ClassicGroup, request: SyncGroupRequest): ErrorCode {
   if (group.state === 'Dead') return ErrorCode.COORDINATOR_NOT_AVAILABLE;
   const error = group.validateMember(request.memberId, request.groupInstanceId);
   if (error !== ErrorCode.NONE) return error;

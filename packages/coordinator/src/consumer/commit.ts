@@ -14,7 +14,7 @@ import { isClassic } from './member.ts';
 /** The first OffsetCommit version that supports member epoch errors. */
 const memberEpochVersion = 9;
 
-export function acceptCommit(group: ConsumerGroup, committer: Committer): number {
+export function acceptCommit(group: ConsumerGroup, committer: Committer): ErrorCode {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch, isTransactional } = committer;
   if (group.isDead) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
   if (epoch < 0 && group.isEmpty()) return ErrorCode.NONE;
@@ -37,12 +37,12 @@ function epochOf({ progress }: ConsumerMember, topicId: string, partition: numbe
   return progress.assigned.get(topicId)?.get(partition) ?? progress.revoking.get(topicId)?.get(partition) ?? null;
 }
 
-function staleError(member: ConsumerMember): number {
+function staleError(member: ConsumerMember): ErrorCode {
   return isClassic(member) ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
 }
 
-/** Validates an OffsetFetch and returns 0 or an error. Admin and older clients send no member id. */
-export function fetchError(group: ConsumerGroup, memberId: string | null, epoch: number): number {
+/** Validates an OffsetFetch and returns NONE or an error. Admin and older clients send no member id. */
+export function fetchError(group: ConsumerGroup, memberId: string | null, epoch: number): ErrorCode {
   if (memberId === null && epoch < 0) return ErrorCode.NONE;
   const member = memberId === null ? undefined : group.members.get(memberId);
   if (member === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;

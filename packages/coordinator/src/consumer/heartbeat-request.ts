@@ -1,6 +1,7 @@
 /**
  * Stateless validation of ConsumerGroupHeartbeat requests.
  */
+import type { ValidationError } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { type GroupError, groupError } from '../group-error.ts';
 import { maxMemberIdLength } from '../limits.ts';
@@ -27,7 +28,7 @@ export function validateHeartbeatRequest(
   );
 }
 
-function validateFields(request: ConsumerGroupHeartbeatRequest, apiVersion: number): string | null {
+function validateFields(request: ConsumerGroupHeartbeatRequest, apiVersion: number): ValidationError | null {
   const { groupId, memberId, memberEpoch, instanceId, rackId } = request;
   const needsMemberId = apiVersion >= ownMemberIdVersion || memberEpoch > 0 || memberEpoch === leaveEpoch;
   if (needsMemberId && memberId === '') return 'The member id is empty.';
@@ -47,7 +48,7 @@ function validateFields(request: ConsumerGroupHeartbeatRequest, apiVersion: numb
 }
 
 /** Checks that a joining member has set all required fields. */
-function validateJoinFields(request: ConsumerGroupHeartbeatRequest): string | null {
+function validateJoinFields(request: ConsumerGroupHeartbeatRequest): ValidationError | null {
   const { rebalanceTimeoutMs, topicPartitions, subscribedTopicNames, subscribedTopicRegex } = request;
   if (rebalanceTimeoutMs === -1) return 'A joining member must provide a rebalance timeout.';
   if (topicPartitions === null || topicPartitions.length > 0)

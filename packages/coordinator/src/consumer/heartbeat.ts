@@ -136,7 +136,7 @@ function buildResponse(state: ShardState, group: ConsumerGroup, params: Response
 function leave(state: ShardState, group: ConsumerGroup, call: HeartbeatCall): void {
   const { memberId, memberEpoch } = call.request;
   const member = group.members.get(memberId) as ConsumerMember;
-  const onDone = (errorCode: number): void => completeLeave(state, call, errorCode);
+  const onDone = (errorCode: ErrorCode): void => completeLeave(state, call, errorCode);
   if (memberEpoch === leaveEpoch) {
     removeMembers(state, group, { members: [member], onDone });
     return;

@@ -71,7 +71,7 @@ interface JoinParams {
   readonly subscription: VersionedSubscription | null;
 }
 
-function validateJoin(state: ShardState, group: ConsumerGroup, { request, subscription }: JoinParams): number {
+function validateJoin(state: ShardState, group: ConsumerGroup, { request, subscription }: JoinParams): ErrorCode {
   const { memberId, groupInstanceId, protocolType, protocols } = request;
   const { migrationPolicy, maxSize } = state.consumerConfigOf(group.groupId);
   if (migrationPolicy === 'disabled') return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;

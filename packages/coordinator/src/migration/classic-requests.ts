@@ -20,7 +20,7 @@ import { byTopicName } from './topic-names.ts';
 type MemberRequest = Pick<HeartbeatRequest, 'memberId' | 'groupInstanceId' | 'generationId'>;
 
 /** Returns the member that sent the request, or an error code. */
-function memberOf(group: ConsumerGroup, { memberId, groupInstanceId, generationId }: MemberRequest): ConsumerMember | number {
+function memberOf(group: ConsumerGroup, { memberId, groupInstanceId, generationId }: MemberRequest): ConsumerMember | ErrorCode {
   if (groupInstanceId !== null) {
     const holder = group.staticMember(groupInstanceId);
     if (holder === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
@@ -59,7 +59,7 @@ export function syncConsumerGroup(
   }
 }
 
-function syncError(group: ConsumerGroup, { profile, progress }: ConsumerMember, request: SyncGroupRequest): number {
+function syncError(group: ConsumerGroup, { profile, progress }: ConsumerMember, request: SyncGroupRequest): ErrorCode {
   const { protocolType, protocolName } = request;
   if (protocolType !== null && protocolType !== consumerProtocolType) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   if (protocolName !== null && protocolName !== profile.classic?.protocols[0]?.name) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
@@ -69,7 +69,7 @@ function syncError(group: ConsumerGroup, { profile, progress }: ConsumerMember, 
 }
 
 /** Handles a classic heartbeat and returns the response's error code. */
-export function heartbeatToConsumerGroup(state: ShardState, group: ConsumerGroup, request: HeartbeatRequest): number {
+export function heartbeatToConsumerGroup(state: ShardState, group: ConsumerGroup, request: HeartbeatRequest): ErrorCode {
   const member = memberOf(group, request);
   if (typeof member === 'number') return member;
   restartSession(state, group, member);
@@ -123,7 +123,7 @@ export function leaveConsumerGroup(state: ShardState, group: ConsumerGroup, { me
 }
 
 /** Finds the member to remove. An administrator may identify a static member by instance id alone. */
-function leavingMember(group: ConsumerGroup, { memberId, groupInstanceId }: LeaveGroupMember): ConsumerMember | number {
+function leavingMember(group: ConsumerGroup, { memberId, groupInstanceId }: LeaveGroupMember): ConsumerMember | ErrorCode {
   if (groupInstanceId === null) return group.members.get(memberId) ?? ErrorCode.UNKNOWN_MEMBER_ID;
   const holder = group.staticMember(groupInstanceId);
   if (holder === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;

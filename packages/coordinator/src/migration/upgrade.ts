@@ -57,15 +57,15 @@ export function upgrade(state: ShardState, classic: ClassicGroup): ConsumerChang
   const upgraded: Upgraded[] = [];
   const budget = new ElementBudget(maxEmbeddedElements);
   for (const member of members.values()) {
-    const one = upgradeMember(state.topics, member, { group: classic, budget });
+    const conversion = upgradeMember(state.topics, member, { group: classic, budget });
     if (budget.isExceeded) {
       return reject(
         `its subscriptions and assignments have at least ${budget.usedElements} elements, but at most ${maxEmbeddedElements} ` +
           'can be converted; stop its classic members first',
       );
     }
-    if (typeof one === 'string') return reject(`member ${member.memberId} ${one}`);
-    upgraded.push(one);
+    if (conversion.kind === 'unsupported') return reject(`member ${member.memberId} ${conversion.reason}`);
+    upgraded.push(conversion.member);
   }
   const count = Math.max(countOf(upgraded, 'partitions'), countOf(upgraded, 'claims'));
   if (count > maxConvertedPartitions) {
@@ -107,23 +107,28 @@ function isAssigned(topics: TopicResolver, group: ConsumerGroup, members: readon
   return missing <= 0;
 }
 
-/** Converts a classic member, or returns the reason why it cannot be converted. */
+type MemberConversion =
+  | { readonly kind: 'converted'; readonly member: Upgraded }
+  | { readonly kind: 'unsupported'; readonly reason: string };
+
 function upgradeMember(
   topics: TopicResolver,
   member: ClassicMember,
   { group, budget }: { readonly group: ClassicGroup; readonly budget: ElementBudget },
-): Upgraded | string {
+): MemberConversion {
   const versioned = subscriptionOf(subscriptionBytesOf(group, member), budget);
   const assignment = assignmentOf(member.assignment, budget);
-  if (versioned === null || assignment === null) return 'uses an unrecognized consumer protocol format';
+  if (versioned === null || assignment === null)
+    return { kind: 'unsupported', reason: 'uses an unrecognized consumer protocol format' };
   // A custom assignor's user data would be lost in the upgrade.
-  if ((assignment.userData?.length ?? 0) > 0) return 'uses a custom assignor';
-  return {
+  if ((assignment.userData?.length ?? 0) > 0) return { kind: 'unsupported', reason: 'uses a custom assignor' };
+  const upgraded = {
     memberId: member.memberId,
     profile: profileOf(member, versioned),
     partitions: byTopicId(topics, assignment.assignedPartitions),
     claims: byTopicId(topics, versioned.subscription.ownedPartitions),
   };
+  return { kind: 'converted', member: upgraded };
 }
 
 function subscriptionBytesOf(group: ClassicGroup, member: ClassicMember): Uint8Array {

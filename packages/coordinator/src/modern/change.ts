@@ -59,8 +59,8 @@ export class GroupChange<S extends GroupSchema> {
 export interface ChangeOutcome {
   /** Called when the log has accepted the batch, which may not be committed yet. Not called if it is rejected. */
   readonly onAccepted?: () => void;
-  /** Called with 0 or the client's error code, once this change and all earlier ones have completed. */
-  readonly onDone: (errorCode: number) => void;
+  /** Called with NONE or the client's error code, once this change and all earlier ones have completed. */
+  readonly onDone: (errorCode: ErrorCode) => void;
 }
 
 /** Writes the change. If it is empty, the response still waits for the group's pending changes to commit. */

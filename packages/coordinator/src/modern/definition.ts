@@ -1,6 +1,7 @@
 /**
  * What a group type supplies to `ModernGroup`: its data types, its rules, and the state that only it has.
  */
+import type { ErrorCode } from '@jackdaw/protocol';
 import type { Committer, Group } from '../group.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { CoordinatorRecord } from '../types.ts';
@@ -69,8 +70,8 @@ export interface GroupExtension<S extends GroupSchema> {
 
 /** Validates requests for committed offsets. See the methods of the same names in `Group`. */
 export interface OffsetRules<S extends GroupSchema> {
-  readonly acceptCommit: (group: ModernGroup<S>, committer: Committer) => number;
-  readonly fetchError: (group: ModernGroup<S>, memberId: string | null, memberEpoch: number) => number;
+  readonly acceptCommit: (group: ModernGroup<S>, committer: Committer) => ErrorCode;
+  readonly fetchError: (group: ModernGroup<S>, memberId: string | null, memberEpoch: number) => ErrorCode;
 }
 
 export interface ModernGroupConfig {
@@ -82,6 +83,6 @@ export interface ModernGroupConfig {
 
 export interface Departure<S extends GroupSchema> {
   readonly members: readonly ModernMember<S>[];
-  /** Called with 0 or the error code to return to the client. */
-  readonly onDone: (errorCode: number) => void;
+  /** Called with NONE or the error code to return to the client. */
+  readonly onDone: (errorCode: ErrorCode) => void;
 }

@@ -12,7 +12,7 @@ const noAuthorizedOperations = -0x8000_0000;
 
 /** A described group without its members. */
 export interface GroupSummary {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string | null;
   readonly groupId: string;
   readonly groupState: string;

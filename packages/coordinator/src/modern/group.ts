@@ -105,16 +105,16 @@ export class ModernGroup<S extends GroupSchema> implements Group {
     return this.subscribedTopics.has(topic);
   }
 
-  offsetDeleteError(): number {
+  offsetDeleteError(): ErrorCode {
     return this.definition.offsetRules === null ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.NONE;
   }
 
-  acceptCommit(committer: Committer): number {
+  acceptCommit(committer: Committer): ErrorCode {
     return this.definition.offsetRules?.acceptCommit(this, committer) ?? ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
   /** As in Kafka, OffsetFetch on a group type without offsets returns no offsets instead of an error. */
-  fetchError(memberId: string | null, memberEpoch: number): number {
+  fetchError(memberId: string | null, memberEpoch: number): ErrorCode {
     return this.definition.offsetRules?.fetchError(this, memberId, memberEpoch) ?? ErrorCode.NONE;
   }
 

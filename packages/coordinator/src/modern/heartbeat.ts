@@ -25,7 +25,7 @@ interface HeartbeatRequest {
 /** A heartbeat response that carries no assignment. */
 export interface EmptyHeartbeatResponse {
   readonly throttleTimeMs: number;
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string | null;
   readonly memberId: string | null;
   readonly memberEpoch: number;
@@ -96,7 +96,7 @@ export function nextHeartbeatMs<S extends GroupSchema>(
 export function completeLeave(
   state: ShardState,
   { request, reply }: { readonly request: HeartbeatRequest; readonly reply: Reply<EmptyHeartbeatResponse> },
-  errorCode: number,
+  errorCode: ErrorCode,
 ): void {
   if (errorCode !== ErrorCode.NONE) return reply(heartbeatError(groupError(errorCode, '')));
   const { groupId, memberId, memberEpoch } = request;

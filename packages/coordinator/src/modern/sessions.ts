@@ -1,6 +1,7 @@
 /**
  * Session timeouts in modern groups, and the removal of members that have left or timed out.
  */
+import type { ErrorCode } from '@jackdaw/protocol';
 import type { ShardState } from '../shard-state.ts';
 import { type GroupChange, submitChange } from './change.ts';
 import type { GroupSchema } from './definition.ts';
@@ -58,7 +59,7 @@ export function applyRemoval<S extends GroupSchema>(change: GroupChange<S>, memb
 export function submitRemoval<S extends GroupSchema>(
   state: ShardState,
   change: GroupChange<S>,
-  onDone: (errorCode: number) => void,
+  onDone: (errorCode: ErrorCode) => void,
 ): void {
   const { group } = change;
   change.apply({ kind: 'group', value: { epoch: group.epoch + 1, metadataHash: metadataHashOf(group, state) } });

@@ -30,7 +30,7 @@ interface Accepted {
   readonly result: ResponsePartition;
 }
 
-export function offsetCommit(state: ShardState, call: CommitCall, shardError: number): void {
+export function offsetCommit(state: ShardState, call: CommitCall, shardError: ErrorCode): void {
   const { request, reply } = call;
   const response: OffsetCommitResponse = { throttleTimeMs: 0, topics: [] };
   const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, { call, response }));
@@ -83,7 +83,7 @@ function acceptTopic(
 }
 
 /** Returns 0, or an error that applies to the whole commit. */
-function validateCommit(state: ShardState, { request, context }: CommitCall, accepted: readonly Accepted[]): number {
+function validateCommit(state: ShardState, { request, context }: CommitCall, accepted: readonly Accepted[]): ErrorCode {
   const { apiVersion } = context;
   const group = state.groups.get(request.groupId);
   const generationId = request.generationIdOrMemberEpoch;
@@ -137,8 +137,8 @@ function writesOf(state: ShardState, accepted: readonly Accepted[], request: Off
 
 interface Submission {
   readonly writes: readonly OffsetWrite[];
-  /** Called with 0 or the error code to return to the client. */
-  readonly onDone: (errorCode: number) => void;
+  /** Called with NONE or the error code to return to the client. */
+  readonly onDone: (errorCode: ErrorCode) => void;
 }
 
 function submit(state: ShardState, groupId: string, { writes, onDone }: Submission): void {

@@ -43,7 +43,7 @@ export function offsetFetch(state: ShardState, call: FetchCall): void {
 }
 
 /** Consumers before 3.9 treat COORDINATOR_NOT_AVAILABLE as fatal here, whereas NOT_COORDINATOR makes them retry. */
-function fetchErrorOf(appendError: number): number {
+function fetchErrorOf(appendError: ErrorCode): ErrorCode {
   const error = coordinatorErrorOf(appendError);
   return error === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : error;
 }

@@ -20,9 +20,9 @@ interface Removal {
 }
 
 /** Appends the tombstones in batches, with the groups in the last. `onDone` receives 0 or the first error. */
-function submitRemoval(state: ShardState, { offsets, groups }: Removal, onDone: (errorCode: number) => void): void {
+function submitRemoval(state: ShardState, { offsets, groups }: Removal, onDone: (errorCode: ErrorCode) => void): void {
   for (const group of groups) group.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, state.wallMs);
-  let error: number = ErrorCode.NONE;
+  let error: ErrorCode = ErrorCode.NONE;
   let from = 0;
   for (; offsets.length - from > maxRecordsPerAppend; from += maxRecordsPerAppend) {
     submitBatch(state, { offsets: offsets.slice(from, from + maxRecordsPerAppend), groups: [] }, (appendError) => {
@@ -34,7 +34,7 @@ function submitRemoval(state: ShardState, { offsets, groups }: Removal, onDone: 
   });
 }
 
-function submitBatch(state: ShardState, { offsets, groups }: Removal, onDone: (appendError: number) => void): void {
+function submitBatch(state: ShardState, { offsets, groups }: Removal, onDone: (appendError: ErrorCode) => void): void {
   const tombstones = offsets.map((key) => offsetCommitRecord(key, null));
   // Encode first, so that an encoding error leaves no write pending.
   const records = [...tombstones, ...groups.flatMap((group) => group.tombstones())];
@@ -97,13 +97,13 @@ export function offsetDelete(state: ShardState, { request, reply }: DeleteOffset
   });
 }
 
-function validateOffsetDelete(groupId: string, group: Group | undefined): number {
+function validateOffsetDelete(groupId: string, group: Group | undefined): ErrorCode {
   if (groupId === '') return ErrorCode.INVALID_GROUP_ID;
   if (group === undefined || group.state === 'Dead') return ErrorCode.GROUP_ID_NOT_FOUND;
   return group.offsetDeleteError();
 }
 
-function offsetDeleteError(state: ShardState, group: Group, { topic, partition }: OffsetKey): number {
+function offsetDeleteError(state: ShardState, group: Group, { topic, partition }: OffsetKey): ErrorCode {
   if (!state.topics.hasPartition(topic, partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   return group.isSubscribedTo(topic) ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE;
 }

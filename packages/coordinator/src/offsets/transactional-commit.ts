@@ -28,7 +28,7 @@ interface Accepted {
   readonly result: ResponsePartition;
 }
 
-export function transactionalCommit(state: ShardState, call: TransactionalCommitCall, shardError: number): void {
+export function transactionalCommit(state: ShardState, call: TransactionalCommitCall, shardError: ErrorCode): void {
   const { request, reply } = call;
   const response: TxnOffsetCommitResponse = { throttleTimeMs: 0, topics: [] };
   const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, { call, response }));
@@ -83,7 +83,7 @@ function valueOf({ wallMs }: ShardState, partition: RequestPartition, topicId: s
 }
 
 /** Returns 0, or an error that applies to the whole commit. */
-function validate(state: ShardState, { request, context }: TransactionalCommitCall, accepted: readonly Accepted[]): number {
+function validate(state: ShardState, { request, context }: TransactionalCommitCall, accepted: readonly Accepted[]): ErrorCode {
   const { groupId, generationIdOrMemberEpoch: generationId } = request;
   if (state.appends.size >= maxPendingAppends) {
     state.onEvent({ kind: 'limit-reached', limit: 'maxPendingAppends', groupId });
@@ -105,8 +105,8 @@ function validate(state: ShardState, { request, context }: TransactionalCommitCa
 
 interface Submission {
   readonly writes: readonly Accepted[];
-  /** Called with 0 or the error code to return to the client. */
-  readonly onDone: (errorCode: number) => void;
+  /** Called with NONE or the error code to return to the client. */
+  readonly onDone: (errorCode: ErrorCode) => void;
 }
 
 function submit(state: ShardState, request: TxnOffsetCommitRequest, { writes, onDone }: Submission): void {
@@ -139,7 +139,7 @@ function submit(state: ShardState, request: TxnOffsetCommitRequest, { writes, on
  * Appends a transaction marker, which applies or discards the transaction's offsets. The reply gets the log's unmapped error
  * code, for the transaction coordinator to interpret.
  */
-export function endOffsetsOfTransaction(state: ShardState, end: EndOfTransaction, reply: Reply<number>): void {
+export function endOffsetsOfTransaction(state: ShardState, end: EndOfTransaction, reply: Reply<ErrorCode>): void {
   const transaction = state.transactions.beginEnd(end.producerId);
   const { offsets } = state;
   const pending = [...(end.isCommit ? (transaction?.offsets.values() ?? []) : [])];

@@ -212,7 +212,7 @@ export class ShareStateShard {
     }
   }
 
-  #enter({ nowMs, wallMs }: Now): number {
+  #enter({ nowMs, wallMs }: Now): ErrorCode {
     if (this.#phase === 'loading') return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     if (this.#phase === 'resigned') return ErrorCode.NOT_COORDINATOR;
     this.#deadlines.advanceTo(nowMs);
@@ -318,7 +318,7 @@ function removalOf(key: ShareStateKey): Change {
   return { key, next: null, record: snapshotRecord(key, null) };
 }
 
-function resultOf(appendError: number): ShareStateResult {
+function resultOf(appendError: ErrorCode): ShareStateResult {
   return appendError === ErrorCode.NONE ? ok : shareStateFailure(coordinatorErrorOf(appendError));
 }
 

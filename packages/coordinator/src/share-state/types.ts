@@ -11,6 +11,7 @@ import {
   type ShareSnapshotValue,
   type ShareUpdateValue,
   type WriteShareGroupStateRequest,
+  type ErrorCode,
 } from '@jackdaw/protocol';
 import type { Reply } from '../shard-api.ts';
 import type { Append, Now } from '../types.ts';
@@ -60,7 +61,7 @@ export interface ShareStateCall<Request, Result> {
 }
 
 export interface ShareStateResult {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   /** Null when there is no error. */
   readonly errorMessage: string | null;
 }
@@ -81,7 +82,7 @@ export interface ShareStateSummary extends ShareStateResult {
 /** An error result that is valid for every share state request. */
 export type ShareStateFailure = ShareStateRead & ShareStateSummary;
 
-export function shareStateFailure(errorCode: number, errorMessage: string = errorName(errorCode)): ShareStateFailure {
+export function shareStateFailure(errorCode: ErrorCode, errorMessage: string = errorName(errorCode)): ShareStateFailure {
   return { errorCode, errorMessage, stateEpoch: 0, leaderEpoch: 0, startOffset: 0, deliveryCompleteCount: -1, stateBatches: [] };
 }
 

@@ -4,7 +4,7 @@
  * As in a KIP-848 consumer group, each heartbeat advances the group by one step, written as one batch, and the response waits
  * for it to commit. Partitions with no share state are then initialized, and are assigned in a later heartbeat.
  */
-import { expectDefined } from '@jackdaw/base';
+import { expectDefined, type ValidationError } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { isSamePartitions, noPartitions } from '../consumer/member.ts';
 import { type GroupError, groupError, wrongGroupType } from '../group-error.ts';
@@ -52,7 +52,7 @@ function validateRequest(request: ShareGroupHeartbeatRequest): GroupError | null
   return message === null ? null : groupError(ErrorCode.INVALID_REQUEST, message);
 }
 
-function validateFields({ groupId, memberId, memberEpoch, rackId, ...rest }: ShareGroupHeartbeatRequest): string | null {
+function validateFields({ groupId, memberId, memberEpoch, rackId, ...rest }: ShareGroupHeartbeatRequest): ValidationError | null {
   if (memberId === '') return 'The member id is empty.';
   if (memberId.length > maxShareMemberIdLength) return `The member id has more than ${maxShareMemberIdLength} characters.`;
   if (groupId === '') return 'The group id is empty.';
@@ -117,6 +117,6 @@ function handleActiveMember(state: ShardState, change: ShareChange, { request, c
 function leave(state: ShardState, group: ShareGroup, call: ShareHeartbeatCall): void {
   const member = group.members.get(call.request.memberId);
   if (member === undefined) return call.reply(heartbeatError(unknownMember(call.request)));
-  const onDone = (errorCode: number): void => completeLeave(state, call, errorCode);
+  const onDone = (errorCode: ErrorCode): void => completeLeave(state, call, errorCode);
   group.definition.removeMembers(state, group, { members: [member], onDone });
 }

@@ -33,7 +33,7 @@ export type DeleteShareOffsetsCall = Call<DeleteShareGroupOffsetsRequest, Delete
 /** Builds an error response that is valid for both APIs. */
 export function shareOffsetsError({ errorCode, errorMessage }: GroupError): {
   throttleTimeMs: number;
-  errorCode: number;
+  errorCode: ErrorCode;
   errorMessage: string | null;
   responses: never[];
 } {
@@ -97,8 +97,8 @@ export function alterShareGroupOffsets(state: ShardState, { request, reply }: Al
 
 function partitionResult(
   partitionIndex: number,
-  errorCode: number,
-): { partitionIndex: number; errorCode: number; errorMessage: string | null } {
+  errorCode: ErrorCode,
+): { partitionIndex: number; errorCode: ErrorCode; errorMessage: string | null } {
   return { partitionIndex, errorCode, errorMessage: errorCode === ErrorCode.NONE ? null : errorName(errorCode) };
 }
 
@@ -154,9 +154,9 @@ function wholeTopic({ topics }: ShardState, topicId: string, topicName: string):
 export function deleteShareGroupState(
   state: ShardState,
   groupIds: readonly string[],
-  onDone: (failed: ReadonlyMap<string, number>) => void,
+  onDone: (failed: ReadonlyMap<string, ErrorCode>) => void,
 ): void {
-  const failed = new Map<string, number>();
+  const failed = new Map<string, ErrorCode>();
   const groups = [...new Set(groupIds)]
     .map((groupId) => state.groups.get(groupId))
     .filter(isShareGroup)

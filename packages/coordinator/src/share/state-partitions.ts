@@ -45,7 +45,7 @@ export function markInitializing(change: ShareChange, topics: KnownTopics): void
 interface InitializeParams {
   readonly partitions: readonly NewSharePartition[];
   /** Called with an error code for each partition. */
-  readonly onDone?: (errorCodes: readonly number[]) => void;
+  readonly onDone?: (errorCodes: readonly ErrorCode[]) => void;
 }
 
 /** Initializes partitions on the share coordinators and records the successes. The next heartbeat retries the failures. */
@@ -79,12 +79,12 @@ export function endInitialization(group: ShareGroup, partitions: readonly ShareP
 interface DeleteParams {
   readonly topics: KnownTopics;
   /** Called with an error code for each topic id. */
-  readonly onDone: (errorCodes: ReadonlyMap<string, number>) => void;
+  readonly onDone: (errorCodes: ReadonlyMap<string, ErrorCode>) => void;
 }
 
 /** Deletes the group's state for these topics. They are recorded as deleting until the share coordinators confirm. */
 export function deletePartitionState(state: ShardState, group: ShareGroup, { topics, onDone }: DeleteParams): void {
-  const errors = new Map<string, number>(Array.from(topics.keys(), (topicId) => [topicId, ErrorCode.NONE]));
+  const errors = new Map<string, ErrorCode>(Array.from(topics.keys(), (topicId) => [topicId, ErrorCode.NONE]));
   if (topics.size === 0) return onDone(errors);
   const isOther = ([topicId]: readonly [string, unknown]): boolean => !topics.has(topicId);
   const { initializing, initialized, deleting } = group.extension.kept;
@@ -96,7 +96,7 @@ export function deletePartitionState(state: ShardState, group: ShareGroup, { top
   const partitions = [...topics].flatMap(([topicId, topic]) =>
     Array.from(topic.partitions, (partition) => ({ topicId, partition })),
   );
-  const onDeleted = (errorCodes: readonly number[]): void => {
+  const onDeleted = (errorCodes: readonly ErrorCode[]): void => {
     for (const [i, { topicId }] of partitions.entries()) {
       const errorCode = errorCodes[i] ?? ErrorCode.UNKNOWN_SERVER_ERROR;
       if (errorCode !== ErrorCode.NONE) errors.set(topicId, errorCode);
@@ -123,7 +123,7 @@ function isClosed(state: ShardState, group: ShareGroup): boolean {
 
 interface StateMetadataChange {
   readonly value: StatePartitionMetadata;
-  readonly onDone: (errorCode: number) => void;
+  readonly onDone: (errorCode: ErrorCode) => void;
 }
 
 function submitStateMetadata(state: ShardState, group: ShareGroup, { value, onDone }: StateMetadataChange): void {

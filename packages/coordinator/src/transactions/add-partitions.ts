@@ -17,12 +17,12 @@ export interface AddPartitions extends ProducerIdentity {
 }
 
 /** The response is an error code for each partition, in request order. */
-type Call = TransactionCall<AddPartitions, readonly number[]>;
+type Call = TransactionCall<AddPartitions, readonly ErrorCode[]>;
 
 export function addPartitions(state: TransactionsState, call: Call): void {
   const { request, reply, untilMs } = call;
   const { partitions, transactionalId } = request;
-  const respond = (errorCode: number): void => reply(partitions.map(() => errorCode));
+  const respond = (errorCode: ErrorCode): void => reply(partitions.map(() => errorCode));
   const missing = partitions.map(({ topic, partition }) => !state.hasPartition(topic, partition));
   if (missing.includes(true)) {
     // Partitions are added atomically, so fail them all.
@@ -45,7 +45,7 @@ export function addPartitions(state: TransactionsState, call: Call): void {
   change(state, entry, { value: withPartitions(value, partitions, state.wallMs), onDone: respond });
 }
 
-function verify(value: TransactionValue, partitions: readonly TopicPartition[]): number[] {
+function verify(value: TransactionValue, partitions: readonly TopicPartition[]): ErrorCode[] {
   if (isEnding(value)) return partitions.map(() => ErrorCode.CONCURRENT_TRANSACTIONS);
   return partitions.map((one) => (hasPartition(value, one) ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE));
 }

@@ -31,7 +31,7 @@ export function describeTransaction(state: TransactionsState, transactionalId: s
   };
 }
 
-export function transactionError(transactionalId: string, errorCode: number): DescribedTransaction {
+export function transactionError(transactionalId: string, errorCode: ErrorCode): DescribedTransaction {
   const unknown = { transactionState: '', transactionTimeoutMs: 0, transactionStartTimeMs: 0, producerId: 0, producerEpoch: 0 };
   return { errorCode, transactionalId, ...unknown, topics: [] };
 }

@@ -27,13 +27,13 @@ export interface EndTransaction extends ProducerIdentity {
 }
 
 export interface EndedTransaction extends ProducerIdentity {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
 }
 
 type Call = TransactionCall<EndTransaction, EndedTransaction>;
 
 /** Either an error code to return, or `decide` to end the transaction. */
-type Verdict = number | 'decide';
+type Verdict = ErrorCode | 'decide';
 
 export function endTransaction(state: TransactionsState, call: Call): void {
   const { request, untilMs } = call;
@@ -55,7 +55,11 @@ export function endTransaction(state: TransactionsState, call: Call): void {
   });
 }
 
-function respond({ reply }: Call, errorCode: number, identity: ProducerIdentity = { producerId: -1, producerEpoch: -1 }): void {
+function respond(
+  { reply }: Call,
+  errorCode: ErrorCode,
+  identity: ProducerIdentity = { producerId: -1, producerEpoch: -1 },
+): void {
   reply({ errorCode, ...identity });
 }
 
@@ -97,7 +101,7 @@ interface Decision {
   readonly version: number;
   readonly next: (end: { readonly version: number; readonly nextProducerId: number; readonly nowMs: number }) => TransactionValue;
   /** Called with the committed value, or with null on failure. */
-  readonly onDone: (errorCode: number, decided: TransactionValue | null) => void;
+  readonly onDone: (errorCode: ErrorCode, decided: TransactionValue | null) => void;
 }
 
 function decide(state: TransactionsState, entry: TransactionEntry, { version, next, onDone }: Decision): void {
@@ -119,7 +123,7 @@ function decide(state: TransactionsState, entry: TransactionEntry, { version, ne
 export interface Fencing {
   /** Whether the fenced producer requested the abort itself and may continue with the next epoch. */
   readonly mayRecover: boolean;
-  readonly onDone: (errorCode: number) => void;
+  readonly onDone: (errorCode: ErrorCode) => void;
 }
 
 /** Aborts the producer's open transaction and fences it. The entry must have no change in progress. */

@@ -29,7 +29,7 @@ export interface InitProducerIdOfTransaction {
 }
 
 export interface InitializedProducer extends ProducerIdentity {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
 }
 
 type Call = TransactionCall<InitProducerIdOfTransaction, InitializedProducer>;
@@ -59,7 +59,7 @@ export function initProducerId(state: TransactionsState, call: Call): void {
   reinitialize(context);
 }
 
-function fail({ reply }: Call, errorCode: number): void {
+function fail({ reply }: Call, errorCode: ErrorCode): void {
   reply({ errorCode, producerId: -1, producerEpoch: -1 });
 }
 

@@ -62,7 +62,7 @@ export class TransactionShard {
   }
 
   /** The reply has an error code for each partition, in the order of the request. */
-  addPartitions(request: AddPartitions, now: Now, reply: Reply<readonly number[]>): void {
+  addPartitions(request: AddPartitions, now: Now, reply: Reply<readonly ErrorCode[]>): void {
     const errorCode = this.#enter(now);
     if (errorCode === ErrorCode.NONE) addPartitions(this.#state, { request, reply, untilMs: this.#untilMs() });
     else reply(request.partitions.map(() => errorCode));
@@ -104,7 +104,7 @@ export class TransactionShard {
   }
 
   /** Lists transactions. Returns none if the partition has moved, because its new coordinator lists them. */
-  list(filter: TransactionFilter, now: Now): { errorCode: number; transactions: ListedTransaction[] } {
+  list(filter: TransactionFilter, now: Now): { errorCode: ErrorCode; transactions: ListedTransaction[] } {
     const errorCode = this.#enter(now);
     if (errorCode === ErrorCode.NOT_COORDINATOR) return { errorCode: ErrorCode.NONE, transactions: [] };
     return { errorCode, transactions: errorCode === ErrorCode.NONE ? listTransactions(this.#state, filter) : [] };
@@ -212,8 +212,8 @@ export class TransactionShard {
     });
   }
 
-  /** Updates the clocks at the start of every call. Returns 0 if the shard is active, otherwise the error to return. */
-  #enter(now: Now): number {
+  /** Updates the clocks at the start of every call. Returns NONE if the shard is active, otherwise the error to return. */
+  #enter(now: Now): ErrorCode {
     if (this.#phase === 'loading') return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     this.#state.wallMs = now.wallMs;
     this.#state.trustedWallMs = now.trustedWallMs;

@@ -46,7 +46,7 @@ export interface TransactionEntry {
 interface Waiting {
   readonly retry: () => void;
   /** Fails the waiting request with an error code. */
-  readonly giveUp: (errorCode: number) => void;
+  readonly giveUp: (errorCode: ErrorCode) => void;
   readonly timeout: Deadline;
 }
 
@@ -66,7 +66,7 @@ export function isFree(entry: TransactionEntry): boolean {
 export interface Change {
   readonly value: TransactionValue;
   /** Called with 0 once the value is committed, or with the error code to return to the client. */
-  readonly onDone: (errorCode: number) => void;
+  readonly onDone: (errorCode: ErrorCode) => void;
 }
 
 export function change(state: TransactionsState, entry: TransactionEntry, { value, onDone }: Change): void {

@@ -2,6 +2,7 @@
  * The transaction coordinator's inputs and outputs. There is one `TransactionShard` for each partition of `__transaction_state`
  * that this broker leads.
  */
+import type { ErrorCode } from '@jackdaw/protocol';
 import type { Append } from '../types.ts';
 
 /** Transaction settings, named after Kafka's configs. Times are in milliseconds. */
@@ -77,7 +78,7 @@ export interface MarkerRequest extends ProducerIdentity {
 }
 
 /** Allocates an unused producer id. Calls back asynchronously, exactly once, with the id or an error code. */
-export type NewProducerId = (use: (result: { readonly producerId: number } | { readonly errorCode: number }) => void) => void;
+export type NewProducerId = (use: (result: { readonly producerId: number } | { readonly errorCode: ErrorCode }) => void) => void;
 
 export type TransactionEvent =
   | {
@@ -105,7 +106,7 @@ export type TransactionEvent =
       readonly producerEpoch: number;
     }
   | { readonly kind: 'ids-expired'; readonly count: number }
-  | { readonly kind: 'transaction-append-failed'; readonly transactionalId: string; readonly errorCode: number }
+  | { readonly kind: 'transaction-append-failed'; readonly transactionalId: string; readonly errorCode: ErrorCode }
   | { readonly kind: 'transaction-record-skipped'; readonly recordType: number }
   | { readonly kind: 'transaction-limit-reached'; readonly limit: string; readonly transactionalId: string };
 

@@ -5,7 +5,7 @@
  * committed records. Every event adds a line to `output`.
  */
 import { utf8Decode } from '@jackdaw/base';
-import { errorName } from '@jackdaw/protocol';
+import { errorName, type ErrorCode } from '@jackdaw/protocol';
 import {
   type ConsumerGroupConfig,
   defaultConsumerGroupConfig,
@@ -26,7 +26,7 @@ import { formatEvent, formatRecord } from './format.ts';
 
 interface HeldAppend {
   readonly records: readonly CoordinatorRecord[];
-  readonly onResult: (errorCode: number) => void;
+  readonly onResult: (errorCode: ErrorCode) => void;
 }
 
 /** A named script client and its view of its membership. */
@@ -55,7 +55,7 @@ export class World {
   readonly held: HeldAppend[] = [];
   isHolding = false;
   /** If set, every append is rejected immediately with this error. */
-  rejectsWith: number | null = null;
+  rejectsWith: ErrorCode | null = null;
   showsEvents = false;
   nowMs = 0;
   output: string[] = [];
@@ -128,7 +128,7 @@ export class World {
   }
 
   /** Completes the oldest `count` held appends with this error code. */
-  settle(count: number, errorCode: number): void {
+  settle(count: number, errorCode: ErrorCode): void {
     this.shard.passTime(this.now());
     this.#settleHeld(count, errorCode);
     if (!this.isHolding) this.#settleHeld(Infinity, 0);
@@ -145,7 +145,7 @@ export class World {
   }
 
   /** Completes held appends. Appends that their callbacks submit join the queue and count toward `count`. */
-  #settleHeld(count: number, errorCode: number): void {
+  #settleHeld(count: number, errorCode: ErrorCode): void {
     const wasSettling = this.#isSettling;
     this.#isSettling = true;
     try {
@@ -159,7 +159,7 @@ export class World {
     }
   }
 
-  #settle({ records, onResult }: HeldAppend, errorCode: number): void {
+  #settle({ records, onResult }: HeldAppend, errorCode: ErrorCode): void {
     for (const record of records) {
       if (errorCode === 0) this.log.push(record);
       this.say(`  log ${errorCode === 0 ? 'committed' : `refused ${errorName(errorCode)}`}: ${formatRecord(record)}`);

@@ -17,7 +17,7 @@ const key = { groupId: 'g', topicId, partition: 0 };
 
 interface Held {
   readonly records: readonly CoordinatorRecord[];
-  readonly onResult: (errorCode: number) => void;
+  readonly onResult: (errorCode: ErrorCode) => void;
 }
 
 /** A coordinator and its log, which outlives it. */
@@ -25,7 +25,7 @@ class World {
   readonly log: CoordinatorRecord[] = [];
   readonly held: Held[] = [];
   isHolding = false;
-  rejectsWith: number = ErrorCode.NONE;
+  rejectsWith: ErrorCode = ErrorCode.NONE;
   partitions = 3;
   maxBatches = Infinity;
   nowMs = 0;
@@ -54,7 +54,7 @@ class World {
     this.failOver();
   }
 
-  settle(errorCode: number): void {
+  settle(errorCode: ErrorCode): void {
     for (const append of this.held.splice(0)) this.#settle(append, errorCode);
   }
 
@@ -114,7 +114,7 @@ class World {
     return shard;
   }
 
-  #settle({ records, onResult }: Held, errorCode: number): void {
+  #settle({ records, onResult }: Held, errorCode: ErrorCode): void {
     if (errorCode === ErrorCode.NONE) this.log.push(...records);
     onResult(errorCode);
   }

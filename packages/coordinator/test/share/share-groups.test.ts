@@ -16,7 +16,7 @@ class ShareWorld {
   readonly requests: string[] = [];
   readonly waiting: (() => void)[] = [];
   isHolding = false;
-  failsWith: number = ErrorCode.NONE;
+  failsWith: ErrorCode = ErrorCode.NONE;
 
   constructor() {
     this.world.shareConfig = { ...defaultShareGroupConfig, assignmentIntervalMs: 0 };

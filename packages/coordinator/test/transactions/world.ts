@@ -18,7 +18,7 @@ const wallStartMs = 1_700_000_000_000;
 
 interface OpenAppend {
   readonly records: readonly CoordinatorRecord[];
-  readonly onResult: (errorCode: number) => void;
+  readonly onResult: (errorCode: ErrorCode) => void;
 }
 
 export interface TestResponse extends Partial<ProducerIdentity> {
@@ -100,7 +100,7 @@ export class TransactionWorld {
     }
   }
 
-  reject(errorCode: number = ErrorCode.NOT_ENOUGH_REPLICAS): void {
+  reject(errorCode: ErrorCode = ErrorCode.NOT_ENOUGH_REPLICAS): void {
     const open = this.#open;
     this.#open = [];
     for (const { onResult } of open) onResult(errorCode);

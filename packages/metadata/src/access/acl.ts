@@ -4,6 +4,7 @@
  * Codes and error messages match Kafka's. ACLs are immutable, and a duplicate is stored only once, under its first id.
  */
 
+import type { ValidationError } from '@jackdaw/base';
 import { AclOperation, AclPattern, AclPermission, AclResource } from '@jackdaw/protocol';
 import { invalidHostPattern } from './host-pattern.ts';
 
@@ -46,7 +47,7 @@ function nameOf(value: number, values: Readonly<Record<string, number>>): string
 }
 
 /** Returns the validation error for a new ACL, or null (`AclControlManager.validateNewAcl`). */
-export function invalidAcl(acl: AclBinding): string | null {
+export function invalidAcl(acl: AclBinding): ValidationError | null {
   const { resourceType, patternType, operation, permissionType, resourceName, principal, host } = acl;
   if (!isConcrete(resourceType, AclResource)) return `Invalid resourceType ${nameOf(resourceType, AclResource)}`;
   if (patternType !== AclPattern.LITERAL && patternType !== AclPattern.PREFIXED) {
@@ -63,7 +64,7 @@ export function invalidAcl(acl: AclBinding): string | null {
 }
 
 /** Returns the validation error for a filter, or null. */
-export function invalidAclFilter(filter: AclFilter): string | null {
+export function invalidAclFilter(filter: AclFilter): ValidationError | null {
   const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter;
   const isKnown = (value: number, values: Readonly<Record<string, number>>): boolean =>
     value !== values['UNKNOWN'] && Object.values(values).includes(value);

@@ -4,6 +4,7 @@
  * Addresses are compared as bytes, so `::1` equals Java's `0:0:0:0:0:0:0:1`, and an IPv4 client on an IPv6 socket matches its
  * IPv4 address.
  */
+import type { ValidationError } from '@jackdaw/base';
 
 export const anyHost = '*';
 
@@ -41,7 +42,7 @@ export function matchesHost({ text, range }: HostPattern, host: ClientHost): boo
 }
 
 /** Returns the validation error for a new ACL's host, or null. */
-export function invalidHostPattern(pattern: string): string | null {
+export function invalidHostPattern(pattern: string): ValidationError | null {
   if (pattern === '') return 'Host pattern cannot be null or empty';
   const slash = pattern.indexOf('/');
   if (slash < 0) return null;

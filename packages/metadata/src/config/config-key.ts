@@ -2,6 +2,7 @@
  * The definition of a config key, like Kafka's `ConfigDef.ConfigKey`. The topic, broker and group config tables are Maps of
  * these. Validation, loading at startup, DescribeConfigs and the generated documentation are all derived from them.
  */
+import type { ValidationError } from '@jackdaw/base';
 
 export type ConfigType = 'boolean' | 'string' | 'int' | 'short' | 'long' | 'double' | 'list' | 'password' | 'class';
 
@@ -26,7 +27,7 @@ export type ConfigRule =
   | { readonly kind: 'range'; readonly min: number | null; readonly max: number | null; readonly also: number | null }
   | { readonly kind: 'one-of'; readonly values: readonly string[]; readonly ignoreCase: boolean }
   | { readonly kind: 'list-of'; readonly values: readonly string[] }
-  | { readonly kind: 'custom'; readonly text: string; readonly check: (value: ConfigValue) => string | null };
+  | { readonly kind: 'custom'; readonly text: string; readonly check: (value: ConfigValue) => ValidationError | null };
 
 /** A broker config that supplies the default for a topic or group config, after multiplication by `multiplier`. */
 export interface ConfigSynonym {

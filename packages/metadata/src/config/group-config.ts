@@ -4,7 +4,7 @@
  * Most have a broker config that supplies the default, and two more that set the minimum and maximum. The bounds are those of
  * the local broker and may change after the group config was set, so out-of-range values are clamped when they are read.
  */
-import { assert } from '@jackdaw/base';
+import { assert, type ValidationError } from '@jackdaw/base';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 
 /** The numeric group configs that have broker-level bounds. */
@@ -36,7 +36,7 @@ export interface GroupChange {
 }
 
 /** Returns an error if the change violates the broker's bounds, otherwise null. */
-export function checkGroupLimits({ overrides, changes }: GroupChange, view: ConfigView): string | null {
+export function checkGroupLimits({ overrides, changes }: GroupChange, view: ConfigView): ValidationError | null {
   for (const [name, text] of changes) {
     if (!limited.has(name) || text === null) continue;
     const [value, min, max] = [Number(text), view.number(brokerKey(name, 'min')), view.number(brokerKey(name, 'max'))];

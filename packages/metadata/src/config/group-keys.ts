@@ -4,6 +4,7 @@
  * `group.streams.*` supply their defaults.
  */
 
+import type { ValidationError } from '@jackdaw/base';
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
 import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 
@@ -132,7 +133,7 @@ export const clientMetricsConfigKeys: ConfigTable = tableOf(
   readKeyTable(clientMetrics, { status: 'accepted', synonyms: clientMetricsSynonyms }),
 );
 
-function checkShareReset(value: ConfigValue): string | null {
+function checkShareReset(value: ConfigValue): ValidationError | null {
   const text = String(value).toLowerCase();
   if (text === 'earliest' || text === 'latest' || /^by_duration:p(?=\w)[\dymwdths.]+$/.test(text)) return null;
   return 'The value must be earliest, latest or of the format by_duration:<PnDTnHnMn.nS>.';

@@ -11,7 +11,7 @@
  * A malformed row is a bug and fails an assertion.
  */
 
-import { assert, expectDefined } from '@jackdaw/base';
+import { assert, expectDefined, type ValidationError } from '@jackdaw/base';
 import type {
   ConfigImportance,
   ConfigKey,
@@ -37,7 +37,7 @@ export interface KeyTableOptions {
 
 export interface CustomRule {
   readonly text: string;
-  readonly check: (value: ConfigValue) => string | null;
+  readonly check: (value: ConfigValue) => ValidationError | null;
 }
 
 const types: ReadonlySet<string> = new Set(['boolean', 'string', 'int', 'short', 'long', 'double', 'list', 'password', 'class']);

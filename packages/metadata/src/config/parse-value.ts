@@ -3,6 +3,7 @@
  * `ValidList`). Used at startup, by CreateTopics and AlterConfigs, and when reading stored overrides.
  */
 
+import type { ValidationError } from '@jackdaw/base';
 import type { ConfigKey, ConfigRule, ConfigType, ConfigValue } from './config-key.ts';
 
 export type ParsedConfigValue =
@@ -99,7 +100,7 @@ function javaDoubleText(text: string): string {
   return Number.isInteger(value) && Math.abs(value) < 1e7 ? `${value}.0` : text;
 }
 
-function breaksRule(key: ConfigKey, rule: ConfigRule, value: ConfigValue): string | null {
+function breaksRule(key: ConfigKey, rule: ConfigRule, value: ConfigValue): ValidationError | null {
   switch (rule.kind) {
     case 'range':
       return breaksRange(key, rule, value);
@@ -118,7 +119,7 @@ function breaksRule(key: ConfigKey, rule: ConfigRule, value: ConfigValue): strin
   }
 }
 
-function breaksRange(key: ConfigKey, rule: ConfigRule & { kind: 'range' }, value: ConfigValue): string | null {
+function breaksRange(key: ConfigKey, rule: ConfigRule & { kind: 'range' }, value: ConfigValue): ValidationError | null {
   if (typeof value !== 'number' || value === rule.also) return null;
   if (rule.also !== null && (value < (rule.min ?? value) || value > (rule.max ?? value))) {
     return validationError(key, String(value), `Value must be between ${rule.min} and ${rule.max} or equal to ${rule.also}`);
@@ -128,7 +129,7 @@ function breaksRange(key: ConfigKey, rule: ConfigRule & { kind: 'range' }, value
   return null;
 }
 
-function breaksListRule(key: ConfigKey, allowed: readonly string[], value: readonly string[]): string | null {
+function breaksListRule(key: ConfigKey, allowed: readonly string[], value: readonly string[]): ValidationError | null {
   if (new Set(value).size !== value.length) return `Configuration '${key.name}' values must not be duplicated.`;
   for (const item of value) {
     if (item === '') return `Configuration '${key.name}' values must not be empty.`;

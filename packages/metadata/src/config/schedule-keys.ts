@@ -2,7 +2,7 @@
  * Configs for topics whose records are delivered to another topic when they are due. In a schedule topic, each record specifies
  * the time and destination. In a retry topic, the topic config does.
  */
-import { durationMs } from '@jackdaw/base';
+import { durationMs, type ValidationError } from '@jackdaw/base';
 import type { ConfigValue } from './config-key.ts';
 import { readKeyTable, type CustomRule } from './key-table.ts';
 
@@ -65,7 +65,7 @@ export function scheduledTopicOf(overrides: ReadonlyMap<string, string | null>):
 }
 
 /** Returns an error if the schedule and retry configs conflict with each other or with the cleanup policy. */
-export function scheduleProblem(overrides: ReadonlyMap<string, string | null>): string | null {
+export function scheduleProblem(overrides: ReadonlyMap<string, string | null>): ValidationError | null {
   const topic = scheduledTopicOf(overrides);
   const hasDelays = (overrides.get('jackdaw.retry.delays') ?? '').trim() !== '';
   if (topic?.kind !== 'retry' && hasDelays)
@@ -81,7 +81,7 @@ export function scheduleProblem(overrides: ReadonlyMap<string, string | null>): 
   return null;
 }
 
-function delaysProblem(value: ConfigValue): string | null {
+function delaysProblem(value: ConfigValue): ValidationError | null {
   const texts: readonly string[] = Array.isArray(value) ? value : [];
   const wrong = texts.find((text) => text !== '' && !((durationMs(text) ?? Infinity) <= maxDelayMs));
   if (wrong !== undefined)

@@ -4,9 +4,10 @@
  * them.
  */
 
+import type { ValidationError } from '@jackdaw/base';
 import type { ConfigSynonym, ConfigTable, ConfigValue } from './config-key.ts';
-import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 import { deliveryKeys } from './delivery-keys.ts';
+import { readKeyTable, tableOf, type CustomRule } from './key-table.ts';
 import { mirroredTopicKeys } from './mirror-keys.ts';
 import { scheduleTopicKeys } from './schedule-keys.ts';
 
@@ -182,14 +183,14 @@ export const topicConfigKeys: ConfigTable = tableOf(
   scheduleTopicKeys,
 );
 
-function checkThrottledReplicas(value: ConfigValue): string | null {
+function checkThrottledReplicas(value: ConfigValue): ValidationError | null {
   const items: readonly string[] = Array.isArray(value) ? value : [];
   if (items.join('') === '*' || items.every((item) => /^([0-9]+:[0-9]+)?$/.test(item))) return null;
   return "it must be the literal '*' or a list of replicas in the format [partitionId]:[brokerId],[partitionId]:[brokerId],...";
 }
 
 /** Rejects remote storage with the error that Kafka returns when tiered storage is disabled. */
-function checkRemoteStorage(value: ConfigValue): string | null {
+function checkRemoteStorage(value: ConfigValue): ValidationError | null {
   if (value !== true) return null;
   return 'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.';
 }

@@ -5,6 +5,7 @@
  * Only known config names are accepted, so a client cannot load code, files or environment variables.
  */
 
+import type { ValidationError } from '@jackdaw/base';
 import { brokerConfigKeys } from './broker-keys.ts';
 import type { ConfigKey, ConfigTable } from './config-key.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
@@ -17,12 +18,12 @@ import { scheduleProblem } from './schedule-keys.ts';
 import { topicConfigKeys } from './topic-keys.ts';
 
 /** Validates a single topic config. A null value is rejected, because deletion is a separate operation. */
-export function validateTopicConfig(name: string, value: string | null): string | null {
+export function validateTopicConfig(name: string, value: string | null): ValidationError | null {
   return validateIn(topicConfigKeys, 'topic', { name, value });
 }
 
 /** Validates a topic's overrides, individually and then in combination (`LogConfig.validate`). */
-export function validateTopicConfigs(overrides: ReadonlyMap<string, string | null>): string | null {
+export function validateTopicConfigs(overrides: ReadonlyMap<string, string | null>): ValidationError | null {
   for (const [name, value] of overrides) {
     const error = validateTopicConfig(name, value);
     if (error !== null) return error;
@@ -38,7 +39,7 @@ export function validateTopicConfigs(overrides: ReadonlyMap<string, string | nul
 }
 
 /** A delivery delay is measured from the append time, and retention must not delete records before they become readable. */
-function delayProblem(overrides: ReadonlyMap<string, string | null>): string | null {
+function delayProblem(overrides: ReadonlyMap<string, string | null>): ValidationError | null {
   const delayMs = numberOf(overrides, 'jackdaw.delivery.delay.ms');
   if (delayMs === 0) return null;
   if (overrides.get('message.timestamp.type') !== 'LogAppendTime') {
@@ -60,7 +61,7 @@ export interface BrokerConfigChange {
 const listenerOnlyKeyPattern = /^ssl\.(keystore|truststore|key)\./;
 
 /** Validates a dynamic broker config change (`DynamicBrokerConfig.validateConfigs`). */
-export function validateBrokerConfigChange(change: BrokerConfigChange): string | null {
+export function validateBrokerConfigChange(change: BrokerConfigChange): ValidationError | null {
   const guard = missingGuard(change.name, change.value ?? '');
   if (guard !== null) return `Invalid value for configuration ${change.name}: ${guardProblem(guard, change.value ?? '')}`;
   const listenerKey = listenerKeyOf(change.name);
@@ -78,7 +79,7 @@ export function validateBrokerConfigChange(change: BrokerConfigChange): string |
 }
 
 /** Listener configs cannot be set cluster-wide, because each broker has its own certificates. */
-function validateListenerConfigChange({ name, value, scope }: BrokerConfigChange, key: ConfigKey): string | null {
+function validateListenerConfigChange({ name, value, scope }: BrokerConfigChange, key: ConfigKey): ValidationError | null {
   if (key.updateMode === 'read-only') return `Cannot update these configs dynamically: [${name}]`;
   if (scope === 'cluster') {
     return `Cannot update these configs at default cluster level, broker id must be specified: [${name}]`;
@@ -88,15 +89,15 @@ function validateListenerConfigChange({ name, value, scope }: BrokerConfigChange
   return parsed.ok ? null : parsed.error;
 }
 
-export function validateGroupConfig(name: string, value: string | null): string | null {
+export function validateGroupConfig(name: string, value: string | null): ValidationError | null {
   return validateIn(groupConfigKeys, 'group', { name, value });
 }
 
-export function validateMirrorConfig(name: string, value: string | null): string | null {
+export function validateMirrorConfig(name: string, value: string | null): ValidationError | null {
   return validateIn(mirrorConfigKeys, 'mirror', { name, value });
 }
 
-export function validateClientMetricsConfig(name: string, value: string | null): string | null {
+export function validateClientMetricsConfig(name: string, value: string | null): ValidationError | null {
   return validateIn(clientMetricsConfigKeys, 'client metrics', { name, value });
 }
 
@@ -105,7 +106,7 @@ interface NamedValue {
   readonly value: string | null;
 }
 
-function validateIn(table: ConfigTable, what: string, { name, value }: NamedValue): string | null {
+function validateIn(table: ConfigTable, what: string, { name, value }: NamedValue): ValidationError | null {
   const key = table.get(name);
   if (key === undefined) return unknownName(table, what, name);
   if (value === null) return `Null value not supported for ${what} configs: ${name}`;

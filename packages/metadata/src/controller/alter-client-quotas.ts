@@ -4,6 +4,7 @@
  * Each entity is changed atomically. An entity that appears twice in a request is rejected (`ClientQuotaControlManager`).
  */
 
+import type { ValidationError } from '@jackdaw/base';
 import type { AlterClientQuotasRequest, AlterClientQuotasResponseDraft } from '@jackdaw/protocol';
 import { quotaEntityKey } from '../access/access-image.ts';
 import type { AccessRecord, QuotaEntityPart } from '../access/access-records.ts';
@@ -92,7 +93,7 @@ function keysFor(entity: readonly QuotaEntityPart[]): ReadonlyMap<string, QuotaK
 const int32Max = 0x7fff_ffff;
 const wholeTolerance = 1e-6;
 
-function invalidQuota(keys: ReadonlyMap<string, QuotaKey>, name: string, value: number): string | null {
+function invalidQuota(keys: ReadonlyMap<string, QuotaKey>, name: string, value: number): ValidationError | null {
   const key = keys.get(name);
   if (key === undefined) return `Invalid configuration key ${name}`;
   // The negated comparison also rejects NaN.

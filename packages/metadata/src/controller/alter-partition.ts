@@ -94,7 +94,7 @@ function alterOne(decision: Decision, proposal: Proposal): PartitionResult {
 }
 
 /** A higher epoch than ours means that this controller is stale. A lower one means that the leader is. */
-function checkEpochs(before: PartitionRegistration, { partition, leader }: Proposal): number | null {
+function checkEpochs(before: PartitionRegistration, { partition, leader }: Proposal): ErrorCode | null {
   coverStaleEpochs(before, partition);
   if (partition.leaderEpoch > before.leaderEpoch) return ErrorCode.NOT_CONTROLLER;
   if (partition.partitionEpoch > before.partitionEpoch) return ErrorCode.NOT_CONTROLLER;
@@ -110,7 +110,7 @@ function coverStaleEpochs(before: PartitionRegistration, { leaderEpoch, partitio
   else if (partitionEpoch < before.partitionEpoch) sometimes('controller: outdated ISR change refused');
 }
 
-function checkProposal(before: PartitionRegistration, { partition, isr }: Proposal): number | null {
+function checkProposal(before: PartitionRegistration, { partition, isr }: Proposal): ErrorCode | null {
   const ids = isr.map(({ brokerId }) => brokerId);
   const isSubset = ids.every((id) => before.replicas.includes(id)) && new Set(ids).size === ids.length;
   if (!isSubset || !ids.includes(before.leader)) return ErrorCode.INVALID_REQUEST;
@@ -119,7 +119,7 @@ function checkProposal(before: PartitionRegistration, { partition, isr }: Propos
   return null;
 }
 
-function checkMembers(before: PartitionRegistration, { image, isr }: Proposal): number | null {
+function checkMembers(before: PartitionRegistration, { image, isr }: Proposal): ErrorCode | null {
   const isIneligible = ({ brokerId, brokerEpoch }: Member): boolean => {
     if (!image.isActiveBroker(brokerId)) return true;
     const broker = image.brokers.get(brokerId);
@@ -133,7 +133,7 @@ function checkMembers(before: PartitionRegistration, { image, isr }: Proposal): 
   return hasIneligible ? ErrorCode.INELIGIBLE_REPLICA : null;
 }
 
-function failed(partition: AlteredPartition, errorCode: number): PartitionResult {
+function failed(partition: AlteredPartition, errorCode: ErrorCode): PartitionResult {
   return {
     partitionIndex: partition.partitionIndex,
     errorCode,

@@ -9,7 +9,7 @@ import { ErrorCode, type ErrorName } from '@jackdaw/protocol';
 
 export interface ApiError {
   /** 0 is success. */
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string | null;
 }
 

@@ -64,7 +64,7 @@ interface AssignmentTarget {
   readonly partitionIndex: number;
 }
 
-function assignOne({ image, decision, topic, partitionIndex }: AssignmentTarget, assignment: Assignment): number {
+function assignOne({ image, decision, topic, partitionIndex }: AssignmentTarget, assignment: Assignment): ErrorCode {
   const { brokerId, directoryId, isOnline } = assignment;
   const before = decision.partition(topic.id, partitionIndex);
   if (before === null) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;

@@ -148,7 +148,7 @@ function mayChange({ owner, renewers }: DelegationToken, principal: string): boo
   return owner === principal || renewers.includes(principal);
 }
 
-function noToken(errorCode: number): CreateDelegationTokenResponseDraft {
+function noToken(errorCode: ErrorCode): CreateDelegationTokenResponseDraft {
   return {
     errorCode,
     principalType: userType,

@@ -5,7 +5,7 @@
  * beforehand (controller-service.ts). Rules and messages match Kafka's `FeatureControlManager`.
  */
 
-import { sometimes } from '@jackdaw/base';
+import { sometimes, type ValidationError } from '@jackdaw/base';
 import type { UpdateFeaturesRequest, UpdateFeaturesResponseDraft } from '@jackdaw/protocol';
 import { firstUsersEndRecord } from '../access/first-users.ts';
 import { finalizedFeatures } from '../describe/finalized-features.ts';
@@ -91,7 +91,7 @@ function validateUpdate(
   image: MetadataImage,
   { feature: name, maxVersionLevel: level, upgradeType }: FeatureUpdate,
   { current, requested }: { current: number; requested: ReadonlyMap<string, number> },
-): string | null {
+): ValidationError | null {
   if (![upgrade, safeDowngrade, unsafeDowngrade].includes(upgradeType)) {
     return 'The controller does not support the given upgrade type.';
   }
@@ -113,7 +113,7 @@ function validateUpdate(
   return isEarly ? `It needs ${jackdawVersionFeature} ${jackdawLevels.elasticAndSecure} or higher.` : null;
 }
 
-function checkNodeSupport(image: MetadataImage, name: string, level: number): string | null {
+function checkNodeSupport(image: MetadataImage, name: string, level: number): ValidationError | null {
   const own = reasonNotSupported('The controller', supportedFeatures, { name, level });
   if (own !== null) return own;
   for (const { brokerId, features } of image.brokers.values()) {

@@ -19,7 +19,7 @@ export interface BrokerAddress {
 
 export interface PartitionStatus {
   /** NONE, LEADER_NOT_AVAILABLE, or LISTENER_NOT_FOUND when the leader does not have the listener. */
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   /** −1 with LEADER_NOT_AVAILABLE. */
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
@@ -92,7 +92,7 @@ export function isDirectoryOnline(broker: BrokerRegistration, directory: string 
   return broker.logDirs.length === 0 || broker.logDirs.includes(directory);
 }
 
-function leaderError(image: MetadataImage, leader: NodeId, listenerName: string): number {
+function leaderError(image: MetadataImage, leader: NodeId, listenerName: string): ErrorCode {
   const broker = image.brokers.get(leader);
   if (broker === undefined || broker.fenced) return ErrorCode.LEADER_NOT_AVAILABLE;
   return addressOf(broker, listenerName) === null ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.NONE;
