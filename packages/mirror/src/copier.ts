@@ -111,6 +111,7 @@ export class Copier {
   }
 
   async #run(): Promise<void> {
+    assert(!this.#isRunning, 'a copier has one main loop');
     this.#isRunning = true;
     while (!this.#isClosed && this.#copies.size > 0) {
       this.#isWoken = false;
@@ -136,6 +137,7 @@ export class Copier {
   }
 
   async #walkEnding(): Promise<void> {
+    assert(this.#endingWalk === 'none', 'one scan for ending partitions runs at a time');
     const slices = this.#slices();
     do {
       this.#endingWalk = 'running';
@@ -247,8 +249,12 @@ export class Copier {
   }
 
   async #fetch(cluster: Cluster, { leader, copies, waitMs }: FetchPlan): Promise<void> {
+    assert(!this.#busyNodes.has(leader), 'a source broker has at most one fetch in flight', leader);
     this.#busyNodes.add(leader);
-    for (const copy of copies) copy.isFetching = true;
+    for (const copy of copies) {
+      assert(!copy.isFetching, 'a partition is in at most one fetch', copy.partition.topic);
+      copy.isFetching = true;
+    }
     this.#moveToBack(copies);
     try {
       const prepared = await this.#prepared(copies);
@@ -362,7 +368,7 @@ export class Copier {
     }
     try {
       const [earliest] = await listOffsets(cluster, [{ topic, partition, at: 'earliest' }], { deadlineMs: offsetsDeadlineMs });
-      assert(earliest !== undefined, 'a question has its answer');
+      assert(earliest !== undefined, 'listOffsets returns a result for each query');
       if (!this.#has(copy)) return;
       const { lostOffsets } = copy;
       copy.onOutOfRange(earliest.offset);

@@ -1,6 +1,7 @@
 /**
  * Selects the topics and groups to mirror by name patterns, in which `*` is a wildcard.
  */
+import { expectDefined } from '@jackdaw/base';
 
 export interface Selection {
   readonly included: readonly string[];
@@ -14,9 +15,9 @@ export function isSelected(name: string, { included, excluded }: Selection): boo
 /** Matches a wildcard pattern without backtracking, so the time is at most the product of the two lengths. */
 function matches(pattern: string, name: string): boolean {
   const parts = pattern.split('*');
-  const first = parts[0] ?? '';
+  const first = expectDefined(parts[0], 'split returns at least one part');
   if (parts.length === 1) return name === first;
-  const last = parts.at(-1) ?? '';
+  const last = expectDefined(parts.at(-1), 'split returns at least one part');
   if (name.length < first.length + last.length || !name.startsWith(first) || !name.endsWith(last)) return false;
   let position = first.length;
   const end = name.length - last.length;

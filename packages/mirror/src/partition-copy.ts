@@ -6,6 +6,7 @@
  * the last fetched epoch, as a follower's does (KIP-595), but Kafka before 2.7 ignores it. The local log is never truncated
  * automatically.
  */
+import { assert } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchBaseSequence,
@@ -289,6 +290,7 @@ export class PartitionCopy {
 
   #append(batches: Uint8Array): void {
     const { partition } = this;
+    assert(this.#toCompare === null, 'nothing is appended before the last batch has been compared with the source');
     partition.append(batches);
     for (const position of eachBatch(batches)) {
       this.#timestamp = Math.max(this.#timestamp, batchMaxTimestamp(batches, position));
@@ -297,6 +299,7 @@ export class PartitionCopy {
     partition.whenReplicated(partition.logEndOffset, () => {
       const wasFull = this.#unreplicatedBytes >= maxUnreplicatedBytes;
       this.#unreplicatedBytes -= batches.length;
+      assert(this.#unreplicatedBytes >= 0, 'an append is reported as replicated once', this.#unreplicatedBytes);
       if (wasFull && this.#unreplicatedBytes < maxUnreplicatedBytes) this.#onRoom();
     });
   }

@@ -2,7 +2,7 @@
  * The pending records of one route, in a separate heap for each range of offsets. This bounds the cost of every operation even
  * with millions of records, because growing a heap or searching for an offset touches only one range.
  */
-import type { Offset } from '@jackdaw/base';
+import { type Offset, assert, expectDefined } from '@jackdaw/base';
 import { PendingHeap, type PendingRecord } from './pending-heap.ts';
 
 /** The size of a range. Scanning this many records takes about a millisecond. */
@@ -45,8 +45,9 @@ export class PendingIndex {
     const first = this.first();
     if (first === null) return null;
     const range = rangeOf(first.offset);
-    const heap = this.#ranges.get(range) as PendingHeap;
-    heap.pop();
+    const heap = this.#heapOf(range);
+    const popped = heap.pop();
+    assert(popped?.offset === first.offset, 'the earliest record is at the top of its range', first.offset);
     this.#firsts.pop();
     this.#size--;
     this.#onChanged(range, heap);
@@ -71,7 +72,7 @@ export class PendingIndex {
       const range = rangeOf(record.offset);
       let walk = walks.get(range);
       if (walk === undefined) {
-        walks.set(range, (walk = (this.#ranges.get(range) as PendingHeap).inOrder()));
+        walks.set(range, (walk = this.#heapOf(range).inOrder()));
         walk.next();
       }
       const step = walk.next();
@@ -113,16 +114,21 @@ export class PendingIndex {
     this.#onChanged(range, kept);
   }
 
+  #heapOf(range: number): PendingHeap {
+    return expectDefined(this.#ranges.get(range), 'the range of a pending record has a heap');
+  }
+
   #onChanged(range: number, heap: PendingHeap): void {
     const first = heap.first();
     if (first === null) this.#ranges.delete(range);
     else this.#firsts.push(first);
+    assert((this.#size === 0) === (this.#ranges.size === 0), 'the size counts the records of all ranges', this.#size);
     if (this.#firsts.size > 2 * this.#ranges.size + 8) this.#firsts = this.#currentFirsts();
   }
 
   #currentFirsts(): PendingHeap {
     const firsts = new PendingHeap();
-    for (const heap of this.#ranges.values()) firsts.push(heap.first() as PendingRecord);
+    for (const heap of this.#ranges.values()) firsts.push(expectDefined(heap.first(), 'empty ranges are removed'));
     return firsts;
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Determines a record's due time and target: from its headers in a schedule topic, and from the topic config in a retry topic.
  */
-import { durationMs, utf8Decode, type ValidationError } from '@jackdaw/base';
+import { durationMs, utf8Decode, type ValidationError, expectDefined } from '@jackdaw/base';
 import type { DecodedRecord, RecordHeader } from '@jackdaw/protocol';
 import type { PlannedRecord } from './notes.ts';
 import { parseTimestamp } from './timestamp.ts';
@@ -62,7 +62,7 @@ function planDelivery({ value, headers }: GivenRecord, nowMs: number): ScheduleP
   if (at !== null && after !== null) return 'the record has both headers, deliver-at and deliver-after; set only one';
   const target = textOf(headers, 'deliver-to') ?? '';
   if (target === '') return 'the record has no deliver-to header with its target topic';
-  const dueMs = at === null ? dueAfter(after ?? '', nowMs) : dueAt(at);
+  const dueMs = at === null ? dueAfter(expectDefined(after, 'a record without deliver-at has deliver-after'), nowMs) : dueAt(at);
   if (typeof dueMs === 'string') return dueMs;
   if (dueMs > nowMs + maxAheadMs) return `the record is due in more than ${maxAheadMs / 86_400_000} days`;
   return { dueMs, target, id };

@@ -4,8 +4,10 @@
  * The state is derived entirely from the log. The leader replays every batch below the high watermark, including its own notes,
  * so a new leader arrives at the same state. Records with the same writer and target form a route. Each route has at most one
  * delivery round in flight, so an unavailable target does not block other routes.
+ *
+ * Assertions cover only this class's bookkeeping. They must hold for any sequence of control records, because those come from disk.
  */
-import type { Offset } from '@jackdaw/base';
+import { type Offset, assert, expectDefined } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchCrc,
@@ -132,8 +134,8 @@ export class SchedulePartition {
       yield [name.writer, routeBytes + (heap.size + taken.length) * bytesPerRecord];
     }
     for (const [producerId, [first]] of this.#staged) {
-      const size = this.#stagedSizes.get(producerId);
-      if (first !== undefined && size !== undefined) yield [first.writer, size.bytes + routeBytes * size.targets.size];
+      const size = expectDefined(this.#stagedSizes.get(producerId), 'an open transaction has a size');
+      if (first !== undefined) yield [first.writer, size.bytes + routeBytes * size.targets.size];
     }
   }
 
@@ -161,6 +163,7 @@ export class SchedulePartition {
   next(nowMs: number): Work | null {
     const best = this.#mostUrgent(nowMs);
     if (best === null) return null;
+    assert(!best.isBusy && best.taken.length === 0, 'a route gets new work only after its previous work has ended');
     if (best.round !== null) {
       best.isBusy = true;
       return { kind: 'send', route: best, round: best.round };
@@ -438,7 +441,9 @@ export class SchedulePartition {
     for (const offset of offsets) this.#forgetId(offset);
     const group = route.retryGroups.findIndex((one) => one.some((offset) => leaving.has(offset)));
     if (group >= 0) {
-      const rest = (route.retryGroups[group] ?? []).filter((offset) => !leaving.has(offset));
+      const rest = expectDefined(route.retryGroups[group], 'the retry group was just found').filter(
+        (offset) => !leaving.has(offset),
+      );
       route.retryGroups.splice(group, 1, ...(rest.length > 0 ? [rest] : []));
       return;
     }
@@ -457,7 +462,8 @@ export class SchedulePartition {
     route.isBusy = false;
     this.#prune(route);
     if (route.heap.size > 0 || route.round !== null || route.retryGroups.length > 0) return;
-    this.#routes.delete(keyOf(route.name));
+    const wasOpen = this.#routes.delete(keyOf(route.name));
+    assert(wasOpen, 'only an open route is freed');
     if (this.#recent?.route === route) this.#recent = null;
   }
 
@@ -468,9 +474,9 @@ export class SchedulePartition {
   #take(route: OpenRoute, nowMs: number, count: number): Offset[] {
     const taken: PendingRecord[] = [];
     for (this.#prune(route); taken.length < count && (route.heap.first()?.dueMs ?? Infinity) <= nowMs; this.#prune(route)) {
-      const record = route.heap.pop();
-      if (record !== null) taken.push(record);
+      taken.push(expectDefined(route.heap.pop(), 'a heap with a due record is not empty'));
     }
+    assert(taken.length > 0, 'a route that is ready has a due record');
     route.taken = taken;
     return taken.map(({ offset }) => offset);
   }
@@ -489,6 +495,7 @@ export class SchedulePartition {
     if (id === undefined) return;
     this.#idOf.delete(offset);
     this.#idBytes -= idBytes(id);
+    assert(this.#idBytes >= 0, 'the memory of an id is released once', offset);
     if (this.#byId.get(id) === offset) this.#byId.delete(id);
   }
 

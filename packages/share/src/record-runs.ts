@@ -134,13 +134,17 @@ export class RecordRuns {
     this.#endOffset = Math.max(this.#endOffset, offset);
   }
 
+  /** Joins adjacent runs that have the same state. Every operation on a share partition ends here, so it checks the invariants. */
   merge(): void {
     const merged: Run[] = [];
     let last: Run | undefined;
     for (const run of this.#runs) {
+      assertValidRun(run, last === undefined ? this.#startOffset : last.lastOffset + 1);
       if (last !== undefined && isAlike(last, run)) last.lastOffset = run.lastOffset;
       else merged.push((last = run));
     }
+    const endOffset = last === undefined ? this.#startOffset : last.lastOffset + 1;
+    assert(endOffset === this.#endOffset || !isExact(this.#endOffset), 'the runs reach the end offset', endOffset);
     this.#runs = merged;
   }
 
@@ -156,6 +160,23 @@ export class RecordRuns {
     this.#runs.splice(index + 1, 0, newRun(offset, run.lastOffset, run));
     run.lastOffset = offset - 1;
   }
+}
+
+function assertValidRun({ firstOffset, lastOffset, state, memberId, pending }: Run, expectedOffset: Offset): void {
+  assert(firstOffset === expectedOffset || !isExact(firstOffset), 'runs are contiguous', firstOffset);
+  assert(firstOffset <= lastOffset, 'a run has at least one record', firstOffset);
+  const isAcquired = state === recordState.acquired;
+  assert(isAcquired === (memberId !== null), 'records have an owner exactly while they are acquired', firstOffset);
+  assert(
+    pending === null || isAcquired || state === recordState.archiving,
+    'only acquired or archiving records have a pending transition',
+    firstOffset,
+  );
+}
+
+/** Stored state may have any 64-bit offset, and arithmetic beyond 2^53 is rounded. That must not end the process. */
+function isExact(offset: Offset): boolean {
+  return Math.abs(offset) < Number.MAX_SAFE_INTEGER;
 }
 
 /** Lists the fields because objects built with a spread are larger and slower, and there can be one run per record. */

@@ -6,7 +6,7 @@
  * changes nothing. The caller reads the log, persists the writes that this class returns, and calls `tick` at `nextDueMs`. The
  * rules and error codes follow Kafka's `SharePartition`.
  */
-import { sometimes, type Offset } from '@jackdaw/base';
+import { sometimes, type Offset, assert } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { acknowledgeType, type Acknowledgement } from './acknowledgements.ts';
 import type { LogBatch } from './log-batches.ts';
@@ -237,6 +237,7 @@ export class SharePartition {
     this.#runs.splitAround(ranges);
     for (const { firstOffset, lastOffset, type } of ranges) {
       for (const run of this.#runs.cut(firstOffset, lastOffset)) {
+        assert(run.memberId === memberId, 'a member acknowledges only the records that it holds', run.firstOffset);
         if (type === acknowledgeType.renew) {
           run.dueMs = nowMs + settings.recordLockDurationMs;
           continue;
@@ -291,6 +292,7 @@ export class SharePartition {
     const settings = this.#settings();
     const write = {};
     for (const run of runs) {
+      assert(run.state === recordState.acquired && run.pending === null, 'only an unacknowledged lock ends', run.firstOffset);
       const state = stateAfter(acknowledgeType.release, run.deliveryCount, settings);
       if (state !== recordState.archiving) {
         finish(run, state);
@@ -308,6 +310,7 @@ export class SharePartition {
 
   /** Completes a write. If it succeeded, its transitions take effect; otherwise the records keep their previous state. */
   onWritten(write: ShareWrite, isWritten: boolean): void {
+    assert(write.stateEpoch === this.#stateEpoch, 'a write completes in the state epoch that made it', write.stateEpoch);
     if (!isWritten) sometimes('share: what became of records could not be written');
     if (isWritten && write.startOffset >= this.#expiredEnd) this.#expiredEnd = 0;
     for (const run of this.#runs.all) {
@@ -360,6 +363,7 @@ export class SharePartition {
     const batches: { firstOffset: Offset; lastOffset: Offset; deliveryState: number; deliveryCount: number }[] = [];
     for (const { firstOffset, lastOffset, pending, state, deliveryCount } of changed) {
       const deliveryState = pending?.state ?? state;
+      assert(deliveryState !== recordState.acquired, 'an acquisition lock is never persisted', firstOffset);
       const last = batches.at(-1);
       const isSame = last?.deliveryState === deliveryState && last.deliveryCount === deliveryCount;
       if (last !== undefined && isSame && last.lastOffset + 1 === firstOffset) last.lastOffset = lastOffset;
@@ -383,8 +387,9 @@ export class SharePartition {
 
   #moveStart(): void {
     let offset = this.#runs.startOffset;
-    for (const { state, lastOffset } of this.#runs.all) {
+    for (const { state, lastOffset, pending } of this.#runs.all) {
       if (!isDone(state)) break;
+      assert(pending === null, 'the start offset never passes a pending transition', lastOffset);
       offset = lastOffset + 1;
     }
     this.#runs.dropBefore(offset);

@@ -5,7 +5,7 @@
  * leader's SyncGroup (`sync-group.ts`) or the sync timeout. As in Kafka, an empty group waits
  * `group.initial.rebalance.delay.ms` for more members, and extends the delay whenever one joins, up to the rebalance timeout.
  */
-import { sometimes } from '@jackdaw/base';
+import { sometimes, expectDefined } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { writeGroup } from '../group-writes.ts';
 import { minRejoinWaitMs } from '../limits.ts';
@@ -108,7 +108,7 @@ function respondToJoins(state: ShardState, group: ClassicGroup): void {
       generationId,
       protocolType: group.protocolType,
       protocolName: group.protocolName,
-      leader: group.leaderId ?? '',
+      leader: expectDefined(group.leaderId, 'a new generation with members has a leader'),
       skipAssignment: false,
       memberId: member.memberId,
       members: group.isLeader(member.memberId) ? forLeader : [],

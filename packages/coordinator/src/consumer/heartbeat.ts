@@ -4,6 +4,7 @@
  * Each heartbeat updates the member's subscription, bumps the group epoch if needed, recomputes the target assignment if the
  * epoch changed, and reconciles the member. The changes are written as one batch, and the response waits for it to commit.
  */
+import { expectDefined } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { ClassicGroup } from '../classic/group.ts';
 import { type GroupError, groupError, wrongGroupType } from '../group-error.ts';
@@ -80,8 +81,7 @@ function handleActiveMember(state: ShardState, change: ConsumerChange, call: Hea
   const { request, reply } = call;
   const { memberId } = request;
   const before = change.applyAtomically(() => applyHeartbeat(state, change, call));
-  const member = group.members.get(memberId);
-  if (member === undefined) return;
+  const member = expectDefined(group.members.get(memberId), 'a heartbeat adds its member to the group');
   const response = buildResponse(state, group, { member, before, request });
   submitChange(state, change, {
     onAccepted: () => {
@@ -135,7 +135,7 @@ function buildResponse(state: ShardState, group: ConsumerGroup, params: Response
 /** Handles a leave. A static member may leave temporarily and keeps its partitions until its session expires. */
 function leave(state: ShardState, group: ConsumerGroup, call: HeartbeatCall): void {
   const { memberId, memberEpoch } = call.request;
-  const member = group.members.get(memberId) as ConsumerMember;
+  const member = expectDefined(group.members.get(memberId), 'a leaving member has been validated');
   const onDone = (errorCode: ErrorCode): void => completeLeave(state, call, errorCode);
   if (memberEpoch === leaveEpoch) {
     removeMembers(state, group, { members: [member], onDone });

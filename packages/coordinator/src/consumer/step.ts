@@ -2,10 +2,11 @@
  * Advances a consumer group in response to a member's request: updates the member's subscription, bumps the group epoch if
  * subscriptions or topics changed, recomputes the target assignment if needed, and reconciles the member.
  */
+import { expectDefined } from '@jackdaw/base';
 import { maybeRaiseEpoch } from '../modern/epochs.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { Partitions } from './assignor.ts';
-import type { ConsumerMember, ConsumerChange } from './group.ts';
+import type { ConsumerChange } from './group.ts';
 import { blankProfile, type MemberProfile, type MemberProgress } from './member.ts';
 import { updatePatternMatches } from './patterns.ts';
 import { isSameProfile, isSameSubscription } from './profile.ts';
@@ -54,7 +55,7 @@ function reconcile(
   { memberId, owned, hasNewSubscription }: Step & { readonly hasNewSubscription: boolean },
 ): MemberProgress {
   const { group } = change;
-  const { profile, target, progress } = group.members.get(memberId) as ConsumerMember;
+  const { profile, target, progress } = expectDefined(group.members.get(memberId), 'a member is added before it is reconciled');
   const next = nextProgress(progress, {
     epoch: group.targetEpoch,
     target,

@@ -4,6 +4,7 @@
  * As in Kafka, they use RE2 syntax, which guarantees linear-time matching, and must match the whole topic name. Their size is
  * limited after expanding counted repetitions: `(a{100}){10}` counts as 1000.
  */
+import { expectDefined } from '@jackdaw/base';
 import { RE2JS, RE2JSSyntaxException } from 're2js';
 
 /** The limit on a pattern's length and on its expanded size. Larger patterns take too long to compile. */
@@ -38,16 +39,17 @@ const token = /\\[pP](?:\{[^}]*\}|.)|\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\{(\d+)(?:(,
 function expandedSize(text: string): number {
   /** The sizes of the open groups, innermost last, each excluding its last element. */
   const groups = [0];
+  const popGroup = (): number => expectDefined(groups.pop(), 'the outermost group is never closed');
   const ignoresCase = /\(\?[a-zA-Z]*i/.test(text);
   let element = 0;
   for (const [part, least, , most] of text.matchAll(token)) {
     if (least !== undefined) element *= Math.max(1, Number(least), Number(most ?? 0));
     else if (part === '(') {
-      groups.push((groups.pop() ?? 0) + element, 0);
+      groups.push(popGroup() + element, 0);
       element = 1;
-    } else if (part === ')') element += groups.length > 1 ? (groups.pop() ?? 0) : 0;
+    } else if (part === ')') element += groups.length > 1 ? popGroup() : 0;
     else {
-      groups.push((groups.pop() ?? 0) + element);
+      groups.push(popGroup() + element);
       element = sizeOfToken(part, ignoresCase);
     }
     if (element > maxPatternSize) return element;

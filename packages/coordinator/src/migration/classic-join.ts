@@ -3,6 +3,7 @@
  *
  * The member rejoins whenever its assignment changes. It is never the leader, because the coordinator computes assignments.
  */
+import { expectDefined } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { JoinCall } from '../classic/joining.ts';
 import { consumerProtocolType, type VersionedSubscription, subscriptionOf } from '../consumer-protocol.ts';
@@ -110,7 +111,7 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
       mayRead: context.mayRead,
     });
   });
-  const member = group.members.get(memberId) as ConsumerMember;
+  const member = expectDefined(group.members.get(memberId), 'a join adds its member to the group');
   const { memberEpoch: generationId } = member.progress;
   submitChange(state, change, {
     onAccepted: () => {
@@ -121,7 +122,7 @@ function join(state: ShardState, group: ConsumerGroup, { call, subscription }: J
     onDone: (errorCode) => {
       if (errorCode !== ErrorCode.NONE) reply(joinGroupError(errorCode, memberId));
       else {
-        const protocolName = request.protocols[0]?.name ?? '';
+        const protocolName = expectDefined(request.protocols[0], 'a validated join has a protocol').name;
         reply({ ...joinGroupError(errorCode, memberId), generationId, protocolType: consumerProtocolType, protocolName });
       }
     },

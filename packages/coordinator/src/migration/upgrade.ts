@@ -4,6 +4,7 @@
  * Existing members keep their assignments, and their generation becomes the first group epoch. They are asked to rejoin when
  * there is a new assignment for them.
  */
+import { expectDefined } from '@jackdaw/base';
 import { ElementBudget, ErrorCode } from '@jackdaw/protocol';
 import type { ClassicGroup } from '../classic/group.ts';
 import { type ClassicMember, metadataFor } from '../classic/member.ts';
@@ -160,14 +161,14 @@ function ownedAfterUpgrade(members: readonly Upgraded[], epoch: number): Map<str
   const owned = new Map(members.map(({ memberId }) => [memberId, new Map<string, Map<number, number>>()]));
   for (const kind of ['partitions', 'claims'] as const) {
     for (const { memberId, [kind]: all } of members) {
-      const ofMember = owned.get(memberId);
+      const ofMember = expectDefined(owned.get(memberId), 'every member has an ownership map');
       for (const [topicId, partitions] of all) {
         for (const partition of partitions) {
           const key = `${topicId} ${partition}`;
           if (taken.has(key)) continue;
           taken.add(key);
-          const ofTopic = ofMember?.get(topicId) ?? new Map<number, number>();
-          ofMember?.set(topicId, ofTopic.set(partition, epoch));
+          const ofTopic = ofMember.get(topicId) ?? new Map<number, number>();
+          ofMember.set(topicId, ofTopic.set(partition, epoch));
         }
       }
     }

@@ -2,6 +2,7 @@
  * AlterShareGroupOffsets and DeleteShareGroupOffsets: reset or delete a share group's offsets. As in Kafka, the group must be
  * empty.
  */
+import { expectDefined } from '@jackdaw/base';
 import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { Partitions } from '../consumer/assignor.ts';
 import { type GroupError, groupError, groupNotFound, wrongGroupType } from '../group-error.ts';
@@ -80,7 +81,12 @@ export function alterShareGroupOffsets(state: ShardState, { request, reply }: Al
       initializePartitions(state, group, {
         partitions,
         onDone: (errorCodes) => {
-          const errors = new Map(partitions.map(({ topicId, partition }, i) => [`${partition}:${topicId}`, errorCodes[i] ?? 0]));
+          const errors = new Map(
+            partitions.map(({ topicId, partition }, i) => [
+              `${partition}:${topicId}`,
+              expectDefined(errorCodes[i], 'every partition has a result'),
+            ]),
+          );
           const merged = responses.map((topic) => ({
             ...topic,
             partitions: topic.partitions.map((one) => {

@@ -6,6 +6,7 @@
  * matches Kafka 4.4's `SimpleAssignor`. The exact pairing may differ, because Kafka's depends on hash order and ours on member
  * and partition order.
  */
+import { expectDefined } from '@jackdaw/base';
 import type { AssignorMember, Partitions } from '../consumer/assignor.ts';
 import { isSameSet } from '../consumer/profile.ts';
 
@@ -25,9 +26,9 @@ interface TopicPartition {
 export function assignSimply({ members, partitions }: SimpleAssignorInput): ReadonlyMap<string, Partitions> {
   const assigned = new Map(Array.from(members.keys(), (memberId) => [memberId, new Map<string, Set<number>>()]));
   const give = (memberId: string, { topicId, partition }: TopicPartition): void => {
-    const ofMember = assigned.get(memberId);
-    const ofTopic = ofMember?.get(topicId);
-    if (ofTopic === undefined) ofMember?.set(topicId, new Set([partition]));
+    const ofMember = expectDefined(assigned.get(memberId), 'every subscriber is a member');
+    const ofTopic = ofMember.get(topicId);
+    if (ofTopic === undefined) ofMember.set(topicId, new Set([partition]));
     else ofTopic.add(partition);
   };
   for (const { topicIds, subscribers } of parts(members)) {
@@ -39,7 +40,7 @@ export function assignSimply({ members, partitions }: SimpleAssignorInput): Read
       return new Set(topicPartitions.filter(({ topicId, partition }) => before?.get(topicId)?.has(partition)));
     });
     for (const [i, share] of spread(topicPartitions, owned).entries())
-      for (const topicPartition of share) give(subscribers[i] ?? '', topicPartition);
+      for (const topicPartition of share) give(ofMemberAt(subscribers, i), topicPartition);
   }
   return assigned;
 }
@@ -75,8 +76,8 @@ function spread(
   const shares = owned.map((before, i) => {
     const kept = new Set<TopicPartition>();
     for (const topicPartition of before) {
-      const partitionReaders = readers.get(topicPartition);
-      if (partitionReaders === undefined || kept.size >= (sizes[i] ?? 0) || partitionReaders.size >= sharing) continue;
+      const partitionReaders = expectDefined(readers.get(topicPartition), 'members own only assignable partitions');
+      if (kept.size >= ofMemberAt(sizes, i) || partitionReaders.size >= sharing) continue;
       partitionReaders.add(i);
       kept.add(topicPartition);
     }
@@ -95,24 +96,28 @@ interface Room {
 
 /** Assigns partitions that have too few members round-robin to members with spare capacity. */
 function fill(shares: readonly Set<TopicPartition>[], { sizes, readers, sharing }: Room): void {
-  const hasRoom = (i: number): boolean => (shares[i]?.size ?? 0) < (sizes[i] ?? 0);
+  const hasRoom = (i: number): boolean => ofMemberAt(shares, i).size < ofMemberAt(sizes, i);
   const waiting = [...shares.keys()].filter(hasRoom);
   let next = 0;
   for (const [topicPartition, partitionReaders] of readers) {
     // Skip members that already have this partition, and give up after a full round.
     for (let passed = 0; partitionReaders.size < sharing && passed < waiting.length;) {
       if (next >= waiting.length) next = 0;
-      const i = waiting[next] ?? 0;
+      const i = expectDefined(waiting[next], 'the round-robin index wraps around');
       if (partitionReaders.has(i)) {
         passed++;
         next++;
         continue;
       }
       partitionReaders.add(i);
-      shares[i]?.add(topicPartition);
+      ofMemberAt(shares, i).add(topicPartition);
       passed = 0;
       if (hasRoom(i)) next++;
       else waiting.splice(next, 1);
     }
   }
+}
+
+function ofMemberAt<T>(perMember: readonly T[], index: number): T {
+  return expectDefined(perMember[index], 'the list has an element for each subscriber');
 }

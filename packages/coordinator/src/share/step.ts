@@ -2,6 +2,7 @@
  * Advances a share group in response to a heartbeat: updates the member's metadata, bumps the group epoch if subscriptions or
  * topics changed, recomputes the target assignment if needed, and updates the member's assignment.
  */
+import { expectDefined } from '@jackdaw/base';
 import type { AssignorMember, Partitions } from '../consumer/assignor.ts';
 import { isSamePartitions } from '../consumer/member.ts';
 import { isSameSet } from '../consumer/profile.ts';
@@ -101,9 +102,7 @@ interface Reconciling {
 /** Moves the member directly to its target assignment, because share groups need no revocation step. */
 function applyAssignment({ topics }: ShardState, change: ShareChange, { memberId, hasNewEpoch }: Reconciling): void {
   const { group } = change;
-  const member = group.members.get(memberId);
-  if (member === undefined) return;
-  const { progress, target, profile } = member;
+  const { progress, target, profile } = expectDefined(group.members.get(memberId), 'a member is added before it is reconciled');
   const hasNewTarget = progress.memberEpoch !== group.targetEpoch;
   if (!hasNewTarget && !hasNewEpoch) return;
   const assigned = new Map([...target].filter(([topicId]) => profile.topicNames.has(topics.topicNameOf(topicId) ?? '')));

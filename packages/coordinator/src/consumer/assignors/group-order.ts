@@ -30,8 +30,8 @@ function compareTexts(one: string, other: string): number {
 export function topicsById<Entry extends readonly [topicId: string, ...unknown[]]>(topics: Iterable<Entry>): Entry[] {
   const entries = [...topics];
   if (entries.length < 2) return entries;
-  const keys = new Map(entries.map(([topicId]) => [topicId, orderKey(topicId)]));
-  return entries.toSorted(([one], [other]) => compareTexts(keys.get(one) ?? '', keys.get(other) ?? ''));
+  const keyed = entries.map((entry) => ({ entry, key: orderKey(entry[0]) }));
+  return keyed.sort((one, other) => compareTexts(one.key, other.key)).map(({ entry }) => entry);
 }
 
 const idBytes = new Uint8Array(uuidBytes);
