@@ -16,6 +16,7 @@ export {
 } from './ids.ts';
 export { FairBudget, type Lease } from './fair-budget.ts';
 export { grouped } from './grouped.ts';
+export { endOfJsonScalar, endOfJsonToken, isJsonSpace, JsonByte, jsonSyntaxBytes, skipJsonSpace } from './json-tokens.ts';
 export { Prng, type Randomness } from './prng.ts';
 export { buggify, setProbes, sometimes, type Probes } from './probes.ts';
 export { RoundRobinQueue } from './round-robin-queue.ts';

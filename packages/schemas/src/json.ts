@@ -5,6 +5,7 @@
  * Registries compare schemas as text, so this module matches Java's Jackson: comments are skipped, 1e10 is written as 1.0E10,
  * and nesting depth is limited.
  */
+import { endOfJsonScalar, jsonSyntaxBytes, skipJsonSpace } from '@jackdaw/base';
 import { InvalidSchemaError } from './invalid-schema-error.ts';
 
 export type Json = null | boolean | string | JsonNumber | readonly Json[] | JsonObject;
@@ -16,7 +17,6 @@ const maxLevels = 500;
 const maxDigits = 1_000;
 /** The length of the input excerpt in a syntax error message. */
 const maxExcerptLength = 40;
-const numberPattern = /-?(?:0|[1-9]\d*)(?<fraction>(?:\.\d+)?(?:[eE][+-]?\d+)?)/y;
 /** Matches printable ASCII text that needs no JSON escaping, as most names do. */
 const plainText = /^[ !#-[\]-~]*$/;
 
@@ -82,10 +82,12 @@ function writeNumber(value: number): string {
 
 class JsonReader {
   readonly #text: string;
+  readonly #bytes: Uint8Array;
   #at = 0;
 
   constructor(text: string) {
     this.#text = text;
+    this.#bytes = jsonSyntaxBytes(text);
   }
 
   value(level: number): Json {
@@ -95,11 +97,9 @@ class JsonReader {
     if (character === '{') return this.#object(level);
     if (character === '[') return this.#list(level);
     if (character === '"') return this.#string();
-    numberPattern.lastIndex = this.#at;
-    const number = numberPattern.exec(this.#text);
-    if (number !== null) return this.#number(number);
-    for (const [literal, value] of literals) if (this.#consume(literal)) return value;
-    throw this.#unexpected('a value');
+    const token = this.#scalar('a value');
+    if (token === 'null') return null;
+    return token === 'true' || token === 'false' ? token === 'true' : parseNumber(token);
   }
 
   expectEnd(): void {
@@ -139,28 +139,16 @@ class JsonReader {
   }
 
   #string(): string {
-    const start = this.#at;
-    let end = this.#text.indexOf('"', start + 1);
-    const inner = this.#text.slice(start + 1, end);
-    if (end >= 0 && plainText.test(inner)) {
-      this.#at = end + 1;
-      return inner;
-    }
-    end = start + 1;
-    while (end < this.#text.length && this.#text[end] !== '"') end += this.#text[end] === '\\' ? 2 : 1;
-    this.#at = end + 1;
-    try {
-      return JSON.parse(this.#text.slice(start, end + 1)) as string;
-    } catch {
-      this.#at = start;
-      throw this.#unexpected('a terminated string without line breaks');
-    }
+    const token = this.#scalar('a terminated string without line breaks');
+    return token.includes('\\') ? (JSON.parse(token) as string) : token.slice(1, -1);
   }
 
-  #number(number: RegExpExecArray): JsonNumber {
-    if (number[0].length > maxDigits) throw new InvalidSchemaError(`a number has more than ${maxDigits} digits`);
-    this.#at += number[0].length;
-    return number.groups?.['fraction'] === '' ? BigInt(number[0]) : Number(number[0]);
+  #scalar(expected: string): string {
+    const start = this.#at;
+    const end = endOfJsonScalar(this.#bytes, start);
+    if (end < 0) throw this.#unexpected(expected);
+    this.#at = end;
+    return this.#text.slice(start, end);
   }
 
   #consume(literal: string): boolean {
@@ -171,7 +159,7 @@ class JsonReader {
 
   #skipSpace(): void {
     for (;;) {
-      while (isSpace(this.#text.charCodeAt(this.#at))) this.#at++;
+      this.#at = skipJsonSpace(this.#bytes, this.#at);
       if (this.#text[this.#at] !== '/') return;
       const end = this.#consume('//') ? '\n' : this.#consume('/*') ? '*/' : null;
       if (end === null) return;
@@ -187,12 +175,7 @@ class JsonReader {
   }
 }
 
-function isSpace(code: number): boolean {
-  return code === 0x20 || code === 0x0a || code === 0x09 || code === 0x0d;
+function parseNumber(token: string): JsonNumber {
+  if (token.length > maxDigits) throw new InvalidSchemaError(`a number has more than ${maxDigits} digits`);
+  return /[.eE]/.test(token) ? Number(token) : BigInt(token);
 }
-
-const literals: readonly (readonly [string, Json])[] = [
-  ['true', true],
-  ['false', false],
-  ['null', null],
-];

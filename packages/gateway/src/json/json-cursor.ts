@@ -4,16 +4,10 @@
  *
  * It validates only the structure around the values. `json-check.ts` validates the values.
  */
+import { isJsonSpace, JsonByte, skipJsonSpace } from '@jackdaw/base';
 import { restCodes, RestError } from '../http/rest-error.ts';
 
-const quote = 0x22;
-const comma = 0x2c;
-const colon = 0x3a;
-const backslash = 0x5c;
-const openBrace = 0x7b;
-const closeBrace = 0x7d;
-const openBracket = 0x5b;
-const closeBracket = 0x5d;
+const { quote, comma, colon, backslash, openBrace, closeBrace, openBracket, closeBracket } = JsonByte;
 
 /** The maximum size of a value, which is scanned without yielding. It allows a megabyte in base64. */
 const maxValueBytes = 2 * 1024 * 1024;
@@ -88,12 +82,8 @@ export class JsonCursor {
   }
 
   #skipSpace(): void {
-    while (isSpace(this.#bytes[this.#at])) this.#at++;
+    this.#at = skipJsonSpace(this.#bytes, this.#at);
   }
-}
-
-export function isSpace(byte: number | undefined): boolean {
-  return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
 }
 
 function endOfValue(bytes: Buffer, start: number): number {
@@ -109,7 +99,7 @@ function endOfValue(bytes: Buffer, start: number): number {
       // This bracket closes the enclosing container, so the value was a number or a literal.
       if (depth === 0) return at;
       if (--depth === 0) return at + 1;
-    } else if (depth === 0 && (byte === comma || isSpace(byte))) return at;
+    } else if (depth === 0 && (byte === comma || isJsonSpace(byte))) return at;
   }
   if (bytes.length <= limit) return bytes.length;
   throw tooLarge();

@@ -1,14 +1,11 @@
 /**
  * Splits a stream of concatenated JSON objects. An incomplete object is buffered, up to a size limit.
  */
+import { isJsonSpace, JsonByte } from '@jackdaw/base';
 import { BodyBuffer, type RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import { isSpace } from './json-cursor.ts';
 
-const quote = 0x22;
-const backslash = 0x5c;
-const openBrace = 0x7b;
-const closeBrace = 0x7d;
+const { quote, backslash, openBrace, closeBrace } = JsonByte;
 
 export class JsonStream {
   readonly #maxBytes: number;
@@ -32,7 +29,7 @@ export class JsonStream {
     for (let at = 0; at < chunk.length; at++) {
       const byte = chunk[at];
       if (this.#depth === 0) {
-        if (isSpace(byte)) continue;
+        if (isJsonSpace(byte)) continue;
         if (byte !== openBrace) throw new RestError(restCodes.badRequest, 'each record must be a JSON object');
         start = at;
         this.#depth = 1;

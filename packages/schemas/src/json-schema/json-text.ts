@@ -2,27 +2,28 @@
  * Produces the compact JSON text that Confluent's registry stores, and the sorted text that `normalize=true` stores. It works
  * on the text to preserve number literals and property order, because `JSON.parse` would turn 1.0 into 1.
  */
+import { assert, endOfJsonToken, jsonSyntaxBytes, skipJsonSpace } from '@jackdaw/base';
 
 /** Removes insignificant whitespace from valid JSON. */
 export function compactJson(text: string): string {
-  return text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[\t\n\r ]+/g, (token) => (token.startsWith('"') ? plainString(token) : ''));
+  return tokenize(text).join('');
 }
 
 /** Compacts valid JSON and sorts every object's properties by name. */
 export function sortedJson(text: string): string {
-  const tokens = text.match(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s"{}[\],:]+/g) ?? [];
+  const tokens = tokenize(text);
   let next = 0;
   const value = (): string => {
     const token = tokens[next++] ?? '';
     if (token === '{') return object();
     if (token === '[') return array();
-    return token.startsWith('"') ? plainString(token) : token;
+    return token;
   };
   const object = (): string => {
     const properties = new Map<string, string>();
     while (tokens[next] !== '}') {
       if (tokens[next] === ',') next += 1;
-      const name = plainString(tokens[next] ?? '');
+      const name = tokens[next] ?? '';
       next += 2;
       properties.set(name, value());
     }
@@ -42,9 +43,18 @@ export function sortedJson(text: string): string {
   return value();
 }
 
-/** Rewrites a string literal without unnecessary escapes. */
-function plainString(token: string): string {
-  return token.includes('\\') ? JSON.stringify(JSON.parse(token)) : token;
+/** Splits valid JSON into tokens, and rewrites its strings without unnecessary escapes. */
+function tokenize(text: string): string[] {
+  const bytes = jsonSyntaxBytes(text);
+  const tokens: string[] = [];
+  for (let at = skipJsonSpace(bytes, 0); at < bytes.length;) {
+    const end = endOfJsonToken(bytes, at);
+    assert(end >= 0, 'the text was validated as JSON');
+    const token = text.slice(at, end);
+    tokens.push(token.includes('\\') ? JSON.stringify(JSON.parse(token)) : token);
+    at = skipJsonSpace(bytes, end);
+  }
+  return tokens;
 }
 
 /** Compares two quoted names by their contents. */
