@@ -24,8 +24,13 @@ hint: https://nodejs.org has newer ones\n`);
 }
 
 async function run() {
-  const { main } = isBundleFresh() ? loadBundle().exports : await loadModules();
+  const { main } = isBundleFresh() && !isMeasuringCoverage() ? loadBundle().exports : await loadModules();
   process.exitCode = await main(process.argv.slice(2));
+}
+
+/** `npm run coverage` needs the modules, because the bundle has no source map. An installed package has only the bundle. */
+function isMeasuringCoverage() {
+  return Boolean(process.env.NODE_V8_COVERAGE) && require('node:fs').existsSync(`${__dirname}/../dist/src/main.js`);
 }
 
 function loadModules() {
