@@ -1,4 +1,4 @@
-/** Tests that an expired session aborts its signal, and thus its streams, without a further request. */
+/** Tests when sessions end. An expired session aborts its signal, and thus its streams, without a further request. */
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';
@@ -8,7 +8,7 @@ import { Sessions } from '../src/http/sessions.ts';
 
 const minuteMs = 60_000;
 
-function logIn(context: TestContext): { readonly use: () => AbortSignal | undefined } {
+function newSessions(context: TestContext): Sessions {
   context.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const scheduler: Timers = {
     setTimer: (delayMs, callback) => {
@@ -25,16 +25,19 @@ function logIn(context: TestContext): { readonly use: () => AbortSignal | undefi
     nodeId: 1,
     settings: { publicUrl: null },
   };
-  const sessions = new Sessions(host as ConsoleHost);
+  return new Sessions(host as ConsoleHost);
+}
+
+function logIn(sessions: Sessions, name = 'alice'): { readonly use: () => AbortSignal | undefined } {
   const request = { headers: {}, socket: {} } as IncomingMessage;
   const response: unknown = { setHeader: (_name: string, cookie: string) => (request.headers.cookie = cookie) };
-  const principal = { type: 'User', name: 'alice', isTokenAuthenticated: false };
+  const principal = { type: 'User', name, isTokenAuthenticated: false };
   sessions.begin({ principal, address: '127.0.0.1' }, request, response as ServerResponse);
   return { use: () => sessions.userOfSession(request)?.sessionEnded };
 }
 
 test('a session ends an hour after its last request', (context) => {
-  const { use } = logIn(context);
+  const { use } = logIn(newSessions(context));
   context.mock.timers.tick(30 * minuteMs);
   const ended = use();
   context.mock.timers.tick(59 * minuteMs);
@@ -45,11 +48,22 @@ test('a session ends an hour after its last request', (context) => {
 });
 
 test('a session in constant use ends after 12 hours', (context) => {
-  const { use } = logIn(context);
+  const { use } = logIn(newSessions(context));
   const ended = use();
   for (let halfHours = 0; halfHours < 24; halfHours++) {
     assert.equal(use()?.aborted, false);
     context.mock.timers.tick(30 * minuteMs);
   }
   assert.equal(ended?.aborted, true);
+});
+
+test('a user who logs in again and again evicts only their own sessions', (context) => {
+  const sessions = newSessions(context);
+  const alice = logIn(sessions);
+  const bobs = Array.from({ length: 1_000 }, () => logIn(sessions, 'bob'));
+  assert.equal(alice.use()?.aborted, false);
+  assert.deepEqual(
+    bobs.slice(0, 2).map(({ use }) => use() !== undefined),
+    [false, true],
+  );
 });

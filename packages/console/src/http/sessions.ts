@@ -7,9 +7,10 @@ import { setMaxListeners } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TLSSocket } from 'node:tls';
 import type { Timer } from '@jackdaw/base';
+import { ownerOf } from '@jackdaw/http';
 import type { ConsoleHost, ConsoleUser } from '../host.ts';
 
-/** The maximum number of sessions. A further login evicts the least recently used one. */
+/** The maximum number of sessions. A further login evicts the least recently used one of the user who has the most. */
 const maxSessions = 1_000;
 const idleMs = 60 * 60_000;
 const lifetimeMs = 12 * 60 * 60_000;
@@ -63,8 +64,7 @@ export class Sessions {
   begin(user: ConsoleUser, request: IncomingMessage, response: ServerResponse): void {
     const now = this.#host.clock.monotonicMs();
     const token = Buffer.from(this.#host.random.bytes(tokenBytes)).toString('base64url');
-    const oldest = this.#sessions.keys().next().value;
-    if (this.#sessions.size >= maxSessions && oldest !== undefined) this.#end(oldest);
+    if (this.#sessions.size >= maxSessions) this.#evictOne();
     const ended = new AbortController();
     // Every open request of the session adds a listener.
     setMaxListeners(0, ended.signal);
@@ -101,6 +101,17 @@ export class Sessions {
     this.#sessions.delete(token);
     this.#sessions.set(token, session);
     return session.user;
+  }
+
+  #evictOne(): void {
+    const byOwner = new Map<string, { readonly oldestToken: string; count: number }>();
+    for (const [token, { user }] of this.#sessions) {
+      const owner = ownerOf(user);
+      const held = byOwner.get(owner) ?? { oldestToken: token, count: 0 };
+      held.count++;
+      byOwner.set(owner, held);
+    }
+    this.#end([...byOwner.values()].reduce((most, held) => (held.count > most.count ? held : most)).oldestToken);
   }
 
   #checkExpiryIn(token: string, delayMs: number): Timer {
