@@ -10,7 +10,7 @@ import { FetchSessions } from '../fetch/fetch-sessions.ts';
 import { ResponseMemory } from '../net/response-memory.ts';
 import { memoryLimitOf } from '../platform/platform.ts';
 import { ShareStateBudget } from '../share/share-state-budget.ts';
-import { limitProducers, memoryBytesPerProducer } from '../storage/producer-limit.ts';
+import { limitProducers, limitVerifications, memoryBytesPerProducer } from '../storage/producer-limit.ts';
 import type { NodeEnvironment } from './environment.ts';
 import { memoryTotalsOf } from '../platform/memory-totals.ts';
 
@@ -62,7 +62,9 @@ export function shareStateBudgetOf({ config, platform, log }: NodeEnvironment): 
 
 export function enforceProducerLimit({ platform, log }: NodeEnvironment, logManager: LogManager): void {
   const maxProducers = Math.floor(memoryLimitOf(platform) / memoryBytesPerProducer);
-  const evicted = limitProducers([...logManager.logs()], maxProducers);
+  const logs = [...logManager.logs()];
+  limitVerifications(logs);
+  const evicted = limitProducers(logs, maxProducers);
   if (evicted === 0) return;
   const remedy = 'reuse producers instead of creating new ones, or give the broker more memory';
   log.warnRateLimited(

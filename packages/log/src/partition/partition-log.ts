@@ -291,6 +291,14 @@ export class PartitionLog implements Flushable {
     return this.current.producers.verifications.begin(attempt);
   }
 
+  get verificationCount(): number {
+    return this.current.producers.verifications.size;
+  }
+
+  evictVerifications(keep: number): void {
+    this.current.producers.verifications.evictOldest(keep);
+  }
+
   /** Returns the producer state as of the log start offset, for a replica that restarts there. Rejects with StorageError. */
   async producersAtStart(): Promise<ProducersAtStart> {
     try {

@@ -42,8 +42,16 @@ export class Verifications {
     this.end(producerId);
     const verification = { producerEpoch, lowestSequence: baseSequence, supportsEpochBump, isOver: false };
     this.#open.set(producerId, verification);
-    if (this.#open.size > maxVerifications) this.end(this.#open.keys().next().value as number);
+    if (this.#open.size > maxVerifications) this.evictOldest(maxVerifications);
     return verification;
+  }
+
+  /** Invalidates the oldest verifications until `keep` remain. */
+  evictOldest(keep: number): void {
+    for (const producerId of this.#open.keys()) {
+      if (this.#open.size <= keep) return;
+      this.end(producerId);
+    }
   }
 
   /** Invalidates the producer's verification, after one of its batches or markers has been appended. */
