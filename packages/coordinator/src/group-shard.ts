@@ -249,11 +249,11 @@ export class GroupShard implements GroupShardApi {
     const errorCode = this.#enter(context);
     if (errorCode !== ErrorCode.NONE) return reply([...new Set(groupIds)].map((groupId) => ({ groupId, errorCode })));
     deleteShareGroupState(this.#state, groupIds, (failed) => {
-      const kept = Array.from(failed, ([groupId, error]) => ({ groupId, errorCode: error }));
+      const failures = Array.from(failed, ([groupId, error]) => ({ groupId, errorCode: error }));
       const request = groupIds.filter((groupId) => !failed.has(groupId));
       const hasResigned = this.#phase !== 'active';
-      if (hasResigned) reply([...kept, ...request.map((groupId) => ({ groupId, errorCode: ErrorCode.NOT_COORDINATOR }))]);
-      else deleteGroups(this.#state, { request, context, reply: (results) => reply([...kept, ...results]) });
+      if (hasResigned) reply([...failures, ...request.map((groupId) => ({ groupId, errorCode: ErrorCode.NOT_COORDINATOR }))]);
+      else deleteGroups(this.#state, { request, context, reply: (results) => reply([...failures, ...results]) });
     });
   }
 
@@ -310,7 +310,7 @@ export class GroupShard implements GroupShardApi {
     return openRecords(this.#state);
   }
 
-  get mayBeWrittenAnew(): boolean {
+  get canSnapshot(): boolean {
     return !this.#state.appends.hasFailedAppends;
   }
 

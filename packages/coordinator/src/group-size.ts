@@ -62,7 +62,7 @@ export function sizeOfGroup(state: ShardState, groupId: string): number {
       bytes += memberBytes + textBytes(memberId, profile.clientId, profile.rackId);
       bytes += sizeOfTopics(profile.topicNames) + sizeOfTarget(target);
     }
-    for (const topics of [group.extension.kept.initializing, group.extension.kept.initialized]) {
+    for (const topics of [group.extension.statePartitions.initializing, group.extension.statePartitions.initialized]) {
       for (const { partitions } of topics.values()) bytes += assignedTopicBytes + 3 * partitionBytes * partitions.size;
     }
   }
@@ -150,7 +150,7 @@ function growthOfShareOffsets(state: ShardState, { groupId, topics }: messages.A
   let bytes = 0;
   for (const { topicName, partitions } of topics) {
     const topicId = state.topics.topicIdOf(topicName);
-    const known = isShareGroup(group) ? group.extension.kept.initialized.get(topicId ?? '')?.partitions.size : 0;
+    const known = isShareGroup(group) ? group.extension.statePartitions.initialized.get(topicId ?? '')?.partitions.size : 0;
     if (topicId !== null) bytes += 3 * partitionBytes * Math.max(0, partitions.length - (known ?? 0));
   }
   return bytes;

@@ -21,7 +21,7 @@ import {
 import type { ClassicGroup } from './classic/group.ts';
 import { metadataFor } from './classic/member.ts';
 import { decodeConsumerGroupRecord } from './consumer/group-record-codec.ts';
-import type { GroupRecord } from './consumer/group-record.ts';
+import type { ConsumerGroupRecord } from './consumer/group-record.ts';
 import type { CommittedOffset, OffsetKey } from './offsets/offset-store.ts';
 import { decodeValue, prefixOf, withPrefix } from './record-prefix.ts';
 import { decodeShareGroupRecord } from './share/group-record-codec.ts';
@@ -106,7 +106,7 @@ function groupKey(groupId: string): Uint8Array {
 export type DecodedRecord =
   | { readonly kind: 'offset'; readonly key: OffsetKey; readonly value: CommittedOffset | null }
   | { readonly kind: 'group'; readonly groupId: string; readonly value: GroupMetadataValue | null }
-  | { readonly kind: 'consumer'; readonly groupId: string; readonly record: GroupRecord }
+  | { readonly kind: 'consumer'; readonly groupId: string; readonly record: ConsumerGroupRecord }
   | { readonly kind: 'share'; readonly groupId: string; readonly record: ShareGroupRecord }
   | { readonly kind: 'unknown'; readonly recordType: number };
 

@@ -127,7 +127,7 @@ export interface GroupShardApi {
   /** Returns the records of open transactions, which must follow the snapshot under their producers' ids. */
   openRecords(): OpenRecords[];
   /** Whether a snapshot may be written. It is briefly false after an append has failed. */
-  readonly mayBeWrittenAnew: boolean;
+  readonly canSnapshot: boolean;
   counts(): GroupCounts;
   /** Yields every committed offset of an active shard, for metrics. Consume it before making any other call on the shard. */
   committedOffsets(): Iterable<GroupOffset>;

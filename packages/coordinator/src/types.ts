@@ -103,7 +103,7 @@ export interface ShareStateRequest<Partition extends SharePartition> {
    * False once the requesting coordinator has resigned. Retries must then stop, so that they do not follow its successor's
    * requests.
    */
-  readonly isWanted: () => boolean;
+  readonly shouldRetry: () => boolean;
   /** Called asynchronously, exactly once, with an error code for each partition in request order. */
   readonly onDone: (errorCodes: readonly ErrorCode[]) => void;
 }

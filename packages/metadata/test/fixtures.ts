@@ -128,7 +128,7 @@ export class TestController {
 
   handle(apiKey: number, body: unknown, apiVersion = 99): ControllerReply {
     const { nowMs, nextIndex } = this;
-    const steps = this.controller.answer({ apiKey, apiVersion, body, nowMs, nextIndex, principal: this.principal });
+    const steps = this.controller.handleInSteps({ apiKey, apiVersion, body, nowMs, nextIndex, principal: this.principal });
     const parts: ControllerDecision[] = [];
     for (;;) {
       const step = steps.next({ nowMs, nextIndex: this.nextIndex });

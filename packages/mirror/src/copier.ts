@@ -44,7 +44,7 @@ const minBytesAtOnce = 64 * 1024;
 /** The backoff after the source cluster or a partition has failed. */
 const retryMs = 1_000;
 /** The backoff after a transient error, such as a leader change. */
-const errorPauseMs = 100;
+const retriableBackoffMs = 100;
 /** How often a failed partition is retried, in case an operator has fixed the cause. */
 const recheckMs = 30_000;
 /** The timeout for ListOffsets at the source. It is short, because the broker's other partitions wait meanwhile. */
@@ -123,7 +123,7 @@ export class Copier {
       } catch (error) {
         if (this.#isClosed) break;
         this.#report(`cannot fetch from the source cluster: ${messageOf(error)}`);
-        await this.#pause(retryMs);
+        await this.#sleep(retryMs);
       }
       if (!this.#isWoken) await this.#whenDue(waitMs);
     }
@@ -191,8 +191,8 @@ export class Copier {
     for (const copy of [...this.#copies.values()]) {
       if (slices.isOver) await new Promise<void>(slices.next);
       if (!copy.isDue) continue;
-      if (copy.pausedUntilMs <= nowMs) ready.push(copy);
-      else nextMs = Math.min(nextMs, copy.pausedUntilMs - nowMs);
+      if (copy.backoffUntilMs <= nowMs) ready.push(copy);
+      else nextMs = Math.min(nextMs, copy.backoffUntilMs - nowMs);
     }
     await this.#fetchMissingMetadata(cluster, ready);
     const byLeader = new Map<number, Map<string, PartitionCopy>>();
@@ -219,17 +219,17 @@ export class Copier {
       copies.map(({ partition }) => partition.sourceTopic).filter((name) => cluster.cachedTopic(name) === undefined),
     );
     if (unknown.size === 0) return;
-    const obstacles = new Map<string, string | null>();
+    const permanentErrors = new Map<string, string | null>();
     const names = [...unknown];
     for (let start = 0; start < names.length; start += maxTopics) {
       const { topics } = await cluster.fetchMetadata(names.slice(start, start + maxTopics));
-      for (const topic of topics) obstacles.set(topic.name, permanentErrorOf(topic));
+      for (const topic of topics) permanentErrors.set(topic.name, permanentErrorOf(topic));
     }
     const slices = this.#slices();
     for (const copy of copies) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      const obstacle = obstacles.get(copy.partition.sourceTopic) ?? null;
-      if (obstacle !== null) this.#stop(copy, obstacle);
+      const permanentError = permanentErrors.get(copy.partition.sourceTopic) ?? null;
+      if (permanentError !== null) this.#stop(copy, permanentError);
     }
   }
 
@@ -244,7 +244,7 @@ export class Copier {
     const leader = cluster.cachedLeaderOf(sourceTopic, partition) ?? -1;
     if (leader >= 0) return leader;
     cluster.forgetTopic(sourceTopic);
-    copy.pausedUntilMs = this.#nowMs() + retryMs;
+    copy.backoffUntilMs = this.#nowMs() + retryMs;
     return null;
   }
 
@@ -281,7 +281,7 @@ export class Copier {
       const hasNothing = response.responses.every((topic) =>
         topic.partitions.every(({ records }) => (records ?? []).length === 0),
       );
-      if (hasNothing && this.#nowMs() - sentMs < waitMs / 2) await this.#pause(errorPauseMs);
+      if (hasNothing && this.#nowMs() - sentMs < waitMs / 2) await this.#sleep(retriableBackoffMs);
     } catch (error) {
       if (!this.#isClosed) {
         this.#report(`cannot fetch from source broker ${leader}: ${messageOf(error)}`);
@@ -289,7 +289,7 @@ export class Copier {
           copy.revalidate();
           cluster.forgetTopic(copy.partition.sourceTopic);
         }
-        await this.#pause(retryMs);
+        await this.#sleep(retryMs);
       }
     } finally {
       for (const copy of copies) copy.isFetching = false;
@@ -332,7 +332,7 @@ export class Copier {
           if (taken.kind === 'failed') failed.set(copy, taken.errorCode);
           else if (taken.appendedBytes > 0) this.#options.onCopied(taken.appendedBytes);
           // The response had only batches that are already in the log. Back off to avoid a busy loop.
-          else if (bytes > 0) copy.pausedUntilMs = this.#nowMs() + errorPauseMs;
+          else if (bytes > 0) copy.backoffUntilMs = this.#nowMs() + retriableBackoffMs;
         } catch (error) {
           this.#onFailedAppend(copy, error);
         }
@@ -358,12 +358,12 @@ export class Copier {
 
   async #onError(cluster: Cluster, copy: PartitionCopy, code: number): Promise<void> {
     const { sourceTopic: topic, partition } = copy.partition;
-    copy.pausedUntilMs = this.#nowMs() + errorPauseMs;
+    copy.backoffUntilMs = this.#nowMs() + retriableBackoffMs;
     if (code !== ErrorCode.OFFSET_OUT_OF_RANGE) {
       copy.revalidate();
       cluster.forgetTopic(topic);
-      const isPassing = isRetriable(new KafkaError(code)) || code === ErrorCode.FENCED_LEADER_EPOCH;
-      if (!isPassing) this.#stop(copy, `the source cluster returned ${errorName(code)}`);
+      const canRetry = isRetriable(new KafkaError(code)) || code === ErrorCode.FENCED_LEADER_EPOCH;
+      if (!canRetry) this.#stop(copy, `the source cluster returned ${errorName(code)}`);
       return;
     }
     try {
@@ -386,16 +386,16 @@ export class Copier {
   async #checkEndOffsets(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
     const mayEnd = (copy: PartitionCopy): boolean =>
       copy.seemsComplete && copy.partition.end === 'when complete' && !copy.awaitsTransaction(this.#nowMs());
-    const asked = copies.filter((copy) => mayEnd(copy) || copy.mayLackRecords);
-    if (asked.length === 0) return;
-    const queries = asked.map(({ partition: { sourceTopic: topic, partition } }) => ({
+    const toCheck = copies.filter((copy) => mayEnd(copy) || copy.mayLackRecords);
+    if (toCheck.length === 0) return;
+    const queries = toCheck.map(({ partition: { sourceTopic: topic, partition } }) => ({
       topic,
       partition,
       at: 'latest' as const,
     }));
     const ends = await listOffsets(cluster, queries, { withDelayed: true, deadlineMs: offsetsDeadlineMs });
     const slices = this.#slices();
-    for (const [i, copy] of asked.entries()) {
+    for (const [i, copy] of toCheck.entries()) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const end = ends[i]?.offset;
       if (!this.#has(copy) || end === undefined) continue;
@@ -420,7 +420,7 @@ export class Copier {
     if (error instanceof UnfitBatchError) this.#stop(copy, error.message);
     else if (error instanceof CorruptRecordError) {
       // The batch may have been corrupted in transit, so fetch it again.
-      copy.pausedUntilMs = this.#nowMs() + retryMs;
+      copy.backoffUntilMs = this.#nowMs() + retryMs;
       if (copy.onCorruptResponse()) this.#stop(copy, `the source cluster returned corrupt records: ${error.message}`);
       else this.#report(`${nameOf(copy)}: ${error.message}`);
     } else this.#stop(copy, `failed to append the records: ${messageOf(error)}`);
@@ -461,7 +461,7 @@ export class Copier {
     this.#wake = null;
   }
 
-  async #pause(delayMs: number): Promise<void> {
+  async #sleep(delayMs: number): Promise<void> {
     await sleepUnlessAborted(this.#options.host.platform.scheduler, delayMs, this.#closing.signal).catch(() => undefined);
   }
 }

@@ -80,7 +80,7 @@ export class MetadataCopier {
       this.#interrupt = new AbortController();
       const definition = this.#options.definition();
       if (!definition.isPaused) await this.#reportingErrors(() => this.#copyAll(definition));
-      await this.#pause(definition.refreshMs, this.#interrupt.signal);
+      await this.#sleep(definition.refreshMs, this.#interrupt.signal);
     }
   }
 
@@ -90,7 +90,7 @@ export class MetadataCopier {
       this.#endingChanged = new AbortController();
       const definition = this.#options.definition();
       const areEnding = await this.#endSome(definition);
-      await this.#pause(areEnding ? endingMs : definition.refreshMs, this.#endingChanged.signal);
+      await this.#sleep(areEnding ? endingMs : definition.refreshMs, this.#endingChanged.signal);
     }
   }
 
@@ -216,7 +216,7 @@ export class MetadataCopier {
     this.#options.host.onProblem({ mirror: this.#options.definition().name, text });
   }
 
-  async #pause(delayMs: number, signal: AbortSignal): Promise<void> {
+  async #sleep(delayMs: number, signal: AbortSignal): Promise<void> {
     const { scheduler } = this.#options.host.platform;
     await sleepUnlessAborted(scheduler, delayMs, signal).catch(() => undefined);
   }

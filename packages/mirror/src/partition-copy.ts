@@ -60,7 +60,7 @@ export class PartitionCopy {
   readonly partition: CopiedPartition;
   isFetching = false;
   /** The monotonic time before which the partition must not be fetched. */
-  pausedUntilMs = 0;
+  backoffUntilMs = 0;
   /** The time of the last successful fetch response. */
   lastResponseMs = Number.NEGATIVE_INFINITY;
   #sourceEnd = -1;
@@ -257,9 +257,9 @@ export class PartitionCopy {
 
   /** Checks that the source's log has not diverged from the local log. Returns false if the response must not be appended. */
   #hasSameEnd(bytes: Uint8Array, highWatermark: number): boolean {
-    const own = this.#toCompare;
-    if (own === null) return !this.#isByNewLeader(bytes);
-    const lastOffset = batchLastOffset(own, 0);
+    const local = this.#toCompare;
+    if (local === null) return !this.#isByNewLeader(bytes);
+    const lastOffset = batchLastOffset(local, 0);
     const position = firstThatReaches(bytes, lastOffset);
     // The response does not contain the batch to compare, so wait for another one.
     if (position < 0) {
@@ -268,8 +268,8 @@ export class PartitionCopy {
     }
     this.#emptyEnds = 0;
     const isSame = this.partition.isCompacted
-      ? mayBeCompacted(bytes.subarray(position), own)
-      : batchCrc(bytes, position) === batchCrc(own, 0);
+      ? mayBeCompacted(bytes.subarray(position), local)
+      : batchCrc(bytes, position) === batchCrc(local, 0);
     if (isSame) this.#toCompare = null;
     else this.#problem = `the source's batch at offset ${lastOffset} differs from the one that was copied`;
     return isSame;
@@ -316,11 +316,11 @@ function firstThatReaches(bytes: Uint8Array, offset: number): number {
 }
 
 /** Whether the source's batch could be the local batch after compaction, which removes records and whole batches. */
-function mayBeCompacted(there: Uint8Array, own: Uint8Array): boolean {
-  if (batchCrc(there, 0) === batchCrc(own, 0)) return true;
-  const records = batchRecordsCount(there, 0);
-  if (records === 0 || batchBaseOffset(there, 0) > batchLastOffset(own, 0)) return true;
+function mayBeCompacted(source: Uint8Array, local: Uint8Array): boolean {
+  if (batchCrc(source, 0) === batchCrc(local, 0)) return true;
+  const records = batchRecordsCount(source, 0);
+  if (records === 0 || batchBaseOffset(source, 0) > batchLastOffset(local, 0)) return true;
   const kept = [batchBaseOffset, batchLastOffset, batchProducerId, batchProducerEpoch, batchBaseSequence];
-  const isNewer = records === batchRecordsCount(own, 0) && batchMaxTimestamp(there, 0) > batchMaxTimestamp(own, 0);
-  return !isNewer && kept.every((fieldOf) => fieldOf(there, 0) === fieldOf(own, 0));
+  const isNewer = records === batchRecordsCount(local, 0) && batchMaxTimestamp(source, 0) > batchMaxTimestamp(local, 0);
+  return !isNewer && kept.every((fieldOf) => fieldOf(source, 0) === fieldOf(local, 0));
 }

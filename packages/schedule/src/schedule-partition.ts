@@ -81,7 +81,7 @@ interface Entry {
 }
 
 /** The longest backoff for a route. One that appears longer must have started before the clock was set back (B19). */
-const longestPauseMs = 5_000;
+const maxBackoffMs = 5_000;
 const retriesExhausted = 'The record has exhausted the retries in jackdaw.retry.delays.';
 /** The backoff before a rejected dead letter is retried. */
 const deadLetterBackoffMs = 60_000;
@@ -180,7 +180,7 @@ export class SchedulePartition {
   #mostUrgent(nowMs: number): OpenRoute | null {
     let best: OpenRoute | null = null;
     for (const route of this.#routes.values()) {
-      if (route.notBeforeMs > nowMs + longestPauseMs) route.notBeforeMs = nowMs;
+      if (route.notBeforeMs > nowMs + maxBackoffMs) route.notBeforeMs = nowMs;
       if (readyAtMs(route) > nowMs) continue;
       this.#prune(route);
       if (readyAtMs(route) <= nowMs && (best === null || urgency(route) < urgency(best))) best = route;
@@ -250,15 +250,15 @@ export class SchedulePartition {
   /** Returns the lowest offset that is still needed, or Infinity if there is none. */
   firstNeeded(): Offset {
     let lowest = Infinity;
-    const note = (offsets: Iterable<Offset>): void => {
+    const include = (offsets: Iterable<Offset>): void => {
       for (const offset of offsets) lowest = Math.min(lowest, offset);
     };
     for (const { heap, taken, retryGroups, round } of this.#routes.values()) {
-      note([heap.lowestOffset(this.#gone), ...taken.map(({ offset }) => offset)]);
-      for (const group of retryGroups) note(group);
-      for (const { offsets } of round?.shipments ?? []) note(offsets);
+      include([heap.lowestOffset(this.#gone), ...taken.map(({ offset }) => offset)]);
+      for (const group of retryGroups) include(group);
+      for (const { offsets } of round?.shipments ?? []) include(offsets);
     }
-    for (const entries of this.#staged.values()) note(entries.map(({ offset }) => offset));
+    for (const entries of this.#staged.values()) include(entries.map(({ offset }) => offset));
     return lowest;
   }
 
@@ -356,11 +356,13 @@ export class SchedulePartition {
     this.#free(route);
   }
 
-  #onSettled({ route: name, refusals, atMs }: SettledNote): void {
+  #onSettled({ route: name, refusals: rejections, atMs }: SettledNote): void {
     const route = this.#routeOf(name);
-    const letters = new Map(route.round?.shipments.flatMap(({ offsets, reasons }) => offsets.map((o, i) => [o, reasons?.[i]])));
+    const originalReasons = new Map(
+      route.round?.shipments.flatMap(({ offsets, reasons }) => offsets.map((o, i) => [o, reasons?.[i]])),
+    );
     route.round = null;
-    for (const { offsets, reason, isFinal } of refusals) {
+    for (const { offsets, reason, isFinal } of rejections) {
       const half = Math.ceil(offsets.length / 2);
       if (!isFinal && name.target !== '') route.retryGroups.push(offsets);
       else if (offsets.length > 1 && name.target !== '') route.retryGroups.push(offsets.slice(0, half), offsets.slice(half));
@@ -368,7 +370,7 @@ export class SchedulePartition {
         for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs: atMs }, reason);
       else {
         const dueMs = atMs + deadLetterBackoffMs;
-        for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs }, letters.get(offset) ?? reason);
+        for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs }, originalReasons.get(offset) ?? reason);
       }
     }
     this.#free(route);

@@ -419,7 +419,7 @@ function stateAfter(type: number, deliveryCount: number, settings: ShareSettings
   return settings.hasDeadLetters ? recordState.archiving : recordState.archived;
 }
 
-/** Ranges grow up to the size that the member asked for. */
+/** Ranges grow up to the size that the member requested. */
 function addAcquired(acquired: AcquiredRecords[], { firstOffset, lastOffset, deliveryCount }: Run, batchSize: number): void {
   const last = acquired.at(-1);
   const isNext = last?.deliveryCount === deliveryCount && last.lastOffset + 1 === firstOffset;

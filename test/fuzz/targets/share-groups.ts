@@ -81,7 +81,7 @@ function read(shard: ShareStateShard, leaderEpoch: number): SharePartition | nul
   shard.read({
     key,
     now,
-    asked: { partition: key.partition, leaderEpoch },
+    params: { partition: key.partition, leaderEpoch },
     reply: ({ errorCode, stateEpoch, startOffset, stateBatches: batches }) => {
       if (errorCode !== 0) return;
       const state = { stateEpoch, startOffset: Math.max(0, startOffset), batches };
@@ -166,8 +166,8 @@ class Delivery {
 
   constructor() {
     this.#shard.onLoaded(now);
-    const asked = { partition: key.partition, stateEpoch: 1, startOffset: 0 };
-    this.#shard.initialize({ key, asked, now, reply: ({ errorCode }) => expect(errorCode === 0, 'a state can be begun') });
+    const params = { partition: key.partition, stateEpoch: 1, startOffset: 0 };
+    this.#shard.initialize({ key, params, now, reply: ({ errorCode }) => expect(errorCode === 0, 'a state can be begun') });
     this.#partition = this.#lead();
   }
 
@@ -204,8 +204,8 @@ class Delivery {
   }
 
   #persist({ batches: stateBatches, ...write }: ShareWrite): void {
-    const asked = { ...write, partition: key.partition, leaderEpoch: this.#leaderEpoch, stateBatches: [...stateBatches] };
-    this.#shard.write({ key, asked, now, reply: ({ errorCode }) => expect(errorCode === 0, `a write fails with ${errorCode}`) });
+    const params = { ...write, partition: key.partition, leaderEpoch: this.#leaderEpoch, stateBatches: [...stateBatches] };
+    this.#shard.write({ key, params, now, reply: ({ errorCode }) => expect(errorCode === 0, `a write fails with ${errorCode}`) });
   }
 
   /** Records acknowledgements whose success has been reported to the member. */

@@ -35,7 +35,7 @@ export interface CoordinatorShard {
   /** Returns the records of open transactions, which are written after the rest of the snapshot. */
   openRecords?(): readonly OpenRecords[];
   /** False while the state may include changes that the log rejected, so no snapshot may be taken. */
-  readonly mayBeWrittenAnew: boolean;
+  readonly canSnapshot: boolean;
 }
 
 /** Appends a shard's records as one batch. `onResult` is called when they commit or fail. */
@@ -286,7 +286,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     if (log === null) return;
     const isLarge = log.sizeBytes >= Math.max(this.#options.maxLogBytes(), trimFactor * active.lastSnapshotBytes);
     if (!isLarge && !buggify('broker: log of groups written anew early')) return;
-    if (active.leader.checkAppend(-1) !== ErrorCode.NONE || !active.shard.mayBeWrittenAnew) return;
+    if (active.leader.checkAppend(-1) !== ErrorCode.NONE || !active.shard.canSnapshot) return;
     const startOffset = log.logEndOffset;
     const sizeBefore = log.sizeBytes;
     let endOffset = startOffset;

@@ -99,9 +99,9 @@ export function shareStatePort(keeper: ShareStateKeeper, { passTime, onFailure }
     });
   };
   return {
-    initialize: ({ groupId, partitions, isWanted: shouldRetry, onDone }) =>
+    initialize: ({ groupId, partitions, shouldRetry, onDone }) =>
       complete(keeper.initialize(groupId, partitions, shouldRetry), partitions.length, onDone),
-    delete: ({ groupId, partitions, isWanted: shouldRetry, onDone }) =>
+    delete: ({ groupId, partitions, shouldRetry, onDone }) =>
       complete(keeper.delete(groupId, partitions, shouldRetry), partitions.length, onDone),
   };
 }

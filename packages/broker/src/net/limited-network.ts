@@ -117,9 +117,9 @@ class ConnectionLimiter {
       return this.#after(penaltyMs, { socket, held }, () => socket.destroy());
     }
     listener.rate.record(1, nowMs);
-    const listenerThrottleMs = listener.rate.pauseMs(listener.own.perSecond(), nowMs);
+    const listenerThrottleMs = listener.rate.throttleTimeMs(listener.own.perSecond(), nowMs);
     if (listener.own.isExempt !== true) this.#all.record(1, nowMs);
-    const throttleMs = listener.own.isExempt === true ? 0 : this.#all.pauseMs(quotas.perSecond(), nowMs);
+    const throttleMs = listener.own.isExempt === true ? 0 : this.#all.throttleTimeMs(quotas.perSecond(), nowMs);
     const waitMs = this.#capAtWindow(Math.max(throttleMs, listenerThrottleMs));
     if (waitMs === 0) serve(socket);
     else this.#after(waitMs, { socket, held }, () => serve(socket));
@@ -161,7 +161,7 @@ class ConnectionLimiter {
     this.#meters.set(address, meter);
     if (this.#meters.size > maxMeters) this.#meters.delete(this.#meters.keys().next().value ?? '');
     meter.record(1, nowMs);
-    const throttleMs = this.#capAtWindow(meter.pauseMs(limit, nowMs));
+    const throttleMs = this.#capAtWindow(meter.throttleTimeMs(limit, nowMs));
     if (throttleMs > 0) meter.record(-1, nowMs);
     return throttleMs;
   }

@@ -140,7 +140,7 @@ export class ControllerDriver {
     if (buggify('broker: controller refuses as if it were not active')) {
       throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node is not the active controller');
     }
-    const steps = controller.answer({ ...request, principal, ...this.#moment() });
+    const steps = controller.handleInSteps({ ...request, principal, ...this.#moment() });
     let step = during(work, () => steps.next(this.#moment()));
     while (step.done !== true) {
       const committed = this.#commit(step.value);

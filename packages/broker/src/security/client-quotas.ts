@@ -113,7 +113,7 @@ export class ClientQuotaManager {
         if (controllerMutation === null) return true;
         const bucket = this.#bucketOf(controllerMutation);
         const nowMs = clock.monotonicMs();
-        if (bucket.pauseMs(controllerMutation.limit, nowMs) > 0) return false;
+        if (bucket.throttleTimeMs(controllerMutation.limit, nowMs) > 0) return false;
         bucket.spend(partitions, controllerMutation.limit, nowMs);
         return true;
       },
@@ -123,7 +123,7 @@ export class ClientQuotaManager {
       },
       mutationThrottleMs: () => {
         if (controllerMutation === null) return 0;
-        const throttleTimeMs = this.#bucketOf(controllerMutation).pauseMs(controllerMutation.limit, clock.monotonicMs());
+        const throttleTimeMs = this.#bucketOf(controllerMutation).throttleTimeMs(controllerMutation.limit, clock.monotonicMs());
         return this.#count('controllerMutation', throttleTimeMs);
       },
     };
@@ -138,7 +138,7 @@ export class ClientQuotaManager {
     const meter = this.#meterOf(kind, limit);
     const nowMs = this.#options.clock.monotonicMs();
     meter.record(value, nowMs);
-    return this.#count(kind, Math.min(maxThrottleMs, meter.pauseMs(limit.limit, nowMs)));
+    return this.#count(kind, Math.min(maxThrottleMs, meter.throttleTimeMs(limit.limit, nowMs)));
   }
 
   #recordFetch(limit: ClientLimit, bytes: number): number {
@@ -147,7 +147,7 @@ export class ClientQuotaManager {
     // A batch larger than the quota's burst size is still sent to a client that has not fetched anything recently.
     const isFirst = meter.total(nowMs) <= 0;
     meter.record(bytes, nowMs);
-    const throttleTimeMs = isFirst ? 0 : meter.pauseMs(limit.limit, nowMs);
+    const throttleTimeMs = isFirst ? 0 : meter.throttleTimeMs(limit.limit, nowMs);
     if (throttleTimeMs > 0) meter.record(-bytes, nowMs);
     return this.#count('fetch', throttleTimeMs);
   }

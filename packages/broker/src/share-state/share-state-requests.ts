@@ -87,18 +87,18 @@ async function handleEachPartition<PartitionRequest extends HasPartition, Result
   if (groupId === '') return { results: [] };
   const handlePartition = async (
     topicId: string,
-    asked: PartitionRequest,
+    params: PartitionRequest,
   ): Promise<(Result | ShareStateFailure) & HasPartition> => {
-    const { partition } = asked;
+    const { partition } = params;
     const key = { groupId, topicId, partition };
     const shard = states.shardOf(key);
     if (typeof shard === 'number') return { ...shareStateFailure(toErrorCode(shard)), partition };
-    const result = await new Promise<Result>((reply) => handle(shard, { key, asked, now: states.now(), reply }));
+    const result = await new Promise<Result>((reply) => handle(shard, { key, params, now: states.now(), reply }));
     return { ...result, partition };
   };
-  const all = topics.flatMap(({ topicId, partitions }) => partitions.map((asked) => ({ topicId, asked })));
+  const all = topics.flatMap(({ topicId, partitions }) => partitions.map((params) => ({ topicId, params })));
   const answers = await startInSlices({ work: 'share state', loop: states.loop }, all, (one) =>
-    handlePartition(one.topicId, one.asked),
+    handlePartition(one.topicId, one.params),
   );
   let end = 0;
   return {

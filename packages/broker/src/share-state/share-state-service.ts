@@ -60,7 +60,7 @@ export class ShareStateService implements Coordinator {
 
   /** Yields the share partitions in this broker's shards that have records waiting to be dead-lettered. */
   *pendingDeadLetters(): Generator<ShareStateKey, void> {
-    for (const shard of this.#runtime.loadedShards()) yield* shard.owingLetters();
+    for (const shard of this.#runtime.loadedShards()) yield* shard.pendingDeadLetters();
   }
 
   get loop(): EventLoop {

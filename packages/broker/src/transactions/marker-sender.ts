@@ -99,7 +99,7 @@ export class MarkerSender {
   }
 
   #dispatch({ delivery, partitions, backoffMs }: MarkerBatch): void {
-    if (this.#isClosed || !delivery.order.isWanted()) {
+    if (this.#isClosed || !delivery.order.shouldRetry()) {
       this.#end(delivery, false);
       return;
     }

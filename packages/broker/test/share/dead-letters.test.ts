@@ -57,7 +57,7 @@ describe('dead-letter records', () => {
     );
     assert.equal(broker.office.requests.length, 1);
     assert.equal(broker.persister.writes - writesBefore, 2, 'one for the acknowledgement and one for archiving');
-    assert.deepEqual([...broker.persister.owingLetters()], []);
+    assert.deepEqual([...broker.persister.pendingDeadLetters()], []);
   });
 
   it('for scattered offsets are written once each when a batch ends inside a range', async () => {
@@ -70,7 +70,7 @@ describe('dead-letter records', () => {
       ['0', '2', '3', '4', '5', '7', '9'],
     );
     assert.deepEqual(broker.office.requests, ['100:0', '100:2', '100:4', '100:6']);
-    assert.deepEqual([...broker.persister.owingLetters()], []);
+    assert.deepEqual([...broker.persister.pendingDeadLetters()], []);
   });
 
   it('are retried unchanged while the leader is unavailable', async () => {
@@ -161,7 +161,7 @@ describe('dead-letter records', () => {
     broker.timers.advance(5_000);
     await settled();
     assert.equal(broker.office.letters.length, 5);
-    assert.deepEqual([...broker.persister.owingLetters()], []);
+    assert.deepEqual([...broker.persister.pendingDeadLetters()], []);
   });
 
   it('are not written again by the next leader when one batch of several was written', async () => {

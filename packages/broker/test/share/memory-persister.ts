@@ -38,7 +38,7 @@ export class MemoryPersister implements SharePersister {
   }
 
   /** Yields the share partitions that have pending dead-letter records. */
-  *owingLetters(): Generator<SharePartitionKey, void> {
+  *pendingDeadLetters(): Generator<SharePartitionKey, void> {
     for (const [name, { records }] of this.#states) {
       if ([...records.values()].some(({ deliveryState }) => deliveryState === 3)) yield JSON.parse(name) as SharePartitionKey;
     }

@@ -114,7 +114,7 @@ export class ShareBroker {
       deadLetters: this.office.office,
       budget: new ShareStateBudget({ maxBytes: maxStateBytes, clock, onExhausted: () => undefined }),
       maxSessions: () => maxSessions,
-      pendingDeadLetters: () => persister.owingLetters(),
+      pendingDeadLetters: () => persister.pendingDeadLetters(),
     });
     this.office.onReminder = (request) => resumeDeadLetters(shares.partitions, request);
     const services: unknown = {

@@ -180,7 +180,7 @@ function layoutTopic(
   { isMending }: { readonly isMending: boolean },
 ): LayoutTopic {
   const moving = new Map(ongoing.filter((one) => one.topic === topic.name).map((one) => [one.partition, one]));
-  const wantedReplicas = isMending ? (replicaFactors.get(topic.name) ?? 0) : 0;
+  const targetReplicaCount = isMending ? (replicaFactors.get(topic.name) ?? 0) : 0;
   return {
     id: topic.topicId,
     name: topic.name,
@@ -188,7 +188,7 @@ function layoutTopic(
       const { adding = [], removing = [] } = moving.get(partition) ?? {};
       const registration = { replicas, isr, leader: leaderId, addingReplicas: adding, removingReplicas: removing };
       const sizeBytes = sizes.get(partitionKey(topic.name, partition)) ?? 0;
-      return layoutPartition(registration, { partitionId: partition, wantedReplicas, sizeBytes });
+      return layoutPartition(registration, { partitionId: partition, targetReplicaCount, sizeBytes });
     }),
   };
 }

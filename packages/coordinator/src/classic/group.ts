@@ -292,7 +292,7 @@ export class ClassicGroup implements Group {
 
   /** Selects the protocol by vote. Each member votes for its first choice that all support, and ties go to the earliest. */
   selectProtocol(): string {
-    assert(this.#members.size > 0, `group ${this.groupId} has nobody to select a protocol`);
+    assert(this.#members.size > 0, `group ${this.groupId} has no member to select a protocol`);
     const votes = new Map<string, number>();
     for (const member of this.#members.values()) {
       const choice = member.protocols.find(({ name }) => this.#supporters.get(name) === this.#members.size);

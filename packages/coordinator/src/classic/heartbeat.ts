@@ -1,5 +1,5 @@
 /**
- * Heartbeat: renews a member's session and tells it whether it must rejoin.
+ * Heartbeat: renews a member's session and reports whether it must rejoin.
  */
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';

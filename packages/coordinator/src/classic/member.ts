@@ -55,9 +55,9 @@ export function metadataFor(member: ClassicMember, protocolName: string): Uint8A
 export function offersSameProtocols(member: ClassicMember, protocols: readonly JoinGroupProtocol[]): boolean {
   return (
     member.protocols.length === protocols.length &&
-    member.protocols.every((own, index) => {
+    member.protocols.every((protocol, index) => {
       const other = protocols[index];
-      return other !== undefined && own.name === other.name && isSameBytes(own.metadata, other.metadata);
+      return other !== undefined && protocol.name === other.name && isSameBytes(protocol.metadata, other.metadata);
     })
   );
 }

@@ -69,7 +69,8 @@ function validateSync(group: ClassicGroup, request: SyncGroupRequest): ErrorCode
     sometimes('groups: sync of an old generation refused');
     return ErrorCode.ILLEGAL_GENERATION;
   }
-  const isOther = (given: string | null, own: string | null): boolean => given !== null && own !== null && given !== own;
+  const isOther = (given: string | null, expected: string | null): boolean =>
+    given !== null && expected !== null && given !== expected;
   return isOther(request.protocolType, group.protocolType) || isOther(request.protocolName, group.protocolName)
     ? ErrorCode.INCONSISTENT_GROUP_PROTOCOL
     : ErrorCode.NONE;

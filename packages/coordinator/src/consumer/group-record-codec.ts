@@ -32,7 +32,7 @@ import { listOfPartitions, partitionsOfList } from '../partition-lists.ts';
 import { prefixOf, withPrefix } from '../record-prefix.ts';
 import type { CoordinatorRecord } from '../types.ts';
 import type { Partitions } from './assignor.ts';
-import type { GroupRecord, MatchedTopics } from './group-record.ts';
+import type { ConsumerGroupRecord, MatchedTopics } from './group-record.ts';
 import type { MemberProfile, MemberProgress, MemberState, OwnedPartitions } from './member.ts';
 
 const formats = {
@@ -84,14 +84,14 @@ const prefixBytes = 2;
 const stateNumbers: Readonly<Record<MemberState, number>> = { stable: 0, unrevoked: 1, unreleased: 2, unknown: 127 };
 const knownStates = ['stable', 'unrevoked', 'unreleased'] as const;
 
-export function encodeConsumerGroupRecord(groupId: string, record: GroupRecord): CoordinatorRecord {
+export function encodeConsumerGroupRecord(groupId: string, record: ConsumerGroupRecord): CoordinatorRecord {
   if (record.kind === 'pattern') return formats.pattern.encode({ groupId, regularExpression: record.pattern }, record.value);
   if (record.kind !== 'old-topics') return encodeCommonRecord(formats, groupId, record);
   return { key: withPrefix(oldTopicsRecordType, encodeBody(consumerGroupPartitionMetadataKey, 0, { groupId })), value: null };
 }
 
 /** Returns null for other record types, and throws ProtocolError if the record is malformed. */
-export function decodeConsumerGroupRecord(stored: CoordinatorRecord): DecodedGroupRecord<GroupRecord> | null {
+export function decodeConsumerGroupRecord(stored: CoordinatorRecord): DecodedGroupRecord<ConsumerGroupRecord> | null {
   switch (prefixOf(stored.key)) {
     case oldTopicsRecordType: {
       const { groupId } = decodeBody(consumerGroupPartitionMetadataKey, 0, stored.key.subarray(prefixBytes));

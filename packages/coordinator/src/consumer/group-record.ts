@@ -19,4 +19,4 @@ export type ConsumerExtensionRecord =
   /** Kafka 4.0's subscription metadata. Only its existence is tracked, so that the next change can delete it. */
   | { readonly kind: 'old-topics'; readonly value: true | null };
 
-export type GroupRecord = CommonRecord<MemberProfile, Partitions, MemberProgress> | ConsumerExtensionRecord;
+export type ConsumerGroupRecord = CommonRecord<MemberProfile, Partitions, MemberProgress> | ConsumerExtensionRecord;

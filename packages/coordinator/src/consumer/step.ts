@@ -3,7 +3,7 @@
  * subscriptions or topics changed, recomputes the target assignment if needed, and reconciles the member.
  */
 import { expectDefined } from '@jackdaw/base';
-import { maybeRaiseEpoch } from '../modern/epochs.ts';
+import { maybeBumpEpoch } from '../modern/epochs.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { Partitions } from './assignor.ts';
 import type { ConsumerChange } from './group.ts';
@@ -32,7 +32,7 @@ export function applyStep(state: ShardState, change: ConsumerChange, step: Step)
   const hasNewSubscription = applyProfile(change, step);
   const hasNewMatches = updatePatternMatches(state, change, step.mayRead);
   const hasNewAssignor = group.extension.preferredAssignor(assignors) !== assignor;
-  maybeRaiseEpoch(state, change, { isForced: hasNewSubscription || hasNewMatches || hasNewAssignor });
+  maybeBumpEpoch(state, change, { isForced: hasNewSubscription || hasNewMatches || hasNewAssignor });
   if (group.extension.hasOldTopics && group.seenTopicsVersion === state.topics.version)
     change.apply({ kind: 'old-topics', value: null });
   maybeAssign(state, change);

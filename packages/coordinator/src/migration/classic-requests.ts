@@ -92,7 +92,7 @@ function hasReasonToJoin(state: ShardState, group: ConsumerGroup, { memberId, pr
   return true;
 }
 
-/** Starts the rebalance timeout the first time that the member is told to rejoin. */
+/** Starts the rebalance timeout the first time that the member is notified that it must rejoin. */
 function expectToJoin(state: ShardState, group: ConsumerGroup, member: ConsumerMember): void {
   if (member.rebalanceDeadline?.isArmed() !== true) startRebalanceTimeout(state, group, member);
 }

@@ -17,7 +17,7 @@ export function haveTopicsChanged<S extends GroupSchema>(state: ShardState, grou
 }
 
 /** Bumps the group epoch if forced to, or if the metadata of the subscribed topics has changed. */
-export function maybeRaiseEpoch<S extends GroupSchema>(
+export function maybeBumpEpoch<S extends GroupSchema>(
   state: ShardState,
   change: GroupChange<S>,
   { isForced }: { readonly isForced: boolean },

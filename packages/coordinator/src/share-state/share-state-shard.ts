@@ -74,21 +74,21 @@ export class ShareStateShard {
   }
 
   /** Initializes a share partition's state, or resets it if the state epoch is not older than the stored one. */
-  initialize({ key, asked, now, reply }: ShareStateCall<InitializeShareState, ShareStateResult>): void {
+  initialize({ key, params, now, reply }: ShareStateCall<InitializeShareState, ShareStateResult>): void {
     const entry = this.#entries.get(shareStateKeyText(key));
     const error =
-      this.#validate(now, key, { stateEpoch: asked.stateEpoch }) ??
-      checkStateEpoch(entry, asked.stateEpoch) ??
+      this.#validate(now, key, { stateEpoch: params.stateEpoch }) ??
+      checkStateEpoch(entry, params.stateEpoch) ??
       this.#checkTopic(key) ??
       (entry === undefined ? this.#checkCapacity(key) : null);
     if (error !== null) return reply(error);
-    const value = newState(asked, entry === undefined ? 0 : entry.value.snapshotEpoch + 1, this.#wallMs);
+    const value = newState(params, entry === undefined ? 0 : entry.value.snapshotEpoch + 1, this.#wallMs);
     this.#commit([{ key, next: withSnapshot(key, value, entry), record: snapshotRecord(key, value) }], reply);
   }
 
   /** Returns a share partition's state, and fences leaders with an older epoch than the caller's. */
-  read({ key, asked, now, reply }: ShareStateCall<ReadShareState, ShareStateRead>): void {
-    const { leaderEpoch } = asked;
+  read({ key, params, now, reply }: ShareStateCall<ReadShareState, ShareStateRead>): void {
+    const { leaderEpoch } = params;
     const entry = this.#entries.get(shareStateKeyText(key));
     const error = this.#validate(now, key, { leaderEpoch }) ?? checkLeaderEpoch(entry, leaderEpoch) ?? this.#checkTopic(key);
     if (error !== null || entry === undefined) return reply(error ?? notInitialized);
@@ -101,15 +101,15 @@ export class ShareStateShard {
   }
 
   /** Stores changes to record delivery states and the start offset. */
-  write({ key, asked, now, reply }: ShareStateCall<WriteShareState, ShareStateResult>): void {
+  write({ key, params, now, reply }: ShareStateCall<WriteShareState, ShareStateResult>): void {
     const entry = this.#entries.get(shareStateKeyText(key));
     const error =
-      this.#validate(now, key, asked) ??
-      checkLeaderEpoch(entry, asked.leaderEpoch) ??
-      checkStateEpoch(entry, asked.stateEpoch) ??
+      this.#validate(now, key, params) ??
+      checkLeaderEpoch(entry, params.leaderEpoch) ??
+      checkStateEpoch(entry, params.stateEpoch) ??
       this.#checkTopic(key);
     if (error !== null || entry === undefined) return reply(error ?? notInitialized);
-    const change = this.#changeOf(entry, updateOf(entry.value, asked));
+    const change = this.#changeOf(entry, updateOf(entry.value, params));
     const tooLarge = this.#checkGrowth(entry, change.next);
     if (tooLarge !== null) reply(tooLarge);
     else this.#commit([change], reply);
@@ -192,7 +192,7 @@ export class ShareStateShard {
   }
 
   /** Yields the share partitions with records that their leader has yet to write to the dead-letter topic. */
-  *owingLetters(): Generator<ShareStateKey, void> {
+  *pendingDeadLetters(): Generator<ShareStateKey, void> {
     if (this.#phase !== 'active') return;
     for (const text of this.#withPendingDeadLetters) {
       const entry = this.#entries.get(text);
@@ -200,7 +200,7 @@ export class ShareStateShard {
     }
   }
 
-  get mayBeWrittenAnew(): boolean {
+  get canSnapshot(): boolean {
     return !this.#appends.hasFailedAppends;
   }
 

@@ -55,7 +55,7 @@ export type WriteShareState = Readonly<WriteShareGroupStateRequest['topics'][num
 /** A request for one share partition, with its reply callback. */
 export interface ShareStateCall<Request, Result> {
   readonly key: ShareStateKey;
-  readonly asked: Request;
+  readonly params: Request;
   readonly now: Now;
   readonly reply: Reply<Result>;
 }

@@ -71,26 +71,33 @@ const formats = {
       assigned: partitionsOfList(assignedPartitions),
     }),
   }),
-  kept: recordFormat({
+  statePartitions: recordFormat({
     recordType: 15,
     key: shareGroupStatePartitionMetadataKey,
     value: shareGroupStatePartitionMetadataValue,
-    toBody: keptBody,
-    fromBody: keptOf,
+    toBody: statePartitionsBody,
+    fromBody: statePartitionsOf,
   }),
 };
 
 export function encodeShareGroupRecord(groupId: string, record: ShareGroupRecord): CoordinatorRecord {
-  return record.kind === 'kept' ? formats.kept.encode({ groupId }, record.value) : encodeCommonRecord(formats, groupId, record);
+  return record.kind === 'state-partitions'
+    ? formats.statePartitions.encode({ groupId }, record.value)
+    : encodeCommonRecord(formats, groupId, record);
 }
 
 /** Returns null for other record types, and throws ProtocolError if the record is malformed. */
 export function decodeShareGroupRecord(stored: CoordinatorRecord): DecodedGroupRecord<ShareGroupRecord> | null {
-  if (prefixOf(stored.key) === formats.kept.recordType) return withKind('kept', formats.kept.decode(stored));
+  if (prefixOf(stored.key) === formats.statePartitions.recordType)
+    return withKind('state-partitions', formats.statePartitions.decode(stored));
   return decodeCommonRecord(formats, stored);
 }
 
-function keptBody({ initializing, initialized, deleting }: StatePartitionMetadata): ShareGroupStatePartitionMetadataValue {
+function statePartitionsBody({
+  initializing,
+  initialized,
+  deleting,
+}: StatePartitionMetadata): ShareGroupStatePartitionMetadataValue {
   return {
     initializingTopics: listOf(initializing),
     initializedTopics: listOf(initialized),
@@ -108,7 +115,7 @@ function topicsOf(list: ListedTopics): KnownTopics {
   return new Map(list.map(({ topicId, topicName, partitions }) => [topicId, { topicName, partitions: new Set(partitions) }]));
 }
 
-function keptOf(value: ShareGroupStatePartitionMetadataValue): StatePartitionMetadata {
+function statePartitionsOf(value: ShareGroupStatePartitionMetadataValue): StatePartitionMetadata {
   return {
     initializing: topicsOf(value.initializingTopics),
     initialized: topicsOf(value.initializedTopics),

@@ -41,7 +41,7 @@ export interface StatePartitionMetadata {
 
 /** The record that only share groups have. A null value is a tombstone. */
 export interface ShareExtensionRecord {
-  readonly kind: 'kept';
+  readonly kind: 'state-partitions';
   readonly value: StatePartitionMetadata | null;
 }
 

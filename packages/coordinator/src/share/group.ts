@@ -33,24 +33,24 @@ export class ShareExtension implements GroupExtension<ShareSchema> {
   covered: KnownTopics | null = null;
   /** Topics whose partitions are being initialized by this coordinator. */
   readonly initializingTopicIds = new Set<string>();
-  #kept = noStatePartitions;
+  #statePartitions = noStatePartitions;
 
-  get kept(): StatePartitionMetadata {
-    return this.#kept;
+  get statePartitions(): StatePartitionMetadata {
+    return this.#statePartitions;
   }
 
   set({ value }: ShareExtensionRecord): ShareExtensionRecord {
-    const before = this.#kept;
-    this.#kept = value ?? noStatePartitions;
-    return { kind: 'kept', value: before };
+    const before = this.#statePartitions;
+    this.#statePartitions = value ?? noStatePartitions;
+    return { kind: 'state-partitions', value: before };
   }
 
   records(): ShareExtensionRecord[] {
-    return this.#kept === noStatePartitions ? [] : [{ kind: 'kept', value: this.#kept }];
+    return this.#statePartitions === noStatePartitions ? [] : [{ kind: 'state-partitions', value: this.#statePartitions }];
   }
 
   tombstones(): ShareExtensionRecord[] {
-    return [{ kind: 'kept', value: null }];
+    return [{ kind: 'state-partitions', value: null }];
   }
 
   onRolledBack(): void {

@@ -119,7 +119,7 @@ function emptyGroup(state: ShardState, groupId: string): ShareGroup | GroupError
 export function deleteShareGroupOffsets(state: ShardState, { request, reply }: DeleteShareOffsetsCall): void {
   const group = emptyGroup(state, request.groupId);
   if ('errorCode' in group) return reply(shareOffsetsError(group));
-  const { initialized, deleting } = group.extension.kept;
+  const { initialized, deleting } = group.extension.statePartitions;
   const topics = new Map<string, KnownTopic>();
   const results = request.topics.map(({ topicName }) => {
     const topicId = state.topics.topicIdOf(topicName);
@@ -167,13 +167,13 @@ export function deleteShareGroupState(
     .map((groupId) => state.groups.get(groupId))
     .filter(isShareGroup)
     .filter((group) => {
-      const { initializing, initialized, deleting } = group.extension.kept;
+      const { initializing, initialized, deleting } = group.extension.statePartitions;
       return group.isEmpty() && initializing.size + initialized.size + deleting.size > 0;
     });
   let open = groups.length;
   if (open === 0) return onDone(failed);
   for (const group of groups) {
-    const { initializing, initialized, deleting } = group.extension.kept;
+    const { initializing, initialized, deleting } = group.extension.statePartitions;
     const partlyDeleted = Array.from(deleting, ([topicId, name]): [string, KnownTopic] => [
       topicId,
       wholeTopic(state, topicId, name),
@@ -193,5 +193,7 @@ export function deleteShareGroupState(
 export function sharePartitionsOf({ groups }: ShardState, groupId: string): Partitions {
   const group = groups.get(groupId);
   if (!isShareGroup(group)) return new Map();
-  return new Map(Array.from(group.committed().extension.kept.initialized, ([topicId, { partitions }]) => [topicId, partitions]));
+  return new Map(
+    Array.from(group.committed().extension.statePartitions.initialized, ([topicId, { partitions }]) => [topicId, partitions]),
+  );
 }

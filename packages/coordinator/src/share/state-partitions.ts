@@ -16,7 +16,7 @@ import { type ShareGroup, type ShareChange, isShareGroup } from './group.ts';
 export function applyNewPartitions(state: ShardState, change: ShareChange): NewSharePartition[] {
   const { topics } = state;
   const { group } = change;
-  const { initialized } = group.extension.kept;
+  const { initialized } = group.extension.statePartitions;
   const missing = new Map<string, KnownTopic>();
   for (const topicName of group.subscribedTopics) {
     const topicId = topics.topicIdOf(topicName);
@@ -37,9 +37,12 @@ export function applyNewPartitions(state: ShardState, change: ShareChange): NewS
 }
 
 export function markInitializing(change: ShareChange, topics: KnownTopics): void {
-  const { initializing, initialized, deleting } = change.group.extension.kept;
+  const { initializing, initialized, deleting } = change.group.extension.statePartitions;
   const stillDeleting = new Map([...deleting].filter(([topicId]) => !topics.has(topicId)));
-  change.apply({ kind: 'kept', value: { initializing: union(initializing, topics), initialized, deleting: stillDeleting } });
+  change.apply({
+    kind: 'state-partitions',
+    value: { initializing: union(initializing, topics), initialized, deleting: stillDeleting },
+  });
 }
 
 interface InitializeParams {
@@ -54,7 +57,7 @@ export function initializePartitions(state: ShardState, group: ShareGroup, { par
   state.shareStates.initialize({
     groupId: group.groupId,
     partitions,
-    isWanted: () => !isClosed(state, group),
+    shouldRetry: () => !isClosed(state, group),
     onDone: (errorCodes) => {
       const done = (): void => onDone?.(errorCodes);
       endInitialization(group, partitions);
@@ -64,7 +67,7 @@ export function initializePartitions(state: ShardState, group: ShareGroup, { par
         state,
         partitions.filter((_, i) => errorCodes[i] === ErrorCode.NONE),
       );
-      const { initializing, initialized, deleting } = group.extension.kept;
+      const { initializing, initialized, deleting } = group.extension.statePartitions;
       const value = { initializing: without(initializing, requested), initialized: union(initialized, succeeded), deleting };
       submitStateMetadata(state, group, { value, onDone: done });
     },
@@ -87,7 +90,7 @@ export function deletePartitionState(state: ShardState, group: ShareGroup, { top
   const errors = new Map<string, ErrorCode>(Array.from(topics.keys(), (topicId) => [topicId, ErrorCode.NONE]));
   if (topics.size === 0) return onDone(errors);
   const isOther = ([topicId]: readonly [string, unknown]): boolean => !topics.has(topicId);
-  const { initializing, initialized, deleting } = group.extension.kept;
+  const { initializing, initialized, deleting } = group.extension.statePartitions;
   const value = {
     initializing: new Map([...initializing].filter(isOther)),
     initialized: new Map([...initialized].filter(isOther)),
@@ -102,7 +105,7 @@ export function deletePartitionState(state: ShardState, group: ShareGroup, { top
       if (errorCode !== ErrorCode.NONE) errors.set(topicId, errorCode);
     }
     if (isClosed(state, group)) return onDone(errors);
-    const { deleting: all, ...rest } = group.extension.kept;
+    const { deleting: all, ...rest } = group.extension.statePartitions;
     const left = new Map([...all].filter(([topicId]) => errors.get(topicId) !== ErrorCode.NONE));
     submitStateMetadata(state, group, { value: { ...rest, deleting: left }, onDone: () => onDone(errors) });
   };
@@ -110,8 +113,8 @@ export function deletePartitionState(state: ShardState, group: ShareGroup, { top
     value,
     onDone: (errorCode) => {
       if (errorCode !== ErrorCode.NONE) return onDone(new Map(Array.from(topics.keys(), (topicId) => [topicId, errorCode])));
-      const isWanted = (): boolean => !isClosed(state, group);
-      state.shareStates.delete({ groupId: group.groupId, partitions, isWanted, onDone: onDeleted });
+      const shouldRetry = (): boolean => !isClosed(state, group);
+      state.shareStates.delete({ groupId: group.groupId, partitions, shouldRetry, onDone: onDeleted });
     },
   });
 }
@@ -128,7 +131,7 @@ interface StateMetadataChange {
 
 function submitStateMetadata(state: ShardState, group: ShareGroup, { value, onDone }: StateMetadataChange): void {
   const change = new GroupChange(group);
-  change.apply({ kind: 'kept', value });
+  change.apply({ kind: 'state-partitions', value });
   submitChange(state, change, { onDone });
 }
 
@@ -168,7 +171,7 @@ export function removeDeletedShareTopics(state: ShardState, topicIds: ReadonlySe
   const isThere = ([topicId]: readonly [string, unknown]): boolean => !topicIds.has(topicId);
   for (const group of [...state.groups.values()]) {
     if (!isShareGroup(group) || group.isDead) continue;
-    const { initializing, initialized, deleting } = group.extension.kept;
+    const { initializing, initialized, deleting } = group.extension.statePartitions;
     if ([initializing, initialized, deleting].every((topics) => [...topics].every(isThere))) continue;
     const value = {
       initializing: new Map([...initializing].filter(isThere)),

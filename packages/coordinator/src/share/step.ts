@@ -8,7 +8,7 @@ import { isSamePartitions } from '../consumer/member.ts';
 import { isSameSet } from '../consumer/profile.ts';
 import { SubscribedIds } from '../consumer/subscriptions.ts';
 import type { ShareGroupHeartbeatRequest } from '../messages.ts';
-import { maybeRaiseEpoch, applyTargets, isAssignmentDue } from '../modern/epochs.ts';
+import { maybeBumpEpoch, applyTargets, isAssignmentDue } from '../modern/epochs.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { RequestContext } from '../types.ts';
 import type { KnownTopics, ShareProfile } from './group-record.ts';
@@ -25,7 +25,7 @@ export function applyShareStep(state: ShardState, change: ShareChange, heartbeat
   const { epoch } = group;
   const hasNewSubscription = applyProfile(change, heartbeat);
   const isUncovered = group.targetEpoch >= epoch && !isCovered(group);
-  maybeRaiseEpoch(state, change, { isForced: hasNewSubscription || isUncovered });
+  maybeBumpEpoch(state, change, { isForced: hasNewSubscription || isUncovered });
   maybeAssign(state, change);
   applyAssignment(state, change, { memberId: heartbeat.request.memberId, hasNewEpoch: group.epoch > epoch });
 }
@@ -53,7 +53,7 @@ function applyProfile(change: ShareChange, { request, context }: Heartbeat): boo
 
 /** Whether the target assignment covers every initialized, subscribed partition. False after new ones are initialized. */
 function isCovered(group: ShareGroup): boolean {
-  const { initialized } = group.extension.kept;
+  const { initialized } = group.extension.statePartitions;
   if (group.extension.covered === initialized || group.members.size === 0) return true;
   const targets = Array.from(group.members.values(), ({ target }) => target);
   for (const [topicId, { topicName, partitions }] of initialized) {
@@ -70,7 +70,7 @@ function maybeAssign(state: ShardState, change: ShareChange): void {
   if (!isAssignmentDue(state, group)) return;
   const targets = assignSimply({
     members: membersOf(state, group),
-    partitions: readableOf(state, group.extension.kept.initialized),
+    partitions: readableOf(state, group.extension.statePartitions.initialized),
   });
   applyTargets(state, change, targets);
 }

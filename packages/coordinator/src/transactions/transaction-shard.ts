@@ -169,7 +169,7 @@ export class TransactionShard {
     return records;
   }
 
-  get mayBeWrittenAnew(): boolean {
+  get canSnapshot(): boolean {
     return !this.#state.appends.hasFailedAppends;
   }
 

@@ -119,7 +119,7 @@ export function enter(state: TransactionsState, entry: TransactionEntry, before:
     coordinatorEpoch: state.coordinatorEpoch,
     isCommit: value.status === 'PrepareCommit',
     partitions: partitionsOf(value),
-    isWanted: () => state.isActive && entry.value === value,
+    shouldRetry: () => state.isActive && entry.value === value,
     onWritten: () => {
       if (state.isActive && entry.value === value && isFree(entry)) complete(state, entry);
     },

@@ -72,7 +72,7 @@ export interface MarkerRequest extends ProducerIdentity {
   readonly transactionVersion: number;
   readonly partitions: readonly TopicPartition[];
   /** Returns false once the markers are no longer needed, so that retries can stop. */
-  readonly isWanted: () => boolean;
+  readonly shouldRetry: () => boolean;
   /** Called once every partition has its marker or is known not to need one. */
   readonly onWritten: () => void;
 }

@@ -1,8 +1,8 @@
 /** Formats consumer group records as lines of script output. */
-import type { GroupRecord } from '../../src/consumer/group-record.ts';
+import type { ConsumerGroupRecord } from '../../src/consumer/group-record.ts';
 import type { OwnedPartitions } from '../../src/consumer/member.ts';
 
-export function formatGroupRecord(groupId: string, record: GroupRecord): string {
+export function formatGroupRecord(groupId: string, record: ConsumerGroupRecord): string {
   const name = `${record.kind} ${groupId}${'memberId' in record ? `/${record.memberId}` : ''}`;
   if (record.value === null) return `${name} tombstone`;
   switch (record.kind) {

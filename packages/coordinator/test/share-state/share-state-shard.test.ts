@@ -59,12 +59,12 @@ class World {
   }
 
   initialize(stateEpoch: number, startOffset = -1): string {
-    const asked = { partition: 0, stateEpoch, startOffset };
-    return resultOf((reply) => this.shard.initialize({ key, asked, now: this.now, reply }));
+    const params = { partition: 0, stateEpoch, startOffset };
+    return resultOf((reply) => this.shard.initialize({ key, params, now: this.now, reply }));
   }
 
   read(leaderEpoch: number): string {
-    return resultOf((reply) => this.shard.read({ key, asked: { partition: 0, leaderEpoch }, now: this.now, reply }));
+    return resultOf((reply) => this.shard.read({ key, params: { partition: 0, leaderEpoch }, now: this.now, reply }));
   }
 
   /** Writes state. Each batch is `[firstOffset, lastOffset, deliveryState, deliveryCount]`. */
@@ -77,16 +77,16 @@ class World {
       return { firstOffset, lastOffset, deliveryState, deliveryCount };
     });
     const [leaderEpoch, stateEpoch] = epochs;
-    const asked = { partition: 0, leaderEpoch, stateEpoch, startOffset, deliveryCompleteCount: 0, stateBatches };
-    return resultOf((reply) => this.shard.write({ key, asked, now: this.now, reply }));
+    const params = { partition: 0, leaderEpoch, stateEpoch, startOffset, deliveryCompleteCount: 0, stateBatches };
+    return resultOf((reply) => this.shard.write({ key, params, now: this.now, reply }));
   }
 
   delete(): string {
-    return resultOf((reply) => this.shard.delete({ key, asked: null, now: this.now, reply }));
+    return resultOf((reply) => this.shard.delete({ key, params: null, now: this.now, reply }));
   }
 
   summarize(): string {
-    return resultOf((reply) => this.shard.summarize({ key, asked: null, now: this.now, reply }));
+    return resultOf((reply) => this.shard.summarize({ key, params: null, now: this.now, reply }));
   }
 
   /** Returns the kind of each record in the log. */
@@ -227,12 +227,12 @@ test('responses wait until the state is committed', () => {
   assert.equal(world.write([0, 1], 9), 'nothing yet');
   let summary = '';
   const reply = ({ errorCode }: ShareStateResult): void => void (summary = errorName(errorCode));
-  world.shard.summarize({ key, asked: null, now: world.now, reply });
+  world.shard.summarize({ key, params: null, now: world.now, reply });
   assert.equal(summary, '');
   world.settle(ErrorCode.NONE);
   assert.equal(summary, 'NONE');
   assert.equal(world.write([0, 1], 10), 'nothing yet');
-  world.shard.read({ key, asked: { partition: 0, leaderEpoch: 0 }, now: world.now, reply });
+  world.shard.read({ key, params: { partition: 0, leaderEpoch: 0 }, now: world.now, reply });
   world.shard.onResigned();
   assert.equal(summary, 'NOT_COORDINATOR');
 });
@@ -252,7 +252,7 @@ test('negative epochs are rejected', () => {
 
 test('records waiting to be dead-lettered are still known after a failover', () => {
   const world = new World();
-  const owing = (): number => [...world.shard.owingLetters()].length;
+  const owing = (): number => [...world.shard.pendingDeadLetters()].length;
   world.initialize(1, 0);
   world.read(1);
   world.write([1, 1], 0, [0, 4, 4, 5], [5, 5, 3, 5]);

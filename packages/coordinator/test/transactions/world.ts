@@ -110,7 +110,7 @@ export class TransactionWorld {
   writeMarkers(): void {
     const orders = this.markers;
     this.markers = [];
-    for (const order of orders) if (order.isWanted()) order.onWritten();
+    for (const order of orders) if (order.shouldRetry()) order.onWritten();
   }
 
   // Client requests. The response is `null` until it arrives.

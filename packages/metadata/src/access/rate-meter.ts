@@ -42,7 +42,7 @@ export class RateMeter {
   }
 
   /** The throttle time after which the average is back at the limit, or 0 if it is within the limit. */
-  pauseMs(limitPerSecond: number, nowMs: number): number {
+  throttleTimeMs(limitPerSecond: number, nowMs: number): number {
     this.#advance(nowMs);
     return Math.max(0, Math.round((this.#total * 1_000) / limitPerSecond - this.#elapsedMs(nowMs)));
   }
@@ -89,7 +89,7 @@ export class TokenBucket {
   }
 
   /** The time until the balance is no longer negative, or 0 if tokens remain. */
-  pauseMs(limitPerSecond: number, nowMs: number): number {
+  throttleTimeMs(limitPerSecond: number, nowMs: number): number {
     return Math.max(0, Math.round((-this.#fill(limitPerSecond, nowMs) / limitPerSecond) * 1_000));
   }
 

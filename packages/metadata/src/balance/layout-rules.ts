@@ -49,11 +49,11 @@ export function layoutPartition(
     isr,
     leader,
   }: Pick<PartitionRegistration, 'replicas' | 'removingReplicas' | 'addingReplicas' | 'isr' | 'leader'>,
-  { partitionId, wantedReplicas, sizeBytes }: { partitionId: number; wantedReplicas: number; sizeBytes: number },
+  { partitionId, targetReplicaCount, sizeBytes }: { partitionId: number; targetReplicaCount: number; sizeBytes: number },
 ): LayoutPartition {
   const isMoving = removingReplicas.length > 0 || addingReplicas.length > 0;
   const replicas = isMoving ? all.filter((id) => !removingReplicas.includes(id)) : all;
   const isWhole = !isMoving && isr.length === all.length;
   const freedom = leader === noLeader ? 'fixed' : isWhole ? 'free' : 'repair';
-  return { partitionId, replicas, wantedReplicas: Math.max(replicas.length, wantedReplicas), sizeBytes, freedom };
+  return { partitionId, replicas, targetReplicaCount: Math.max(replicas.length, targetReplicaCount), sizeBytes, freedom };
 }

@@ -27,7 +27,7 @@ export interface LayoutPartition {
   /** The replicas in preference order. During a reassignment, the target replicas. */
   readonly replicas: readonly NodeId[];
   /** The desired replication factor. It exceeds the actual one if the topic was created with too few brokers. */
-  readonly wantedReplicas: number;
+  readonly targetReplicaCount: number;
   readonly sizeBytes: number;
   /**
    * Which moves are allowed. `fixed`: none, because there is no leader to copy from. `repair`: only replicas on leaving brokers

@@ -25,10 +25,10 @@ export function* replaceReplicas(layout: WorkingLayout): Steps<boolean> {
       return true;
     };
     for (const partition of partitions) {
-      const { freedom, wantedReplicas } = partition.origin;
+      const { freedom, targetReplicaCount } = partition.origin;
       if (freedom === 'fixed') continue;
       for (const from of partition.replicas.filter((broker) => layout.broker(broker).part === 'leaving')) place(partition, from);
-      while (partition.replicas.length < wantedReplicas && place(partition, null));
+      while (partition.replicas.length < targetReplicaCount && place(partition, null));
     }
   }
   return isChanged;

@@ -48,7 +48,7 @@ function* replicasBySize(layout: WorkingLayout): Steps<Sorted> {
       if (partition.origin.freedom === 'free') for (const broker of partition.replicas) sorted[broker]?.push(partition);
     }
   }
-  for (const replicas of sorted) replicas.sort((a, b) => a.origin.sizeBytes - b.origin.sizeBytes || a.place - b.place);
+  for (const replicas of sorted) replicas.sort((a, b) => a.origin.sizeBytes - b.origin.sizeBytes || a.index - b.index);
   return sorted;
 }
 
@@ -61,7 +61,7 @@ function exchange(layout: WorkingLayout, sorted: Sorted, { from, to, large, smal
     const joined = sorted[next] ?? [];
     const isBefore = (one: WorkingPartition): boolean =>
       one.origin.sizeBytes < partition.origin.sizeBytes ||
-      (one.origin.sizeBytes === partition.origin.sizeBytes && one.place < partition.place);
+      (one.origin.sizeBytes === partition.origin.sizeBytes && one.index < partition.index);
     const at = joined.findIndex((one) => !isBefore(one));
     joined.splice(at < 0 ? joined.length : at, 0, partition);
   };
@@ -98,8 +98,8 @@ function bestSwap(layout: WorkingLayout, sorted: Sorted): Swap | null {
     for (const below of excess.toReversed()) {
       if (above.bytes <= 0 || below.bytes >= 0) break;
       if ((!above.isFar && !below.isFar) || (!isFilling(above) && !isFilling(below))) continue;
-      const wantedBytes = Math.min(above.bytes, -below.bytes);
-      const swap = swapBetween(layout, sorted, { from: above.number, to: below.number, wantedBytes });
+      const targetBytes = Math.min(above.bytes, -below.bytes);
+      const swap = swapBetween(layout, sorted, { from: above.number, to: below.number, targetBytes });
       if (swap !== null) return swap;
     }
   }
@@ -113,17 +113,17 @@ function bestSwap(layout: WorkingLayout, sorted: Sorted): Swap | null {
 function swapBetween(
   layout: WorkingLayout,
   sorted: Sorted,
-  { from, to, wantedBytes }: { readonly from: number; readonly to: number; readonly wantedBytes: number },
+  { from, to, targetBytes }: { readonly from: number; readonly to: number; readonly targetBytes: number },
 ): Swap | null {
   const largest = sorted[from] ?? [];
   let best: { readonly swap: Swap; readonly distance: number } | null = null;
   for (const small of smallest(layout, sorted, { from: to, to: from })) {
-    const wanted = small.origin.sizeBytes + wantedBytes;
-    const at = floorIndex(largest, wanted, ({ origin }) => origin.sizeBytes);
+    const idealBytes = small.origin.sizeBytes + targetBytes;
+    const at = floorIndex(largest, idealBytes, ({ origin }) => origin.sizeBytes);
     for (const large of largest.slice(Math.max(0, at + 1 - candidateCount), at + 1 + candidateCount)) {
       const gained = large.origin.sizeBytes - small.origin.sizeBytes;
-      const distance = Math.abs(gained - wantedBytes);
-      if (gained < wantedBytes / 4 || gained > 1.5 * wantedBytes || (best !== null && distance >= best.distance)) continue;
+      const distance = Math.abs(gained - targetBytes);
+      if (gained < targetBytes / 4 || gained > 1.5 * targetBytes || (best !== null && distance >= best.distance)) continue;
       if (!layout.canTake(large, to) || !layout.keepsRacks(large, { from, to })) continue;
       best = { swap: { from, to, large, small }, distance };
     }

@@ -57,7 +57,7 @@ function canGain(layout: WorkingLayout): boolean {
 function* sweep(layout: WorkingLayout, filter: MoveFilter, leastTopicGain: number): Steps<boolean> {
   const inTopic = new Uint32Array(layout.brokers.length);
   const givers = layout.brokers.map((_, from) => filter.mayGive(from));
-  const search = { layout, wish: filter, leastTopicGain, inTopic, takers: layout.filling.filter(filter.mayTake) };
+  const search = { layout, filter, leastTopicGain, inTopic, takers: layout.filling.filter(filter.mayTake) };
   let isChanged = false;
   for (const { partitions } of layout.topics) {
     if (search.takers.length === 0) break;
@@ -84,7 +84,7 @@ function* sweep(layout: WorkingLayout, filter: MoveFilter, leastTopicGain: numbe
 
 interface Search {
   readonly layout: WorkingLayout;
-  readonly wish: MoveFilter;
+  readonly filter: MoveFilter;
   readonly leastTopicGain: number;
   /** The number of the current topic's replicas on each broker. */
   readonly inTopic: Uint32Array;
@@ -93,7 +93,7 @@ interface Search {
 
 /** Returns the best of the first few eligible target brokers for this replica, or null if there is none. */
 function targetOf(
-  { layout, wish: filter, leastTopicGain, inTopic, takers }: Search,
+  { layout, filter, leastTopicGain, inTopic, takers }: Search,
   partition: WorkingPartition,
   from: number,
 ): number | null {

@@ -32,7 +32,7 @@ export interface WorkingPartition {
   /** Broker indexes, in preference order. */
   readonly replicas: number[];
   /** The partition's index among all partitions. */
-  readonly place: number;
+  readonly index: number;
   /** Whether the plan has moved any of the partition's replicas. */
   isMoved: boolean;
 }
@@ -88,7 +88,7 @@ export class WorkingLayout {
         broker.sizeBytes += one.sizeBytes;
         if (at === 0) broker.leaderCount++;
       }
-      return { origin: one, replicas, place: this.#partitionCount++, isMoved: false };
+      return { origin: one, replicas, index: this.#partitionCount++, isMoved: false };
     });
     this.topics.push({ origin, partitions });
   }

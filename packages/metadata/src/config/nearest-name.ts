@@ -31,12 +31,12 @@ function lettersOf(name: string): string {
 
 function nearestWithin(name: string, candidates: Iterable<string>, maxDistance: number): string | null {
   if (name.length > maxComparedLength) return null;
-  const wanted = name.toLowerCase();
+  const lowerName = name.toLowerCase();
   let best: string | null = null;
   let bestDistance = maxDistance + 1;
   for (const candidate of candidates) {
-    if (Math.abs(candidate.length - wanted.length) >= bestDistance || candidate.length > maxComparedLength) continue;
-    const distance = editDistance(wanted, candidate.toLowerCase(), bestDistance);
+    if (Math.abs(candidate.length - lowerName.length) >= bestDistance || candidate.length > maxComparedLength) continue;
+    const distance = editDistance(lowerName, candidate.toLowerCase(), bestDistance);
     if (distance < bestDistance) {
       best = candidate;
       bestDistance = distance;

@@ -131,7 +131,7 @@ export class ActiveController {
    * Handles a request in steps, so that a large one does not block others. The caller must propose each yielded decision, then
    * resume with the current time and index. The return value carries the response.
    */
-  *answer(request: ControllerRequest): Generator<ControllerDecision, ControllerReply, ControllerMoment> {
+  *handleInSteps(request: ControllerRequest): Generator<ControllerDecision, ControllerReply, ControllerMoment> {
     const { prepare, division } = expectDefined(
       operationByKey.get(request.apiKey),
       `the controller has no API ${request.apiKey}`,

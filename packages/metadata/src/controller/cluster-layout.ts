@@ -33,7 +33,7 @@ export function layoutOf(
   }));
   const topics = layoutTopics([...image.topicsById.values()], {
     sizes,
-    wantedReplicas: (topic) => (isRepairing ? configuredReplicas(topic, view) : 0),
+    targetReplicaCount: (topic) => (isRepairing ? configuredReplicas(topic, view) : 0),
   });
   if (isRepairing) return { brokers, topics };
   // As in Kafka, leave replicas on unregistered brokers where they are.
@@ -44,13 +44,17 @@ export function layoutOf(
 /** Converts topics lazily, as the planner consumes them. */
 function* layoutTopics(
   topics: readonly TopicImage[],
-  { sizes, wantedReplicas }: { sizes: PartitionSizes; wantedReplicas: (topic: TopicImage) => number },
+  { sizes, targetReplicaCount }: { sizes: PartitionSizes; targetReplicaCount: (topic: TopicImage) => number },
 ): Generator<LayoutTopic> {
   for (const topic of topics) {
-    const wanted = wantedReplicas(topic);
+    const replicaCount = targetReplicaCount(topic);
     const topicSizes = sizes.get(topic.id);
     const partitions = [...topic.partitions].map(([partitionId, registration]) =>
-      layoutPartition(registration, { partitionId, wantedReplicas: wanted, sizeBytes: topicSizes?.get(partitionId) ?? 0 }),
+      layoutPartition(registration, {
+        partitionId,
+        targetReplicaCount: replicaCount,
+        sizeBytes: topicSizes?.get(partitionId) ?? 0,
+      }),
     );
     yield { id: topic.id, name: topic.name, partitions };
   }
@@ -64,8 +68,9 @@ export function hasWork(image: MetadataImage, { settings, view }: { settings: Ba
   if (!isRepairing && drain.size === 0) return false;
   const isLeft = (id: NodeId): boolean => drain.has(id) || (isRepairing && !image.brokers.has(id));
   for (const topic of image.topicsById.values()) {
-    const wanted = isRepairing ? Math.min(configuredReplicas(topic, view), image.brokers.size - drain.size) : 0;
-    for (const { replicas } of topic.partitions.values()) if (replicas.length < wanted || replicas.some(isLeft)) return true;
+    const replicaCount = isRepairing ? Math.min(configuredReplicas(topic, view), image.brokers.size - drain.size) : 0;
+    for (const { replicas } of topic.partitions.values())
+      if (replicas.length < replicaCount || replicas.some(isLeft)) return true;
   }
   return false;
 }

@@ -56,9 +56,9 @@ export function hasImportedUser({ access }: MetadataImage, { name, credentials }
   const known = access.users.get(name);
   if (known?.size !== credentials.length) return false;
   return credentials.every((given) => {
-    const own = known.get(given.mechanism);
-    if (own?.iterations !== given.iterations) return false;
-    return (['salt', 'storedKey', 'serverKey'] as const).every((field) => isSame(own[field], given[field]));
+    const existing = known.get(given.mechanism);
+    if (existing?.iterations !== given.iterations) return false;
+    return (['salt', 'storedKey', 'serverKey'] as const).every((field) => isSame(existing[field], given[field]));
   });
 }
 
@@ -92,8 +92,8 @@ function validateUser({ name, credentials }: User): ApiError | null {
 }
 
 function validateCredential({ mechanism, salt, storedKey, serverKey, iterations }: Credential): ApiError | null {
-  const wanted = keyBytes.get(mechanism);
-  if (wanted === undefined) {
+  const expectedBytes = keyBytes.get(mechanism);
+  if (expectedBytes === undefined) {
     return apiError('UNSUPPORTED_SASL_MECHANISM', `mechanism ${mechanism} is neither 1 (SCRAM-SHA-256) nor 2 (SCRAM-SHA-512)`);
   }
   const { min, max } = scramIterations;
@@ -102,8 +102,10 @@ function validateCredential({ mechanism, salt, storedKey, serverKey, iterations 
   if (salt.length === 0 || salt.length > maxSaltBytes) {
     return unacceptable(`the salt is ${salt.length} bytes long, but must be between 1 and ${maxSaltBytes}`);
   }
-  const wrong = [storedKey, serverKey].find(({ length }) => length !== wanted);
-  return wrong === undefined ? null : unacceptable(`a key is ${wrong.length} bytes long, but its mechanism requires ${wanted}`);
+  const wrong = [storedKey, serverKey].find(({ length }) => length !== expectedBytes);
+  return wrong === undefined
+    ? null
+    : unacceptable(`a key is ${wrong.length} bytes long, but its mechanism requires ${expectedBytes}`);
 }
 
 function unacceptable(text: string): ApiError {

@@ -114,8 +114,8 @@ function validateUpdate(
 }
 
 function checkNodeSupport(image: MetadataImage, name: string, level: number): ValidationError | null {
-  const own = reasonNotSupported('The controller', supportedFeatures, { name, level });
-  if (own !== null) return own;
+  const controllerError = reasonNotSupported('The controller', supportedFeatures, { name, level });
+  if (controllerError !== null) return controllerError;
   for (const { brokerId, features } of image.brokers.values()) {
     const reason = reasonNotSupported(`Broker ${brokerId}`, features, { name, level });
     if (reason !== null) return reason;

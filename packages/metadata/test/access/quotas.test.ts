@@ -63,7 +63,7 @@ test('a client that honors throttle times stays near its quota for any request s
     while (nowMs - startMs < 600_000) {
       meter.record(bytes, nowMs);
       sent += bytes;
-      nowMs += 5 + meter.pauseMs(1_000, nowMs);
+      nowMs += 5 + meter.throttleTimeMs(1_000, nowMs);
     }
     const perSecond = (sent * 1_000) / (nowMs - startMs);
     // As in Kafka, a request larger than the quota of all windows expires before it has been fully throttled.
@@ -75,9 +75,9 @@ test('a client that honors throttle times stays near its quota for any request s
 test('expired and undone samples do not count toward the rate', () => {
   const meter = new RateMeter(windows);
   meter.record(20_000, 500);
-  assert.equal(meter.pauseMs(1_000, 500), 9_500);
+  assert.equal(meter.throttleTimeMs(1_000, 500), 9_500);
   meter.record(-20_000, 700);
-  assert.equal(meter.pauseMs(1_000, 700), 0);
+  assert.equal(meter.throttleTimeMs(1_000, 700), 0);
   meter.record(20_000, 900);
   assert.equal(meter.total(11_100), 0);
   assert.equal(meter.perSecond(11_100), 0);
@@ -85,9 +85,9 @@ test('expired and undone samples do not count toward the rate', () => {
 
 test('a token bucket admits one large operation and throttles until it has refilled', () => {
   const bucket = new TokenBucket(windows);
-  assert.equal(bucket.pauseMs(2, 1_000_000), 0);
+  assert.equal(bucket.throttleTimeMs(2, 1_000_000), 0);
   bucket.spend(30, 2, 1_000_000);
-  assert.equal(bucket.pauseMs(2, 1_000_000), 4_000);
-  assert.equal(bucket.pauseMs(2, 1_003_000), 1_000);
-  assert.equal(bucket.pauseMs(2, 1_004_000), 0);
+  assert.equal(bucket.throttleTimeMs(2, 1_000_000), 4_000);
+  assert.equal(bucket.throttleTimeMs(2, 1_003_000), 1_000);
+  assert.equal(bucket.throttleTimeMs(2, 1_004_000), 0);
 });

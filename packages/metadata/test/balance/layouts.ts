@@ -35,7 +35,7 @@ export function anyLayout(shape: DrawnShape): fc.Arbitrary<DrawnLayout> {
     const anyPartition = (factor: number): fc.Arbitrary<Omit<LayoutPartition, 'partitionId'>> =>
       fc.record({
         replicas: fc.shuffledSubarray(ids, { minLength: factor, maxLength: factor }),
-        wantedReplicas: fc.constant(factor),
+        targetReplicaCount: fc.constant(factor),
         sizeBytes: fc.constantFrom(...sizes),
         freedom: fc.constantFrom(...freedoms),
       });

@@ -158,7 +158,7 @@ function evenestLeaders(partitions: readonly (readonly number[])[]): number {
 
 test('large and small partitions are swapped to balance disk usage', () => {
   const partition = (partitionId: number, broker: number, sizeBytes: number): LayoutPartition => {
-    return { partitionId, replicas: [broker], wantedReplicas: 1, sizeBytes, freedom: 'free' };
+    return { partitionId, replicas: [broker], targetReplicaCount: 1, sizeBytes, freedom: 'free' };
   };
   // Each broker has four partitions; those of the first are ten times larger.
   const partitions = Array.from({ length: 12 }, (_, id) => partition(id, id % 3, id % 3 === 0 ? 60 * gib : 6 * gib));
@@ -177,7 +177,7 @@ test('large and small partitions are swapped to balance disk usage', () => {
 
 test('a broker with twice the disk capacity gets twice as many replicas', () => {
   const partitions = Array.from({ length: 30 }, (_, partitionId): LayoutPartition => {
-    return { partitionId, replicas: [partitionId % 2], wantedReplicas: 1, sizeBytes: gib, freedom: 'free' };
+    return { partitionId, replicas: [partitionId % 2], targetReplicaCount: 1, sizeBytes: gib, freedom: 'free' };
   });
   const brokers = [100, 100, 200].map((size, id) => {
     return { id, rack: null, part: 'filling' as const, disk: { totalBytes: size * gib, freeBytes: size * gib } };
@@ -189,7 +189,7 @@ test('a broker with twice the disk capacity gets twice as many replicas', () => 
 
 test('a replica is not moved to a disk without enough free space', () => {
   const partitions = [0, 1, 2, 3].map((partitionId): LayoutPartition => {
-    return { partitionId, replicas: [0], wantedReplicas: 1, sizeBytes: 20 * gib, freedom: 'free' };
+    return { partitionId, replicas: [0], targetReplicaCount: 1, sizeBytes: 20 * gib, freedom: 'free' };
   });
   const disks = [50, 100].map((freeBytes) => ({ totalBytes: 200 * gib, freeBytes: freeBytes * gib }));
   const brokers = (['leaving', 'open'] as const).map((part, id) => ({ id, rack: null, part, disk: disks[id] ?? null }));
