@@ -77,7 +77,7 @@ export class AppendQueue {
       callback(ErrorCode.NONE);
       return;
     }
-    sometimes('groups: answer waits for open appends');
+    sometimes('groups: response waits for pending appends');
     this.#enqueue({ records: [], onCommitted: nothing, onFailed: nothing, onDone: callback }).isBarrier = true;
   }
 
@@ -92,7 +92,7 @@ export class AppendQueue {
 
   #enqueue(write: Write): Pending {
     const timeout = this.#deadlines.create(() => {
-      sometimes('groups: append answered by its timeout');
+      sometimes('groups: append timed out');
       this.#complete(pending, ErrorCode.REQUEST_TIMED_OUT);
     });
     const pending: Pending = { write, timeout, result: null, isCompleted: false, isBarrier: false };

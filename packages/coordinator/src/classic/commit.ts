@@ -24,12 +24,12 @@ function validateCommitter(group: ClassicGroup, committer: Committer): ErrorCode
   const isNameless = generationId < 0 && memberId === '' && groupInstanceId === null;
   if (isNameless) return isTransactional ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
   const error = group.validateMember(memberId, groupInstanceId);
-  if (error === ErrorCode.UNKNOWN_MEMBER_ID) sometimes('groups: commit of an unknown member refused');
+  if (error === ErrorCode.UNKNOWN_MEMBER_ID) sometimes('groups: commit of an unknown member rejected');
   if (error !== ErrorCode.NONE) return error;
-  if (generationId !== group.generationId) sometimes('groups: commit of an old generation refused');
+  if (generationId !== group.generationId) sometimes('groups: commit of an old generation rejected');
   if (generationId !== group.generationId) return ErrorCode.ILLEGAL_GENERATION;
   // The member has not received this generation's assignment yet, so its commit must be for an older one.
   if (isTransactional || group.state !== 'CompletingRebalance') return ErrorCode.NONE;
-  sometimes('groups: commit during a rebalance refused');
+  sometimes('groups: commit during a rebalance rejected');
   return ErrorCode.REBALANCE_IN_PROGRESS;
 }

@@ -21,13 +21,13 @@ export function heartbeat(state: ShardState, request: HeartbeatRequest): ErrorCo
   const error = group.validateMember(request.memberId, request.groupInstanceId);
   if (error !== ErrorCode.NONE) return error;
   if (request.generationId !== group.generationId) {
-    sometimes('groups: heartbeat of an old generation refused');
+    sometimes('groups: heartbeat of an old generation rejected');
     return ErrorCode.ILLEGAL_GENERATION;
   }
   const member = group.members.get(request.memberId);
   if (member === undefined || group.state === 'Empty') return ErrorCode.UNKNOWN_MEMBER_ID;
   // Heartbeats are valid in CompletingRebalance too, because members start sending them right after JoinGroup.
-  if (group.state === 'PreparingRebalance') sometimes('groups: heartbeat told of a rebalance');
+  if (group.state === 'PreparingRebalance') sometimes('groups: heartbeat reports a rebalance');
   restartSession(member);
   return group.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }

@@ -100,7 +100,7 @@ function joinNewGroup(state: ShardState, replaced: Group | null, call: JoinCall)
     onDone: (error) => {
       // A group without a record would not survive a coordinator move, so drop it and let the client retry.
       if (error === ErrorCode.NONE || group.isCommitted) return;
-      sometimes('groups: new group given up because its record was refused');
+      sometimes('groups: new group given up because its record was rejected');
       dropGroup(state, group, error);
     },
   });
@@ -214,9 +214,9 @@ function joinAsKnownMember(state: ShardState, group: ClassicGroup, call: JoinCal
   const error = group.validateMember(memberId, groupInstanceId);
   const member = group.members.get(memberId);
   if (error !== ErrorCode.NONE || member === undefined) {
-    if (error === ErrorCode.UNKNOWN_MEMBER_ID) sometimes('groups: join of an unknown member refused');
+    if (error === ErrorCode.UNKNOWN_MEMBER_ID) sometimes('groups: join of an unknown member rejected');
     if (error === ErrorCode.FENCED_INSTANCE_ID && groupInstanceId !== null) {
-      sometimes('groups: join of a fenced instance refused');
+      sometimes('groups: join of a fenced instance rejected');
       state.onEvent({ kind: 'member-fenced', groupId: group.groupId, memberId, groupInstanceId });
     }
     call.reply(joinGroupError(error, memberId));
@@ -225,7 +225,7 @@ function joinAsKnownMember(state: ShardState, group: ClassicGroup, call: JoinCal
   const isUnchanged = offersSameProtocols(member, protocols);
   if (group.state === 'CompletingRebalance' && isUnchanged) {
     // The previous JoinGroup response was lost, so resend it.
-    sometimes('groups: answer to a join given again');
+    sometimes('groups: join response sent again');
     call.reply(currentGeneration(group, memberId, { withMembers: true }));
   } else if (group.state === 'Stable' && isUnchanged && !group.isLeader(memberId)) {
     call.reply(currentGeneration(group, memberId, { withMembers: false }));

@@ -48,7 +48,7 @@ export function syncGroup(state: ShardState, call: SyncCall): void {
   if (error !== ErrorCode.NONE || member === undefined) {
     reply(syncGroupError(error));
   } else if (group.state === 'PreparingRebalance') {
-    sometimes('groups: sync during a rebalance refused');
+    sometimes('groups: sync during a rebalance rejected');
     reply(syncGroupError(ErrorCode.REBALANCE_IN_PROGRESS));
   } else if (group.state === 'CompletingRebalance') {
     group.parkSync(member, reply);
@@ -66,7 +66,7 @@ function validateSync(group: ClassicGroup, request: SyncGroupRequest): ErrorCode
   const error = group.validateMember(request.memberId, request.groupInstanceId);
   if (error !== ErrorCode.NONE) return error;
   if (request.generationId !== group.generationId) {
-    sometimes('groups: sync of an old generation refused');
+    sometimes('groups: sync of an old generation rejected');
     return ErrorCode.ILLEGAL_GENERATION;
   }
   const isOther = (given: string | null, expected: string | null): boolean =>

@@ -79,7 +79,7 @@ export function maybeReplace(change: ConsumerChange, memberId: string, instanceI
   const { group } = change;
   const holder = instanceId === null ? undefined : group.staticMember(instanceId);
   if (holder === undefined || holder.memberId === memberId) return;
-  sometimes('groups: consumer takes the place of its former process');
+  sometimes('groups: static consumer replaces its previous process');
   const { profile, target, progress } = holder;
   applyRemoval(change, holder.memberId);
   change.apply({ kind: 'member', memberId, value: profile });

@@ -46,7 +46,7 @@ export class GroupChange<S extends GroupSchema> {
   }
 
   rollBack(): void {
-    sometimes('groups: change of a consumer group taken back');
+    sometimes('groups: change of a modern group rolled back');
     for (const record of this.undo.toReversed()) this.group.set(record);
     this.group.forgetRemoved();
     // The rolled-back change may have included a topic check or an assignment, so redo them.

@@ -154,7 +154,7 @@ function submit(state: ShardState, groupId: string, { writes, onDone }: Submissi
       state.onEvent({ kind: 'offsets-committed', groupId, count: writes.length });
     },
     onFailed: () => {
-      sometimes('groups: commit forgotten because its records were refused');
+      sometimes('groups: commit forgotten because its records were rejected');
       for (const write of pending) state.offsets.endWrite(write, { isCommitted: false });
     },
     onDone: (appendError) => {

@@ -89,7 +89,7 @@ function validateEndWithEpochBump(value: TransactionValue, { producerId, produce
   if (!isOwn && !isRetryAfterReplacement) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
   const outcome = outcomeOf(value);
   const isRetry = outcome !== null && (!isOwn || value.producerEpoch === producerEpoch + 1);
-  if (isRetry) sometimes('transactions: end asked for again');
+  if (isRetry) sometimes('transactions: end retried');
   if (isRetry) return outcome === (isCommit ? 'commit' : 'abort') ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
   if (value.producerEpoch !== producerEpoch || isEnding(value)) return ErrorCode.PRODUCER_FENCED;
   // There is nothing to commit without partitions. An abort is always allowed, because the producer may not know whether a

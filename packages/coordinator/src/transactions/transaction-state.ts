@@ -84,7 +84,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
       wake(entry);
     },
     onFailed: () => {
-      sometimes('transactions: state refused by the log');
+      sometimes('transactions: state rejected by the log');
       entry.pending = null;
       if (entry.value === null) state.entries.delete(transactionalId);
       else if (isEnding(entry.value)) entry.timer.arm(retryAppendMs);

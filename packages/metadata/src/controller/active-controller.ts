@@ -105,7 +105,7 @@ export class ActiveController {
       if (fenced) continue;
       this.#heartbeats.touch(brokerId, brokerEpoch, nowMs);
       const isFormerSelf = brokerId === options.controllerId && incarnationId !== options.localIncarnationId;
-      if (isFormerSelf) sometimes('controller: former process of the own broker fenced at once');
+      if (isFormerSelf) sometimes('controller: previous process of the local broker fenced at once');
       if (isFormerSelf) this.#heartbeats.expire(brokerId);
     }
     const context = this.#context({ nowMs, nextIndex: 0 }, newestVersion);

@@ -82,7 +82,7 @@ export function move(decision: Decision, { topic, partitionId, before }: Moved, 
     !before.addingReplicas.includes(id) || before.isr.includes(id) || before.elr.includes(id);
   const removingReplicas = before.replicas.filter((id) => !requested.includes(id) && isLoss(id)).toSorted((a, b) => a - b);
   const addingReplicas = requested.filter((id) => !original.includes(id)).toSorted((a, b) => a - b);
-  if (isReassigning(before)) sometimes('controller: a move takes the place of another');
+  if (isReassigning(before)) sometimes('controller: a reassignment replaces another');
   if (addingReplicas.length > 0) sometimes('controller: partition begins to move');
   const replicas = [...requested, ...removingReplicas];
   const originalReplicas =

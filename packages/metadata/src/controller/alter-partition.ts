@@ -106,8 +106,8 @@ function checkEpochs(before: PartitionRegistration, { partition, leader }: Propo
 
 /** Records simulator coverage of requests with stale epochs. */
 function coverStaleEpochs(before: PartitionRegistration, { leaderEpoch, partitionEpoch }: AlteredPartition): void {
-  if (leaderEpoch < before.leaderEpoch) sometimes('controller: ISR change of an old leader refused');
-  else if (partitionEpoch < before.partitionEpoch) sometimes('controller: outdated ISR change refused');
+  if (leaderEpoch < before.leaderEpoch) sometimes('controller: ISR change of an old leader rejected');
+  else if (partitionEpoch < before.partitionEpoch) sometimes('controller: outdated ISR change rejected');
 }
 
 function checkProposal(before: PartitionRegistration, { partition, isr }: Proposal): ErrorCode | null {
@@ -129,7 +129,7 @@ function checkMembers(before: PartitionRegistration, { image, isr }: Proposal): 
     return brokerEpoch !== -1 && broker?.brokerEpoch !== brokerEpoch;
   };
   const hasIneligible = isr.some(isIneligible);
-  if (hasIneligible) sometimes('controller: ISR with an ineligible replica refused');
+  if (hasIneligible) sometimes('controller: ISR with an ineligible replica rejected');
   return hasIneligible ? ErrorCode.INELIGIBLE_REPLICA : null;
 }
 

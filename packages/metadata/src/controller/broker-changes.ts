@@ -25,7 +25,7 @@ export function checkBrokerEpoch(image: MetadataImage, brokerId: NodeId, brokerE
     return apiError('STALE_BROKER_EPOCH', `No broker registration found for broker id ${brokerId}`);
   }
   if (registered.brokerEpoch === brokerEpoch) return null;
-  sometimes('controller: request of an old broker epoch refused');
+  sometimes('controller: request of an old broker epoch rejected');
   return apiError('STALE_BROKER_EPOCH', `Expected broker epoch ${registered.brokerEpoch}, but got broker epoch ${brokerEpoch}`);
 }
 

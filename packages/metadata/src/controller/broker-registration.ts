@@ -40,8 +40,8 @@ export function brokerRegistration(
   if (isAmendment) sometimes('controller: registration repeated by the same process');
   if (!isAmendment) {
     const isClean = existing !== null && areLogsIntactSince(existing, request, context);
-    if (existing !== null && isClean) sometimes('controller: broker registered anew after a clean stop');
-    if (existing !== null && !isClean) sometimes('controller: broker registered anew after an unclean stop');
+    if (existing !== null && isClean) sometimes('controller: broker registered again after a clean stop');
+    if (existing !== null && !isClean) sometimes('controller: broker registered again after an unclean stop');
     cleanUpAfterShutdown(image, decision, { brokerId: request.brokerId, isClean });
     decision.events.push({ type: 'broker-registered', brokerId: request.brokerId, brokerEpoch, cleanShutdown: isClean });
     context.heartbeats.remove(request.brokerId);
@@ -120,7 +120,7 @@ function checkIdentity(
   }
   const isAlive = existing !== null && context.heartbeats.hasValidSession(existing.brokerId, existing.brokerEpoch, context.nowMs);
   if (isAlive && existing.incarnationId !== request.incarnationId) {
-    sometimes('controller: duplicate registration refused');
+    sometimes('controller: duplicate registration rejected');
   }
   if (isAlive && existing.incarnationId !== request.incarnationId) return apiError('DUPLICATE_BROKER_REGISTRATION');
   if (request.isMigratingZkBroker) {

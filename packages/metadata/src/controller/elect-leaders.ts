@@ -66,7 +66,7 @@ function electOne(
     return apiError('UNKNOWN_TOPIC_OR_PARTITION', `No such partition as ${topicName}-${partitionId}`);
   }
   const isNeeded = isElectionNeeded(isUnclean ? uncleanElection : preferredElection, registration);
-  if (!isNeeded) sometimes('controller: asked for an election that is not needed');
+  if (!isNeeded) sometimes('controller: requested election is not needed');
   if (!isNeeded) return apiError('ELECTION_NOT_NEEDED', 'Leader election not needed for topic partition.');
   const election = isUnclean ? 'unclean' : 'preferred';
   if (decision.changePartition(topic, partitionId, { election }) !== null) {

@@ -26,7 +26,7 @@ export const rarestCoveragePoints: ReadonlySet<string> = new Set([
   'fault: the disk of a voter is wiped',
   'fault: the only copy at hand is damaged',
   'groups: member of a group that is not there',
-  'groups: new group given up because its record was refused',
+  'groups: new group given up because its record was rejected',
   'groups: none of the static members has joined',
   'log: batch proved wrong by a later one',
   'log: copy cut where its log was cut',

@@ -29,7 +29,7 @@ async function reached(kind: string, coveragePoint: string, draw = withScenario)
 const scenarios = [
   ['relay', 'fault: two replicas led in turns without each other'],
   ['unregister-away', 'broker: registers anew because its registration is old'],
-  ['blink', 'controller: duplicate registration refused'],
+  ['blink', 'controller: duplicate registration rejected'],
   ['promote-wiped', 'raft: vote refused to an unknown identity'],
   ['cut-snapshots', 'fault: a connection breaks while a snapshot is sent over it'],
   ['rot-index', 'fault: bits of indexes flip in a stopped broker'],
