@@ -254,3 +254,15 @@ describe('records of a share partition', () => {
     ]);
   });
 });
+
+describe('the invariants of a share partition', () => {
+  it('are not broken by stored offsets that are too large to be exact', () => {
+    for (const lastOffset of [2 ** 53 - 1, 2 ** 53, 2 ** 53 + 2, 2 ** 62]) {
+      const batches = [{ firstOffset: 0, lastOffset, deliveryState: recordState.available, deliveryCount: 1 }];
+      const partition = sharePartition({}, { batches });
+      assert.deepEqual(take(partition, 'a', { maxRecords: 10 }), [{ firstOffset: 0, lastOffset: 9, deliveryCount: 2 }]);
+      partition.onLogStart(lastOffset - 1);
+      assert.equal(partition.tick(0), null);
+    }
+  });
+});
