@@ -5,7 +5,7 @@
  * so a new leader arrives at the same state. Records with the same writer and target form a route. Each route has at most one
  * delivery round in flight, so an unavailable target does not block other routes.
  *
- * Assertions cover only this class's bookkeeping. They must hold for any sequence of control records, because those come from disk.
+ * Assertions cover only this class's bookkeeping. They must hold for any control records, because those come from disk.
  */
 import { type Offset, assert, expectDefined } from '@jackdaw/base';
 import {

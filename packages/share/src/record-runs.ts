@@ -134,7 +134,7 @@ export class RecordRuns {
     this.#endOffset = Math.max(this.#endOffset, offset);
   }
 
-  /** Joins adjacent runs that have the same state. Every operation on a share partition ends here, so it checks the invariants. */
+  /** Joins adjacent runs that have the same state. Also checks the invariants, since every state change ends here. */
   merge(): void {
     const merged: Run[] = [];
     let last: Run | undefined;
