@@ -44,6 +44,7 @@ export class LeaderEpochCache {
 
   /** Records that the checkpoint file durably includes the first `changes` changes. */
   onWritten(changes: number): void {
+    assert(changes <= this.#changes, 'the checkpoint file includes only changes that were made', changes);
     this.#changesInFile = Math.max(this.#changesInFile, changes);
   }
 

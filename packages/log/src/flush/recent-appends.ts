@@ -2,7 +2,7 @@
  * Holds references to a small amount of recently appended, unsynced data, so that the journal need not read it back from the
  * file.
  */
-import type { BytePosition } from '@jackdaw/base';
+import { assert, type BytePosition } from '@jackdaw/base';
 
 export class RecentAppends {
   readonly #maxBytes: number;
@@ -39,6 +39,7 @@ export class RecentAppends {
       }
       start = end;
     }
+    assert(start === this.#endPosition, 'the recent appends have no gap', start);
     return true;
   }
 

@@ -3,7 +3,7 @@
  *
  * Shared by the leader and follower append paths. The batches must already have their offsets.
  */
-import { maxSafeOffset, type Offset } from '@jackdaw/base';
+import { assert, maxSafeOffset, type Offset } from '@jackdaw/base';
 import { CorruptRecordError, endOfBatch, expectCurrentBatch } from '@jackdaw/protocol';
 import { ProducerUpdates } from '../producers/producer-append.ts';
 import type { TailCache } from '../reading/tail-cache.ts';
@@ -39,10 +39,12 @@ export interface GroupWrite {
 
 /** Writes batches that have passed all validation. If the write throws StorageError, the log is unchanged. */
 export function writeGroup(log: GrowingLog, bytes: Uint8Array, write: GroupWrite): void {
-  const { lastOffset } = write.group;
+  const { baseOffset, lastOffset, sizeBytes } = write.group;
   const { segments, producers, config } = log;
   const { active } = segments;
   if (lastOffset >= maxSafeOffset) throw new RangeError(`offset ${lastOffset} exceeds the maximum supported offset`);
+  assert(baseOffset >= segments.endOffset, 'an append never overlaps the log', baseOffset);
+  assert(sizeBytes === bytes.length, 'a group describes the bytes that are written', sizeBytes);
   const filePosition = active.append(bytes, write.nowMs);
   if (config.flushMode === 'durable') log.durable.onAppended(bytes, filePosition);
   const { indexes } = active;

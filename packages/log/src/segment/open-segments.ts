@@ -4,6 +4,7 @@
  * Each log keeps its active segment open. Sealed segments are opened on demand, and the least recently used are closed when a
  * limit is exceeded. A segment that is pinned by a read is never closed (B14).
  */
+import { assert } from '@jackdaw/base';
 
 /** What this cache needs to know of a segment. */
 export interface Evictable {
@@ -52,5 +53,6 @@ export class OpenSegments {
   forget(segment: Evictable): void {
     this.#indexBytes -= this.#sizes.get(segment) ?? 0;
     this.#sizes.delete(segment);
+    assert(this.#sizes.size > 0 || this.#indexBytes === 0, 'index memory is released with its segment', this.#indexBytes);
   }
 }
