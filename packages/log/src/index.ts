@@ -54,3 +54,4 @@ export { removeFile } from './system-files.ts';
 export { TailCacheBudget } from './reading/tail-cache.ts';
 export { TopicIdMismatchError } from './manager/topic-id-mismatch.ts';
 export type { Verification, VerificationAttempt } from './producers/verification.ts';
+export type { Gap } from './files/gap-markers.ts';

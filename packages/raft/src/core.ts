@@ -13,7 +13,7 @@ import { RaftLog } from './log.ts';
 import type { Duplicate } from './duplicates.ts';
 import type { RaftMessage } from './messages.ts';
 import type { Progress } from './progress.ts';
-import type { HardState, RaftOptions, RaftRole, ReadOutcome, VoterChange, VoterChangeState } from './types.ts';
+import type { Divergence, HardState, RaftOptions, RaftRole, ReadOutcome, VoterChange, VoterChangeState } from './types.ts';
 
 export interface PendingRead {
   readonly readId: number;
@@ -84,6 +84,12 @@ export interface RaftCore {
   /** The voters that have replied to any pre-vote since startup (see `genesisGraceElections`). */
   readonly preVoteResponders: Set<NodeId>;
   ticksSinceStart: number;
+  /** True from a restart until this node knows a leader or starts an election. */
+  isRestarting: boolean;
+  /** The value of `ticksSinceStart` at which a restarting node settles for a majority. Null until it has had one. */
+  restartGraceEndTicks: number | null;
+  /** Once set, this node ignores all messages and ticks. */
+  divergence: Divergence | null;
 
   /** The voters whose last reported directory id differs from the recorded one, with that reported id. */
   readonly mismatchedIdentities: Map<NodeId, string>;
@@ -131,6 +137,9 @@ export function createCore(options: RaftOptions): RaftCore {
     votes: new Map(),
     preVoteResponders: new Set(),
     ticksSinceStart: 0,
+    isRestarting: log.lastIndex() > 0 && (options.restartGraceTicks ?? 0) > 0,
+    restartGraceEndTicks: null,
+    divergence: null,
     mismatchedIdentities: new Map(),
     isReportedWiped: false,
     mayBeRemoved: false,

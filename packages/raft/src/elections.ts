@@ -1,5 +1,5 @@
 /**
- * Leader election (paper §5.2 and §5.4.1, thesis §4.2.3 and §9.6), with three additions to the paper's rules:
+ * Leader election (paper §5.2 and §5.4.1, thesis §4.2.3 and §9.6), with four additions to the paper's rules:
  *
  * - Pre-vote: a node increments its term only after a majority has indicated that it would vote for it (E5).
  * - Leader lease: a voter that has heard from its leader within the election timeout ignores vote requests (E5). The lease only
@@ -7,6 +7,9 @@
  * - Identities: a voter with a wiped disk neither campaigns nor votes, and the others report the mismatch to it (E9). A voter
  *   with no record of itself cannot tell a new cluster from a wiped disk. Before it forms a cluster, it therefore waits for
  *   replies from all voters, and settles for a majority only after a grace period.
+ * - Restarts: a voter that was restored from an old copy can form a majority that lacks committed entries (divergence.ts). So
+ *   the first election after a restart needs every voter's pre-vote, which only the most up-to-date log gets. After a grace
+ *   period, a majority is enough.
  *
  * With a dynamic voter set, this node's view of the set may be out of date. It therefore votes even if it believes that it is
  * not a voter, and even for an unknown candidate; the candidate decides whose votes count (thesis §4.1). A removed voter that
@@ -25,10 +28,12 @@ import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts'
 /** Starts a pre-vote when the election timeout expires. */
 export function tickElection(core: RaftCore): void {
   if (!mayCampaign(core)) return;
-  if (core.electionElapsedTicks >= core.electionTimeoutTicks) startPreElection(core);
+  const isGraceEnding = core.isRestarting && core.ticksSinceStart === core.restartGraceEndTicks;
+  if (isGraceEnding || core.electionElapsedTicks >= core.electionTimeoutTicks) startPreElection(core);
 }
 
 export function mayCampaign(core: RaftCore): boolean {
+  if (core.divergence !== null) return false;
   return isVoter(core) && core.role !== 'leader' && core.log.pendingSnapshot === null && !isOwnDiskWiped(core);
 }
 
@@ -73,6 +78,9 @@ export function handlePreVote(core: RaftCore, request: PreVote): void {
     isGranted,
     isUnknownIdentity: !isKnown,
   });
+  // The candidate would wait for this node in vain, so take over without waiting for the election timeout.
+  const isAhead = isKnown && !core.log.isUpToDate(request.lastTerm, request.lastIndex);
+  if (isAhead && core.isRestarting && mayCampaign(core)) startPreElection(core);
 }
 
 function rejectPreVote(core: RaftCore, request: PreVote): void {
@@ -193,7 +201,7 @@ export function handleTimeoutNow(core: RaftCore): void {
 
 function countPreVotes(core: RaftCore): void {
   const { quorumSize } = core.log.votersInForce();
-  if (countOf(core, true) >= quorumSize && mayFormCluster(core)) startElection(core, false);
+  if (countOf(core, true) >= quorumSize && mayFormCluster(core) && !awaitsOtherVoters(core)) startElection(core, false);
   else if (countOf(core, false) >= quorumSize) {
     sometimes('raft: pre-vote lost');
     becomeFollower(core, core.term, null);
@@ -216,6 +224,13 @@ function countOf(core: RaftCore, isGranted: boolean): number {
   let count = 0;
   for (const id of core.log.votersInForce().ids) if (core.votes.get(id) === isGranted) count += 1;
   return count;
+}
+
+/** Call this once a majority has granted the pre-vote. The first call starts the grace period. */
+function awaitsOtherVoters(core: RaftCore): boolean {
+  if (!core.isRestarting || countOf(core, true) === core.log.votersInForce().ids.length) return false;
+  core.restartGraceEndTicks ??= core.ticksSinceStart + (core.options.restartGraceTicks ?? 0);
+  return core.ticksSinceStart < core.restartGraceEndTicks;
 }
 
 function mayFormCluster(core: RaftCore): boolean {

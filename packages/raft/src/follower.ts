@@ -1,8 +1,9 @@
 /**
- * Handles the leader's messages on a follower or an observer. step.ts has already checked the term.
+ * Handles the leader's messages on a follower or an observer. step.ts has already checked the term, and that the
+ * message agrees with the committed entries.
  */
 
-import { assert, sometimes } from '@jackdaw/base';
+import { sometimes } from '@jackdaw/base';
 import type { RaftCore } from './core.ts';
 import type { Append, AppendRejection, Heartbeat, InstallSnapshot } from './messages.ts';
 import { send } from './outbox.ts';
@@ -16,7 +17,6 @@ export function handleAppend(core: RaftCore, append: Append): void {
   if (!isWellFormed(append) || log.tailBytes > maxTailBytes(core)) return;
   if (append.prevIndex < log.commitIndex) {
     sometimes('raft: append of committed entries');
-    expectSameHistory(core, append);
     acknowledge(core, append, log.commitIndex);
     return;
   }
@@ -77,16 +77,6 @@ interface AppendResult {
 function reply(core: RaftCore, to: Append | InstallSnapshot, result: AppendResult): void {
   const { id, term, options } = core;
   send(core, { kind: 'appendReply', from: id, to: to.from, term, directoryId: options.directoryId, ...result });
-}
-
-/**
- * Asserts that the leader's log matches the locally committed entries. A mismatch means that a majority was wiped and started a
- * new history, and continuing would mix the two.
- */
-function expectSameHistory(core: RaftCore, append: Append): void {
-  const ownTerm = core.log.term(append.prevIndex);
-  const isSame = ownTerm === null || ownTerm === append.prevTerm;
-  assert(isSame, `leader ${append.from} has another history: entry ${append.prevIndex} is committed here in term ${ownTerm}`);
 }
 
 /** Checks that indexes are consecutive, and that terms never decrease or exceed the sender's term. */

@@ -27,6 +27,7 @@ export type {
   HardState,
   Identities,
   IdentitiesEntry,
+  Divergence,
   NoLeaderReason,
   NoopEntry,
   NormalEntry,

@@ -25,6 +25,7 @@ import { statusOf } from './status.ts';
 import { afterLeaderEvent, step, tick, ticksToNextAction } from './step.ts';
 import { cancelVoterChange, requestVoterChange } from './voter-changes.ts';
 import type {
+  Divergence,
   HardState,
   ProposeResult,
   RaftOptions,
@@ -60,6 +61,11 @@ export class RaftNode {
    */
   get ticksToNextAction(): number {
     return ticksToNextAction(this.#core);
+  }
+
+  /** Non-null once this node has left the quorum because a leader lacks committed entries. */
+  get divergence(): Divergence | null {
+    return this.#core.divergence;
   }
 
   step(message: RaftMessage): void {

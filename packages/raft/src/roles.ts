@@ -16,6 +16,7 @@ export function becomeFollower(core: RaftCore, term: Term, leaderId: NodeId | nu
   leaveLeadership(core);
   core.role = isVoter(core) ? 'follower' : 'observer';
   core.leaderId = leaderId;
+  if (leaderId !== null) core.isRestarting = false;
 }
 
 export function becomePreCandidate(core: RaftCore): void {
@@ -35,6 +36,7 @@ export function becomeCandidate(core: RaftCore): void {
   core.role = 'candidate';
   core.leaderId = null;
   core.vote = core.id;
+  core.isRestarting = false;
 }
 
 function enterTerm(core: RaftCore, term: Term): void {

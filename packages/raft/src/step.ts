@@ -9,6 +9,7 @@ import { assert, type NodeId, sometimes } from '@jackdaw/base';
 import { maybeProposeIdentities, checkIdentity } from './admission.ts';
 import { applyVoterSet } from './apply-voter-set.ts';
 import type { RaftCore } from './core.ts';
+import { contradictsCommitted } from './divergence.ts';
 import { isDuplicate, progressOfSender } from './duplicates.ts';
 import { handlePreVote, handlePreVoteReply, handleTimeoutNow, handleVote, handleVoteReply, tickElection } from './elections.ts';
 import { handleAppend, handleHeartbeat, handleInstallSnapshot } from './follower.ts';
@@ -38,7 +39,7 @@ import { becomeFollower } from './roles.ts';
 import { maybeChangeVoters, tickVoterChange } from './voter-changes.ts';
 
 export function step(core: RaftCore, message: RaftMessage): void {
-  if (message.to !== core.id || message.from === core.id) return;
+  if (message.to !== core.id || message.from === core.id || core.divergence !== null) return;
   dispatch(core, message);
   // The message may have changed the voter set in the log.
   applyVoterSet(core);
@@ -70,6 +71,7 @@ function dispatch(core: RaftCore, message: RaftMessage): void {
 
 /** Advances logical time by one tick. */
 export function tick(core: RaftCore): void {
+  if (core.divergence !== null) return;
   core.ticksSinceStart += 1;
   if (core.role === 'leader') {
     tickLeader(core);
@@ -103,6 +105,11 @@ function stepFromLeader(core: RaftCore, message: Append | Heartbeat | InstallSna
   if (!mayLead(core, message.from)) return;
   if (message.term < core.term) {
     deposeStaleLeader(core, message);
+    return;
+  }
+  if (contradictsCommitted(core.log, message)) {
+    core.divergence = { leaderId: message.from, commitIndex: core.log.commitIndex };
+    becomeFollower(core, core.term, null);
     return;
   }
   // Election safety: there is at most one leader per term.

@@ -179,6 +179,11 @@ export interface RaftOptions {
   readonly electionTicks: number;
   /** Ticks between heartbeats; less than electionTicks. */
   readonly heartbeatTicks: number;
+  /**
+   * How long the first election after a restart waits for the remaining voters once a majority would vote (see elections.ts).
+   * Default: 0.
+   */
+  readonly restartGraceTicks?: number;
   readonly prng: Prng;
   readonly storage: RaftStorage;
   /** The index that the application has already applied. Defaults to the index of the stored snapshot. */
@@ -230,6 +235,13 @@ export interface VoterStatus {
  *  - `observing`: this node is no voter and has not found a leader yet.
  */
 export type NoLeaderReason = 'electing' | 'majorityWiped' | 'notReadmitted' | 'observing';
+
+/** A leader that lacks committed entries (see divergence.ts). */
+export interface Divergence {
+  readonly leaderId: NodeId;
+  /** This node's commit index. */
+  readonly commitIndex: RaftIndex;
+}
 
 export interface RaftStatus {
   readonly id: NodeId;

@@ -9,6 +9,7 @@ import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { recurringWarnings } from '../config/recurring-warnings.ts';
 import type { HealthReport } from '../observability/admin-server.ts';
+import { describeDivergence } from '../quorum/divergence.ts';
 import { withCheckedPeers } from '../rpc/checked-peers.ts';
 import { highWatermark } from '../storage/maintenance.ts';
 import { NodeEnvironment } from './environment.ts';
@@ -212,7 +213,11 @@ class RunningNode implements Broker {
 function portsOptions(parts: NodeParts): PortsOptions {
   const { core, replica, services, dispatcher, peerService, metrics, console: consoleCore, environment } = parts;
   const { security, health, config, platform } = environment;
-  const isReady = (): HealthReport => health.ready(core.unreachedVoters.named, services.logManager.failed);
+  const isReady = (): HealthReport => {
+    const { divergence } = core.quorum;
+    if (divergence !== null) return { isOk: false, reasons: [describeDivergence(divergence)] };
+    return health.ready(core.unreachedVoters.named, services.logManager.failed);
+  };
   const isSettled = (): HealthReport =>
     settledReport({
       nodeId: config.nodeId,

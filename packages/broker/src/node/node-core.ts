@@ -13,6 +13,7 @@ import { pingNode } from '../quorum/ping-node.ts';
 import { ControllerDriver } from '../quorum/controller-driver.ts';
 import { ControllerService } from '../quorum/controller-service.ts';
 import { describeQuorum } from '../quorum/describe-quorum.ts';
+import { describeDivergence } from '../quorum/divergence.ts';
 import { MetadataState } from '../quorum/metadata-state.ts';
 import { QuorumDriver } from '../quorum/quorum-driver.ts';
 import { QuorumMembers } from '../quorum/quorum-members.ts';
@@ -196,6 +197,7 @@ export class NodeCore {
         this.#options.log.info({ voters: [...voters.keys()] }, 'quorum voters changed');
         this.members.onVoters(voters);
       },
+      onDiverged: (divergence) => this.#options.log.error(undefined, describeDivergence(divergence), divergence),
       onApplied: () => this.controllerDriver.onApplied(),
       onCommitted,
       onFatal,

@@ -200,7 +200,10 @@ export class ReplicaCore {
       isrMayChange: (partition) => this.isrUpdater.check(partition),
       isrUnsettled: (partition) => this.isrUpdater.watch(partition),
       onRole: (partition) => this.coordinators.onRole(partition),
-      isServedElsewhere: (topicId, partition) => (image().partition(topicId, partition)?.leader ?? -1) >= 0,
+      servedEpoch: (topicId, partition) => {
+        const state = image().partition(topicId, partition);
+        return state !== null && state.leader >= 0 ? state.leaderEpoch : null;
+      },
       directoryMayDiffer: (partition) => this.directories.check(partition),
       events: log,
     });

@@ -127,7 +127,12 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       this.#controllerBursts.log('info', fields, line);
     } else if (event.type === 'leader-elected' && event.unclean)
       this.#loggers.of('controller').error(fields, `unclean ${line}: committed records may be lost`);
-    else if (event.type === 'broker-fenced' || event.type === 'log-dirs-offline')
+    else if (event.type === 'election-blocked') {
+      const warning =
+        `partitions have no leader, because a replica that is down may have the only copy of committed records: start broker ` +
+        `${event.brokerIds.join(', ')}. To accept the loss instead, unregister it or force an unclean election`;
+      this.warnRateLimited(fields, warning, 'controller');
+    } else if (event.type === 'broker-fenced' || event.type === 'log-dirs-offline')
       this.#loggers.of('controller').warn(fields, line);
     else if (event.type === 'leader-elected' || event.type === 'isr-shrunk' || event.type === 'isr-expanded')
       this.#controllerBursts.log('info', fields, line);
@@ -213,8 +218,17 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     const outcome =
       lost.length === 0
         ? 'every intact batch was recovered'
-        : `the records at offsets ${ranges} are lost, and consumers skip them`;
+        : partition.desired.state.replicas.length > 1
+          ? `consumers skip offsets ${ranges} until a replica that has them takes over; if none has them, they are lost`
+          : `the records at offsets ${ranges} are lost, and consumers skip them`;
     this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `the only copy of a log was corrupted on disk: ${outcome}`);
+  }
+
+  onGapBlocked(partition: Partition, brokerIds: readonly number[]): void {
+    const message =
+      'followers of a salvaged log are held back, because a replica that is down may have the lost records: ' +
+      `start or unregister broker ${brokerIds.join(', ')}`;
+    this.warnRateLimited({ ...idsOf(partition), brokerIds }, message, 'replicas');
   }
 
   onEpochsRepaired(partition: Partition, offset: number): void {

@@ -228,7 +228,7 @@ export class ControllerDriver {
     const controller = this.#leadingController();
     if (controller === null) return;
     const decision = controller.tick(this.#moment());
-    if (decision.entries.length === 0) return;
+    if (decision.entries.length === 0 && decision.events.length === 0) return;
     this.#commit(decision).catch((error: unknown) => this.#onBackgroundError(error));
   }
 

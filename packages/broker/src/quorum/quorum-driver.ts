@@ -20,6 +20,7 @@ import {
 import { RateMeter } from '@jackdaw/metadata';
 import {
   RaftNode,
+  type Divergence,
   type ProposeResult,
   type RaftMessage,
   type RaftStatus,
@@ -56,6 +57,8 @@ export interface QuorumOptions {
   readonly onApplied: () => void;
   /** Called with the latency when one of this node's proposals has been committed and applied. */
   readonly onCommitted: (durationMs: number) => void;
+  /** Called once if this node leaves the quorum because the leader lacks committed entries. */
+  readonly onDiverged: (divergence: Divergence) => void;
   /** Called when the disk fails. The node must stop. */
   readonly onFatal: (error: Error) => void;
 }
@@ -130,6 +133,7 @@ export class QuorumDriver {
       voters: options.voters,
       electionTicks: ticksInElectionTimeout,
       heartbeatTicks: ticksInHeartbeat,
+      restartGraceTicks: 2 * ticksInElectionTimeout,
       prng: options.prng,
       storage,
       maxMessageBytes: 1024 * kiB,
@@ -155,6 +159,10 @@ export class QuorumDriver {
 
   get status(): RaftStatus {
     return this.#node.status();
+  }
+
+  get divergence(): Divergence | null {
+    return this.#node.divergence;
   }
 
   /** The voter set in the log, or null while the configured voters apply. */
@@ -183,9 +191,10 @@ export class QuorumDriver {
   }
 
   step(message: RaftMessage): void {
-    if (this.#isClosed) return;
+    if (this.#isClosed || this.divergence !== null) return;
     this.#ticker.catchUp();
     this.#node.step(message);
+    if (this.#node.divergence !== null) this.#options.onDiverged(this.#node.divergence);
     this.#run();
   }
 

@@ -195,6 +195,8 @@ export class FollowerStream {
       this.#queue(pushOf(open.handle, partition, { diverging: result.epochEnd }), 0);
       return;
     }
+    if (partition.gapGuard?.admit(this.#brokerId, open.fetchOffset, partition.desired.state) === false)
+      return this.#sendError(open.handle, ErrorCode.REPLICA_NOT_AVAILABLE);
     this.#accept(open, partition, leader);
   }
 

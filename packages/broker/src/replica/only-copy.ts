@@ -4,12 +4,22 @@
  * If another replica can lead, this one drops them and refetches everything from the corrupt batch on. If this is the only
  * copy, it keeps them, and only the corrupt batches are lost (B3).
  */
+import type { NodeId } from '@jackdaw/base';
 import { StorageError, type PartitionLog, type RepairResult } from '@jackdaw/log';
+import type { BrokerState } from '@jackdaw/replication';
+import { GapGuard } from './gap-guard.ts';
 import type { Partition } from './partition.ts';
 
 export interface OnlyCopyEvents {
   onSalvaged(partition: Partition, result: RepairResult): void;
   onFailure(partition: Partition, error: unknown): void;
+  onGapBlocked(partition: Partition, brokerIds: readonly NodeId[]): void;
+}
+
+export interface GapContext {
+  readonly nodeId: NodeId;
+  readonly broker: (id: NodeId, partition: Partition) => BrokerState | undefined;
+  readonly events: OnlyCopyEvents;
 }
 
 /** Whether it is known if this replica is the only usable copy. With several replicas, that takes a leader election (A30). */
@@ -21,15 +31,37 @@ export function canSettleSalvage({ desired: { state } }: Partition): boolean {
  * Handles corruption found by recovery. Call it once `canSettleSalvage` is true, before the replica gets a role. Rejects with
  * StorageError.
  */
-export async function settleSalvage(replica: Partition, log: PartitionLog, events: OnlyCopyEvents): Promise<void> {
+export async function settleSalvage(replica: Partition, log: PartitionLog, context: GapContext): Promise<void> {
   const { state, isOnlyCandidate } = replica.desired;
-  if (state.replicas.length > 1 && !isOnlyCandidate) return log.upkeep.discardSalvage();
-  const result = await log.upkeep.salvage(state.leaderEpoch);
-  events.onSalvaged(replica, result);
-  // A replica that had fallen behind may still have the lost batches. Once it has caught up, it takes over, and this replica
-  // fetches them from it.
-  const [firstLost] = result.lost;
-  if (firstLost !== undefined && state.replicas.length > 1) replica.markCorrupt(firstLost.firstOffset);
+  const isReplicated = state.replicas.length > 1;
+  if (isReplicated && !isOnlyCandidate) return log.upkeep.discardSalvage();
+  const skipped = state.replicas.filter((id) => context.broker(id, replica)?.isFenced === true);
+  context.events.onSalvaged(replica, await log.upkeep.salvage(state.leaderEpoch, { isReplicated }));
+  guardGap(replica, log, { ...context, skipped });
+}
+
+/**
+ * Marks a salvaged log as corrupt from its gap on. A replica that had fallen behind may still have the lost batches. Once it has
+ * caught up, it takes over, and this replica fetches them from it.
+ */
+export function guardGap(replica: Partition, log: PartitionLog, context: GapContext & { skipped?: readonly NodeId[] }): void {
+  const { nodeId, broker, events, skipped = [] } = context;
+  const { gap } = log.upkeep;
+  if (gap === null || replica.gapGuard !== null) return;
+  replica.markCorrupt(gap.startOffset);
+  replica.gapGuard = new GapGuard({
+    nodeId,
+    gap,
+    skipped,
+    broker: (id) => broker(id, replica),
+    onBlocked: (brokerIds) => events.onGapBlocked(replica, brokerIds),
+  });
+}
+
+/** Call this once the gap has been truncated, or has become permanent. Throws StorageError. */
+export function forgetGap(replica: Partition, log: PartitionLog): void {
+  log.upkeep.forgetGap();
+  replica.gapGuard = null;
 }
 
 /** Handles corruption found by a read. The caller retries for as long as the replica is marked as corrupt. */
@@ -40,6 +72,7 @@ export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents)
   try {
     const result = await log.upkeep.repair(damagedFrom);
     if (result === null) return;
+    forgetGap(replica, log);
     replica.clearCorrupt(damagedFrom);
     events.onSalvaged(replica, result);
   } catch (error) {

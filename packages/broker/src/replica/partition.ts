@@ -9,6 +9,7 @@ import { StorageError, type AppendResult, type LeaderAppendOptions, type Partiti
 import { ErrorCode } from '@jackdaw/protocol';
 import type { DeliveryEnds } from '../rpc/push-codec.ts';
 import { DelayedEnd, type DelayedEndOptions } from './delayed-end.ts';
+import type { GapGuard } from './gap-guard.ts';
 import type { PartitionFollower, PartitionLeader, PartitionState } from '@jackdaw/replication';
 
 export type Role =
@@ -52,6 +53,8 @@ export class Partition {
   readonly topicName: string;
   readonly topicId: string;
   readonly partition: number;
+  /** Set while the log has a gap from a salvage that another replica may be able to fill. */
+  gapGuard: GapGuard | null = null;
   readonly #host: PartitionHost;
   readonly #listeners = new Set<PartitionListener>();
   #log: PartitionLog | null = null;

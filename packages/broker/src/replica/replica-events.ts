@@ -1,5 +1,5 @@
 /** The events that the replica manager reports for the broker's log and metrics. */
-import type { Offset } from '@jackdaw/base';
+import type { NodeId, Offset } from '@jackdaw/base';
 import type { RepairResult } from '@jackdaw/log';
 import type { PartitionState, Truncation } from '@jackdaw/replication';
 import type { Partition } from './partition.ts';
@@ -24,6 +24,8 @@ export interface ReplicaEvents {
   onEpochsRepaired(partition: Partition, offset: Offset): void;
   /** The only copy of a log was corrupt, and now consists of its intact batches. */
   onSalvaged(partition: Partition, result: RepairResult): void;
+  /** A salvaged leader holds back a follower, because brokers that are down may have the records in its gap. */
+  onGapBlocked(partition: Partition, brokerIds: readonly NodeId[]): void;
   /** A corrupt log was truncated, and is being refetched from `offset`. */
   onRefetching(partition: Partition, offset: Offset): void;
   onRemoved(partition: PartitionName): void;

@@ -14,7 +14,7 @@ import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerSta
 import { IncomingReplicaLimiter } from './incoming-replicas.ts';
 import { DueOffsets } from './due-offsets.ts';
 import { logPositionOf, type LogPosition } from './log-position.ts';
-import { canSettleSalvage, repairOnlyCopy, settleSalvage } from './only-copy.ts';
+import { canSettleSalvage, guardGap, repairOnlyCopy, settleSalvage } from './only-copy.ts';
 import { truncateCorruptLog, failureOfDisk } from './replica-directories.ts';
 import type { PartitionName, ReplicaEvents } from './replica-events.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
@@ -48,8 +48,8 @@ export interface ReplicaManagerOptions {
   readonly isrUnsettled: (partition: Partition) => void;
   /** Called when a partition's role changes or ends. */
   readonly onRole: (partition: Partition) => void;
-  /** Whether the partition exists and has a leader. */
-  readonly isServedElsewhere: (topicId: string, partition: number) => boolean;
+  /** Returns the partition's leader epoch, or null if it does not exist or has no leader. */
+  readonly servedEpoch: (topicId: string, partition: number) => number | null;
   /** Called when a replica's log was opened, found corrupt or truncated, which may have to be reported to the controller. */
   readonly directoryMayDiffer: (partition: Partition) => void;
   readonly events: ReplicaEvents;
@@ -322,6 +322,7 @@ export class ReplicaManager implements PartitionHost {
       const log = await this.#getOrCreate(localReplica, key);
       if (log === null) return;
       if (log.upkeep.hasSalvage) await this.#settleSalvage(localReplica, log);
+      guardGap(localReplica, log, this.#options);
       localReplica.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
       this.#delayDelivery(localReplica);
     } catch (error) {
@@ -348,7 +349,7 @@ export class ReplicaManager implements PartitionHost {
       await new Promise<void>((wake) => this.#awaitingElection.set(replica, { log, salvageEndOffset, wake }));
     }
     this.#awaitingElection.delete(replica);
-    if (!isGone()) await settleSalvage(replica, log, this.#options.events);
+    if (!isGone()) await settleSalvage(replica, log, this.#options);
   }
 
   /** Returns null while the partition has a leader, because the log can then change, and while the log is being opened. */
@@ -405,7 +406,7 @@ export class ReplicaManager implements PartitionHost {
    * any other logs that the metadata does not assign here are quarantined.
    */
   async onMetadataCurrent(): Promise<void> {
-    const { logManager, events, isServedElsewhere } = this.#options;
+    const { logManager, events, servedEpoch } = this.#options;
     this.#isMetadataCurrent = true;
     this.#dueOffsets.keepOnly(this.partitions());
     this.#wakeWaiting();
@@ -416,7 +417,9 @@ export class ReplicaManager implements PartitionHost {
       const localReplica = this.get(topicName, partition);
       // A log of an earlier topic with this name may remain in a directory that was offline when that topic was deleted.
       if (localReplica !== undefined && (localReplica.log === null || localReplica.log === log)) continue;
-      if (localReplica === undefined && isServedElsewhere(log.topicId, partition)) {
+      // If the log has a later epoch than the metadata, the metadata was rolled back, and this may be the only copy.
+      const epoch = servedEpoch(log.topicId, partition);
+      if (localReplica === undefined && epoch !== null && epoch >= (log.latestEpoch() ?? -1)) {
         this.#enqueue(log.name, () => this.#removeMoved({ topicName, partition }, log));
         continue;
       }

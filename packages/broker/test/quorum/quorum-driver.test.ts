@@ -65,6 +65,7 @@ async function openQuorum(context: TestContext, settings: Settings): Promise<Tes
     },
     onSoftState: ({ role }) => role === 'leader' && onLeading(),
     onVoters: () => undefined,
+    onDiverged: () => assert.fail('the histories diverged'),
     onApplied: () => undefined,
     onCommitted: (durationMs) => durations.push(durationMs),
     onFatal: (error) => assert.fail(error),

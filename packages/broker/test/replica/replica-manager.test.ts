@@ -40,7 +40,7 @@ interface Broker {
 }
 
 /** Starts a broker on the disk, ignoring the locks of previous runs. */
-async function start({ fs, clock }: Disk, isServedElsewhere = false): Promise<Broker> {
+async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Promise<Broker> {
   const logs = await openTestLogs({ fs, clock });
   const quarantined: string[] = [];
   const failures: unknown[] = [];
@@ -65,7 +65,7 @@ async function start({ fs, clock }: Disk, isServedElsewhere = false): Promise<Br
     isrMayChange: () => undefined,
     isrUnsettled: () => undefined,
     onRole: () => undefined,
-    isServedElsewhere: () => isServedElsewhere,
+    servedEpoch: () => servedEpoch,
     directoryMayDiffer: () => undefined,
     events: {
       onAwaitingElection: () => undefined,
@@ -76,6 +76,7 @@ async function start({ fs, clock }: Disk, isServedElsewhere = false): Promise<Br
       onCorrupt: (_, offset) => void damage.push(offset),
       onLastCopy: ({ damagedFrom }) => void unmended.push(damagedFrom),
       onEpochsRepaired: (_, offset) => void mended.push(offset),
+      onGapBlocked: () => undefined,
       onSalvaged: () => undefined,
       onRefetching: () => undefined,
       onRemoved: () => undefined,
@@ -135,7 +136,7 @@ test('A25: a directory with another topic id is quarantined once the metadata is
 });
 
 test('A24: replaying an old reassignment does not delete the log of a partition that has moved back', async () => {
-  const { replicas } = await start(await diskOfLaterTopic(), true);
+  const { replicas } = await start(await diskOfLaterTopic(), 4);
   replicas.update(keyOf(laterId), leading(1));
   await settle();
   replicas.remove(laterId, 0, 'moved');
@@ -148,7 +149,7 @@ test('A24: replaying an old reassignment does not delete the log of a partition 
 });
 
 test('A24: the log of a reassigned partition is deleted once the metadata is current', async () => {
-  const { replicas, logs, quarantined } = await start(await diskOfLaterTopic(), true);
+  const { replicas, logs, quarantined } = await start(await diskOfLaterTopic(), 4);
   replicas.update(keyOf(laterId), leading(1));
   await settle();
   replicas.remove(laterId, 0, 'moved');
@@ -158,6 +159,12 @@ test('A24: the log of a reassigned partition is deleted once the metadata is cur
   await settle();
   assert.deepEqual([...logs.logs()], []);
   assert.deepEqual(quarantined, []);
+});
+
+test('a log that is assigned elsewhere is quarantined, not deleted, if it has a later epoch than the metadata', async () => {
+  const { replicas, quarantined } = await start(await diskWithEpochs([0, 5]), 4);
+  await replicas.onMetadataCurrent();
+  assert.equal(quarantined.length, 1);
 });
 
 test('B10: a log that could not be created on a full disk is opened later, without leftover files', async () => {

@@ -8,7 +8,7 @@ import { Slices, sometimes } from '@jackdaw/base';
 import { utf8Encode, type Clock, type EventLoop, type Offset } from '@jackdaw/base';
 import { basename, join } from 'node:path';
 import { CheckpointWriter } from '../files/checkpoint-writer.ts';
-import { readOffsetCheckpoint, type OffsetCheckpoint } from '../files/checkpoint-file.ts';
+import { lacksChecksum, readOffsetCheckpoint, type OffsetCheckpoint } from '../files/checkpoint-file.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
 import { lockDirectory, type DirectoryLock, type Processes } from './directory-lock.ts';
 import {
@@ -93,6 +93,8 @@ export class LogDirectory {
   readonly isNew: boolean;
   /** True if the directory failed during the previous run (see `rewriteUnsynced`). */
   readonly hadFailed: boolean;
+  /** True if Kafka or an older release may have run here last. Neither maintains Jackdaw's marker files. */
+  readonly hadOlderWriter: boolean;
   /** The checkpoints as read when the directory was opened. */
   readonly recoveryPoints: OffsetCheckpoint;
   readonly logStartOffsets: OffsetCheckpoint;
@@ -142,6 +144,7 @@ export class LogDirectory {
       this.wasCleanlyShutDown = marker.isClean;
       this.previousBrokerEpoch = marker.brokerEpoch;
       this.hadFailed = fs.stat(join(path, failureMarkerFile)) !== null;
+      this.hadOlderWriter = [recoveryPointFile, highWatermarkFile].some((name) => lacksChecksum(fs, join(path, name)));
       this.recoveryPoints = this.#readCheckpoint(recoveryPointFile);
       this.logStartOffsets = this.#readCheckpoint(logStartOffsetFile);
       this.highWatermarks = this.#readCheckpoint(highWatermarkFile);

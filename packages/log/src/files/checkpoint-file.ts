@@ -97,6 +97,12 @@ export function readOffsetCheckpoint(fs: Fs, path: string, onDamage?: (problem: 
   return offsets;
 }
 
+/** Whether the file is an offset checkpoint that Kafka or an older release wrote. */
+export function lacksChecksum(fs: Fs, path: string): boolean {
+  const bytes = readSmallFile(fs, path);
+  return bytes !== null && !utf8Decode(bytes).includes(checksumName);
+}
+
 /** Verifies the checksum entry. A file without one, as written by Kafka and older releases, is accepted. */
 function hasValidChecksum(entries: readonly (readonly string[])[]): boolean {
   const [name, , offset] = entries.at(-1) ?? [];

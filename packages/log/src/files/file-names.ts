@@ -19,6 +19,8 @@ export const hasAbortsSuffix = '.hasaborts';
 export const damagedSuffix = '.damaged';
 /** Jackdaw-specific: holds data truncated from a corrupt log, until the broker knows whether another replica has it. */
 export const salvageSuffix = '.salvage';
+/** Jackdaw-specific: an empty marker file whose name holds the offsets that a salvage skipped. */
+export const gapSuffix = '.gap';
 export const snapshotSuffix = '.snapshot';
 /** Marks a file that will be removed after `file.delete.delay.ms`. */
 export const deletedSuffix = '.deleted';
@@ -30,6 +32,8 @@ export const swapSuffix = '.swap';
 export const partitionMetadataFile = 'partition.metadata';
 /** Jackdaw-specific: an empty file whose name holds a backup copy of the topic id. */
 export const topicIdCopyPrefix = '.jackdaw-topic-id.';
+/** Jackdaw-specific: an empty file whose name holds the base offset of the first segment. */
+export const firstSegmentPrefix = '.jackdaw-first-segment.';
 export const journalSalvageFile = `journal${salvageSuffix}`;
 export const leaderEpochFile = 'leader-epoch-checkpoint';
 export const recoveryPointFile = 'recovery-point-offset-checkpoint';
@@ -72,7 +76,7 @@ export function segmentFileName(baseOffset: Offset, suffix: string): string {
 /** Parses the base offset from a file name with the given suffix. Returns null if the name does not match. */
 export function offsetOfFileName(name: string, suffix: string): Offset | null {
   if (!name.endsWith(suffix)) return null;
-  const digits = name.slice(0, -suffix.length);
+  const digits = name.slice(0, name.length - suffix.length);
   if (!/^\d{20}$/.test(digits)) return null;
   const offset = Number(digits);
   return Number.isSafeInteger(offset) ? offset : null;

@@ -52,6 +52,7 @@ export class LogOpener {
       logStartOffset: log.isNew ? 0 : (directory.logStartOffsets.get(name) ?? 0),
       compactedOffset: log.isNew ? 0 : (directory.compactedOffsets.get(name) ?? 0),
       hadCleanShutdown: log.isNew || directory.wasCleanlyShutDown,
+      hadOlderWriter: directory.hadOlderWriter,
       journaled: log.isNew ? undefined : rangeOf(directory.journaled, log),
       flusher: directory.flusher,
       tailCache: this.#tailCache,

@@ -124,7 +124,9 @@ function deleteWhile(
   raiseLogStart(log, newStart);
   // The remaining segment's directory entry may be unsynced. A crash could then leave a log that ends at offset 0 (B8).
   if (newStart >= log.durable.syncedOffset) directory.syncNow();
-  segments.deleteFiles(segments.removeFirst(count), log.clock.wallMs() + log.config.fileDeleteDelayMs);
+  const removed = segments.removeFirst(count);
+  segments.markFirst();
+  segments.deleteFiles(removed, log.clock.wallMs() + log.config.fileDeleteDelayMs);
   producers.snapshots.delete((offset) => offset < newStart);
   return { deletedSegments: count, awaitedStart: null };
 }

@@ -19,6 +19,7 @@ import {
 import { join } from 'node:path';
 import { readSmallFile, type Fs } from '../disk/fs.ts';
 import { journalSalvageFile } from '../files/file-names.ts';
+import { markGap } from '../files/gap-markers.ts';
 import { listSalvagedSegments, readSyncedOffset, removeSalvage, salvagePath } from '../files/salvage-files.ts';
 import { isPlausible } from '../segment/batch-scanner.ts';
 import { readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
@@ -33,10 +34,10 @@ import { keepDamagedBytes, type OffsetRange, type RepairResult } from './segment
 const headerBytes = 61;
 
 /**
- * Appends the salvaged batches. `leaderEpoch` is the partition's current epoch. Safe to repeat after a crash. Rejects with
- * StorageError.
+ * Appends the salvaged batches. `leaderEpoch` is the partition's current epoch. If the log is replicated, the lost offsets are
+ * marked for a refetch. Safe to repeat after a crash. Rejects with StorageError.
  */
-export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): Promise<RepairResult> {
+export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch, isReplicated: boolean): Promise<RepairResult> {
   const { fs, directory } = log.current.segments.context;
   const lost: OffsetRange[] = [];
   const unusable: Uint8Array[] = [];
@@ -45,7 +46,7 @@ export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): P
     if (log.current.status.isClosed) throw log.current.status.offlineError();
     if (batchLastOffset(batch, 0) < log.logEndOffset) continue;
     if (batchBaseOffset(batch, 0) < log.logEndOffset && log.logEndOffset > log.logStartOffset) continue;
-    skipTo(log, batchBaseOffset(batch, 0), { lost, aborted });
+    skipTo(log, batchBaseOffset(batch, 0), { lost, aborted, isReplicated });
     // The CRC does not cover the epoch. One that does not fit between its neighbors is replaced with the previous one.
     const previous = log.latestEpoch() ?? 0;
     const following = next === undefined ? -1 : batchLeaderEpoch(next, 0);
@@ -55,7 +56,7 @@ export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch): P
     appendReplicated(log, batch);
   }
   // Reusing the lost offsets would hide new records from consumers that have already passed them.
-  skipTo(log, log.current.recoveryPointAtOpen, { lost, aborted });
+  skipTo(log, log.current.recoveryPointAtOpen, { lost, aborted, isReplicated });
   await log.flush();
   if (lost.length > 0) keepDamagedBytes(log.current.segments.active, unusable);
   await removeSalvage(fs, directory.path);
@@ -128,10 +129,11 @@ function readJournalBatches(fs: Fs, directory: string): Uint8Array[] {
 function skipTo(
   log: PartitionLog,
   offset: Offset,
-  { lost, aborted }: { readonly lost: OffsetRange[]; readonly aborted: readonly AbortedTransaction[] },
+  { lost, aborted, isReplicated }: { lost: OffsetRange[]; aborted: readonly AbortedTransaction[]; isReplicated: boolean },
 ): void {
   if (offset <= log.logEndOffset) return;
-  const { producers } = log.current;
+  const { producers, segments } = log.current;
+  if (isReplicated) markGap(segments.context.directory, { startOffset: log.logEndOffset, endOffset: offset });
   const range = { firstOffset: log.logEndOffset, lastOffset: offset - 1 };
   lost.push(range);
   for (const transaction of abortedWithin(aborted, range)) {

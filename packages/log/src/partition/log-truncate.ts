@@ -81,6 +81,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   log.startCheckpoint.lower(offset);
   // A crash may leave no segment at all.
   log.lowerHighWatermark(0);
+  segments.firstMarker.set(null);
   beginTruncation(log, recoveryPoint);
   deleteSegments(log, segments.removeFrom(0).toReversed());
   context.directory.syncNow();

@@ -5,6 +5,7 @@ import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { compactionRange, type CompactionRange } from '../compaction/compaction-range.ts';
 import { compactLog, type CompactionOptions, type CompactionResult } from '../compaction/compaction.ts';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
+import { findGap, removeGapMarkers, type Gap } from '../files/gap-markers.ts';
 import { removeSalvage } from '../files/salvage-files.ts';
 import { rewriteUnsynced } from '../flush/rewrite-unsynced.ts';
 import { retainLog } from './log-retention.ts';
@@ -85,18 +86,36 @@ export class LogUpkeep {
   }
 
   /** Appends the intact batches that recovery has set aside. Rejects with StorageError. */
-  async salvage(leaderEpoch: LeaderEpoch): Promise<RepairResult> {
+  async salvage(leaderEpoch: LeaderEpoch, { isReplicated = false } = {}): Promise<RepairResult> {
     const { current } = this.#log;
-    const salvaging = salvageLog(this.#log, leaderEpoch);
+    const salvaging = salvageLog(this.#log, leaderEpoch, isReplicated);
     this.#repairing = salvaging.catch(() => undefined);
     try {
       const result = await salvaging;
       current.hasSalvage = false;
+      current.gap = findGap(current.segments.context.fs.list(this.#log.directory));
       return result;
     } catch (error) {
       throw current.status.expectStorageError(error);
     } finally {
       this.#repairing = null;
+    }
+  }
+
+  /** The range that spans the offsets which a salvage skipped and another replica may have, or null. */
+  get gap(): Gap | null {
+    return this.#log.current.gap;
+  }
+
+  /** Call this once the gap has been truncated, or no other replica is left. Throws StorageError. */
+  forgetGap(): void {
+    const { current } = this.#log;
+    if (current.gap === null) return;
+    try {
+      removeGapMarkers(current.segments.context.directory);
+      current.gap = null;
+    } catch (error) {
+      throw current.status.expectStorageError(error);
     }
   }
 

@@ -11,6 +11,7 @@ import type { Codecs } from '@jackdaw/protocol';
 import { basename } from 'node:path';
 import { StorageError } from '../disk/fs.ts';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';
+import type { Gap } from '../files/gap-markers.ts';
 import { PartitionDirectory } from '../files/partition-directory.ts';
 import { DurableEnd } from '../flush/durable-end.ts';
 import { GroupCommit } from '../flush/group-commit.ts';
@@ -58,6 +59,8 @@ export class OpenLog {
   readonly doubtfulEpoch: LeaderEpoch | null;
   /** True if recovery left salvage files in the log's directory. */
   hasSalvage: boolean;
+  /** The offsets that a salvage skipped and that have not been refetched yet, or null. */
+  gap: Gap | null;
   config: LogConfig;
   tail: TailCache;
   /** The copy that mirrors this log during the final phase of a move, or null. */
@@ -76,6 +79,7 @@ export class OpenLog {
     this.recoveryPointAtOpen = options.recoveryPoint;
     this.doubtfulEpoch = loaded.doubtfulEpoch;
     this.hasSalvage = loaded.hasSalvage;
+    this.gap = loaded.gap;
     this.segments = segments;
     this.epochs = epochs;
     this.producers = producers;
@@ -211,6 +215,7 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
     logStartOffset,
     onDamage,
     journaled,
+    hadOlderWriter: options.hadOlderWriter ?? false,
     highWatermark: config.flushMode === 'durable' ? (options.highWatermark ?? 0) : 0,
     context: { fs, directory, openSegments, indexIntervalBytes: config.indexIntervalBytes, onDamagedFile: options.onDamagedFile },
     producerExpirationMs: options.maxProducerIdExpirationMs,

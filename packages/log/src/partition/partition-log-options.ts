@@ -27,6 +27,8 @@ export interface PartitionLogOptions {
   /** The offset from the cleaner checkpoint. Default: 0. */
   compactedOffset?: Offset;
   hadCleanShutdown: boolean;
+  /** See `LogDirectory`. Default: false. */
+  hadOlderWriter?: boolean;
   /** `producer.id.expiration.ms`. */
   maxProducerIdExpirationMs: () => number;
   flusher: LogFlusher<PartitionLog>;

@@ -76,6 +76,7 @@ export function rollAt(log: RollingLog, baseOffset: Offset, nowMs: number): void
   segments.add(next);
   log.durable.onRolled();
   segments.context.directory.onNamesChanged();
+  segments.markFirst();
 }
 
 /** Returns a deterministic jitter in [0, limitMs) that varies by partition and segment (FNV-1a). */

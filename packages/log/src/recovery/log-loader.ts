@@ -15,7 +15,7 @@ import { BatchChain, type BatchLocation } from './batch-chain.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
 import { examineDamage, findValidBatch } from '../segment/damage-search.ts';
 import { AbortedTransactionLoader } from './aborted-transactions.ts';
-import { findEmptiedSegments, finishDeletions, recreateMissingSegments } from './missing-segments.ts';
+import { findEmptiedSegments, finishDeletions, recreateFirstSegment, recreateMissingSegments } from './missing-segments.ts';
 import { saveTransactionIndex } from '../segment/saved-transactions.ts';
 import { readSyncedOffset, salvagePath, saveSegmentEnd, saveSyncedOffset } from '../files/salvage-files.ts';
 import {
@@ -28,6 +28,7 @@ import {
   segmentSuffixes,
   timeIndexSuffix,
 } from '../files/file-names.ts';
+import { findGap, type Gap } from '../files/gap-markers.ts';
 import { isTransientError } from '../disk/fs.ts';
 import type { JournaledRange } from '../journal/found-journal.ts';
 import { LeaderEpochCache, type EpochEntry } from '../epochs/leader-epoch-cache.ts';
@@ -47,6 +48,8 @@ export interface LoadOptions {
   context: SegmentContext;
   config: LogConfig;
   hadCleanShutdown: boolean;
+  /** True if Kafka or an older release may have deleted segments without moving the first segment's marker. */
+  hadOlderWriter: boolean;
   /** The checkpointed recovery point. */
   recoveryPoint: Offset;
   /** Every record below it was durable, in the log's files or in the journal. */
@@ -69,6 +72,7 @@ export interface LoadedLog {
   /** The epoch of the last batch, if neither an earlier batch nor the epoch file confirms it. */
   doubtfulEpoch: LeaderEpoch | null;
   hasSalvage: boolean;
+  gap: Gap | null;
 }
 
 export async function loadLog(options: LoadOptions): Promise<LoadedLog> {
@@ -91,6 +95,7 @@ class Loader {
   #epochsInFile: readonly EpochEntry[] = [];
   #doubtfulEpoch: LeaderEpoch | null = null;
   #hasSalvage = false;
+  #gap: Gap | null = null;
 
   constructor(options: LoadOptions) {
     this.#options = options;
@@ -112,6 +117,7 @@ class Loader {
     const { context, hadCleanShutdown, recoveryPoint, logStartOffset } = this.#options;
     const { fs, directory } = context;
     const halfDeleted = finishDeletions(context);
+    this.#loadFirstMarker(halfDeleted);
     await recoverInterruptedSwaps(fs, directory.path);
     await recreateMissingSegments(context, logStartOffset);
     this.#findSegments();
@@ -136,6 +142,7 @@ class Loader {
       if (!isClean || !(await this.#loadCleanly())) await this.#recover();
     }
     this.#findStart();
+    this.#moveFirstMarker(this.#segments.count > 1 ? this.#segments.first.baseOffset : null);
     this.#report.lostDurableRecords = this.#segments.endOffset < recoveryPoint;
     if (this.#report.lostDurableRecords) {
       sometimes('log: records below the recovery point are gone');
@@ -153,7 +160,25 @@ class Loader {
       report: this.#report,
       doubtfulEpoch: this.#doubtfulEpoch,
       hasSalvage: this.#hasSalvage,
+      gap: this.#gap,
     };
+  }
+
+  /** Drops a marker that a deletion has made stale. Call this while the `.deleted` files that show the deletion still exist. */
+  #loadFirstMarker(halfDeleted: ReadonlySet<Offset>): void {
+    const { context, hadOlderWriter } = this.#options;
+    const { firstMarker } = this.#segments;
+    firstMarker.load(context.fs.list(context.directory.path));
+    if (firstMarker.baseOffset === null) return;
+    if (hadOlderWriter || halfDeleted.has(firstMarker.baseOffset)) this.#moveFirstMarker(null);
+  }
+
+  #moveFirstMarker(baseOffset: Offset | null): void {
+    const { firstMarker, context } = this.#segments;
+    const isStale = firstMarker.baseOffset !== null && firstMarker.baseOffset !== baseOffset;
+    firstMarker.set(baseOffset);
+    // After another crash, nothing would explain the stale marker.
+    if (isStale) context.directory.syncNow();
   }
 
   #findStart(): void {
@@ -174,6 +199,9 @@ class Loader {
     const { context, config, logStartOffset } = this.#options;
     const { fs } = context;
     const directory = context.directory.path;
+    const marked = this.#segments.firstMarker.baseOffset;
+    const synced = { startOffset: logStartOffset, endOffset: this.#syncedOffset };
+    const isFirstLost = marked !== null && recreateFirstSegment(context, marked, synced);
     const names = fs.list(directory);
     const bases = names.map((name) => offsetOfFileName(name, logSuffix)).filter((offset) => offset !== null);
     const known = new Set(bases);
@@ -190,8 +218,10 @@ class Loader {
     }
     this.#producers.snapshots.find(names);
     this.#hasSalvage = names.some((name) => name.endsWith(salvageSuffix));
+    this.#gap = findGap(names);
     const endOffset = Math.max(this.#syncedOffset, this.#hasSalvage ? readSyncedOffset(fs, directory) : 0);
     this.#emptied = findEmptiedSegments(this.#segments.all, { startOffset: logStartOffset, endOffset }, config.isCompact);
+    if (isFirstLost) this.#emptied = [...new Set([this.#segments.first, ...this.#emptied])];
     for (const segment of this.#emptied) {
       context.onDamagedFile?.({
         path: segment.path(logSuffix),

@@ -4,6 +4,8 @@
  * A missing first segment would otherwise pass for retention: the log start offset would rise, and the followers would delete
  * their intact copies. A missing later one may have held the marker that aborts earlier records.
  *
+ * The evidence of a missing segment is its index files or, for the first segment, its marker (`files/first-segment-marker.ts`).
+ *
  * A crash cannot look like this. A segment's name is durable before its indexes are written, and deletion leaves a `.deleted`
  * file. An empty segment counts only if it was synced. Kafka's log cleaner can leave an empty segment with empty indexes, so in a
  * compacted topic the indexes must show that there were records.
@@ -71,6 +73,19 @@ export async function recreateMissingSegments(context: SegmentContext, logStartO
     fs.close(fs.open(join(directory.path, segmentFileName(base, logSuffix)), 'write'));
     directory.syncNow();
   }
+}
+
+/**
+ * Creates an empty `.log` file if the first segment, at `baseOffset`, is missing although it had synced records. Returns whether
+ * it did. Throws StorageError.
+ */
+export function recreateFirstSegment({ fs, directory }: SegmentContext, baseOffset: Offset, synced: SyncedRange): boolean {
+  const bases = fs.list(directory.path).flatMap((name) => offsetOfFileName(name, logSuffix) ?? []);
+  const next = bases.reduce((lowest, base) => Math.min(lowest, base), Infinity);
+  if (next <= Math.max(baseOffset, synced.startOffset) || next > synced.endOffset) return false;
+  fs.close(fs.open(join(directory.path, segmentFileName(baseOffset, logSuffix)), 'write'));
+  directory.syncNow();
+  return true;
 }
 
 /** The segments that have lost all their records. The last segment is checked against the recovery point instead. */

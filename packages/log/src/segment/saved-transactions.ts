@@ -12,7 +12,7 @@ import {
   transactionChecksumSuffix,
   transactionIndexSuffix,
 } from '../files/file-names.ts';
-import { decodeTransactionIndex, transactionIndexChecksum, type AbortedTransaction } from './transaction-index.ts';
+import { decodeTransactionIndex, matchesChecksum, type AbortedTransaction } from './transaction-index.ts';
 
 const abortedSuffix = transactionIndexSuffix + salvageSuffix;
 
@@ -21,7 +21,7 @@ export function saveTransactionIndex(fs: Fs, directory: string, baseOffset: Offs
   const pathOf = (suffix: string): string => join(directory, segmentFileName(baseOffset, suffix));
   const index = readSmallFile(fs, pathOf(transactionIndexSuffix));
   const checksum = readSmallFile(fs, pathOf(transactionChecksumSuffix));
-  if (index === null || checksum === null || Buffer.compare(transactionIndexChecksum(index), checksum) !== 0) return;
+  if (index === null || checksum === null || !matchesChecksum(index, checksum)) return;
   // An earlier recovery already saved the index from before its truncation.
   if (fs.stat(pathOf(abortedSuffix)) !== null) return;
   try {

@@ -6,6 +6,7 @@
 
 import { assert, floorIndex, type Offset } from '@jackdaw/base';
 import { segmentSuffixes } from '../files/file-names.ts';
+import { FirstSegmentMarker } from '../files/first-segment-marker.ts';
 import type { Segment, SegmentContext } from './segment.ts';
 
 export interface SegmentTime {
@@ -16,6 +17,7 @@ export interface SegmentTime {
 
 export class SegmentList {
   readonly context: SegmentContext;
+  readonly firstMarker: FirstSegmentMarker;
   /** The log start offset. Records below it are hidden even if still on disk. Only a truncation can lower it (B14). */
   startOffset: Offset = 0;
   /** Next offset to write. */
@@ -31,6 +33,7 @@ export class SegmentList {
 
   constructor(context: SegmentContext) {
     this.context = context;
+    this.firstMarker = new FirstSegmentMarker(context.directory);
   }
 
   get all(): readonly Segment[] {
@@ -82,6 +85,11 @@ export class SegmentList {
     const index = this.indexFor(segment.baseOffset);
     assert(this.#segments[index]?.baseOffset === segment.baseOffset, 'no segment begins there', segment.baseOffset);
     this.#segments.splice(index, count, segment);
+  }
+
+  /** Updates the marker of the first segment. Call this before the files of earlier segments are deleted. Throws StorageError. */
+  markFirst(): void {
+    this.firstMarker.set(this.count > 1 ? this.first.baseOffset : null);
   }
 
   /** Removes and returns the first `count` segments. */

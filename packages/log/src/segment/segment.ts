@@ -310,7 +310,7 @@ export class Segment {
       if (this.aborted.length > 0) {
         const bytes = encodeTransactionIndex(this.aborted);
         // Write the checksum first, so that an incomplete index is not mistaken for an older release's index without one.
-        await this.#saveFile(transactionChecksumSuffix, transactionIndexChecksum(bytes));
+        await this.#saveFile(transactionChecksumSuffix, transactionIndexChecksum(bytes, this.#sizeBytes));
         await this.#saveFile(transactionIndexSuffix, bytes);
         await this.#markAborts();
       } else if (!this.#isDeleted) {

@@ -9,7 +9,7 @@
  * `.txnindex.crc` holds one (`recovery/aborted-transactions.ts`).
  */
 
-import { floorIndex, utf8Encode, type Offset } from '@jackdaw/base';
+import { floorIndex, utf8Decode, utf8Encode, type Offset } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 
 /** An aborted transaction, from its first offset to its abort marker (KIP-98). */
@@ -39,9 +39,22 @@ export function encodeTransactionIndex(aborted: readonly AbortedTransaction[]): 
   return bytes;
 }
 
-/** The content of `.txnindex.crc`. */
-export function transactionIndexChecksum(index: Uint8Array): Uint8Array {
-  return utf8Encode(`${crc32c(index).toString(16).padStart(8, '0')}\n`);
+/** The content of `.txnindex.crc`: the index's CRC, and the size of the segment that the index covers. */
+export function transactionIndexChecksum(index: Uint8Array, segmentBytes: number): Uint8Array {
+  return utf8Encode(`${crcText(index)} ${segmentBytes}\n`);
+}
+
+export function matchesChecksum(index: Uint8Array, checksum: Uint8Array): boolean {
+  return utf8Decode(checksum).startsWith(crcText(index));
+}
+
+/** Whether the segment has grown since the checksum was written, so that the index may lack entries. */
+export function isChecksumOutdated(checksum: Uint8Array, segmentBytes: number): boolean {
+  return !(Number(utf8Decode(checksum).split(' ')[1]) >= segmentBytes);
+}
+
+function crcText(index: Uint8Array): string {
+  return crc32c(index).toString(16).padStart(8, '0');
 }
 
 /** Parses a transaction index. Returns null if it is invalid and must be rebuilt from the log. */

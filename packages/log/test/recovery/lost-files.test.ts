@@ -272,7 +272,8 @@ test('a crash during retention is not damage, whichever files were renamed', asy
 test("index files of a merged segment, and a segment that Kafka's cleaner emptied, are not damage", async () => {
   const disk = await stoppedLog();
   putFile(disk, pathOf(0), Buffer.concat([0, 3].map((base) => disk.contentOf(pathOf(base)) ?? assert.fail())));
-  disk.unlink(pathOf(3));
+  // A swap removes the transaction index that the first of the merged segments had.
+  for (const path of [pathOf(3), pathOf(0, '.txnindex'), pathOf(0, '.txnindex.crc'), pathOf(0, '.hasaborts')]) disk.unlink(path);
   for (const suffix of ['.log', '.index', '.timeindex']) putFile(disk, pathOf(6, suffix), nothing);
   const { manager, reports } = await open(disk, { isCompact: true });
   assert.deepEqual([reports, manager.damagedLogs, logOf(manager, 't').logEndOffset], [[], 0, 12]);
@@ -313,4 +314,59 @@ test('a repair replaces an abort marker whose header is damaged', async () => {
   const log = logOf((await open(disk)).manager, 't');
   assert.deepEqual(await log.upkeep.repair(5), { lost: [{ firstOffset: 5, lastOffset: 5 }] });
   assert.deepEqual(await committedOffsets(log), [2, 6, 10]);
+});
+
+function removeSegment(disk: MemoryFs, base: number): void {
+  for (const suffix of [...segmentSuffixes, '.snapshot']) disk.unlink(pathOf(base, suffix));
+}
+
+test('first segments that are missing together with their indexes are not mistaken for retention', async () => {
+  for (const stop of ['clean', 'crash'] as const) {
+    for (const isCompact of [false, true]) {
+      const disk = await stoppedLog(stop);
+      for (const base of [0, 3]) removeSegment(disk, base);
+      const { manager, reported } = await open(disk, { isCompact });
+      const log = logOf(manager, 't');
+      assert.deepEqual([log.logStartOffset, log.logEndOffset, manager.damagedLogs], [0, 0, 1]);
+      assert.deepEqual(reported(), [segmentFileName(0, '.log')]);
+      assert.deepEqual(await log.upkeep.salvage(1), { lost: [{ firstOffset: 0, lastOffset: 5 }] });
+      assert.deepEqual(await committedOffsets(log), [6, 10]);
+    }
+  }
+});
+
+test('retention is not damage although the log start offset was never checkpointed, but a later loss is', async () => {
+  for (const isLost of [false, true]) {
+    const disk = await stoppedLog();
+    const log = logOf((await open(disk, { retentionBytes: 0, fileDeleteDelayMs: 0 })).manager, 't');
+    assert.deepEqual(await log.upkeep.retain(startMs, 3), { deletedSegments: 1 });
+    await log.upkeep.removeDueFiles(startMs);
+    disk.syncDirectoryNow('/data/t-0');
+    disk.crash('loseUnsynced', new Prng(1));
+    if (isLost) removeSegment(disk, 3);
+    const { manager, reported } = await open(disk);
+    assert.equal(logOf(manager, 't').logStartOffset, 3);
+    assert.deepEqual(reported(), isLost ? [segmentFileName(3, '.log')] : []);
+  }
+});
+
+test('a first segment that an older release deleted after a rollback is not damage', async () => {
+  const disk = await stoppedLog();
+  removeSegment(disk, 0);
+  putFile(disk, '/data/recovery-point-offset-checkpoint', Buffer.from('0\n1\nt 0 12\n'));
+  for (let start = 0; start < 2; start++) {
+    const { manager, reported } = await open(disk);
+    assert.deepEqual([logOf(manager, 't').logStartOffset, manager.damagedLogs, reported()], [3, 0, []]);
+    await manager.shutdown({ brokerEpoch: 1 });
+    disk.crash('loseUnsynced', new Prng(1));
+  }
+});
+
+test('an old copy of a transaction index and its checksum is rebuilt', async () => {
+  const [old, disk] = [await stoppedLog('clean', [3]), await stoppedLog('clean', [9])];
+  for (const path of [pathOf(0, '.txnindex'), pathOf(0, '.txnindex.crc')])
+    putFile(disk, path, old.contentOf(path) ?? assert.fail(path));
+  const { manager, reported } = await open(disk);
+  assert.deepEqual(reported(), [segmentFileName(0, '.txnindex')]);
+  assert.deepEqual(await committedOffsets(logOf(manager, 't')), [2, 6, 10]);
 });

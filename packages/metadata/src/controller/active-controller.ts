@@ -197,7 +197,7 @@ export class ActiveController {
     return {
       entries: decisions.flatMap(({ entries }) => entries),
       records: decisions.flatMap(({ records }) => records),
-      events: decisions.flatMap(({ events }) => events),
+      events: [...decisions.flatMap(({ events }) => events), ...this.#crashElections.takeEvents()],
       isPart,
     };
   }

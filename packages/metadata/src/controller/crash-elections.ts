@@ -15,6 +15,7 @@ import { brokerRecoveryFlags, type BrokerHeartbeatRequest } from '@jackdaw/proto
 import type { MetadataImage } from '../image.ts';
 import { noLeader } from '../records.ts';
 import type { BrokerHeartbeats } from './broker-heartbeats.ts';
+import type { ControllerEvent } from './events.ts';
 import { mostCompleteLog, type LogPosition, type ReplicaLog } from './log-comparison.ts';
 import type { PartitionChangeInput } from './partition-change.ts';
 
@@ -38,6 +39,8 @@ interface PendingElection extends PartitionId {
   /** The broker epoch of the candidate that the deadline belongs to. */
   candidateEpoch: number;
   deadlineMs: number;
+  /** The stopped brokers that the election was last reported to be waiting for. */
+  blockedBy: readonly NodeId[];
   readonly positions: Map<NodeId, { readonly brokerEpoch: number; readonly position: LogPosition }>;
 }
 
@@ -54,6 +57,7 @@ export class CrashElections {
   readonly #brokers = new Map<NodeId, { readonly brokerEpoch: number; readonly recoveryFlags: number }>();
   /** At most one for each partition without a leader. */
   readonly #pending = new Map<string, PendingElection>();
+  readonly #events: ControllerEvent[] = [];
   #nextRetryMs = Number.NEGATIVE_INFINITY;
 
   constructor(image: MetadataImage, heartbeats: BrokerHeartbeats, timeoutMs: number) {
@@ -95,6 +99,11 @@ export class CrashElections {
     return true;
   }
 
+  /** Returns an event for each election that has begun to wait for other brokers since the last call. */
+  takeEvents(): ControllerEvent[] {
+    return this.#events.splice(0);
+  }
+
   /** Returns the replica to elect, or `noLeader` if the election has to wait. */
   chooseLeader(election: CrashElection): NodeId {
     const { candidate, isEligible, registration, mayLead, nowMs } = election;
@@ -117,6 +126,11 @@ export class CrashElections {
     }
     if (missing.length > 0 && canWait) {
       const isRunning = (id: NodeId): boolean => this.#heartbeats.metadataIndexOf(id) >= 0;
+      if (needsAllReplicas)
+        this.#reportBlocked(
+          pending,
+          missing.filter((id) => !isRunning(id)),
+        );
       // A replica outside the ELR may lack the same records as the candidate, so it cannot stand in for a missing ELR member.
       const lacksWitness = reported.length === 0 || missing.some((id) => registration.elr.includes(id));
       const waitsForStopped = needsAllReplicas || (hasJustRestarted && (!isEligible || lacksWitness));
@@ -127,13 +141,21 @@ export class CrashElections {
     return best.brokerId;
   }
 
+  #reportBlocked(pending: PendingElection, brokerIds: readonly NodeId[]): void {
+    const { topicId, partition: partitionId, blockedBy } = pending;
+    pending.blockedBy = brokerIds;
+    if (brokerIds.length === 0 || brokerIds.join() === blockedBy.join()) return;
+    const topicName = this.#image.topicsById.get(topicId)?.name ?? '';
+    this.#events.push({ type: 'election-blocked', topicId, topicName, partitionId, brokerIds });
+  }
+
   #pendingFor({ topicId, partitionId: partition, registration, candidate, nowMs }: CrashElection): PendingElection {
     const key = keyOf({ topicId, partition });
     // If the partition still has a leader, the change that is being decided removes it.
     const leaderEpoch = registration.leaderEpoch + (registration.leader === noLeader ? 0 : 1);
     let pending = this.#pending.get(key);
     if (pending?.leaderEpoch !== leaderEpoch) {
-      pending = { topicId, partition, leaderEpoch, candidateEpoch: -1, deadlineMs: nowMs, positions: new Map() };
+      pending = { topicId, partition, leaderEpoch, candidateEpoch: -1, deadlineMs: nowMs, blockedBy: [], positions: new Map() };
       this.#pending.set(key, pending);
     }
     if (pending.candidateEpoch !== this.#epochOf(candidate)) {

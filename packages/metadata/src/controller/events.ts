@@ -47,6 +47,8 @@ export type ControllerEvent =
       /** The candidate that was passed over, because its log is shorter than the new leader's (A30). */
       readonly shorterReplica?: NodeId;
     })
+  /** The election waits, without a timeout, for the replicas on these brokers, which are down (A30). */
+  | (PartitionName & { readonly type: 'election-blocked'; readonly brokerIds: readonly NodeId[] })
   | (PartitionName & {
       readonly type: 'isr-shrunk' | 'isr-expanded';
       readonly isr: readonly NodeId[];

@@ -80,6 +80,9 @@ export class RaftSafety implements Family {
   onEvent(live: LiveNode): void {
     const seen = this.#seen.get(live);
     if (seen === undefined) return;
+    const { divergence } = live.services.quorum;
+    if (divergence !== null)
+      fail('LeaderCompleteness', `leader ${divergence.leaderId} lacks entries that ${live.label} has committed`);
     const { quorum } = live.services;
     this.#checkDisk(live, seen.disk);
     if (quorum.softState !== seen.softState) this.#onSoftState(live, seen, quorum.softState);

@@ -27,6 +27,8 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['.deleted', required(/^\d{20}\..+\.deleted$/)],
   ['.log.cleaned', optional(/^\d{20}\.log\.cleaned$/)],
   ['.salvage', optional(/^(\d{20}\.(\d+|synced|txnindex)|journal)\.salvage$/)],
+  ['.gap', optional(/^\d{20}\.\d+\.gap$/)],
+  ['.jackdaw-first-segment', optional(/^\.jackdaw-first-segment\./)],
   ['.damaged', optional(/^\d{20}\.damaged$/)],
   ['.tmp', optional(/\.tmp$/)],
   ['leader-epoch-checkpoint', required(/^leader-epoch-checkpoint$/)],

@@ -19,6 +19,8 @@ export interface SweepClusterOptions {
   readonly wallOffsetMs: number;
   /** `min.insync.replicas`. The default is 2, or 1 with a single replica. */
   readonly minIsr?: number;
+  /** Makes the brokers the voters, instead of adding a dedicated controller. */
+  readonly isCombined?: boolean;
 }
 
 const deadlineMs = 30_000;
@@ -107,10 +109,13 @@ async function connectWhenReady(client: SimClient): Promise<Cluster> {
   }
 }
 
-function planOf({ replicas, seed, wallOffsetMs, minIsr = Math.min(2, replicas) }: SweepClusterOptions): RunPlan {
+function planOf(options: SweepClusterOptions): RunPlan {
+  const { replicas, seed, wallOffsetMs, minIsr = Math.min(2, replicas), isCombined = replicas === 1 } = options;
   const calm = calmPlan(seed);
   const template = calm.nodes[0] as NodePlan;
-  const roles: NodePlan['roles'][] = replicas === 1 ? ['broker,controller'] : ['broker', 'broker', 'broker', 'controller'];
+  const roles: NodePlan['roles'][] = isCombined
+    ? Array.from({ length: replicas }, () => 'broker,controller')
+    : ['broker', 'broker', 'broker', 'controller'];
   const nodes = roles.map((role, i) => ({
     ...template,
     id: i + 1,
@@ -135,7 +140,7 @@ function planOf({ replicas, seed, wallOffsetMs, minIsr = Math.min(2, replicas) }
     'log.flush.offset.checkpoint.interval.ms': '1000',
     'replica.high.watermark.checkpoint.interval.ms': '1000',
   };
-  return { ...calm, nodes, voters: [nodes.length], settings, topics: [] };
+  return { ...calm, nodes, voters: isCombined ? nodes.map(({ id }) => id) : [nodes.length], settings, topics: [] };
 }
 
 /** Runs `work` from a callback of Node's event loop, which the simulator's loop requires. */

@@ -22,7 +22,8 @@ function rewrite(disk: MemoryFs, change: (bytes: Uint8Array) => Uint8Array): voi
   disk.close(file);
 }
 
-const flipBit = (disk: MemoryFs) => disk.flipBit(segment, ((batchesIn(disk, segment)[5] ?? 0) + 200) * 8);
+const flipBitOf = (disk: MemoryFs, batch: number) => disk.flipBit(segment, ((batchesIn(disk, segment)[batch] ?? 0) + 200) * 8);
+const flipBit = (disk: MemoryFs) => flipBitOf(disk, 5);
 const zeroSector = (disk: MemoryFs) => rewrite(disk, (bytes) => bytes.fill(0, 2048, 2560));
 function removePartition(disk: MemoryFs): void {
   for (const { path } of disk.files()) if (path.startsWith('/data/events-0/')) disk.unlink(path);
@@ -121,6 +122,7 @@ test('A30: a corrupt replica waits for the others, also across its own restart a
   withCluster(1, (sweep) => {
     leaveCorruptBrokerAlone(sweep);
     assert.ok(sweep.lines.some((line) => line.includes('start the other replicas')));
+    assert.ok(sweep.lines.some((line) => line.includes('start broker 2, 3.')));
     crashAll(sweep);
     startInOrder(sweep, [4, 1]);
     sweep.run(15_000);
@@ -153,6 +155,67 @@ test('A30: a corrupt replica that was ahead of the others and their intact copie
     });
   }
 });
+
+/** Leaves broker 1 with 30 records and a corrupt batch at offset 15. `holder` has 20 records, and the third broker 10. */
+function corruptBeyondLaggingReplica(sweep: SweepCluster, holder: number): void {
+  sweep.cluster.node(5 - holder).kill('killed', 'processOnly');
+  produce(sweep, values(10, 10));
+  sweep.cluster.node(holder).kill('killed', 'processOnly');
+  produce(sweep, values(10, 20));
+  sweep.run(1_500);
+  crashAll(sweep);
+  flipBitOf(sweep.victim.disk, 15);
+}
+
+function expectAllReplicasComplete(sweep: SweepCluster): void {
+  sweep.run(10_000);
+  sweep.until('broker 1 leads', () => sweep.isLedByVictim);
+  for (const id of [2, 3]) assert.deepEqual(sweep.cluster.node(id).disk.contentOf(segment), sweep.victim.disk.contentOf(segment));
+  assert.deepEqual(readAll(sweep), values(30));
+  assert.ok(!sweep.victim.disk.list('/data/events-0').some((name) => name.endsWith('.gap')));
+}
+
+test('A30: a lagging follower does not copy the gap of a salvaged leader that another replica can fill', async () => {
+  for (const holder of [2, 3]) {
+    await withCluster(1, (sweep) => {
+      corruptBeyondLaggingReplica(sweep, holder);
+      startInOrder(sweep, [4, 1, 2, 3]);
+      expectAllReplicasComplete(sweep);
+    });
+  }
+});
+
+test('A30: a salvaged leader waits for the replica that can fill its gap, also across its own restart', () =>
+  withCluster(1, (sweep) => {
+    corruptBeyondLaggingReplica(sweep, 3);
+    startInOrder(sweep, [4, 1, 2]);
+    sweep.cluster.node(3).start();
+    sweep.until('broker 1 is elected', () => partitionOf(sweep)?.leader === 1);
+    sweep.cluster.node(3).kill('killed', 'processOnly');
+    sweep.run(5_000);
+    assert.ok(sweep.lines.some((line) => line.includes('start or unregister broker 3')));
+    sweep.victim.stop();
+    sweep.until('broker 1 stops', () => !sweep.victim.isRunning);
+    sweep.victim.start();
+    sweep.run(15_000);
+    assert.deepEqual(partitionOf(sweep)?.isr, [1]);
+    sweep.cluster.node(3).start();
+    expectAllReplicasComplete(sweep);
+  }));
+
+test('A30: after a forced election, a salvaged leader does not wait for the replica that is down', () =>
+  withCluster(1, (sweep) => {
+    corruptBeyondLaggingReplica(sweep, 3);
+    startInOrder(sweep, [4, 1, 2]);
+    sweep.run(5_000);
+    sweep.withClient('elect', (connection) => electLeaders(connection, 'unclean', [target]));
+    sweep.run(10_000);
+    assert.deepEqual(
+      partitionOf(sweep)?.isr.toSorted((a, b) => a - b),
+      [1, 2],
+    );
+    assert.deepEqual(readAll(sweep), values(30).toSpliced(15, 1));
+  }));
 
 test('A30: a replica that had fallen behind is not elected while an intact one is down', async () => {
   for (const minIsr of [1, 2]) {

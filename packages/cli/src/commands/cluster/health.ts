@@ -26,6 +26,8 @@ interface Health {
   /** The failed log directories, as `broker:path`. */
   readonly failedDisks: readonly string[];
   readonly leaderless: readonly string[];
+  /** The brokers that are down and have a replica of a partition without a leader. Its election may be waiting for them. */
+  readonly brokersToStart: readonly number[];
   readonly underReplicated: readonly string[];
   readonly underMinIsr: readonly string[];
   /** Enabled settings that relax security and are meant only for the duration of a migration. */
@@ -82,6 +84,8 @@ async function readHealth(cluster: Cluster): Promise<Health> {
   const underMinIsr = partitions.filter((one) => one.isr.length < one.minIsr).map((one) => one.name);
   const fencedBrokers = described.brokers.filter((broker) => broker.isFenced).map((broker) => broker.nodeId);
   const brokers = described.brokers.filter((broker) => !broker.isFenced).map((broker) => broker.nodeId);
+  const leaderlessReplicas = new Set(partitions.flatMap((one) => (one.leaderId < 0 ? one.replicas : [])));
+  const brokersToStart = [...leaderlessReplicas].filter((id) => !brokers.includes(id)).sort((a, b) => a - b);
   const failedDisks = await failedDisksOn(cluster, brokers);
   const voters = await votersOf(cluster);
   const risk = quorumRisk(voters, new Set([...voters, ...described.brokers.map(({ nodeId }) => nodeId)]).size);
@@ -94,6 +98,7 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     fencedBrokers,
     failedDisks,
     leaderless,
+    brokersToStart,
     underReplicated,
     underMinIsr,
     openDoors: await findPermissiveSettings(cluster),
@@ -169,6 +174,9 @@ function toSheet(health: Health): Sheet {
           ...health.warnings.map((warning) => ['At risk', warning, 'warn'] as const),
         ],
         paint,
+      ),
+      ...health.brokersToStart.map(
+        (id) => `${paint('warn', 'hint:')} start broker ${id}: it has replicas of partitions without a leader`,
       ),
       ...health.openDoors.map(({ setting, brokers }) => {
         const where = `broker${brokers.length > 1 ? 's' : ''} ${brokers.join(', ')}`;

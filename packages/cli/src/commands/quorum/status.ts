@@ -55,6 +55,9 @@ export const command = defineCommand({
           ],
           { paint, wide: isWide },
         ),
+        ...rows
+          .filter(({ state }) => state === 'silent' || state === 'not heard')
+          .map(({ replicaId }) => `${paint('warn', 'hint:')} if node ${replicaId} is running, check its log and /health/ready`),
       ],
       kafka: () => (args.replication ? kafkaReplication(rows) : kafkaStatus(clusterId, quorum)),
     });

@@ -1,0 +1,22 @@
+/**
+ * Tests that `jackdaw cluster health` names the brokers that partitions without a leader are waiting for.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createTopics } from '@jackdaw/client';
+import { startCluster } from '@jackdaw/testing';
+import { jackdaw } from './jackdaw-process.ts';
+
+test('cluster health names the stopped broker of a partition without a leader', { timeout: 120_000 }, async (t) => {
+  const cluster = await startCluster({ brokers: 3 });
+  t.after(() => cluster.stop());
+  await createTopics(await cluster.client(), [{ name: 'orders', assignments: [[3]] }]);
+  const health = async (...args: string[]) =>
+    (await jackdaw(['cluster', 'health', ...args, '-b', cluster.bootstrapServers])).stdout;
+  assert.doesNotMatch(await health(), /start broker/);
+  await (cluster.brokers.find(({ id }) => id === 3) ?? assert.fail()).stop();
+  let text = await health();
+  while (!text.includes('orders-0')) text = await health();
+  assert.match(text, /hint: start broker 3: /);
+  assert.match(await health('-o', 'json'), /"brokersToStart": ?\[\s*3\s*\]/);
+});

@@ -1,0 +1,45 @@
+/**
+ * Detects a leader that lacks entries which this node knows to be committed.
+ *
+ * Raft rules that out (leader completeness, paper §5.4) as long as no voter forgets what it has acknowledged. A voter that is
+ * restored from an old copy does forget, and can elect a leader together with a voter that lags. This node may then have the
+ * only copy of the missing entries, so it keeps its log and stops taking part in the quorum.
+ */
+
+import type { RaftIndex, Term } from '@jackdaw/base';
+import type { RaftLog } from './log.ts';
+import type { Append, Heartbeat, InstallSnapshot, TimeoutNow } from './messages.ts';
+import type { Entry } from './types.ts';
+
+/** Whether the message contradicts the committed entries. Its term must not be older than this node's. */
+export function contradictsCommitted(log: RaftLog, message: Append | Heartbeat | InstallSnapshot | TimeoutNow): boolean {
+  switch (message.kind) {
+    case 'append':
+      return (
+        isImpossible(log, message.prevIndex, message.prevTerm) ||
+        message.entries.some((entry) => isImpossible(log, entry.index, entry.term) || hasOtherContent(log, entry))
+      );
+    case 'heartbeat':
+      return isImpossible(log, message.commitIndex, message.commitTerm);
+    case 'snapshot':
+      return isImpossible(log, message.snapshot.metadata.index, message.snapshot.metadata.term);
+    case 'timeoutNow':
+      return false;
+  }
+}
+
+/** Whether a log that contains the committed entries cannot have `term` at `index`. Terms never decrease within a log. */
+function isImpossible(log: RaftLog, index: RaftIndex, term: Term): boolean {
+  const commitTerm = log.term(log.commitIndex) ?? term;
+  if (index > log.commitIndex) return term < commitTerm;
+  const ownTerm = log.term(index);
+  return ownTerm === null ? term > commitTerm : term !== ownTerm;
+}
+
+/** A restored voter has also forgotten its votes, so two histories can use the same term. */
+function hasOtherContent(log: RaftLog, entry: Entry): boolean {
+  if (entry.index > log.commitIndex || entry.index < log.firstIndex()) return false;
+  const [own] = log.entriesFrom(entry.index, 1);
+  if (own?.kind !== 'normal' || entry.kind !== 'normal') return own?.kind !== entry.kind;
+  return own.data.length !== entry.data.length || own.data.some((byte, i) => byte !== entry.data[i]);
+}
