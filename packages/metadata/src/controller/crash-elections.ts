@@ -19,7 +19,9 @@ import type { ControllerEvent } from './events.ts';
 import { mostCompleteLog, type LogPosition, type ReplicaLog } from './log-comparison.ts';
 import type { PartitionChangeInput } from './partition-change.ts';
 
-export interface CrashElection extends Pick<PartitionChangeInput, 'topicId' | 'partitionId' | 'registration' | 'mayLead'> {
+type LeaderlessPartition = Pick<PartitionChangeInput, 'topicId' | 'partitionId' | 'registration' | 'mayLead'>;
+
+export interface CrashElection extends LeaderlessPartition {
   readonly candidate: NodeId;
   /** Whether the metadata says that the candidate has every committed record. */
   readonly isEligible: boolean;
@@ -39,8 +41,6 @@ interface PendingElection extends PartitionId {
   /** The broker epoch of the candidate that the deadline belongs to. */
   candidateEpoch: number;
   deadlineMs: number;
-  /** The stopped brokers that the election was last reported to be waiting for. */
-  blockedBy: readonly NodeId[];
   readonly positions: Map<NodeId, { readonly brokerEpoch: number; readonly position: LogPosition }>;
 }
 
@@ -57,7 +57,8 @@ export class CrashElections {
   readonly #brokers = new Map<NodeId, { readonly brokerEpoch: number; readonly recoveryFlags: number }>();
   /** At most one for each partition without a leader. */
   readonly #pending = new Map<string, PendingElection>();
-  readonly #events: ControllerEvent[] = [];
+  /** One event for each set of brokers that elections are waiting for. */
+  readonly #events = new Map<string, ControllerEvent>();
   #nextRetryMs = Number.NEGATIVE_INFINITY;
 
   constructor(image: MetadataImage, heartbeats: BrokerHeartbeats, timeoutMs: number) {
@@ -99,9 +100,19 @@ export class CrashElections {
     return true;
   }
 
-  /** Returns an event for each election that has begun to wait for other brokers since the last call. */
+  /** Called for a partition that still has no leader. Reports it if a replica is running, but the candidates are down. */
+  onLeaderless(partition: LeaderlessPartition): void {
+    const { replicas, elr, lastKnownElr } = partition.registration;
+    const candidates = elr.length > 0 ? elr : lastKnownElr.slice(0, 1);
+    if (replicas.some(partition.mayLead) && !candidates.some((id) => this.#image.isActiveBroker(id) || partition.mayLead(id)))
+      this.#reportBlocked(partition, candidates);
+  }
+
+  /** Returns the events for the elections that were found to be blocked since the last call. */
   takeEvents(): ControllerEvent[] {
-    return this.#events.splice(0);
+    const events = [...this.#events.values()];
+    this.#events.clear();
+    return events;
   }
 
   /** Returns the replica to elect, or `noLeader` if the election has to wait. */
@@ -128,7 +139,7 @@ export class CrashElections {
       const isRunning = (id: NodeId): boolean => this.#heartbeats.metadataIndexOf(id) >= 0;
       if (needsAllReplicas)
         this.#reportBlocked(
-          pending,
+          election,
           missing.filter((id) => !isRunning(id)),
         );
       // A replica outside the ELR may lack the same records as the candidate, so it cannot stand in for a missing ELR member.
@@ -141,12 +152,10 @@ export class CrashElections {
     return best.brokerId;
   }
 
-  #reportBlocked(pending: PendingElection, brokerIds: readonly NodeId[]): void {
-    const { topicId, partition: partitionId, blockedBy } = pending;
-    pending.blockedBy = brokerIds;
-    if (brokerIds.length === 0 || brokerIds.join() === blockedBy.join()) return;
+  #reportBlocked({ topicId, partitionId }: LeaderlessPartition, brokerIds: readonly NodeId[]): void {
+    if (brokerIds.length === 0 || this.#events.has(brokerIds.join())) return;
     const topicName = this.#image.topicsById.get(topicId)?.name ?? '';
-    this.#events.push({ type: 'election-blocked', topicId, topicName, partitionId, brokerIds });
+    this.#events.set(brokerIds.join(), { type: 'election-blocked', topicId, topicName, partitionId, brokerIds });
   }
 
   #pendingFor({ topicId, partitionId: partition, registration, candidate, nowMs }: CrashElection): PendingElection {
@@ -155,7 +164,7 @@ export class CrashElections {
     const leaderEpoch = registration.leaderEpoch + (registration.leader === noLeader ? 0 : 1);
     let pending = this.#pending.get(key);
     if (pending?.leaderEpoch !== leaderEpoch) {
-      pending = { topicId, partition, leaderEpoch, candidateEpoch: -1, deadlineMs: nowMs, blockedBy: [], positions: new Map() };
+      pending = { topicId, partition, leaderEpoch, candidateEpoch: -1, deadlineMs: nowMs, positions: new Map() };
       this.#pending.set(key, pending);
     }
     if (pending.candidateEpoch !== this.#epochOf(candidate)) {

@@ -114,6 +114,7 @@ export class Decision {
       elrEnabled: this.#image.isElrEnabled(),
       defaultDirectory: (id) => defaultDirectory(this.#image, id),
     });
+    if (change === null && before.leader < 0) crashElections.onLeaderless(partition);
     if (change === null) return null;
     const after = mergePartitionChange(before, change.record);
     this.#changed.set(partitionKey(topic.id, partitionId), after);

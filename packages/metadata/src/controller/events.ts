@@ -47,7 +47,7 @@ export type ControllerEvent =
       /** The candidate that was passed over, because its log is shorter than the new leader's (A30). */
       readonly shorterReplica?: NodeId;
     })
-  /** The election waits, without a timeout, for the replicas on these brokers, which are down (A30). */
+  /** This election, and possibly others, wait without a timeout for the replicas on these brokers, which are down (A30). */
   | (PartitionName & { readonly type: 'election-blocked'; readonly brokerIds: readonly NodeId[] })
   | (PartitionName & {
       readonly type: 'isr-shrunk' | 'isr-expanded';

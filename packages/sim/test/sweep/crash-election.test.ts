@@ -230,6 +230,10 @@ test('A30: a replica that had fallen behind is not elected while an intact one i
         damage(sweep.victim.disk);
         startInOrder(sweep, [4, 1, 3]);
         sweep.run(15_000);
+        assert.ok(
+          sweep.lines.some((line) => line.includes('start broker 2.')),
+          `min ISR ${minIsr}`,
+        );
         startInOrder(sweep, [2]);
         assert.deepEqual(readAll(sweep), values(20));
       });
