@@ -14,17 +14,8 @@ import type { ClusterNetwork, NetworkKind } from './network/network.ts';
 import { NodeProcess, type Crash, type LaunchCommand } from './node-process.ts';
 import { freePorts } from '@jackdaw/testing';
 import { jackdaw } from './sides/jackdaw.ts';
-import type { Side } from './sides/side.ts';
+import type { Side, BrokerLayout } from './sides/side.ts';
 import { HopelessError, waitFor } from './wait.ts';
-
-export interface BrokerLayout {
-  readonly nodeId: number;
-  readonly host: string;
-  readonly port: number;
-  readonly controllerPort: number;
-  readonly dataDir: string;
-  readonly outputFile: string;
-}
 
 export interface ClusterOptions {
   /** The number of brokers. Defaults to 3. */

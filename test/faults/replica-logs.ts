@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { batchCrc, eachBatch, isValidCrc, readBatchHeader } from '@jackdaw/protocol';
-import type { BrokerLayout } from './cluster.ts';
+import type { BrokerLayout } from './sides/side.ts';
 
 /** Returns a description of each difference between replicas. Empty if all logs are identical. */
 export function compareReplicas(brokers: readonly BrokerLayout[], topic: string, partitions: number): string[] {

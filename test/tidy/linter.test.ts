@@ -50,6 +50,15 @@ test('the linter rejects each banned construct exactly where it is banned', () =
   assert.deepEqual(wrong, []);
 });
 
+test('the linter rejects an import cycle that consists only of types', () => {
+  const importing = (name: string): string => `import type { T as U } from './${name}.ts'; export interface T { next: U }`;
+  const files = new Map([
+    [`${library}/a.ts`, importing('b')],
+    [`${library}/b.ts`, importing('a')],
+  ]);
+  assert.deepEqual(rejectedFiles(files), new Set(files.keys()));
+});
+
 /** Lints the files with the repository's configuration, without types, and returns the paths that have errors. */
 function rejectedFiles(files: ReadonlyMap<string, string>): Set<string> {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-lint-'));

@@ -7,21 +7,8 @@
 import type { Argv } from 'yargs';
 import type { Cluster } from '@jackdaw/client';
 import type { ExitCode } from './failure.ts';
+import type { GlobalArgs } from './global-args.ts';
 import type { Output } from './output/output.ts';
-
-/** The global options, as parsed by yargs. */
-export interface GlobalArgs {
-  readonly 'bootstrap-server': string | undefined;
-  readonly profile: string | undefined;
-  readonly 'command-config': string | undefined;
-  readonly 'command-property': string[] | undefined;
-  readonly output: string | undefined;
-  readonly quiet: boolean;
-  readonly verbose: boolean;
-  readonly color: boolean;
-  readonly timeout: string;
-  readonly yes: boolean;
-}
 
 export interface ConnectOptions {
   /** Loads the compression codecs, for commands that read or write records. */

@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
-import type { GlobalArgs } from './command.ts';
+import type { GlobalArgs } from './global-args.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
 

@@ -5,9 +5,10 @@
  * selection. The command runs after parsing, so that its failures are not mistaken for usage errors.
  */
 import yargs, { type Argv } from 'yargs';
-import type { Command, CommandEntry, GlobalArgs } from './command.ts';
+import type { Command, CommandEntry } from './command.ts';
 import { examplesText } from './examples.ts';
 import { UsageError } from './failure.ts';
+import type { GlobalArgs } from './global-args.ts';
 import { flag, repeated, text } from './input/options.ts';
 import { groups, namesOf, singles } from './manifest.ts';
 import { outputFormats } from './output/output.ts';

@@ -6,8 +6,9 @@
  */
 import type { Cluster } from '@jackdaw/client';
 import { loadCodecs } from './broker-package.ts';
+import type { GlobalArgs } from './global-args.ts';
 import { bareInvocation, invocationOf } from './invocation.ts';
-import type { ConnectOptions, Context, GlobalArgs } from './command.ts';
+import type { ConnectOptions, Context } from './command.ts';
 import { CommandError, describeFailure, exitCodes, failureLines, MissingName, UsageError, type ExitCode } from './failure.ts';
 import { nearestName } from './input/suggest.ts';
 import { parseDuration } from './input/quantities.ts';

@@ -4,8 +4,9 @@
 import type { Argv } from 'yargs';
 import type { LoadedConfig } from '@jackdaw/broker';
 import { fromBroker } from './broker-package.ts';
-import type { Context, GlobalArgs } from './command.ts';
+import type { Context } from './command.ts';
 import { CommandError, exitCodes, UsageError } from './failure.ts';
+import type { GlobalArgs } from './global-args.ts';
 import { integer, repeated, text } from './input/options.ts';
 import { instanceSettings } from './server-instance.ts';
 

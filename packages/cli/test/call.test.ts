@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { GlobalArgs } from '../src/global-args.ts';
 import { invocationOf, completeCommand, shellQuote, expandCommands } from '../src/invocation.ts';
-import type { GlobalArgs } from '../src/command.ts';
 import { jackdaw } from './jackdaw-process.ts';
 
 const args: GlobalArgs = {

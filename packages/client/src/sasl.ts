@@ -7,7 +7,6 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { apis } from '@jackdaw/protocol';
-import type { Connection } from './connection.ts';
 import { ConnectionError, expectSuccess } from './errors.ts';
 import type { PasswordLogin, SaslOptions } from './options.ts';
 import {
@@ -19,12 +18,19 @@ import {
   serverSignature,
   type ScramMechanism,
 } from './security/scram.ts';
+import type { Api } from './wire.ts';
 
 /** The maximum SCRAM iteration count, so that a malicious server cannot exhaust the client's CPU. */
 const maxIterations = 1_000_000;
 
+/** The part of a connection that authentication uses. */
+interface SaslConnection {
+  readonly address: string;
+  call<Draft, Body>(api: Api<Draft, Body>, draft: Draft): Promise<Body>;
+}
+
 /** Authenticates the connection. Returns the session lifetime in milliseconds, or 0 if the session does not expire. */
-export async function authenticate(connection: Connection, sasl: SaslOptions): Promise<number> {
+export async function authenticate(connection: SaslConnection, sasl: SaslOptions): Promise<number> {
   const handshake = await connection.call(apis.saslHandshake, { mechanism: sasl.mechanism });
   expectSuccess(
     handshake.errorCode,
@@ -36,12 +42,12 @@ export async function authenticate(connection: Connection, sasl: SaslOptions): P
 }
 
 /** Sends a bearer token. If the server rejects it, RFC 7628 has the client acknowledge that before it receives the error. */
-async function sendBearerToken(connection: Connection, token: string): Promise<SaslResponse> {
+async function sendBearerToken(connection: SaslConnection, token: string): Promise<SaslResponse> {
   const response = await exchange(connection, Buffer.from(`n,,\u0001auth=Bearer ${token}\u0001\u0001`));
   return response.bytes.length === 0 ? response : await exchange(connection, Buffer.of(1));
 }
 
-async function scram(connection: Connection, login: PasswordLogin, mechanism: ScramMechanism): Promise<number> {
+async function scram(connection: SaslConnection, login: PasswordLogin, mechanism: ScramMechanism): Promise<number> {
   const clientNonce = randomBytes(24).toString('base64url');
   const extension = login.isDelegationToken === true ? ',tokenauth=true' : '';
   const firstBare = `n=${scramName(login.username)},r=${clientNonce}${extension}`;
@@ -80,7 +86,7 @@ interface SaslResponse {
   readonly lifetimeMs: number;
 }
 
-async function exchange(connection: Connection, authBytes: Buffer): Promise<SaslResponse> {
+async function exchange(connection: SaslConnection, authBytes: Buffer): Promise<SaslResponse> {
   const response = await connection.call(apis.saslAuthenticate, { authBytes });
   expectSuccess(response.errorCode, response.errorMessage);
   return { bytes: Buffer.from(response.authBytes), lifetimeMs: response.sessionLifetimeMs };

@@ -39,7 +39,8 @@ import { ChangeFeed } from './change-feed.ts';
 import { OverviewFeed } from './overview-feed.ts';
 import { permissionsOf } from './permissions.ts';
 import { routes } from './routes/routes.ts';
-import { importMissedEvents, type SeenEvents } from './timeline/missed-events.ts';
+import type { SeenEvents } from './timeline/cluster-event.ts';
+import { importMissedEvents } from './timeline/missed-events.ts';
 import { Timeline } from './timeline/timeline.ts';
 
 const apiPrefix = '/api/v1';

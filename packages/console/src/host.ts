@@ -7,7 +7,7 @@ import type { BrokerSocket } from '@jackdaw/client';
 import type { BrokerState, ClusterState, LargeBatches, PartitionState, TopicState } from '@jackdaw/http';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
-import type { SeenEvents } from './timeline/missed-events.ts';
+import type { SeenEvents } from './timeline/cluster-event.ts';
 import type { ScannedPart, ScanRequest } from './messages/scan.ts';
 
 /** An ACL binding, with Kafka's numeric codes. */

@@ -17,8 +17,7 @@ export type {
 } from './stats/stats.ts';
 export { HistoryRing, historyStepMs, type Counters } from './stats/history.ts';
 export type * from './host.ts';
-export type { ClusterEvent } from './timeline/cluster-event.ts';
-export type { SeenEvents } from './timeline/missed-events.ts';
+export type { ClusterEvent, SeenEvents } from './timeline/cluster-event.ts';
 export { Scanner, type ScannedPart, type ScanRequest } from './messages/scan.ts';
 export type {
   AclRow,

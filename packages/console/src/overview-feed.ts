@@ -8,7 +8,7 @@ import type { PartitionCounts } from './stats/partition-counts.ts';
 import type { ConsoleHost } from './host.ts';
 import type { ChangeFeed } from './change-feed.ts';
 import { overviewOf } from './routes/health.ts';
-import { settledHistory } from './routes/overview.ts';
+import { settledHistory } from './stats/settled-history.ts';
 
 export interface OverviewFeedOptions {
   readonly host: ConsoleHost;

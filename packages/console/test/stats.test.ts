@@ -1,11 +1,11 @@
 /** Tests aggregating the brokers' statistics into sizes, rates, lag and history. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { settledHistory } from '../src/stats/settled-history.ts';
 import type { TopicStats } from '../src/stats/stats.ts';
 import { HistoryRing } from '../src/stats/history.ts';
 import { ShareProgress } from '../src/stats/share-progress.ts';
 import { TopicTable } from '../src/stats/topic-table.ts';
-import { settledHistory } from '../src/routes/overview.ts';
 
 /** Builds a leader's report from end offsets by partition. Each partition starts at offset 10 and has one byte per record. */
 function leaderReport(ends: Readonly<Record<number, number>>, bytesIn = 0): TopicStats {

@@ -12,7 +12,7 @@ import { heartbeat } from './classic/heartbeat.ts';
 import { joinGroup } from './classic/join-group.ts';
 import { leaveGroup } from './classic/leave-group.ts';
 import { syncGroup } from './classic/sync-group.ts';
-import type { Partitions } from './consumer/assignor.ts';
+import type { Partitions } from './consumer/assignors/input.ts';
 import { describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat } from './consumer/heartbeat.ts';
 import { continueMatching } from './consumer/patterns.ts';

@@ -4,6 +4,7 @@
  *
  * They do no I/O. Their inputs are requests, time and append results, and their outputs are responses, appends and events.
  */
+export type { AssignorInput, AssignorMember, AssignorTopic, Partitions } from './consumer/assignors/input.ts';
 export type { DescribedConsumerGroup, DescribedShareGroup, OffsetFetchOfGroup } from './messages.ts';
 export { partitionFor } from './partition-for.ts';
 export {
@@ -36,14 +37,7 @@ export {
 export type { GroupShardApi, Reply } from './shard-api.ts';
 export { GroupShard } from './group-shard.ts';
 export { offsetFetchGroupsOf, offsetFetchResponseOf } from './offsets/offset-fetch.ts';
-export {
-  assignors,
-  type Assignor,
-  type AssignorInput,
-  type AssignorMember,
-  type AssignorTopic,
-  type Partitions,
-} from './consumer/assignor.ts';
+export { assignors, type Assignor } from './consumer/assignor.ts';
 export { compilePattern, type SubscriptionPattern } from './consumer/subscription-pattern.ts';
 export { maxMemberIdLength, maxTickIntervalMs } from './limits.ts';
 export { transactionStatuses } from './transactions/transaction-records.ts';

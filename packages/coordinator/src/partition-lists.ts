@@ -1,7 +1,7 @@
 /**
  * Converts topic partitions between the maps used in group state and the lists used in messages and records.
  */
-import type { Partitions } from './consumer/assignor.ts';
+import type { Partitions } from './consumer/assignors/input.ts';
 import type { TopicResolver } from './types.ts';
 
 export interface ListedTopic {

@@ -18,7 +18,7 @@ import {
   ProtocolError,
   zeroUuid,
 } from '@jackdaw/protocol';
-import type { ClassicGroup } from './classic/group.ts';
+import type { ClassicGroupView } from './classic/group-view.ts';
 import { metadataFor } from './classic/member.ts';
 import { decodeConsumerGroupRecord } from './consumer/group-record-codec.ts';
 import type { ConsumerGroupRecord } from './consumer/group-record.ts';
@@ -54,7 +54,7 @@ export function offsetCommitRecord(key: OffsetKey, value: CommittedOffset | null
 }
 
 /** Encodes the group's current state, with the given assignments by member id. */
-export function groupMetadataRecord(group: ClassicGroup, assignments: ReadonlyMap<string, Uint8Array>): CoordinatorRecord {
+export function groupMetadataRecord(group: ClassicGroupView, assignments: ReadonlyMap<string, Uint8Array>): CoordinatorRecord {
   const members = Array.from(group.members.values(), (member) => ({
     memberId: member.memberId,
     groupInstanceId: member.groupInstanceId,
@@ -79,7 +79,7 @@ export function groupMetadataRecord(group: ClassicGroup, assignments: ReadonlyMa
 }
 
 /** Encodes the record that persists a new group before its first generation. */
-export function newGroupRecord(group: ClassicGroup): CoordinatorRecord {
+export function newGroupRecord(group: ClassicGroupView): CoordinatorRecord {
   return groupRecord(group.groupId, {
     protocolType: '',
     generation: 0,

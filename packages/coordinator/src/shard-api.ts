@@ -5,7 +5,7 @@
  * request, or resignation). Replies must not throw; the broker only queues them.
  */
 import type { ErrorCode } from '@jackdaw/protocol';
-import type { Partitions } from './consumer/assignor.ts';
+import type { Partitions } from './consumer/assignors/input.ts';
 import type {
   AlterShareGroupOffsetsRequest,
   AlterShareGroupOffsetsResponse,

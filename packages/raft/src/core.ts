@@ -9,11 +9,11 @@
  */
 
 import { assert, type NodeId, type RaftIndex, type Term, buggify } from '@jackdaw/base';
+import type { RaftOptions } from './driver-contract.ts';
 import { RaftLog } from './log.ts';
-import type { Duplicate } from './duplicates.ts';
 import type { RaftMessage } from './messages.ts';
-import type { Progress } from './progress.ts';
-import type { Divergence, HardState, RaftOptions, RaftRole, ReadOutcome, VoterChange, VoterChangeState } from './types.ts';
+import type { Duplicate, Progress } from './progress.ts';
+import type { Divergence, HardState, RaftRole, ReadOutcome, VoterChange, VoterChangeState } from './types.ts';
 
 export interface PendingRead {
   readonly readId: number;

@@ -17,11 +17,6 @@ import type { LeaderState, RaftCore } from './core.ts';
 import { maxObservers, observerSilentElections } from './limits.ts';
 import type { Progress } from './progress.ts';
 
-export interface Duplicate {
-  readonly id: NodeId;
-  readonly progress: Progress;
-}
-
 interface Sender {
   readonly from: NodeId;
   readonly directoryId: string;

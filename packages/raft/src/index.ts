@@ -1,8 +1,9 @@
 /**
  * The metadata quorum's Raft state machine, without I/O. Start reading at raft-node.ts (the driver's API), then core.ts (the
- * state). types.ts and messages.ts define the data types.
+ * state). types.ts, messages.ts and driver-contract.ts define the data types.
  */
 
+export type { RaftOptions, Ready } from './driver-contract.ts';
 export { entryBytes, identitiesOfVoters, votingIds } from './entries.ts';
 export type {
   Append,
@@ -34,12 +35,10 @@ export type {
   PeerStatus,
   ProgressState,
   ProposeResult,
-  RaftOptions,
   RaftRole,
   RaftStatus,
   ReadOutcome,
   ReadRequestResult,
-  Ready,
   Snapshot,
   SnapshotMetadata,
   SoftState,

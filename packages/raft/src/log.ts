@@ -9,9 +9,10 @@
  */
 
 import { assert, expectDefined, type RaftIndex, type Term, sometimes } from '@jackdaw/base';
+import type { RaftOptions } from './driver-contract.ts';
 import { entryBytes, totalBytes } from './entries.ts';
 import type { RaftStorage } from './storage.ts';
-import type { Entry, RaftOptions, Snapshot, SnapshotMetadata } from './types.ts';
+import type { Entry, Snapshot, SnapshotMetadata } from './types.ts';
 import { VoterHistory, type VotersInForce } from './voter-history.ts';
 
 export class RaftLog {

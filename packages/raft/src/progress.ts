@@ -8,8 +8,13 @@
  * Invariant: matchIndex < nextIndex, and matchIndex never decreases unless the peer loses data.
  */
 
-import { assert, buggify, type RaftIndex, sometimes } from '@jackdaw/base';
+import { assert, buggify, type RaftIndex, sometimes, type NodeId } from '@jackdaw/base';
 import type { ProgressState } from './types.ts';
+
+export interface Duplicate {
+  readonly id: NodeId;
+  readonly progress: Progress;
+}
 
 /** Appends that were sent and not acknowledged, oldest first. */
 class Inflights {

@@ -14,6 +14,7 @@
 
 import { assert, type NodeId, type RaftIndex, sometimes } from '@jackdaw/base';
 import { createCore, hardStateOf, type RaftCore } from './core.ts';
+import type { RaftOptions, Ready } from './driver-contract.ts';
 import { progressOf } from './duplicates.ts';
 import { mayCampaign, onNodeGone, onVotePersisted, startPreElection } from './elections.ts';
 import { entryBytes } from './entries.ts';
@@ -28,10 +29,8 @@ import type {
   Divergence,
   HardState,
   ProposeResult,
-  RaftOptions,
   RaftStatus,
   ReadRequestResult,
-  Ready,
   Snapshot,
   SoftState,
   VoterChange,

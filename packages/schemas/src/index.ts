@@ -9,7 +9,8 @@ export { exactJsonText, limitedJsonText, parseExactJson } from './data/exact-jso
 export { InvalidDataError } from './data/invalid-data-error.ts';
 export { avroFormat, storedAvroFormat } from './avro/avro-format.ts';
 export { InvalidSchemaError } from './invalid-schema-error.ts';
-export type { SchemaContent, SchemaReference } from './registry/contents.ts';
+export type { SchemaReference } from './registry/content-fields.ts';
+export type { SchemaContent } from './registry/contents.ts';
 export type { Decision, Steps } from './registry/decision.ts';
 export { deleteSubject, deleteVersion } from './registry/delete.ts';
 export type { Md5 } from './registry/guid.ts';
@@ -28,8 +29,9 @@ export {
 export type { RegistryRecord, Scope } from './registry/records.ts';
 export { lookUp, problemsOf, register, registeredAs, type Registered, type SchemaRequest } from './registry/register.ts';
 export { errorCodes, RegistryError, registryErrors } from './registry/registry-error.ts';
-export { RegistryState, type SchemaVersion } from './registry/registry-state.ts';
+export { RegistryState } from './registry/registry-state.ts';
 export { latestVersion, type Formats } from './registry/schema-parser.ts';
+export type { SchemaVersion } from './registry/schema-version.ts';
 export {
   configFor,
   deleteConfig,

@@ -5,9 +5,9 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Prng } from '@jackdaw/base';
-import type { BrokerLayout } from '../cluster.ts';
 import type { LaunchCommand } from '../node-process.ts';
 import { compileLibrary, withLibrary } from '../preload/compile.ts';
+import type { BrokerLayout } from '../sides/side.ts';
 import { readJournal } from './journal.ts';
 import { cutPower, type UndoReport } from './undo.ts';
 

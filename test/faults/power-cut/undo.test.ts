@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { Prng } from '@jackdaw/base';
-import type { BrokerLayout } from '../cluster.ts';
 import { whyNoLibraries } from '../preload/compile.ts';
+import type { BrokerLayout } from '../sides/side.ts';
 import { buildShim, cutPowerOf, underShim } from './shim.ts';
 import { withoutChanges } from './undo.ts';
 

@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import type { BrokerLayout } from '../cluster.ts';
+import type { BrokerLayout } from '../sides/side.ts';
 import { whyNoLibraries } from './compile.ts';
 import { buildMisbehaviour, misbehave, shiftClock, struckOf, underMisbehaviour } from './misbehave.ts';
 

@@ -6,8 +6,8 @@ import { closeSync, existsSync, openSync, readSync, writeFileSync, writeSync } f
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { BrokerLayout } from '../cluster.ts';
 import type { LaunchCommand } from '../node-process.ts';
+import type { BrokerLayout } from '../sides/side.ts';
 import { compileLibrary, withLibrary } from './compile.ts';
 
 const source = fileURLToPath(new URL('../../../../test/faults/preload/misbehave.c', import.meta.url));

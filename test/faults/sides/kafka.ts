@@ -8,8 +8,7 @@ import { dirname, join } from 'node:path';
 import { installJava } from '../../peer/java.ts';
 import { kafkaBrokerArguments, kafkaFormatArguments, kafkaProperties } from '../../peer/kafka-node.ts';
 import { MissingProgramError } from '../../peer/missing-program.ts';
-import type { BrokerLayout } from '../cluster.ts';
-import { cleanEnvironment, nodeSettings, type Side } from './side.ts';
+import { cleanEnvironment, nodeSettings, type Side, type BrokerLayout } from './side.ts';
 
 export const kafka: Side = {
   name: 'kafka',

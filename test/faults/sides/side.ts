@@ -4,8 +4,16 @@
  * To the harness, a broker is a process with two ports and a data directory. A side prepares that directory and supplies the
  * command. Leaders, controllers and ISRs are queried through the Kafka protocol, which both support.
  */
-import type { BrokerLayout } from '../cluster.ts';
 import type { LaunchCommand } from '../node-process.ts';
+
+export interface BrokerLayout {
+  readonly nodeId: number;
+  readonly host: string;
+  readonly port: number;
+  readonly controllerPort: number;
+  readonly dataDir: string;
+  readonly outputFile: string;
+}
 
 export type SideName = 'jackdaw' | 'kafka';
 

@@ -13,7 +13,7 @@ import type { Invocation } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
 import { identityOf, isWindows, signalProcess, stateOf, type ProcessIdentity } from './process-identity.ts';
 import { securityFile, withOwnLogin } from './security.ts';
-import type { DevBroker, DevState } from './state.ts';
+import type { DevBroker, DevState } from './state-format.ts';
 import { createRunFile, stopFileOf, type RunFile } from './windows-process.ts';
 
 /** How long a broker may take to stop before it is killed. */

@@ -6,7 +6,8 @@ import type { Context } from '../command.ts';
 import { CommandError } from '../failure.ts';
 import { stateOf } from './process-identity.ts';
 import { clientSecurity, loginOfClients } from './security.ts';
-import { bootstrapOf, type DevState } from './state.ts';
+import type { DevState } from './state-format.ts';
+import { bootstrapOf } from './state.ts';
 
 /** Connects to the running brokers, runs `work` and closes the connection. */
 export async function withCluster<Result>(

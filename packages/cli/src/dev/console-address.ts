@@ -1,7 +1,7 @@
 /**
  * Derives the URLs of a development cluster's console, admin server and schema registry from its ports and `--set` overrides.
  */
-import type { DevState } from './state.ts';
+import type { DevState } from './state-format.ts';
 
 export interface AdminAddress {
   /** The URL of the admin server, which serves metrics and health checks. */

@@ -4,7 +4,7 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatBytes } from '../input/quantities.ts';
-import type { DevBroker } from './state.ts';
+import type { DevBroker } from './state-format.ts';
 
 export interface Contents {
   /** The topic names, excluding internal topics. */

@@ -9,7 +9,8 @@ import { Cluster } from '@jackdaw/client';
 import { shellQuote } from '../invocation.ts';
 import { CommandError } from '../failure.ts';
 import { stateOf } from './process-identity.ts';
-import { originalOf, type DevState } from './state.ts';
+import type { DevState } from './state-format.ts';
+import { originalOf } from './state.ts';
 
 /** The probe timeout. A local broker responds within milliseconds, so anything slower is stuck or not a broker. */
 const timeoutMs = 2_000;

@@ -7,13 +7,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { removeFile } from '@jackdaw/log/system-files';
-import type { DevBroker, DevState } from './state.ts';
-
-export interface Home {
-  readonly path: string;
-  /** The device and inode numbers, which survive a move but differ in a copy. Empty if unknown. */
-  readonly id: string;
-}
+import type { DevBroker, DevState, Home } from './state-format.ts';
 
 export function thisHome(directory: string): Home {
   return { path: realpathOf(directory), id: idOf(directory) };

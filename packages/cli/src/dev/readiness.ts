@@ -10,7 +10,8 @@ import { CommandError } from '../failure.ts';
 import { logTail } from './broker-process.ts';
 import { stateOf } from './process-identity.ts';
 import { clientSecurity } from './security.ts';
-import { bootstrapOf, type DevBroker, type DevState } from './state.ts';
+import type { DevBroker, DevState } from './state-format.ts';
+import { bootstrapOf } from './state.ts';
 
 const checkIntervalMs = 100;
 /** A generous timeout, because a broker under load responds slowly. */

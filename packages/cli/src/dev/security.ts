@@ -22,7 +22,8 @@ import { retryIfDenied, removeFile } from '@jackdaw/log/system-files';
 import { parseProperties } from '../input/properties.ts';
 import { securityOptions } from '../input/security.ts';
 import { propertiesText, writeSecretFiles } from '../security/secret-files.ts';
-import { bootstrapOf, type DevState } from './state.ts';
+import type { DevState } from './state-format.ts';
+import { bootstrapOf } from './state.ts';
 
 const hosts = ['localhost', '127.0.0.1', '::1'];
 export const administrator = 'admin';

@@ -5,7 +5,7 @@
 import { CommandError } from '../failure.ts';
 import { voterCount } from './broker-process.ts';
 import { stateOf } from './process-identity.ts';
-import type { DevState } from './state.ts';
+import type { DevState } from './state-format.ts';
 
 export interface MissingVoters {
   readonly count: number;

@@ -2,8 +2,8 @@
  * Parses scheduled record arguments in the PARTITION:OFFSET form that `schedule list` prints.
  */
 import type { Argv } from 'yargs';
-import type { GlobalArgs } from '../command.ts';
 import { UsageError } from '../failure.ts';
+import type { GlobalArgs } from '../global-args.ts';
 
 interface RecordArgs extends GlobalArgs {
   readonly topic: string;

@@ -6,7 +6,8 @@ import { test } from 'node:test';
 import { loadConfig } from '@jackdaw/broker';
 import { brokerEnvironment } from '../../src/dev/broker-environment.ts';
 import { brokerSettings } from '../../src/dev/broker-process.ts';
-import { brokerPaths, type DevState } from '../../src/dev/state.ts';
+import type { DevState } from '../../src/dev/state-format.ts';
+import { brokerPaths } from '../../src/dev/state.ts';
 
 const broker = { id: 2, port: 9093, grpcPort: 9193, adminPort: 9645, ...brokerPaths('/data', 2), process: null };
 const state: DevState = { version: 1, clusterId: 'c', sets: [], brokers: [{ ...broker, id: 1 }, broker] };

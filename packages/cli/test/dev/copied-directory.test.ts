@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { freePorts } from '@jackdaw/testing';
 import { identityOf, type ProcessIdentity } from '../../src/dev/process-identity.ts';
-import { originalOf, readState, writeState, type DevState } from '../../src/dev/state.ts';
+import type { DevState } from '../../src/dev/state-format.ts';
+import { originalOf, readState, writeState } from '../../src/dev/state.ts';
 import { jackdaw } from '../jackdaw-process.ts';
 
 function temporary(context: TestContext): string {

@@ -12,7 +12,8 @@ import { test } from 'node:test';
 import { brokerSettings, voterCount } from '../../src/dev/broker-process.ts';
 import { choosePorts } from '../../src/dev/ports.ts';
 import { identityOf, parseProcStat, signalProcess, stateOf } from '../../src/dev/process-identity.ts';
-import { expectBroker, readState, updateBroker, writeState, type DevState } from '../../src/dev/state.ts';
+import type { DevState } from '../../src/dev/state-format.ts';
+import { expectBroker, readState, updateBroker, writeState } from '../../src/dev/state.ts';
 
 function stateOfTwo(directory: string): DevState {
   const brokers = [1, 2].map((id) => ({

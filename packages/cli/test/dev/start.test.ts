@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePorts } from '@jackdaw/testing';
-import { brokerPaths, type DevBroker } from '../../src/dev/state.ts';
+import type { DevBroker } from '../../src/dev/state-format.ts';
+import { brokerPaths } from '../../src/dev/state.ts';
 import { missingVoters } from '../../src/dev/voters.ts';
 import { jackdaw, type Finished } from '../jackdaw-process.ts';
 

@@ -8,16 +8,13 @@
 import { isAbsolute, normalize, sep } from 'node:path';
 import { javaProperties } from './java-properties.ts';
 import { parsePropertiesFile } from './properties-file.ts';
+import type { Resolved } from './resolved.ts';
 
 export interface ProviderSources {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Throws when the file cannot be read. */
   readonly readFile: (path: string) => string;
 }
-
-export type Resolved =
-  /** `isSame` is true if the text contained no references. */
-  { readonly ok: true; readonly value: string; readonly isSame: boolean } | { readonly ok: false; readonly error: string };
 
 type Found = { readonly ok: true; readonly value: string } | { readonly ok: false; readonly error: string };
 type Provider = (argument: string) => Found;

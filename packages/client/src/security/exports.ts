@@ -5,7 +5,7 @@
 export { accessTokens, type TokenSource } from './access-token.ts';
 export { openSslCipher, protocolRange } from './ciphers.ts';
 export { clientSecurity, ClientSecurityError } from './client-security.ts';
-export { ConfigProviders, type ProviderSources, type Resolved } from './config-providers.ts';
+export { ConfigProviders, type ProviderSources } from './config-providers.ts';
 export { HttpError, requestJson, type JsonRequest } from './http-json.ts';
 export { JaasError, parseJaasFile, parseJaasLine, type LoginModule } from './jaas.ts';
 export { expandJavaProperties, javaProperties } from './java-properties.ts';
@@ -18,6 +18,7 @@ export {
   type ParsedValue,
   type PropertyEntry,
 } from './properties-file.ts';
+export type { Resolved } from './resolved.ts';
 export {
   clientProof,
   isScramMechanism,

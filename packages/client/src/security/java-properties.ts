@@ -2,7 +2,7 @@
  * Reads Java system properties from variables such as `KAFKA_OPTS`, and expands `${name}` in JAAS files. Existing Kafka
  * deployments rely on both.
  */
-import type { Resolved } from './config-providers.ts';
+import type { Resolved } from './resolved.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
 

@@ -5,9 +5,6 @@ import { listOffsets, type Cluster } from '@jackdaw/client';
 import { badRequest, notFound } from '@jackdaw/http';
 import type { RecordQuery } from './query.ts';
 
-/** A start position in the form that `Consumer` accepts. */
-export type StartPosition = number | 'earliest' | 'latest' | { readonly timestamp: number };
-
 /** The offsets of a partition that remain to be read: [from, to). */
 export interface OffsetRange {
   readonly partition: number;

@@ -3,7 +3,9 @@
  */
 import { recordSearch, type SearchTerms } from '@jackdaw/client';
 import { badRequest, wholeIn } from '@jackdaw/http';
-import type { StartPosition } from './positions.ts';
+
+/** A start position in the form that `Consumer` accepts. */
+export type StartPosition = number | 'earliest' | 'latest' | { readonly timestamp: number };
 
 export interface RecordQuery {
   /** Null selects all partitions. */

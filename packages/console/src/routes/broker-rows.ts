@@ -3,10 +3,19 @@
  */
 import type { BrokerState } from '@jackdaw/http';
 import type { BrokerRow } from '../contract.ts';
+import type { ConsoleHost } from '../host.ts';
+import type { ClusterStats } from '../stats/cluster-stats.ts';
+import type { PartitionCounts } from '../stats/partition-counts.ts';
 import type { BrokerStats } from '../stats/stats.ts';
-import type { Parts } from '../http/call.ts';
 
-export function brokerRows({ host, stats, counts }: Pick<Parts, 'host' | 'stats' | 'counts'>): BrokerRow[] {
+/** The parts of the console that the broker table and the overview are computed from. */
+export interface OverviewSources {
+  readonly host: ConsoleHost;
+  readonly stats: ClusterStats;
+  readonly counts: PartitionCounts;
+}
+
+export function brokerRows({ host, stats, counts }: OverviewSources): BrokerRow[] {
   const { leaderId, voters } = host.quorum();
   const draining = new Set(host.draining());
   return [...host.cluster().brokers.values()]

@@ -5,13 +5,12 @@ import { quorumRisk } from '@jackdaw/client';
 import type { BrokerRow, Overview, Verdict } from '../contract.ts';
 import { noRates } from '../stats/cluster-stats.ts';
 import type { Counts } from '../stats/partition-counts.ts';
-import type { Parts } from '../http/call.ts';
-import { brokerRows } from './broker-rows.ts';
+import { brokerRows, type OverviewSources } from './broker-rows.ts';
 
 /** The fraction of free disk space below which the cluster is reported as degraded. */
 const lowDiskFraction = 0.1;
 
-export function overviewOf(parts: Pick<Parts, 'host' | 'stats' | 'counts'>): Overview {
+export function overviewOf(parts: OverviewSources): Overview {
   const { host } = parts;
   const brokers = brokerRows(parts);
   const { leaderId, term, voters } = host.quorum();

@@ -4,6 +4,13 @@
  */
 import type { TimelineKind } from '../contract.ts';
 
+/** Another broker's timeline events. */
+export interface SeenEvents {
+  /** That broker's applied index in the metadata log. */
+  readonly appliedIndex: number;
+  readonly happenings: readonly ClusterEvent[];
+}
+
 export interface ClusterEvent {
   readonly kind: TimelineKind;
   readonly at: number;

@@ -4,15 +4,7 @@
  */
 import { sleepUnlessAborted } from '@jackdaw/client';
 import type { ConsoleHost } from '../host.ts';
-import type { ClusterEvent } from './cluster-event.ts';
 import type { Timeline } from './timeline.ts';
-
-/** Another broker's timeline events. */
-export interface SeenEvents {
-  /** That broker's applied index in the metadata log. */
-  readonly appliedIndex: number;
-  readonly happenings: readonly ClusterEvent[];
-}
 
 const retryMs = 2_000;
 /** Several attempts are needed because the other brokers may be starting too. */

@@ -5,11 +5,11 @@
 import { sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Committer } from '../group.ts';
-import type { ClassicGroup } from './group.ts';
+import type { ClassicGroupView } from './group-view.ts';
 import { restartSession } from './member.ts';
 
 /** Returns NONE or the commit's error. An accepted commit also renews the member's session. */
-export function acceptCommit(group: ClassicGroup, committer: Committer): ErrorCode {
+export function acceptCommit(group: ClassicGroupView, committer: Committer): ErrorCode {
   const error = validateCommitter(group, committer);
   if (error !== ErrorCode.NONE) return error;
   const member = group.members.get(committer.memberId);
@@ -17,7 +17,7 @@ export function acceptCommit(group: ClassicGroup, committer: Committer): ErrorCo
   return ErrorCode.NONE;
 }
 
-function validateCommitter(group: ClassicGroup, committer: Committer): ErrorCode {
+function validateCommitter(group: ClassicGroupView, committer: Committer): ErrorCode {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: generationId, isTransactional } = committer;
   if (group.state === 'Dead') return ErrorCode.COORDINATOR_NOT_AVAILABLE;
   if (generationId < 0 && group.state === 'Empty') return ErrorCode.NONE;

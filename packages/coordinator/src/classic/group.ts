@@ -17,9 +17,8 @@ import { joinGroupError, syncGroupError } from '../responses.ts';
 import type { Reply } from '../shard-api.ts';
 import type { CoordinatorRecord } from '../types.ts';
 import { acceptCommit } from './commit.ts';
+import type { ClassicState } from './group-view.ts';
 import { type ClassicMember, metadataFor } from './member.ts';
-
-export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
 
 const validPreviousStates: Readonly<Record<ClassicState, readonly ClassicState[]>> = {
   // Dead → Empty happens only if the group's deletion could not be written.

@@ -3,7 +3,7 @@
  */
 import { sometimes } from '@jackdaw/base';
 import { consumerProtocolType } from '../consumer-protocol.ts';
-import type { GroupDefinition } from '../modern/definition.ts';
+import type { GroupDefinition } from '../modern/group.ts';
 import { acceptCommit, fetchError } from './commit.ts';
 import { removeMembers } from './fence.ts';
 import { encodeConsumerGroupRecord } from './group-record-codec.ts';

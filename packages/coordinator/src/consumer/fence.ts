@@ -3,7 +3,7 @@
  */
 import { downgrade, isDowngrade } from '../migration/downgrade.ts';
 import { GroupChange } from '../modern/change.ts';
-import type { Departure } from '../modern/definition.ts';
+import type { Departure } from '../modern/group.ts';
 import { applyRemoval, submitRemoval } from '../modern/sessions.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { ConsumerGroup, ConsumerSchema } from './group.ts';

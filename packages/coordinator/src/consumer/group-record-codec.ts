@@ -31,7 +31,7 @@ import {
 import { listOfPartitions, partitionsOfList } from '../partition-lists.ts';
 import { prefixOf, withPrefix } from '../record-prefix.ts';
 import type { CoordinatorRecord } from '../types.ts';
-import type { Partitions } from './assignor.ts';
+import type { Partitions } from './assignors/input.ts';
 import type { ConsumerGroupRecord, MatchedTopics } from './group-record.ts';
 import type { MemberProfile, MemberProgress, MemberState, OwnedPartitions } from './member.ts';
 

@@ -2,7 +2,7 @@
  * The decoded records of a consumer group.
  */
 import type { CommonRecord } from '../modern/group-record.ts';
-import type { Partitions } from './assignor.ts';
+import type { Partitions } from './assignors/input.ts';
 import type { MemberProfile, MemberProgress } from './member.ts';
 
 export interface MatchedTopics {

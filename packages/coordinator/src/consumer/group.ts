@@ -5,10 +5,10 @@
  */
 import type { Group } from '../group.ts';
 import type { GroupChange } from '../modern/change.ts';
-import type { GroupExtension } from '../modern/definition.ts';
 import type { ModernGroup } from '../modern/group.ts';
 import type { ModernMember } from '../modern/member.ts';
-import type { Partitions } from './assignor.ts';
+import type { GroupExtension } from '../modern/schema.ts';
+import type { Partitions } from './assignors/input.ts';
 import type { MatchedTopics, ConsumerExtensionRecord } from './group-record.ts';
 import type { MemberProfile, MemberProgress } from './member.ts';
 import { Ownership } from './ownership.ts';

@@ -26,7 +26,7 @@ import {
 import { restartSession, startMemberTimers } from '../modern/sessions.ts';
 import { listOfPartitions, partitionsOfList } from '../partition-lists.ts';
 import type { Call, ShardState } from '../shard-state.ts';
-import type { Partitions } from './assignor.ts';
+import type { Partitions } from './assignors/input.ts';
 import { consumerGroupDefinition } from './definition.ts';
 import { removeMembers } from './fence.ts';
 import { type ConsumerGroup, type ConsumerMember, type ConsumerChange, isConsumerGroup } from './group.ts';

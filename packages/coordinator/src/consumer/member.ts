@@ -1,7 +1,7 @@
 /**
  * The metadata and current assignment of a consumer group member (KIP-848).
  */
-import type { Partitions } from './assignor.ts';
+import type { Partitions } from './assignors/input.ts';
 
 /** Partitions by topic id, each with the epoch in which it was assigned. Commits with an older epoch are stale (KIP-1251). */
 export type OwnedPartitions = ReadonlyMap<string, ReadonlyMap<number, number>>;

@@ -6,7 +6,7 @@
  * partition never has two owners, and retained partitions are never interrupted.
  */
 import { sometimes } from '@jackdaw/base';
-import type { Partitions } from './assignor.ts';
+import type { Partitions } from './assignors/input.ts';
 import { isSameOwned, type MemberProgress, type OwnedPartitions } from './member.ts';
 
 export interface Goal {

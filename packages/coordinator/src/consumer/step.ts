@@ -5,7 +5,7 @@
 import { expectDefined } from '@jackdaw/base';
 import { maybeBumpEpoch } from '../modern/epochs.ts';
 import type { ShardState } from '../shard-state.ts';
-import type { Partitions } from './assignor.ts';
+import type { Partitions } from './assignors/input.ts';
 import type { ConsumerChange } from './group.ts';
 import { blankProfile, type MemberProfile, type MemberProgress } from './member.ts';
 import { updatePatternMatches } from './patterns.ts';

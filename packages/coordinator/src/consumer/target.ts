@@ -3,7 +3,8 @@
  */
 import { applyTargets, isAssignmentDue } from '../modern/epochs.ts';
 import type { ShardState } from '../shard-state.ts';
-import { type AssignorMember, type AssignorTopic, assignors } from './assignor.ts';
+import { assignors } from './assignor.ts';
+import type { AssignorMember, AssignorTopic } from './assignors/input.ts';
 import type { ConsumerGroup, ConsumerChange } from './group.ts';
 import { SubscribedIds } from './subscriptions.ts';
 

@@ -1,7 +1,7 @@
 /**
  * Converts between the topic names that classic members use and the topic ids of the new protocol. Deleted topics are dropped.
  */
-import type { Partitions } from '../consumer/assignor.ts';
+import type { Partitions } from '../consumer/assignors/input.ts';
 import type { TopicResolver } from '../types.ts';
 
 interface Named {

@@ -15,7 +15,7 @@ import {
   type VersionedSubscription,
   subscriptionOf,
 } from '../consumer-protocol.ts';
-import type { Partitions } from '../consumer/assignor.ts';
+import type { Partitions } from '../consumer/assignors/input.ts';
 import { consumerGroupDefinition } from '../consumer/definition.ts';
 import type { ConsumerGroup, ConsumerChange } from '../consumer/group.ts';
 import type { MemberProfile, OwnedPartitions } from '../consumer/member.ts';

@@ -12,8 +12,8 @@ import { Gate } from '../gate.ts';
 import type { Group } from '../group.ts';
 import type { ShardState } from '../shard-state.ts';
 import type { CoordinatorRecord } from '../types.ts';
-import type { GroupSchema, RecordOf } from './definition.ts';
 import type { ModernGroup } from './group.ts';
+import type { GroupSchema, RecordOf } from './schema.ts';
 
 export class GroupChange<S extends GroupSchema> {
   readonly group: ModernGroup<S>;

@@ -4,8 +4,8 @@
 import { ErrorCode } from '@jackdaw/protocol';
 import { type GroupError, groupError, groupNotFound, wrongGroupType } from '../group-error.ts';
 import type { ShardState } from '../shard-state.ts';
-import type { GroupDefinition, GroupSchema } from './definition.ts';
-import { type ModernGroup, isGroupOf } from './group.ts';
+import { type ModernGroup, isGroupOf, type GroupDefinition } from './group.ts';
+import type { GroupSchema } from './schema.ts';
 
 /** Kafka's sentinel for authorized operations that were not requested. */
 const noAuthorizedOperations = -0x8000_0000;

@@ -3,9 +3,9 @@
  */
 import type { ShardState } from '../shard-state.ts';
 import type { GroupChange } from './change.ts';
-import type { GroupSchema } from './definition.ts';
 import type { ModernGroup } from './group.ts';
 import { metadataHashOf } from './metadata-hash.ts';
+import type { GroupSchema } from './schema.ts';
 
 /** Whether the subscribed topics have changed since the last epoch bump. */
 export function haveTopicsChanged<S extends GroupSchema>(state: ShardState, group: ModernGroup<S>): boolean {

@@ -7,10 +7,11 @@
  */
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Committer, ExpiryBase, Group } from '../group.ts';
+import type { ShardState } from '../shard-state.ts';
 import type { CoordinatorRecord } from '../types.ts';
-import type { CommonRecordOf, GroupDefinition, GroupExtension, GroupSchema, RecordOf } from './definition.ts';
 import { commonRecordKinds, firstEpoch, firstTarget } from './group-record.ts';
 import { ModernMember } from './member.ts';
+import type { CommonRecordOf, GroupExtension, GroupSchema, RecordOf, MemberDefaults } from './schema.ts';
 
 export class ModernGroup<S extends GroupSchema> implements Group {
   readonly groupId: string;
@@ -261,4 +262,49 @@ export function isGroupOf<S extends GroupSchema>(
 
 function isCommonRecord<S extends GroupSchema>(record: RecordOf<S>): record is CommonRecordOf<S> {
   return commonRecordKinds.has(record.kind);
+}
+
+/** The constants and rules that all groups of one type share. */
+export interface GroupDefinition<S extends GroupSchema> extends MemberDefaults<S> {
+  readonly type: Exclude<Group['type'], 'classic'>;
+  readonly protocolType: string;
+  /** Where the extension's records go in a snapshot, which follows the order that Kafka writes. */
+  readonly extensionRecordsPosition: 'after-group-epoch' | 'last';
+  /** Null if groups of this type have no committed offsets. Such a group never expires, and exists until it is deleted. */
+  readonly offsetRules: OffsetRules<S> | null;
+  readonly newExtension: () => S['extension'] & GroupExtension<S>;
+  readonly encode: (groupId: string, record: RecordOf<S>) => CoordinatorRecord;
+  readonly configOf: (state: ShardState, groupId: string) => ModernGroupConfig;
+  readonly isSameTarget: (a: S['target'], b: S['target']) => boolean;
+  /** Returns the state to report for a live group that has members. */
+  readonly activeState: (group: ModernGroup<S>) => string;
+  /** Returns the names of all subscribed topics, whether they exist or not. The group caches the result. */
+  readonly subscribedTopics: (group: ModernGroup<S>) => ReadonlySet<string>;
+  /** Removes members that have left or timed out, normally with `applyRemoval` and `submitRemoval`. */
+  readonly removeMembers: (state: ShardState, group: ModernGroup<S>, departure: Departure<S>) => void;
+  /** Returns the session timeout that the member chose, or undefined if the group's config applies. */
+  readonly sessionTimeoutMsOf?: (member: ModernMember<S>) => number | undefined;
+  /** Starts a member's timers other than its session, after loading or a failed removal. */
+  readonly resumeTimers?: (state: ShardState, group: ModernGroup<S>, member: ModernMember<S>) => void;
+  /** Marks the code path for the simulator, which requires an expired session in each group type. */
+  readonly onSessionExpired: () => void;
+}
+
+/** Validates requests for committed offsets. See the methods of the same names in `Group`. */
+export interface OffsetRules<S extends GroupSchema> {
+  readonly acceptCommit: (group: ModernGroup<S>, committer: Committer) => ErrorCode;
+  readonly fetchError: (group: ModernGroup<S>, memberId: string | null, memberEpoch: number) => ErrorCode;
+}
+
+export interface ModernGroupConfig {
+  readonly sessionTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+  readonly assignmentIntervalMs: number;
+  readonly maxSize: number;
+}
+
+export interface Departure<S extends GroupSchema> {
+  readonly members: readonly ModernMember<S>[];
+  /** Called with NONE or the error code to return to the client. */
+  readonly onDone: (errorCode: ErrorCode) => void;
 }

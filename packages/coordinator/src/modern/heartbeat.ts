@@ -7,8 +7,8 @@ import { maxMembersPerGroup, maxPendingAppends } from '../limits.ts';
 import type { Reply } from '../shard-api.ts';
 import { hasRoomForGroup, type ShardState } from '../shard-state.ts';
 import { GroupChange } from './change.ts';
-import type { GroupDefinition, GroupSchema } from './definition.ts';
-import { ModernGroup } from './group.ts';
+import { ModernGroup, type GroupDefinition } from './group.ts';
+import type { GroupSchema } from './schema.ts';
 
 export const joinEpoch = 0;
 export const leaveEpoch = -1;

@@ -6,7 +6,7 @@
 import { emptyBytes } from '../classic/member.ts';
 import type { Deadline } from '../deadlines.ts';
 import type { GroupMemberView } from '../types.ts';
-import type { GroupDefinition, GroupSchema } from './definition.ts';
+import type { MemberDefaults, GroupSchema } from './schema.ts';
 
 const neverEnding = { atMs: Number.POSITIVE_INFINITY };
 
@@ -24,7 +24,7 @@ export class ModernMember<S extends GroupSchema> implements GroupMemberView {
   rebalanceDeadline: Deadline | null = null;
   sessionTimeoutMs = 0;
 
-  constructor(memberId: string, { blankProfile, emptyTarget, newProgress }: GroupDefinition<S>) {
+  constructor(memberId: string, { blankProfile, emptyTarget, newProgress }: MemberDefaults<S>) {
     this.memberId = memberId;
     this.profile = blankProfile;
     this.target = emptyTarget;

@@ -4,10 +4,10 @@
 import type { ErrorCode } from '@jackdaw/protocol';
 import type { ShardState } from '../shard-state.ts';
 import { type GroupChange, submitChange } from './change.ts';
-import type { GroupSchema } from './definition.ts';
 import type { ModernGroup } from './group.ts';
 import type { ModernMember } from './member.ts';
 import { metadataHashOf } from './metadata-hash.ts';
+import type { GroupSchema } from './schema.ts';
 
 /** Renews the member's session. */
 export function restartSession<S extends GroupSchema>(state: ShardState, group: ModernGroup<S>, member: ModernMember<S>): void {

@@ -4,7 +4,7 @@
 import { sometimes } from '@jackdaw/base';
 import { isSamePartitions, noPartitions } from '../consumer/member.ts';
 import { GroupChange } from '../modern/change.ts';
-import type { GroupDefinition } from '../modern/definition.ts';
+import type { GroupDefinition } from '../modern/group.ts';
 import { applyRemoval, submitRemoval } from '../modern/sessions.ts';
 import { encodeShareGroupRecord } from './group-record-codec.ts';
 import { ShareExtension, type ShareSchema } from './group.ts';

@@ -16,7 +16,7 @@ import {
   shareGroupTargetAssignmentMetadataKey,
   shareGroupTargetAssignmentMetadataValue,
 } from '@jackdaw/protocol';
-import type { Partitions } from '../consumer/assignor.ts';
+import type { Partitions } from '../consumer/assignors/input.ts';
 import {
   type DecodedGroupRecord,
   decodeCommonRecord,

@@ -1,7 +1,7 @@
 /**
  * The decoded records of a share group.
  */
-import type { Partitions } from '../consumer/assignor.ts';
+import type { Partitions } from '../consumer/assignors/input.ts';
 import type { CommonRecord } from '../modern/group-record.ts';
 
 /** A member's metadata and subscription. */

@@ -4,11 +4,11 @@
  * Several members may be assigned the same partition. There is no revocation step, because partition leaders decide which member
  * acquires each record.
  */
-import type { Partitions } from '../consumer/assignor.ts';
+import type { Partitions } from '../consumer/assignors/input.ts';
 import type { Group } from '../group.ts';
 import type { GroupChange } from '../modern/change.ts';
-import type { GroupExtension } from '../modern/definition.ts';
 import type { ModernGroup } from '../modern/group.ts';
+import type { GroupExtension } from '../modern/schema.ts';
 import type { KnownTopics, ShareProfile, ShareProgress, StatePartitionMetadata, ShareExtensionRecord } from './group-record.ts';
 
 export interface ShareSchema {

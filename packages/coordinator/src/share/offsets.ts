@@ -4,7 +4,7 @@
  */
 import { expectDefined } from '@jackdaw/base';
 import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
-import type { Partitions } from '../consumer/assignor.ts';
+import type { Partitions } from '../consumer/assignors/input.ts';
 import { type GroupError, groupError, groupNotFound, wrongGroupType } from '../group-error.ts';
 import type {
   AlterShareGroupOffsetsRequest,

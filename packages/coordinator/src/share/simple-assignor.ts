@@ -7,7 +7,7 @@
  * and partition order.
  */
 import { expectDefined } from '@jackdaw/base';
-import type { AssignorMember, Partitions } from '../consumer/assignor.ts';
+import type { AssignorMember, Partitions } from '../consumer/assignors/input.ts';
 import { isSameSet } from '../consumer/profile.ts';
 
 export interface SimpleAssignorInput {

@@ -3,7 +3,7 @@
  * topics changed, recomputes the target assignment if needed, and updates the member's assignment.
  */
 import { expectDefined } from '@jackdaw/base';
-import type { AssignorMember, Partitions } from '../consumer/assignor.ts';
+import type { AssignorMember, Partitions } from '../consumer/assignors/input.ts';
 import { isSamePartitions } from '../consumer/member.ts';
 import { isSameSet } from '../consumer/profile.ts';
 import { SubscribedIds } from '../consumer/subscriptions.ts';

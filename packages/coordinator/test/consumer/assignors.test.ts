@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { uuidOf } from '@jackdaw/protocol';
-import { assignors, type AssignorInput, type AssignorMember, type Partitions } from '../../src/consumer/assignor.ts';
+import { assignors } from '../../src/consumer/assignor.ts';
+import type { AssignorInput, AssignorMember, Partitions } from '../../src/consumer/assignors/input.ts';
 
 const [orders, payments, refunds] = [1, 2, 3].map((n) => uuidOf(new Uint8Array(16).fill(n))) as [string, string, string];
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { Partitions } from '../../src/consumer/assignor.ts';
+import type { Partitions } from '../../src/consumer/assignors/input.ts';
 import { assignSimply } from '../../src/share/simple-assignor.ts';
 
 type Counts = Readonly<Record<string, number>>;

@@ -3,10 +3,16 @@
  */
 import { ApiError, type HttpUser } from '@jackdaw/http';
 import type { GatewayHost } from '../host.ts';
-import type { Call } from './call.ts';
+
+/** The part of a `Call` that identifies the user and holds the ACLs. */
+interface Caller {
+  readonly host: GatewayHost;
+  readonly user: HttpUser;
+  readonly may: (operation: 'READ' | 'WRITE', topic: string) => boolean;
+}
 
 /** Throws status 403 unless the user is authorized for the operation on the topic. */
-export function expectTopicAcl({ host, may, user }: Call, operation: 'READ' | 'WRITE', topic: string): void {
+export function expectTopicAcl({ host, may, user }: Caller, operation: 'READ' | 'WRITE', topic: string): void {
   if (may(operation, topic) || host.authorize(user, { operation, resourceType: 'TOPIC', name: topic })) return;
   throw denied(user, 'TOPIC_AUTHORIZATION_FAILED', `${operation} the topic ${topic}`);
 }

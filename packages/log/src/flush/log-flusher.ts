@@ -22,6 +22,9 @@ export interface Flushable {
   readonly logEndOffset: Offset;
 }
 
+/** The part of the flusher that a log uses. A log passes only itself or its copy. */
+export type SharedFlusher = Pick<LogFlusher<Flushable>, 'markDirty' | 'onTruncated' | 'replace' | 'forget' | 'waiting'>;
+
 /** The part of `SyncJournal` that the flusher uses. */
 export interface FlusherJournal<Log> {
   begin(logs: Iterable<Log>): JournalRound<Log> | null;

@@ -26,10 +26,10 @@ import { readIntactBatches, withNext, type FilePart } from '../segment/intact-ba
 import { maxRelativeOffset } from '../segment/offset-index.ts';
 import { readSavedTransactions } from '../segment/saved-transactions.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
-import { abortedWithin, abortMarkerFor } from './lost-markers.ts';
-import type { PartitionLog } from './partition-log.ts';
+import { abortedWithin, abortMarkerFor, type OffsetRange } from './lost-markers.ts';
+import type { MaintainedLog } from './maintained-log.ts';
 import { appendReplicated } from './replicated-append.ts';
-import { keepDamagedBytes, type OffsetRange, type RepairResult } from './segment-repair.ts';
+import { keepDamagedBytes, type RepairResult } from './segment-repair.ts';
 
 const headerBytes = 61;
 
@@ -37,7 +37,7 @@ const headerBytes = 61;
  * Appends the salvaged batches. `leaderEpoch` is the partition's current epoch. If the log is replicated, the lost offsets are
  * marked for a refetch. Safe to repeat after a crash. Rejects with StorageError.
  */
-export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch, isReplicated: boolean): Promise<RepairResult> {
+export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, isReplicated: boolean): Promise<RepairResult> {
   const { fs, directory } = log.current.segments.context;
   const lost: OffsetRange[] = [];
   const unusable: Uint8Array[] = [];
@@ -64,14 +64,14 @@ export async function salvageLog(log: PartitionLog, leaderEpoch: LeaderEpoch, is
 }
 
 /** The offset after the last batch that `salvageLog` would recover. Rejects with StorageError. */
-export async function salvageableEndOffset(log: PartitionLog): Promise<Offset> {
+export async function salvageableEndOffset(log: MaintainedLog): Promise<Offset> {
   let endOffset = log.logEndOffset;
   for await (const batch of recoverableBatches(log, [])) endOffset = Math.max(endOffset, batchLastOffset(batch, 0) + 1);
   return endOffset;
 }
 
 /** Merges the batches of the salvaged segments with the journal's, in offset order. Duplicates are possible. */
-async function* recoverableBatches(log: PartitionLog, unusable: Uint8Array[]): AsyncGenerator<Uint8Array, void> {
+async function* recoverableBatches(log: MaintainedLog, unusable: Uint8Array[]): AsyncGenerator<Uint8Array, void> {
   const { fs, directory } = log.current.segments.context;
   const journaled = readJournalBatches(fs, directory.path);
   const lastJournaled = journaled.at(-1);
@@ -127,7 +127,7 @@ function readJournalBatches(fs: Fs, directory: string): Uint8Array[] {
 }
 
 function skipTo(
-  log: PartitionLog,
+  log: MaintainedLog,
   offset: Offset,
   { lost, aborted, isReplicated }: { lost: OffsetRange[]; aborted: readonly AbortedTransaction[]; isReplicated: boolean },
 ): void {
@@ -147,7 +147,7 @@ function skipTo(
 }
 
 /** Reports the open transactions whose marker may have been among the lost offsets. */
-function reportOpenTransactions(log: PartitionLog, { firstOffset, lastOffset }: OffsetRange): void {
+function reportOpenTransactions(log: MaintainedLog, { firstOffset, lastOffset }: OffsetRange): void {
   const { producers, segments } = log.current;
   const open = producers.activeProducers().filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
   if (open.length === 0) return;
@@ -161,7 +161,7 @@ function reportOpenTransactions(log: PartitionLog, { firstOffset, lastOffset }: 
   });
 }
 
-function appendEmptyBatch(log: PartitionLog, offset: Offset): void {
+function appendEmptyBatch(log: MaintainedLog, offset: Offset): void {
   const baseOffset = log.logEndOffset;
   if (offset <= baseOffset) return;
   // One batch cannot span more offsets. The remainder stays a gap, which readers accept between valid batches.

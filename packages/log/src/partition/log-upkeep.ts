@@ -10,15 +10,15 @@ import { removeSalvage } from '../files/salvage-files.ts';
 import { rewriteUnsynced } from '../flush/rewrite-unsynced.ts';
 import { retainLog } from './log-retention.ts';
 import { salvageableEndOffset, salvageLog } from './log-salvage.ts';
-import type { PartitionLog } from './partition-log.ts';
+import type { MaintainedLog } from './maintained-log.ts';
 import { repairSegment, type RepairResult } from './segment-repair.ts';
 
 export class LogUpkeep {
-  readonly #log: PartitionLog;
+  readonly #log: MaintainedLog;
   #compacting: Promise<unknown> | null = null;
   #repairing: Promise<unknown> | null = null;
 
-  constructor(log: PartitionLog) {
+  constructor(log: MaintainedLog) {
     this.#log = log;
   }
 

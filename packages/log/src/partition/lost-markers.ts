@@ -4,11 +4,15 @@
  * Without its marker, a transaction would merge with the producer's next one and share its outcome. The transaction index
  * records where each abort marker was. Commit markers are not recorded anywhere.
  */
-import type { LeaderEpoch } from '@jackdaw/base';
+import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { encodeEndTxnMarker } from '@jackdaw/protocol';
 import type { ProducerState } from '../producers/producer-state.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
-import type { OffsetRange } from './segment-repair.ts';
+
+export interface OffsetRange {
+  readonly firstOffset: Offset;
+  readonly lastOffset: Offset;
+}
 
 /** The transactions whose abort marker was in `lost`. */
 export function abortedWithin(aborted: readonly AbortedTransaction[], lost: OffsetRange): AbortedTransaction[] {

@@ -15,7 +15,7 @@ import type { Gap } from '../files/gap-markers.ts';
 import { PartitionDirectory } from '../files/partition-directory.ts';
 import { DurableEnd } from '../flush/durable-end.ts';
 import { GroupCommit } from '../flush/group-commit.ts';
-import type { LogFlusher } from '../flush/log-flusher.ts';
+import type { SharedFlusher } from '../flush/log-flusher.ts';
 import { LogStatus } from '../flush/log-status.ts';
 import { saveForClose } from '../flush/log-sync.ts';
 import { RecoveryPoint } from '../flush/recovery-point.ts';
@@ -31,7 +31,6 @@ import type { RecoveryReport } from '../recovery/recovery-report.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import type { PartitionLogOptions } from './partition-log-options.ts';
-import type { PartitionLog } from './partition-log.ts';
 
 export class OpenLog {
   /** `<topic>-<partition>`. */
@@ -49,7 +48,7 @@ export class OpenLog {
   readonly status: LogStatus;
   readonly commits: GroupCommit;
   /** The flusher shared by all logs in the log directory. */
-  readonly flusher: LogFlusher<PartitionLog>;
+  readonly flusher: SharedFlusher;
   readonly expectRoom: (bytes: number, isUpkeep?: boolean) => void;
   readonly lowerHighWatermark: (limit: Offset) => void;
   readonly readEnds = new ReadEnds();

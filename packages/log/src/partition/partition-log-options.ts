@@ -7,9 +7,8 @@ import type { Fs, StorageError } from '../disk/fs.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
 import type { JournaledRange } from '../journal/found-journal.ts';
 import type { LogConfig } from '../log-config.ts';
-import type { LogFlusher } from '../flush/log-flusher.ts';
+import type { SharedFlusher } from '../flush/log-flusher.ts';
 import type { OpenSegments } from '../segment/open-segments.ts';
-import type { PartitionLog } from './partition-log.ts';
 import type { TailCacheBudget } from '../reading/tail-cache.ts';
 
 export interface PartitionLogOptions {
@@ -31,7 +30,7 @@ export interface PartitionLogOptions {
   hadOlderWriter?: boolean;
   /** `producer.id.expiration.ms`. */
   maxProducerIdExpirationMs: () => number;
-  flusher: LogFlusher<PartitionLog>;
+  flusher: SharedFlusher;
   tailCache: TailCacheBudget;
   openSegments: OpenSegments;
   /** Used to decompress batches in timestamp lookups. Without codecs, a lookup returns the batch's base offset. */

@@ -3,7 +3,7 @@
  */
 import { batchBaseOffset, batchLastOffset } from '@jackdaw/protocol';
 import { UnexpectedOffsetError } from './follower-append.ts';
-import type { PartitionLog } from './partition-log.ts';
+import type { MaintainedLog } from './maintained-log.ts';
 
 /**
  * Appends replicated batches, even if the first one starts before an empty log's start offset. That happens when records were
@@ -11,7 +11,7 @@ import type { PartitionLog } from './partition-log.ts';
  * previous log start offset is restored afterwards, because the leader's may have regressed in a crash (B14). Throws the same
  * errors as `appendAsFollower`.
  */
-export function appendReplicated(log: PartitionLog, batches: Uint8Array): void {
+export function appendReplicated(log: MaintainedLog, batches: Uint8Array): void {
   const { logEndOffset, logStartOffset } = log;
   try {
     log.appendAsFollower(batches);

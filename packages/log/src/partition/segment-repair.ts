@@ -13,13 +13,8 @@ import { isTransientError, readSmallFile, StorageError, writeFully } from '../di
 import { damagedSuffix } from '../files/file-names.ts';
 import { readIntactBatches } from '../segment/intact-batches.ts';
 import type { Segment } from '../segment/segment.ts';
-import { abortedWithin, abortMarkerFor } from './lost-markers.ts';
+import { abortedWithin, abortMarkerFor, type OffsetRange } from './lost-markers.ts';
 import type { OpenLog } from './open-log.ts';
-
-export interface OffsetRange {
-  readonly firstOffset: Offset;
-  readonly lastOffset: Offset;
-}
 
 export interface RepairResult {
   /** The offsets whose records could not be recovered. */

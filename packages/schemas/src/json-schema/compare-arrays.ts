@@ -1,17 +1,9 @@
 /**
  * Finds the differences between two array schemas: in the item schema, positional items, additional items and limits.
  */
-import type { Compare } from './compare-schemas.ts';
 import { compareBound } from './compare-values.ts';
-import {
-  compareAdditional,
-  compareRemoved,
-  compareUnevaluated,
-  compareWithRule,
-  isOpen,
-  ruleFor,
-  type Pair,
-} from './content-models.ts';
+import type { Compare, Pair } from './comparison.ts';
+import { compareAdditional, compareRemoved, compareUnevaluated, compareWithRule, isOpen, ruleFor } from './content-models.ts';
 import { below, type Difference } from './differences.ts';
 import type { ArraySchema, Schema } from './model.ts';
 

@@ -2,8 +2,7 @@
  * Finds the differences between two `allOf`, `anyOf` or `oneOf` schemas. Subschema order is irrelevant, so a maximum matching
  * pairs each old subschema with a new one that accepts its data.
  */
-import type { Compare } from './compare-schemas.ts';
-import type { Pair } from './content-models.ts';
+import type { Compare, Pair } from './comparison.ts';
 import { below, isAllowed, type Difference } from './differences.ts';
 import type { CombinedSchema } from './model.ts';
 

@@ -2,17 +2,9 @@
  * Finds the differences between two object schemas: in their properties, required properties, dependencies and additional
  * properties.
  */
-import type { Compare } from './compare-schemas.ts';
 import { compareBound } from './compare-values.ts';
-import {
-  compareAdditional,
-  compareRemoved,
-  compareUnevaluated,
-  compareWithRule,
-  isOpen,
-  ruleFor,
-  type Pair,
-} from './content-models.ts';
+import type { Compare, Pair } from './comparison.ts';
+import { compareAdditional, compareRemoved, compareUnevaluated, compareWithRule, isOpen, ruleFor } from './content-models.ts';
 import { below, type Difference } from './differences.ts';
 import type { ObjectSchema, Schema } from './model.ts';
 

@@ -6,6 +6,7 @@ import { compareArrays } from './compare-arrays.ts';
 import { compareCombined } from './compare-combined.ts';
 import { compareObjects } from './compare-objects.ts';
 import { compareEnums, compareNumbers, compareStrings } from './compare-values.ts';
+import type { Compare } from './comparison.ts';
 import { isAllowed, type Difference } from './differences.ts';
 import type { CombinedSchema, Schema } from './model.ts';
 
@@ -15,13 +16,6 @@ export const maxSteps = 200_000;
 const maxDifferences = 20;
 /** The maximum recursion depth of a comparison. */
 const maxDepth = 300;
-
-/** Compares two subschemas. Either may be undefined if its parent schema omits the keyword. */
-export interface Compare {
-  (original: Schema | undefined, update: Schema | undefined): readonly Difference[];
-  /** Charges other work, such as pattern matching, to the comparison's step budget. */
-  readonly spend: (steps: number) => void;
-}
 
 /** Thrown when a comparison exceeds {@link maxSteps} or the depth limit. */
 export class TooComplexError extends Error {}

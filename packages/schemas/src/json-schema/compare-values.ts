@@ -1,7 +1,7 @@
 /**
  * Finds the differences between two string, number or enum schemas, which have no subschemas.
  */
-import type { Pair } from './content-models.ts';
+import type { Pair } from './comparison.ts';
 import type { Difference } from './differences.ts';
 import type { NumberSchema, StringSchema } from './model.ts';
 

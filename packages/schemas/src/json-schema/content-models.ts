@@ -4,17 +4,12 @@
  * remove.
  */
 import { RE2JS, RE2JSSyntaxException } from 're2js';
-import type { Compare } from './compare-schemas.ts';
+import type { Compare, Pair } from './comparison.ts';
 import { isAllowed, type Difference } from './differences.ts';
 import type { ArraySchema, ObjectSchema, Rest, Schema } from './model.ts';
 
 type PluralKind = 'PROPERTIES' | 'ITEMS';
 type SingularKind = 'PROPERTY' | 'ITEM';
-
-export interface Pair<T> {
-  readonly original: T;
-  readonly update: T;
-}
 
 export function isOpen(schema: ObjectSchema | ArraySchema): boolean {
   if (schema.additional !== undefined) return false;

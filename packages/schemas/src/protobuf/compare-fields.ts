@@ -2,7 +2,7 @@
  * Finds the differences between two versions of a field. Its type may change only to a wire-compatible one:
  * https://protobuf.dev/programming-guides/proto3/#updating
  */
-import type { Comparison, NamedFile } from './compare-files.ts';
+import type { Comparison, NamedFile } from './comparison.ts';
 import type { DifferenceKind } from './differences.ts';
 import { isMapEntry, type ProtoField } from './proto-file.ts';
 

@@ -4,28 +4,9 @@
  */
 import { grouped } from '@jackdaw/base';
 import { compareFields } from './compare-fields.ts';
+import type { NamedFile, MessagePair, Comparison } from './comparison.ts';
 import type { Difference } from './differences.ts';
-import type { Names } from './names.ts';
 import { isMapEntry, type ProtoEnum, type ProtoField, type ProtoFile, type ProtoMessage } from './proto-file.ts';
-
-/** A file with fully qualified type names, and the declarations that those names refer to. */
-export interface NamedFile {
-  readonly file: ProtoFile;
-  readonly names: Names;
-}
-
-interface MessagePair {
-  readonly original: ProtoMessage;
-  readonly update: ProtoMessage;
-}
-
-export interface Comparison {
-  readonly original: NamedFile;
-  readonly update: NamedFile;
-  readonly found: Difference[];
-  /** The pairs of imported messages that have been or will be compared, keyed by both type names. */
-  readonly imported: Map<string, MessagePair & { readonly path: string }>;
-}
 
 export function compareFiles(original: NamedFile, update: NamedFile): readonly Difference[] {
   const comparison: Comparison = { original, update, found: [], imported: new Map() };

@@ -5,7 +5,8 @@
 import protobuf from 'protobufjs';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
-import { compareFiles, type NamedFile } from './compare-files.ts';
+import { compareFiles } from './compare-files.ts';
+import type { NamedFile } from './comparison.ts';
 import { describeDifference, isAllowed } from './differences.ts';
 import { importedFiles, type ImportedFile } from './imported-files.ts';
 import { namesIn } from './names.ts';

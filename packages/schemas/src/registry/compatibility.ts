@@ -4,7 +4,8 @@
  */
 import type { ParsedSchema } from '../format.ts';
 import type { Steps } from './decision.ts';
-import type { RegistryState, SchemaVersion } from './registry-state.ts';
+import type { RegistryState } from './registry-state.ts';
+import type { SchemaVersion } from './schema-version.ts';
 import type { CompatibilityLevel } from './settings.ts';
 
 export interface Candidate {

@@ -1,26 +1,8 @@
 /**
  * Interns the registry's distinct schemas, so that a text shared by many subjects and versions is held in memory once.
  */
+import type { JsonObject, SchemaReference, ContentFields } from './content-fields.ts';
 import { guidOf, type Md5 } from './guid.ts';
-
-export type JsonObject = Readonly<Record<string, unknown>>;
-
-export interface SchemaReference {
-  /** The name by which the schema's text refers to it. */
-  readonly name: string;
-  readonly subject: string;
-  readonly version: number;
-}
-
-export interface ContentFields {
-  /** Normally a {@link SchemaType}, but a topic written by another registry may contain other types. */
-  readonly type: string;
-  readonly text: string;
-  readonly references: readonly SchemaReference[];
-  /** Client-side tags and properties, stored as received, like `ruleSet`. Null if absent. */
-  readonly metadata: JsonObject | null;
-  readonly ruleSet: JsonObject | null;
-}
 
 /** An interned schema. Two registered schemas are equal only if they are the same object. */
 export interface SchemaContent extends ContentFields {

@@ -5,8 +5,9 @@
 import type { Decision } from './decision.ts';
 import { deleteSubjectRecord, schemaKey, schemaRecord, settingKey, type RegistryRecord } from './records.ts';
 import { registryErrors } from './registry-error.ts';
-import type { RegistryState, SchemaVersion } from './registry-state.ts';
+import type { RegistryState } from './registry-state.ts';
 import { latestVersion } from './schema-parser.ts';
+import type { SchemaVersion } from './schema-version.ts';
 import { expectNotReadOnly, tombstoneOf } from './settings.ts';
 
 interface Deletion {

@@ -2,7 +2,7 @@
  * Computes a schema's GUID, which is the same in every registry: an MD5 of its text, references and rules, in the order that
  * Confluent's registry uses. Clients may send it in a record header.
  */
-import type { ContentFields, JsonObject } from './contents.ts';
+import type { ContentFields, JsonObject } from './content-fields.ts';
 
 /**
  * Returns the MD5 of the concatenated parts as 32 hex digits, with strings encoded as UTF-8. It is injected because this

@@ -1,7 +1,7 @@
 /**
  * Parses `_schemas` records written by any registry, accepting any property order and unknown properties.
  */
-import type { JsonObject, SchemaReference } from './contents.ts';
+import type { JsonObject, SchemaReference } from './content-fields.ts';
 import { contextKey, schemaKey, settingKey, type RegistryRecord, type SchemaFields, type Scope } from './records.ts';
 
 export type ParsedRecord = {

@@ -5,8 +5,9 @@
 import type { SchemaContent } from './contents.ts';
 import { objectOrNull } from './parsed-record.ts';
 import { registryErrors } from './registry-error.ts';
-import type { RegistryState, SchemaVersion } from './registry-state.ts';
+import type { RegistryState } from './registry-state.ts';
 import { latestVersion } from './schema-parser.ts';
+import type { SchemaVersion } from './schema-version.ts';
 import { anyContext, defaultContext, parseSubject, subjectIn } from './subject-name.ts';
 
 /** Whether a query excludes, includes or returns only soft-deleted versions and subjects. */

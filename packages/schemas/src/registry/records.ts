@@ -4,7 +4,7 @@
  *
  * Empty values are omitted, including a key's subject, which the global config does not have.
  */
-import type { JsonObject, SchemaReference } from './contents.ts';
+import type { JsonObject, SchemaReference } from './content-fields.ts';
 
 export interface RegistryRecord {
   readonly key: string;

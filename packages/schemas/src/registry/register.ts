@@ -3,11 +3,13 @@
  */
 import type { ParsedSchema } from '../format.ts';
 import { incompatibilities } from './compatibility.ts';
-import type { ContentFields, SchemaContent, SchemaReference } from './contents.ts';
+import type { ContentFields, SchemaReference } from './content-fields.ts';
+import type { SchemaContent } from './contents.ts';
 import type { Decision, Steps } from './decision.ts';
 import { contextRecord, schemaKey, schemaRecord, type RegistryRecord } from './records.ts';
 import { errorCodes, RegistryError, registryErrors } from './registry-error.ts';
-import { maxSchemaId, type RegistryState, type SchemaVersion } from './registry-state.ts';
+import { maxSchemaId, type RegistryState } from './registry-state.ts';
+import type { SchemaVersion } from './schema-version.ts';
 import { configFor, expectNotReadOnly, inContext, modeFor, tombstoneOf } from './settings.ts';
 import { contextPrefix, expectSubject, parseSubject } from './subject-name.ts';
 

@@ -11,18 +11,9 @@ import { parseRecord, type ParsedRecord } from './parsed-record.ts';
 import type { RegistryRecord, SchemaFields, Scope } from './records.ts';
 import { SchemaParser, type Formats } from './schema-parser.ts';
 import { RegistrySize } from './registry-size.ts';
+import type { SchemaVersion } from './schema-version.ts';
 import { SortedNames } from './sorted-names.ts';
 import { contextPrefix, isInScope, parseSubject, referredSubject } from './subject-name.ts';
-
-export interface SchemaVersion {
-  readonly subject: string;
-  readonly version: number;
-  /** The schema id, which is unique within a context. */
-  readonly id: number;
-  readonly content: SchemaContent;
-  /** True if soft-deleted. Consumers can still fetch the schema by id. */
-  readonly isDeleted: boolean;
-}
 
 /** The properties of a `CONFIG` record, excluding the subject. */
 export type ConfigFields = Readonly<Record<string, unknown>>;

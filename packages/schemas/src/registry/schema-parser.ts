@@ -4,9 +4,9 @@
  */
 import type { ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
-import type { SchemaReference } from './contents.ts';
+import type { SchemaReference } from './content-fields.ts';
 import { registryErrors } from './registry-error.ts';
-import type { RegistryState, SchemaVersion } from './registry-state.ts';
+import type { SchemaVersion, VersionLookup } from './schema-version.ts';
 import { referredSubject } from './subject-name.ts';
 
 export interface SchemaSource {
@@ -35,12 +35,12 @@ export const latestVersion = -1;
 export class SchemaParser {
   readonly #formats: ReadonlyMap<string, SchemaFormat>;
   readonly #storedFormats: ReadonlyMap<string, SchemaFormat>;
-  readonly #state: Pick<RegistryState, 'version' | 'latest'>;
+  readonly #state: VersionLookup;
   /** The LRU cache of parsed schemas, with the most recently used last. */
   readonly #cache = new Map<SchemaVersion, ParsedSchema>();
   #cachedCharacters = 0;
 
-  constructor({ formats, storedFormats = [] }: Formats, state: Pick<RegistryState, 'version' | 'latest'>) {
+  constructor({ formats, storedFormats = [] }: Formats, state: VersionLookup) {
     this.#formats = new Map(formats.map((format) => [format.type, format]));
     this.#storedFormats = new Map([...formats, ...storedFormats].map((format) => [format.type, format]));
     this.#state = state;

@@ -16,7 +16,7 @@ import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { fail } from './check.ts';
 import type { GhostPartition, GhostPartitions, Holder } from './ghost-partition.ts';
 import { describeBatch, isSameBatch, LogMirror, type BatchMark } from './log-mirror.ts';
-import type { SeenReplica } from './replica-safety.ts';
+import type { SeenReplica } from './seen-replica.ts';
 
 export class CommittedRecords {
   readonly #ghosts: GhostPartitions;

@@ -22,25 +22,8 @@ import type { PartitionLeader } from '@jackdaw/replication';
 import { fail } from './check.ts';
 import type { CommittedRecords } from './committed-records.ts';
 import { isPageCacheRun, type GhostPartition, type GhostPartitions } from './ghost-partition.ts';
+import type { SeenReplica } from './seen-replica.ts';
 import type { Family, LiveNode } from './watch.ts';
-
-/** A replica's state as of the previous event on its node. */
-export interface SeenReplica {
-  readonly live: LiveNode;
-  readonly ghost: GhostPartition;
-  readonly localReplica: Partition;
-  log: PartitionLog | null;
-  role: Partition['role'];
-  highWatermark: number;
-  logEnd: number;
-  durable: number;
-  logStart: number;
-  truncations: number;
-  maximalIsr: ReadonlySet<number> | null;
-  partitionEpoch: number;
-  /** The offset up to which the log has been compared with the committed records. */
-  checkedUpTo: number;
-}
 
 interface SeenNode {
   image: MetadataImage | null;

@@ -9,15 +9,8 @@ import { withCluster } from '../../dev/connection.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';
 import { nextPorts } from '../../dev/ports.ts';
 import { waitUntilServing } from '../../dev/readiness.ts';
-import {
-  expectBroker,
-  expectState,
-  forgetBroker,
-  brokerPaths,
-  updateBroker,
-  writeState,
-  type DevBroker,
-} from '../../dev/state.ts';
+import type { DevBroker } from '../../dev/state-format.ts';
+import { expectBroker, expectState, forgetBroker, brokerPaths, updateBroker, writeState } from '../../dev/state.ts';
 import { expectQuorum } from '../../dev/voters.ts';
 import { UsageError } from '../../failure.ts';
 import { text } from '../../input/options.ts';

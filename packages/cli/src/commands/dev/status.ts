@@ -3,7 +3,8 @@
  */
 import { defineCommand } from '../../command.ts';
 import { clusterDirectory } from '../../dev/find-cluster.ts';
-import { bootstrapOf, expectState, type DevState } from '../../dev/state.ts';
+import type { DevState } from '../../dev/state-format.ts';
+import { bootstrapOf, expectState } from '../../dev/state.ts';
 import { stateOf } from '../../dev/process-identity.ts';
 import { text } from '../../input/options.ts';
 import type { Sheet } from '../../output/output.ts';

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { authorizerEntries } from '@jackdaw/client/security';
 import { firstStepsLines } from '../../access/first-steps.ts';
+import type { DevState } from '../../dev/state-format.ts';
 import { shellQuote } from '../../invocation.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { isLoginValid } from '../../dev/connection.ts';
@@ -25,7 +26,6 @@ import {
   readState,
   updateBroker,
   writeState,
-  type DevState,
 } from '../../dev/state.ts';
 import { expectNoCopyRunning } from '../../dev/copied-cluster.ts';
 import { CommandError, UsageError } from '../../failure.ts';

@@ -5,8 +5,8 @@
  * starting with the most constrained topics. Partitions then move from the most to the least loaded subscribers, topic by
  * topic, until no move helps. With partly overlapping subscriptions, the result is nearly but not always exactly even.
  */
-import type { AssignorTopic, Partitions } from '../assignor.ts';
 import { topicsById, type MemberEntry } from './group-order.ts';
+import type { AssignorTopic, Partitions } from './input.ts';
 import { LoadOrder, loadRange, type Loads } from './load-order.ts';
 import { subscribersByTopic, type Subscribers } from './subscriptions.ts';
 import { keepUnchanged } from './unchanged.ts';

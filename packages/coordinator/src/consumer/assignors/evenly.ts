@@ -5,8 +5,8 @@
  * extra partition, then to the last members. Members keep their partitions up to the quota, and the excess and unowned
  * partitions fill the remaining quotas.
  */
-import type { AssignorTopic, Partitions } from '../assignor.ts';
 import { topicsById, type MemberEntry } from './group-order.ts';
+import type { AssignorTopic, Partitions } from './input.ts';
 import { keepUnchanged } from './unchanged.ts';
 
 type MutablePartitions = Map<string, Set<number>>;

@@ -2,7 +2,7 @@
  * Deterministic orderings of members and topics, so that every broker computes the same assignment for a group.
  */
 import { uuidBytes, uuidToBytes } from '@jackdaw/protocol';
-import type { AssignorInput, AssignorMember } from '../assignor.ts';
+import type { AssignorInput, AssignorMember } from './input.ts';
 
 export type MemberEntry = readonly [memberId: string, member: AssignorMember];
 

@@ -5,8 +5,8 @@
  * The first members get any extra partitions. Previous assignments are ignored, but a static member keeps its position and
  * therefore its partitions.
  */
-import type { AssignorInput, Partitions } from '../assignor.ts';
 import { membersByIdentity } from './group-order.ts';
+import type { AssignorInput, Partitions } from './input.ts';
 import { subscribersByTopic } from './subscriptions.ts';
 import { keepUnchanged } from './unchanged.ts';
 

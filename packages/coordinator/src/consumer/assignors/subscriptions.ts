@@ -4,7 +4,7 @@
  * Most groups have only a few distinct subscriptions. Members are grouped by subscription, so each topic's subscribers are
  * merged from a few lists, and topics with the same subscribers share one array.
  */
-import type { AssignorMember } from '../assignor.ts';
+import type { AssignorMember } from './input.ts';
 
 /** Indices into a list of members, ascending. */
 export type Subscribers = readonly number[];

@@ -1,8 +1,8 @@
 /**
  * Preserves the identity of unchanged assignments, so that the coordinator can cheaply see which members need a new record.
  */
-import type { Partitions } from '../assignor.ts';
 import type { MemberEntry } from './group-order.ts';
+import type { Partitions } from './input.ts';
 
 /** `assigned` holds each entry's new partitions, in the same order as `entries`. */
 export function keepUnchanged(entries: readonly MemberEntry[], assigned: readonly Partitions[]): Map<string, Partitions> {

@@ -3,10 +3,10 @@
  *
  * `evenly.ts` handles groups with a single subscription, and `balanced.ts` those with different subscriptions.
  */
-import type { AssignorInput, Partitions } from '../assignor.ts';
 import { assignBalanced } from './balanced.ts';
 import { assignEvenly } from './evenly.ts';
 import { membersByIdentity } from './group-order.ts';
+import type { AssignorInput, Partitions } from './input.ts';
 import { isHomogeneous } from './subscriptions.ts';
 
 export function assignUniformly(input: AssignorInput): ReadonlyMap<string, Partitions> {

@@ -1,0 +1,22 @@
+/**
+ * The fields that make up a schema's content, and from which its GUID is computed.
+ */
+
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+export interface SchemaReference {
+  /** The name by which the schema's text refers to it. */
+  readonly name: string;
+  readonly subject: string;
+  readonly version: number;
+}
+
+export interface ContentFields {
+  /** Normally a {@link SchemaType}, but a topic written by another registry may contain other types. */
+  readonly type: string;
+  readonly text: string;
+  readonly references: readonly SchemaReference[];
+  /** Client-side tags and properties, stored as received, like `ruleSet`. Null if absent. */
+  readonly metadata: JsonObject | null;
+  readonly ruleSet: JsonObject | null;
+}
