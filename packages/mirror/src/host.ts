@@ -32,7 +32,7 @@ export interface CopiedPartition {
   append(batches: Uint8Array): void;
   /** Invokes the callback once all records below `endOffset` are replicated, or when this broker loses leadership. */
   whenReplicated(endOffset: number, callback: () => void): void;
-  /** Advances the log start offset to match the source's, but not beyond the high watermark. */
+  /** Advances the log start offset to match the source's, but not beyond what consumers can see here. */
   deleteBefore(offset: number): void;
   /**
    * Ends mirroring: aborts open transactions and clears the source's producer state, because producer IDs may be reused in this

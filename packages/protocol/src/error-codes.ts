@@ -149,6 +149,11 @@ export const ErrorCode = {
 export type ErrorName = keyof typeof ErrorCode;
 export type ErrorCode = (typeof ErrorCode)[ErrorName];
 
+/** Whether a result of type `T | ErrorCode` is the error. Hot paths use such results, because they allocate nothing. */
+export function isError<T>(result: T): result is Extract<T, number> {
+  return typeof result === 'number';
+}
+
 /** The codes that a client may retry, possibly after looking up the leader or coordinator again. */
 const retriable: ReadonlySet<number> = new Set([
   ErrorCode.CORRUPT_MESSAGE,

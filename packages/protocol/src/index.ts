@@ -20,7 +20,7 @@ export {
 export type { Api } from './api.ts';
 export { ApiKey, apiDefinitions, apis, isSupportedVersion, type ApiDefinition, type ApiName } from './apis.ts';
 export { bodySize, decodeBody, decodeWhole, encodeBody, encodeChunks, writeBody } from './codec.ts';
-export { ErrorCode, errorName, isKnownError, isRetriable, type ErrorName } from './error-codes.ts';
+export { ErrorCode, errorName, isError, isKnownError, isRetriable, type ErrorName } from './error-codes.ts';
 export {
   encodeRequestFrame,
   encodeResponseFrame,

@@ -3,6 +3,8 @@
  * broker's replica manager connects them to logs, replication streams and the controller.
  */
 export { AppendWaiters, type AppendWaiter } from './append-waiters.ts';
+export { DelayedEnd, type DelayedReplica, type DeliveryEnds } from './delayed-end.ts';
+export { ExposedEnd } from './exposed-end.ts';
 export { FollowerProgress, type FollowerPosition } from './follower-progress.ts';
 export { IsrState } from './isr-state.ts';
 export { nextPace, type MeasuredLatency, type MovePace, type PaceInputs } from './move-pace.ts';

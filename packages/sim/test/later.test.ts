@@ -40,7 +40,8 @@ function leaderOf({ cluster }: Simulation, topic: string): { node: SimNode; part
   return [...cluster.replicas()].find(({ partition }) => partition.topicName === topic && partition.leader !== null);
 }
 
-const visibleEnd = (simulation: Simulation): number | null => leaderOf(simulation, 'slow')?.partition.readableEnd ?? null;
+const visibleEnd = (simulation: Simulation): number | null =>
+  leaderOf(simulation, 'slow')?.partition.bounds.visibleEndOffset ?? null;
 
 function moveClocks({ cluster }: Simulation, byMs: number): void {
   for (const { clockFault } of cluster.nodes) clockFault.wallOffsetMs += byMs;

@@ -18,7 +18,7 @@ import { failed, readPartition, type PartitionRead } from '../fetch/read-partiti
 import { withinMemory } from '../fetch/within-memory.ts';
 import type { Connection } from '../net/connection.ts';
 import { mayMissRecords } from '../replica/isolated-leader.ts';
-import type { Partition, PartitionListener } from '../replica/partition.ts';
+import type { PartitionListener } from '../replica/partition.ts';
 import { to } from '../security/access-guard.ts';
 import { closeConnection, defineHandler, type HandlerResponse, type RequestContext } from './handler.ts';
 import { endpointsOf, leaderHint, topicNameOf } from '../replica/topic-lookup.ts';
@@ -192,8 +192,10 @@ function waitForChange(broker: BrokerServices, { reads, leftMs, withDelayed, con
     for (const { read } of reads) read.replica?.listen(listener);
     connection.addCloseListener(finish);
     // The listeners miss any change that happened between the read and their registration.
-    const endOf = (replica: Partition): number | null => (withDelayed ? replica.highWatermark : replica.readableEnd);
-    if (reads.some(({ read }) => read.replica !== null && endOf(read.replica) !== read.highWatermark)) finish();
+    if (
+      reads.some(({ read }) => read.replica !== null && read.replica.bounds.highWatermarkFor(withDelayed) !== read.highWatermark)
+    )
+      finish();
   });
 }
 

@@ -1,6 +1,6 @@
 /**
  * ListOffsets v0–11: looks up the offset for a timestamp, or for one of the special negative timestamps. v0, which librdkafka
- * before 1.8 uses to start consuming, returns a list of offsets instead (segment-offsets.ts).
+ * before 1.8 uses to start consuming, returns a list of offsets instead (replica/segment-offsets.ts).
  *
  * Consumers see nothing at or above the high watermark, or with read_committed (v2+) the last stable offset (C8). A new leader
  * does not know the true end until its high watermark reaches its own epoch (A10). Until then it returns OFFSET_NOT_AVAILABLE,
@@ -10,7 +10,7 @@
  * closes the connection; replica id -2 is treated as a consumer.
  */
 import { Slices, sometimes } from '@jackdaw/base';
-import { apis, batchMaxTimestamp, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { ListOffsetsRequest, ListOffsetsResponseDraft } from '@jackdaw/protocol';
 import type { TimestampOffset } from '@jackdaw/log';
 import type { BrokerServices } from './broker-services.ts';
@@ -20,7 +20,8 @@ import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
 import { closeConnection, defineHandler } from './handler.ts';
 import { readCommitted } from './01-fetch.ts';
-import { segmentOffsets } from './segment-offsets.ts';
+import type { ReadIsolation } from '../replica/partition-bounds.ts';
+import { segmentOffsets } from '../replica/segment-offsets.ts';
 import { findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
 
 const timestamps = {
@@ -145,61 +146,43 @@ function offsetOf(
       ? failed(partitionIndex, notReady)
       : { partitionIndex, errorCode: ErrorCode.NONE, oldStyleOffsets };
   }
-  const found = leaderPartition.replica.read(leaderPartition.leader, () =>
-    lookUp(leaderPartition, requested, { notReady, isCommittedOnly, withDelayed: delayedReader !== null }),
-  );
-  const resultOf = (one: Result | number): Result => (typeof one === 'number' ? failed(partitionIndex, one) : one);
-  return found instanceof Promise ? found.then(resultOf) : resultOf(found);
+  return lookUp(leaderPartition, requested, { isCommittedOnly, includesHidden: delayedReader !== null }, notReady);
 }
 
 function lookUp(
-  { replica, leader, log }: LeaderPartition,
-  requested: RequestedPartition,
-  { notReady, isCommittedOnly, withDelayed }: { notReady: number; isCommittedOnly: boolean; withDelayed: boolean },
+  { replica: { bounds, reader }, leader }: LeaderPartition,
+  { partitionIndex, timestamp }: RequestedPartition,
+  isolation: ReadIsolation,
+  notReady: ErrorCode,
 ): Result | Promise<Result> {
-  const endOffset = (): number => {
-    const { highWatermark } = leader;
-    return Math.min(
-      withDelayed ? highWatermark : (replica.readableUpTo(highWatermark) ?? 0),
-      isCommittedOnly ? log.lastStableOffset(highWatermark) : highWatermark,
-    );
-  };
-  const isReady = leader.isHighWatermarkReady && (withDelayed || replica.readableEnd !== null);
-  const { partitionIndex, timestamp } = requested;
+  const endOffset = (): number => bounds.endOffsetFor(isolation) ?? 0;
+  const isReady = leader.isHighWatermarkReady && bounds.endOffsetFor(isolation) !== null;
   const found = (offset: number, leaderEpoch: number, at = -1): Result => {
     return { partitionIndex, errorCode: ErrorCode.NONE, timestamp: at, offset, leaderEpoch };
   };
+  const foundStart = (offset: number): Result => found(offset, reader.epochForOffset(offset) ?? -1);
   switch (timestamp) {
     case timestamps.latest:
       if (!isReady) sometimes('broker: end not told until the new leader knows it');
       if (!isReady) return failed(partitionIndex, notReady);
       return found(endOffset(), leader.leaderEpoch);
     case timestamps.earliest:
+      return foundStart(bounds.logStartOffset);
     case timestamps.earliestLocal:
-      return found(log.logStartOffset, log.epochForOffset(log.logStartOffset) ?? -1);
+      return foundStart(bounds.localLogStartOffset);
     case timestamps.latestTiered:
     case timestamps.earliestPendingUpload:
       return found(-1, -1);
   }
-  const resultOf = (match: TimestampOffset | null): Result => {
+  const resultOf = (match: TimestampOffset | null | ErrorCode): Result => {
+    if (isError(match)) return failed(partitionIndex, match);
     if (match !== null && match.offset < endOffset()) return found(match.offset, match.leaderEpoch, match.timestamp);
     return isReady ? found(-1, -1) : failed(partitionIndex, notReady);
   };
-  const isMax = timestamp === timestamps.max;
-  const isDelaying = (replica.readableUpTo(log.logEndOffset) ?? 0) < log.logEndOffset;
-  if (isMax && isDelaying) return newestBefore(log, endOffset()).then(resultOf);
-  return (isMax ? log.maxTimestampOffset() : log.offsetForTimestamp(timestamp, endOffset())).then(resultOf);
-}
-
-/**
- * Finds the max timestamp while some records are still delayed. Such topics use LogAppendTime, so the last visible batch has
- * it.
- */
-async function newestBefore(log: LeaderPartition['log'], endOffset: number): Promise<TimestampOffset | null> {
-  if (endOffset <= log.logStartOffset) return null;
-  const read = await log.read({ fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });
-  const [batch] = read.kind === 'data' ? read.chunks : [];
-  return batch === undefined ? null : await log.offsetForTimestamp(batchMaxTimestamp(batch, 0), endOffset);
+  if (timestamp !== timestamps.max) return reader.offsetForTimestamp(leader, timestamp, endOffset()).then(resultOf);
+  // The largest timestamp in the log may belong to a hidden record. Topics that hide records use LogAppendTime.
+  const hasHidden = bounds.canHideRecords && (bounds.visibleEndOffset ?? 0) < bounds.logEndOffset;
+  return (hasHidden ? reader.lastAppendTimeOffset(leader, endOffset()) : reader.maxTimestampOffset(leader)).then(resultOf);
 }
 
 function failed(partitionIndex: number, errorCode: number): Result {

@@ -1,5 +1,6 @@
 /**
- * DeleteRecords v0–2: advances the log start offset of partitions that this broker leads. Offset -1 means the high watermark.
+ * DeleteRecords v0–2: advances the log start offset of partitions that this broker leads. Offset -1 means the high watermark
+ * as consumers see it. Records that they cannot see yet are never deleted.
  *
  * The response waits, up to the client's timeout, until every live replica has persisted the new log start offset. None of them
  * can then resurrect the records as leader, even after a crash. As in Kafka, fenced replicas are not waited for, so an ELR
@@ -73,8 +74,7 @@ function deleteBefore(broker: BrokerServices, name: string, { partitionIndex, of
   if (typeof leaderPartition === 'number') return failed(partitionIndex, leaderPartition);
   const { isDeleting, isCompacting, mirrored } = broker.topicConfigs.of(name);
   if ((isCompacting && !isDeleting) || mirrored !== null) return failed(partitionIndex, ErrorCode.POLICY_VIOLATION);
-  // Delayed records that consumers cannot see yet are not deleted.
-  const startOffset = offset === highWatermarkOffset ? (leaderPartition.replica.readableEnd ?? -1) : offset;
+  const startOffset = offset === highWatermarkOffset ? (leaderPartition.replica.bounds.visibleEndOffset ?? -1) : offset;
   if (startOffset < 0) return failed(partitionIndex, ErrorCode.OFFSET_OUT_OF_RANGE);
   const error = leaderPartition.replica.deleteBefore(leaderPartition.leader, startOffset);
   return error === ErrorCode.NONE ? { leaderPartition, partitionIndex, startOffset } : failed(partitionIndex, error);
@@ -99,11 +99,11 @@ async function whenReplicated(
 }
 
 /** Returns the lowest log start offset among live replicas. A follower that has not reported yet counts as -1. */
-function lowWatermarkOf(broker: BrokerServices, { leader, log }: LeaderPartition): number {
+function lowWatermarkOf(broker: BrokerServices, { leader, replica }: LeaderPartition): number {
   const image = broker.image();
   return leader.replicas
     .filter((id) => id !== broker.nodeId && image.brokers.get(id)?.fenced === false)
-    .reduce((lowest, id) => Math.min(lowest, leader.follower(id)?.logStartOffset ?? -1), log.durableStartOffset);
+    .reduce((lowest, id) => Math.min(lowest, leader.follower(id)?.logStartOffset ?? -1), replica.bounds.durableStartOffset);
 }
 
 function failed(partitionIndex: number, errorCode: number): Result {

@@ -48,7 +48,7 @@ function epochEndOf(broker: BrokerServices, name: string, requested: RequestedPa
   return {
     errorCode: ErrorCode.NONE,
     partition: requested.partition,
-    ...leaderPartition.log.endOffsetForEpoch(requested.leaderEpoch),
+    ...leaderPartition.replica.reader.endOffsetForEpoch(requested.leaderEpoch),
   };
 }
 

@@ -58,15 +58,15 @@ export const txnOffsetCommitHandler = defineHandler({
 async function maybeVerifyTransaction(broker: BrokerServices, request: TxnOffsetCommitRequest, version: number): Promise<number> {
   const { transactionalId, producerId, producerEpoch, groupId } = request;
   const partition = broker.groups.partitionOf(groupId);
-  const log = broker.groups.logOf(groupId);
-  if (partition === null || log === null) return ErrorCode.NOT_COORDINATOR;
-  if (log.hasOpenTransaction(producerId, producerEpoch)) return ErrorCode.NONE;
+  const producers = broker.groups.producersOf(groupId);
+  if (partition === null || producers === null) return ErrorCode.NOT_COORDINATOR;
+  if (producers.hasOpenTransaction(producerId, producerEpoch)) return ErrorCode.NONE;
   const mayAdd = version >= firstVersionThatAdds;
   if (!mayAdd && !broker.config.view.boolean('transaction.partition.verification.enable')) return ErrorCode.NONE;
   const attempt = { producerId, producerEpoch, baseSequence: 0, supportsEpochBump: mayAdd };
   const partitions = [{ topic: offsetsTopic, partition }];
   for (;;) {
-    const verification = log.beginVerification(attempt);
+    const verification = producers.beginVerification(attempt);
     const [error = ErrorCode.NONE] = await verifyTransaction(broker, {
       transactionalId,
       producerId,
@@ -75,7 +75,7 @@ async function maybeVerifyTransaction(broker: BrokerServices, request: TxnOffset
       mayAdd,
     });
     if (error !== ErrorCode.NONE) return error;
-    if (!verification.isOver || log.hasOpenTransaction(producerId, producerEpoch)) return ErrorCode.NONE;
+    if (!verification.isOver || producers.hasOpenTransaction(producerId, producerEpoch)) return ErrorCode.NONE;
     // A marker was written during verification. It may belong to the previous transaction: see `transactions/first-batches.ts`.
     if (!mayAdd) return ErrorCode.INVALID_TXN_STATE;
   }

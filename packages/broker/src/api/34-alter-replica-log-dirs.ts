@@ -59,15 +59,14 @@ async function alter(broker: BrokerServices, requested: RequestedMove): Promise<
   if (topic?.partitions.has(index) !== true) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const replica = broker.replicas.getById(topic.id, index);
   if (replica !== undefined && replica.storageFailure !== null) return ErrorCode.KAFKA_STORAGE_ERROR;
-  const log = replica?.log ?? null;
-  const isThere = log !== null && logManager.directoryOf(log) === directory;
+  const isThere = replica !== undefined && directoryMoves.directoryOf(replica) === directory;
   if (!isThere && isCordoned(broker, directory)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
-  if (replica === undefined || log === null) {
+  if (replica?.isOpen !== true) {
     logManager.prefer(name, index, directory);
     return ErrorCode.REPLICA_NOT_AVAILABLE;
   }
   try {
-    await directoryMoves.begin(replica, log, directory);
+    await directoryMoves.begin(replica, directory);
     return ErrorCode.NONE;
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;

@@ -93,15 +93,16 @@ async function topicsIn(
   const slices = new Slices('DescribeLogDirs', broker);
   for (const replica of broker.replicas.partitions()) {
     if (slices.isOver) await new Promise<void>(slices.next);
-    const { log } = replica;
-    if (log === null || directory.logs.get(replica.name) !== log) continue;
-    add(replica, { sizeBytes: log.sizeBytes, offsetLag: lagOf(replica), isFutureKey: false });
+    const { size, bounds } = replica;
+    if (size === null || broker.directoryMoves.directoryOf(replica) !== directory) continue;
+    add(replica, {
+      sizeBytes: size.sizeBytes,
+      offsetLag: Math.max(0, bounds.highWatermark - bounds.logEndOffset),
+      isFutureKey: false,
+    });
   }
-  for (const { log, copy, to } of broker.logManager.moves.all()) {
-    const replica = broker.replicas.ofLog(log);
-    if (replica === undefined || to !== directory) continue;
-    const offsetLag = Math.max(0, log.logEndOffset - copy.logEndOffset);
-    add(replica, { sizeBytes: copy.sizeBytes, offsetLag, isFutureKey: true });
+  for (const { replica, sizeBytes, offsetLag } of broker.directoryMoves.futureReplicasIn(directory)) {
+    add(replica, { sizeBytes, offsetLag, isFutureKey: true });
   }
   return [...byTopic].map(([name, partitions]) => ({ name, partitions }));
 }
@@ -110,9 +111,5 @@ function mirrorOf(broker: BrokerServices, replica: Partition): TopicResult['part
   const progress = broker.mirrors.progressOf(replica);
   if (progress === null) return null;
   const { sourceEnd: sourceEndOffset, timestamp, isFinished, problem } = progress;
-  return { logEndOffset: replica.log?.logEndOffset ?? 0, sourceEndOffset, timestamp, isFinished, problem };
-}
-
-function lagOf({ highWatermark, log }: Partition): number {
-  return Math.max(0, highWatermark - (log?.logEndOffset ?? 0));
+  return { logEndOffset: replica.bounds.logEndOffset, sourceEndOffset, timestamp, isFinished, problem };
 }

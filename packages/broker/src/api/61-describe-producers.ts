@@ -48,10 +48,10 @@ export const describeProducersHandler = defineHandler({
 
 function describe(broker: BrokerServices, topic: TopicImage, index: number): Result {
   if (!topic.partitions.has(index)) return failed(index, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-  const { log = null, storageFailure = null } = broker.replicas.getById(topic.id, index) ?? {};
+  const { producers = null, storageFailure = null } = broker.replicas.getById(topic.id, index) ?? {};
   if (storageFailure !== null) return failed(index, ErrorCode.KAFKA_STORAGE_ERROR);
-  if (log === null) return failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  return { partitionIndex: index, errorCode: ErrorCode.NONE, activeProducers: log.activeProducers() };
+  if (producers === null) return failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  return { partitionIndex: index, errorCode: ErrorCode.NONE, activeProducers: producers.activeProducers() };
 }
 
 function noTopic(index: number): Result {

@@ -8,7 +8,7 @@ import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ResponseMemory } from '../net/response-memory.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
-import type { ReadAhead } from '../fetch/read-ahead.ts';
+import type { ReadAhead } from '../replica/read-ahead.ts';
 import type { GroupService } from '../groups/group-service.ts';
 import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';

@@ -76,5 +76,5 @@ function longestWaitMs(broker: Broker, { topicData }: Attempt<unknown>['request'
 
 function isOpening({ replicas }: Broker, topicId: string, partition: number): boolean {
   const replica = replicas.getById(topicId, partition);
-  return replica === undefined || (replica.log === null && replica.storageFailure === null);
+  return replica === undefined || (!replica.isOpen && replica.storageFailure === null);
 }

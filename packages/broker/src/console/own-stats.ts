@@ -71,9 +71,9 @@ export class StatsReporter {
     const slices = new Slices('stats for a console', broker);
     if (this.#reportCount++ % reportsPerSizeUpdate === 0) {
       let bytes = 0;
-      for (const { log } of broker.replicas.partitions()) {
+      for (const { size } of broker.replicas.partitions()) {
         if (slices.isOver) await new Promise<void>(slices.next);
-        bytes += log?.sizeBytes ?? 0;
+        bytes += size?.sizeBytes ?? 0;
       }
       this.#bytes = bytes;
     }
@@ -102,7 +102,7 @@ export class StatsReporter {
     const { broker } = this.#sources;
     const leadersByTopic = new Map<string, Partition[]>();
     for (const replica of broker.replicas.partitions()) {
-      if (replica.leader === null || replica.log === null) continue;
+      if (replica.leader === null) continue;
       const ofTopic = leadersByTopic.get(replica.topicName);
       if (ofTopic === undefined) leadersByTopic.set(replica.topicName, [replica]);
       else ofTopic.push(replica);
@@ -166,11 +166,11 @@ export function countersOf(
 function topicFingerprint({ traffic }: BrokerServices, name: string, partitions: readonly Partition[]): string {
   const { produceRequests, fetchRequests, bytesIn, bytesOut } = traffic.seenOf(name);
   let [ids, starts, ends, sizes] = [0, 0, 0, 0];
-  for (const { partition, log, readableEnd } of partitions) {
+  for (const { partition, size, bounds } of partitions) {
     ids += partition * partition;
-    starts += log?.logStartOffset ?? 0;
-    ends += readableEnd ?? 0;
-    sizes += log?.sizeBytes ?? 0;
+    starts += bounds.logStartOffset;
+    ends += bounds.visibleEndOffset ?? 0;
+    sizes += size?.sizeBytes ?? 0;
   }
   return `${partitions.length} ${ids} ${starts} ${ends} ${sizes} ${produceRequests} ${fetchRequests} ${bytesIn} ${bytesOut}`;
 }
@@ -184,9 +184,9 @@ function topicStats({ traffic }: BrokerServices, name: string, partitions: reado
     recordsIn,
     requests: produceRequests + fetchRequests,
     partitions: partitions.map(({ partition }) => partition),
-    starts: partitions.map(({ log }) => log?.logStartOffset ?? 0),
-    ends: partitions.map(({ readableEnd }) => readableEnd ?? 0),
-    sizes: partitions.map(({ log }) => log?.sizeBytes ?? 0),
+    starts: partitions.map(({ bounds }) => bounds.logStartOffset),
+    ends: partitions.map(({ bounds }) => bounds.visibleEndOffset ?? 0),
+    sizes: partitions.map(({ size }) => size?.sizeBytes ?? 0),
   };
 }
 

@@ -11,10 +11,9 @@
 import { assert, buggify, during, sometimes, type Clock, type Offset, type Scheduler, type Timer } from '@jackdaw/base';
 import { maxTickIntervalMs, type CoordinatorRecord, type Now, type OpenRecords } from '@jackdaw/coordinator';
 import type { TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator';
-import type { PartitionLog } from '@jackdaw/log';
 import { ErrorCode, type Codecs, toErrorCode } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
-import type { Partition } from '../replica/partition.ts';
+import type { Partition, ProducerState } from '../replica/partition.ts';
 import { batchesOf, batchFor, replayLog, whenCommitted } from './state-log.ts';
 
 /** The synchronous state machine of one partition. The runtime supplies the time and the log. */
@@ -117,9 +116,9 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     return this.#shards.get(partition)?.shard;
   }
 
-  /** Returns the partition's log, or null unless this broker leads it. */
-  logAt(partition: number): PartitionLog | null {
-    return this.#shards.get(partition)?.replica.log ?? null;
+  /** Returns the partition's producer state, or null unless this broker leads it. */
+  producersAt(partition: number): ProducerState | null {
+    return this.#shards.get(partition)?.replica.producers ?? null;
   }
 
   *shards(): Iterable<Shard> {
@@ -204,8 +203,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     const { clock, scheduler, codecs, loadReadBytes: maxBytes, onCorrupt, onLoaded } = this.#options;
     const startedMs = clock.monotonicMs();
     const { replica, leader, shard } = loading;
-    if (replica.log === null) return;
-    const records = await replayLog(replica.log, {
+    const records = await replayLog(replica, leader, {
       endOffset: leader.leaderEpochStartOffset,
       maxBytes,
       codecs,
@@ -282,20 +280,20 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
 
   /** Bounds the log. When it is several times the size of the state, appends a snapshot and deletes everything before it. */
   #maybeTrim(active: ActiveShard<Shard>): void {
-    const log = active.replica.log;
-    if (log === null) return;
-    const isLarge = log.sizeBytes >= Math.max(this.#options.maxLogBytes(), trimFactor * active.lastSnapshotBytes);
+    const { bounds, size } = active.replica;
+    if (size === null) return;
+    const isLarge = size.sizeBytes >= Math.max(this.#options.maxLogBytes(), trimFactor * active.lastSnapshotBytes);
     if (!isLarge && !buggify('broker: log of groups written anew early')) return;
     if (active.leader.checkAppend(-1) !== ErrorCode.NONE || !active.shard.canSnapshot) return;
-    const startOffset = log.logEndOffset;
-    const sizeBefore = log.sizeBytes;
+    const startOffset = bounds.logEndOffset;
+    const sizeBefore = size.sizeBytes;
     let endOffset = startOffset;
     for (const entry of entriesOf(active.shard)) {
       const written = this.#write(active, entry);
       if (written.error !== ErrorCode.NONE) return;
       ({ endOffset } = written);
     }
-    active.lastSnapshotBytes = Math.max(0, log.sizeBytes - sizeBefore);
+    active.lastSnapshotBytes = Math.max(0, size.sizeBytes - sizeBefore);
     active.isTrimming = true;
     active.leader.whenCommitted(endOffset, (error) => {
       active.isTrimming = false;

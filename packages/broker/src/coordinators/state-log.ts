@@ -3,7 +3,6 @@
  */
 import type { Offset } from '@jackdaw/base';
 import type { CoordinatorRecord, TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator';
-import type { PartitionLog } from '@jackdaw/log';
 import {
   batchBaseOffset,
   batchProducerEpoch,
@@ -13,7 +12,9 @@ import {
   eachBatch,
   encodeBatch,
   encodeEndTxnMarker,
+  errorName,
   isControlBatch,
+  isError,
   isTransactionalBatch,
   readEndTxnMarker,
   type Codecs,
@@ -43,15 +44,20 @@ export interface ReplayOptions {
   readonly pause: () => Promise<void>;
 }
 
-/** Replays the records before `endOffset`. Returns their count, or null if cancelled. Rejects if a batch is corrupt. */
-export async function replayLog(log: PartitionLog, options: ReplayOptions): Promise<number | null> {
+/** Replays the records before `endOffset`. Returns their count, or null if cancelled. Rejects if a read fails. */
+export async function replayLog(
+  { bounds, reader }: Partition,
+  leader: PartitionLeader,
+  options: ReplayOptions,
+): Promise<number | null> {
   const { endOffset, maxBytes, shouldContinue } = options;
   let records = 0;
-  for (let offset = log.logStartOffset; offset < endOffset;) {
-    const read = await log.read({ fetchOffset: offset, maxOffset: endOffset, maxBytes, minOneBatch: true });
+  for (let offset = bounds.logStartOffset; offset < endOffset;) {
+    const read = await reader.read(leader, { fetchOffset: offset, maxOffset: endOffset, maxBytes, minOneBatch: true });
     if (!shouldContinue()) return null;
+    if (isError(read)) throw new Error(`failed to read offset ${offset}: ${errorName(read)}`);
     if (read.kind === 'outOfRange') {
-      offset = log.logStartOffset;
+      offset = bounds.logStartOffset;
       continue;
     }
     if (read.kind === 'corrupt') {

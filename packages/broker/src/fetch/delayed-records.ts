@@ -14,6 +14,6 @@ export const seeDelayed = to('CLUSTER_ACTION', 'CLUSTER');
 export type DelayedReader = Pick<AccessGuard, 'allows'> | null;
 
 export function authorizeDelayedRead(reader: DelayedReader, replica: Partition): number {
-  if (reader === null || replica.deliveryEnds === null) return ErrorCode.NONE;
+  if (reader === null || !replica.bounds.canHideRecords) return ErrorCode.NONE;
   return reader.allows(seeDelayed, clusterResourceName) ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
 }

@@ -8,7 +8,6 @@
 import { sometimes, type NodeId } from '@jackdaw/base';
 import type { TopicImage } from '@jackdaw/metadata';
 import { replicaInRack, type PartitionFollower, type PartitionLeader, type ReadableReplica } from '@jackdaw/replication';
-import type { PartitionLog } from '@jackdaw/log';
 import { endpointOf, type LeaderPartition } from '../replica/topic-lookup.ts';
 import type { ReadingBroker } from './reading-broker.ts';
 import type { Partition } from '../replica/partition.ts';
@@ -23,7 +22,6 @@ const rackAwareSelectors: ReadonlySet<string | null> = new Set([
 /** A partition that can be read here, with its current role. Data read under one role is never served under another (A20). */
 export interface ReadablePartition {
   readonly replica: Partition;
-  readonly log: PartitionLog;
   readonly role: PartitionLeader | PartitionFollower;
 }
 
@@ -68,10 +66,10 @@ export function followedPartition(
   requested: Pick<FetchPartition, 'partition' | 'currentLeaderEpoch'>,
 ): ReadablePartition | null {
   const replica = broker.replicas.getById(topic.id, requested.partition);
-  const { follower, log } = replica ?? {};
-  if (replica === undefined || follower === null || follower === undefined || log === null || log === undefined) return null;
+  const follower = replica?.follower ?? null;
+  if (replica === undefined || follower === null) return null;
   if (requested.currentLeaderEpoch < 0 && !choosesByRack(broker)) return null;
   if (!replica.desired.state.isr.includes(broker.nodeId) || broker.lifecycle.isOutOfTouch) return null;
   sometimes('broker: consumer reads from a follower');
-  return { replica, log, role: follower };
+  return { replica, role: follower };
 }

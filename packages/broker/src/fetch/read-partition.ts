@@ -64,14 +64,14 @@ export function readPartition(
     const followed = mayFollow ? followedPartition(broker, topic, requested) : null;
     return followed === null ? failed(leaderPartition) : readFrom(broker, followed, { requested, limits });
   }
-  const { leader, log, replica } = leaderPartition;
+  const { leader, replica } = leaderPartition;
   const nearest =
     consumer === undefined || limits.delayedReader
       ? null
       : nearestReplica(broker, leaderPartition, { ...consumer, fetchOffset: requested.fetchOffset });
-  const readable = { replica, log, role: leader };
+  const readable = { replica, role: leader };
   if (nearest === null) return readFrom(broker, readable, { requested, limits });
-  const bounds = boundsOf(readable, limits);
+  const bounds = boundsOf(replica, limits);
   if (bounds === null) return failed(ErrorCode.OFFSET_NOT_AVAILABLE);
   return { ...emptyRead(bounds, null), preferredReadReplica: nearest };
 }
@@ -81,25 +81,25 @@ function readFrom(
   readable: ReadablePartition,
   { requested, limits }: { readonly requested: FetchPartition; readonly limits: ReadLimits },
 ): PartitionRead | Promise<PartitionRead> {
-  const { log, replica } = readable;
+  const { replica } = readable;
   const error = authorizeDelayedRead(limits.delayedReader ?? null, replica);
   if (error !== ErrorCode.NONE) return failed(error);
-  const bounds = boundsOf(readable, limits);
+  const bounds = boundsOf(replica, limits);
   if (bounds === null) return failed(ErrorCode.OFFSET_NOT_AVAILABLE);
   const maxOffset = limits.isCommittedOnly ? bounds.lastStableOffset : bounds.highWatermark;
   if (requested.lastFetchedEpoch >= 0) {
-    const end = log.endOffsetForEpoch(requested.lastFetchedEpoch);
+    const end = replica.reader.endOffsetForEpoch(requested.lastFetchedEpoch);
     if (end.leaderEpoch < 0) return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
     if (end.leaderEpoch < requested.lastFetchedEpoch || end.endOffset < requested.fetchOffset) {
       return emptyRead(bounds, { epoch: end.leaderEpoch, endOffset: end.endOffset });
     }
   }
   // This leader may be stale. OFFSET_OUT_OF_RANGE would make the consumer reset its offset and re-read or skip records (A26).
-  const isAhead = requested.fetchOffset > log.logEndOffset;
+  const isAhead = requested.fetchOffset > replica.bounds.logEndOffset;
   if (isAhead && replica.leader !== null && mayMissRecords(broker, replica.leader)) {
     return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
-  if (requested.fetchOffset < log.logStartOffset || isAhead) {
+  if (requested.fetchOffset < bounds.logStartOffset || isAhead) {
     sometimes('broker: consumer asks outside the log');
     return failed(isNotReplicatedYet(replica, requested) ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.OFFSET_OUT_OF_RANGE);
   }
@@ -136,16 +136,15 @@ function readFrom(
     withAborted: limits.isCommittedOnly,
     buffers: broker.responseMemory.buffers,
   };
-  const result = replica.read(readable.role, (open) => broker.readAhead.read(open, options));
+  const result = replica.reader.read(readable.role, options, broker.readAhead);
   return result instanceof Promise ? result.then(convert) : convert(result);
 }
 
 /**
  * Whether the offset exists on the leader but has not reached this follower yet. The consumer must retry instead of resetting.
  */
-function isNotReplicatedYet({ follower, log, leaderEndOffset }: Partition, { fetchOffset }: FetchPartition): boolean {
-  if (follower === null || follower === undefined || log === null) return false;
-  return fetchOffset > log.logEndOffset && fetchOffset <= leaderEndOffset;
+function isNotReplicatedYet({ follower, bounds, leaderEndOffset }: Partition, { fetchOffset }: FetchPartition): boolean {
+  return follower !== null && fetchOffset > bounds.logEndOffset && fetchOffset <= leaderEndOffset;
 }
 
 const noRecords: readonly Uint8Array[] = [];
@@ -154,12 +153,13 @@ const noneAborted: readonly AbortedTransaction[] = [];
 type Bounds = Pick<PartitionRead, 'highWatermark' | 'lastStableOffset' | 'logStartOffset' | 'replica' | 'abortedTransactions'>;
 
 /** Returns the readable range. Returns null on a topic with a delivery delay until that range is known, shortly after startup. */
-function boundsOf({ log, role, replica }: ReadablePartition, { isCommittedOnly, delayedReader }: ReadLimits): Bounds | null {
-  const highWatermark = delayedReader ? role.highWatermark : replica.readableUpTo(role.highWatermark);
-  if (highWatermark === null) return null;
-  const lastStableOffset = Math.min(log.lastStableOffset(role.highWatermark), highWatermark);
+function boundsOf(replica: Partition, { isCommittedOnly, delayedReader = null }: ReadLimits): Bounds | null {
+  const { bounds } = replica;
+  const highWatermark = bounds.highWatermarkFor(delayedReader !== null);
+  const lastStableOffset = bounds.lastStableOffsetFor(delayedReader !== null);
+  if (highWatermark === null || lastStableOffset === null) return null;
   const abortedTransactions = isCommittedOnly ? noneAborted : null;
-  return { highWatermark, lastStableOffset, logStartOffset: log.logStartOffset, replica, abortedTransactions };
+  return { highWatermark, lastStableOffset, logStartOffset: bounds.logStartOffset, replica, abortedTransactions };
 }
 
 function dataRead(bounds: Bounds, read: Extract<ReadResult, { kind: 'data' }>, maxOffset: number): PartitionRead {

@@ -6,7 +6,7 @@ import type { ResponseMemory } from '../net/response-memory.ts';
 import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
-import type { ReadAhead } from './read-ahead.ts';
+import type { ReadAhead } from '../replica/read-ahead.ts';
 
 export interface ReadingBroker {
   readonly nodeId: NodeId;

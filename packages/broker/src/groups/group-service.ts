@@ -12,13 +12,12 @@ import type {
   Now,
   ShareGroupConfig,
 } from '@jackdaw/coordinator';
-import type { PartitionLog } from '@jackdaw/log';
 import type { MetadataDelta, MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Coordinator } from '../coordinators/coordinator.ts';
 import { CoordinatorRuntime, type AppendRecords, type CoordinatorRuntimeOptions } from '../coordinators/coordinator-runtime.ts';
-import type { Partition } from '../replica/partition.ts';
+import type { Partition, ProducerState } from '../replica/partition.ts';
 import { GroupTopics } from './group-topics.ts';
 import { RebalanceCount } from './rebalance-count.ts';
 import { type ShareStateKeeper, shareStatePort } from './share-groups.ts';
@@ -68,10 +67,10 @@ export class GroupService implements Coordinator {
     return topic === null ? null : partitionFor(groupId, topic.partitions.size);
   }
 
-  /** Returns the log of the group's partition, or null unless this broker leads it. */
-  logOf(groupId: string): PartitionLog | null {
+  /** Returns the producer state of the group's partition, or null unless this broker leads it. */
+  producersOf(groupId: string): ProducerState | null {
     const partition = this.partitionOf(groupId);
-    return partition === null ? null : this.#runtime.logAt(partition);
+    return partition === null ? null : this.#runtime.producersAt(partition);
   }
 
   /** Writes a transaction marker to a `__consumer_offsets` partition. Resolves to a partition-level error code. */

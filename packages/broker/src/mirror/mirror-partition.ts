@@ -4,7 +4,16 @@
 import { everyProducerId } from '@jackdaw/log';
 import type { MirroredTopic } from '@jackdaw/metadata';
 import type { CopiedPartition } from '@jackdaw/mirror';
-import { eachBatch, encodeEndTxnMarker, ErrorCode, isControlBatch, readEndTxnMarker, type EndTxnMarker } from '@jackdaw/protocol';
+import {
+  eachBatch,
+  encodeEndTxnMarker,
+  ErrorCode,
+  errorName,
+  isControlBatch,
+  isError,
+  readEndTxnMarker,
+  type EndTxnMarker,
+} from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition } from '../replica/partition.ts';
 
@@ -66,11 +75,11 @@ export class MirrorPartition implements CopiedPartition {
   }
 
   get logStartOffset(): number {
-    return this.#options.replica.log?.logStartOffset ?? 0;
+    return this.#options.replica.bounds.logStartOffset;
   }
 
   get logEndOffset(): number {
-    return this.#options.replica.log?.logEndOffset ?? 0;
+    return this.#options.replica.bounds.logEndOffset;
   }
 
   get highWatermark(): number {
@@ -86,10 +95,11 @@ export class MirrorPartition implements CopiedPartition {
   }
 
   async lastBatch(): Promise<Uint8Array | null> {
-    const { log } = this.#options.replica;
-    if (log === null || log.logEndOffset === log.logStartOffset) return null;
-    const maxOffset = log.logEndOffset;
-    const result = await log.read({ fetchOffset: maxOffset - 1, maxOffset, maxBytes: 1, minOneBatch: true });
+    const { replica, leader } = this.#options;
+    const maxOffset = this.logEndOffset;
+    if (maxOffset === this.logStartOffset) return null;
+    const result = await replica.reader.read(leader, { fetchOffset: maxOffset - 1, maxOffset, maxBytes: 1, minOneBatch: true });
+    if (isError(result)) throw new Error(`failed to read the last batch of ${replica.name}: ${errorName(result)}`);
     const bytes = result.kind === 'data' ? (result.chunks.at(-1) ?? null) : null;
     if (bytes === null) return null;
     const last = bytes.subarray([...eachBatch(bytes)].at(-1) ?? 0);
@@ -103,7 +113,7 @@ export class MirrorPartition implements CopiedPartition {
 
   append(batches: Uint8Array): void {
     const { replica, leader } = this.#options;
-    replica.appendCopied(leader, batches);
+    replica.appendWithOffsets(leader, batches);
   }
 
   whenReplicated(endOffset: number, callback: () => void): void {
@@ -117,7 +127,7 @@ export class MirrorPartition implements CopiedPartition {
 
   finish(): void {
     if (!this.mayAppend || this.#finishedAt !== null) return;
-    const open = (this.#options.replica.log?.activeProducers() ?? []).filter(
+    const open = (this.#options.replica.producers?.activeProducers() ?? []).filter(
       ({ currentTxnStartOffset }) => currentTxnStartOffset >= 0,
     );
     // If this leader fails between the two appends, the abort markers tell its successor to write the final marker.

@@ -96,7 +96,7 @@ export class MirrorService {
       if (progress === null) continue;
       const topic = replica.topicName;
       const before = topics.get(mirror)?.get(topic) ?? { topic, lagRecords: null, stoppedPartitions: 0 };
-      const lag = progress.sourceEnd < 0 ? null : Math.max(0, progress.sourceEnd - (replica.log?.logEndOffset ?? 0));
+      const lag = progress.sourceEnd < 0 ? null : Math.max(0, progress.sourceEnd - replica.bounds.logEndOffset);
       topics.get(mirror)?.set(topic, {
         topic,
         lagRecords: lag === null ? before.lagRecords : (before.lagRecords ?? 0) + lag,

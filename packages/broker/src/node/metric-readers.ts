@@ -153,8 +153,8 @@ function* replicaStats({ services, replica }: MetricParts): Counting<ReplicaStat
 
 /** Returns a follower's lag: the committed records that it does not have yet. */
 function lagOf(localReplica: Partition): number {
-  if (localReplica.role.kind !== 'follower' || localReplica.log === null) return 0;
-  return Math.max(0, localReplica.leaderEndOffset - localReplica.log.logEndOffset);
+  if (localReplica.role.kind !== 'follower') return 0;
+  return Math.max(0, localReplica.leaderEndOffset - localReplica.bounds.logEndOffset);
 }
 
 /** Yields the statistics lazily, so that the reader can yield to the event loop in between. */
@@ -166,17 +166,17 @@ function* allPartitionStats(services: BrokerServices): Generator<PartitionStats>
 }
 
 function partitionStats(services: BrokerServices, localReplica: Partition): PartitionStats | null {
-  const { log, leader } = localReplica;
-  if (log === null) return null;
+  const { size, bounds, leader } = localReplica;
+  if (size === null) return null;
   const registration = services.image().partition(localReplica.topicId, localReplica.partition);
   return {
     topic: localReplica.topicName,
     partition: localReplica.partition,
     isLeader: leader !== null,
-    sizeBytes: log.sizeBytes,
-    logStartOffset: log.logStartOffset,
-    logEndOffset: log.logEndOffset,
-    segmentCount: log.segmentCount,
+    sizeBytes: size.sizeBytes,
+    logStartOffset: bounds.logStartOffset,
+    logEndOffset: bounds.logEndOffset,
+    segmentCount: size.segmentCount,
     lagRecords: leader === null ? lagOf(localReplica) : -1,
     replicaCount: localReplica.desired.state.replicas.length - (localReplica.desired.state.adding?.length ?? 0),
     inSyncCount: leader?.committedIsr.size ?? localReplica.desired.state.isr.length,
@@ -184,7 +184,7 @@ function partitionStats(services: BrokerServices, localReplica: Partition): Part
     leaderId: localReplica.leaderId,
     topicPartitionCount: services.image().topicsById.get(localReplica.topicId)?.partitions.size ?? 0,
     isPreferredLeader: registration !== null && registration.leader === registration.replicas[0],
-    lastStableLagRecords: Math.max(0, log.logEndOffset - log.lastStableOffset(localReplica.highWatermark)),
+    lastStableLagRecords: Math.max(0, bounds.logEndOffset - bounds.firstUnstableOffset),
   };
 }
 
@@ -228,7 +228,7 @@ function* groupOffsets({ groups, replicas, image }: BrokerServices): Generator<G
   for (const [group, { topics }] of groupPositions(groups.shards())) {
     for (const [topic, { offsets, isWhole }] of topics) {
       for (const [partition, committedOffset] of offsets) {
-        const end = replicas.get(topic, partition)?.readableEnd ?? undefined;
+        const end = replicas.get(topic, partition)?.bounds.visibleEndOffset ?? undefined;
         yield {
           group,
           topic,
@@ -238,8 +238,8 @@ function* groupOffsets({ groups, replicas, image }: BrokerServices): Generator<G
         };
       }
       for (const partition of isWhole ? (image().topicByName(topic)?.partitions.keys() ?? []) : []) {
-        const localReplica = offsets.has(partition) ? undefined : replicas.get(topic, partition);
-        const unread = (localReplica?.readableEnd ?? 0) - (localReplica?.log?.logStartOffset ?? 0);
+        const bounds = offsets.has(partition) ? undefined : replicas.get(topic, partition)?.bounds;
+        const unread = (bounds?.visibleEndOffset ?? 0) - (bounds?.logStartOffset ?? 0);
         if (unread > 0) yield { group, topic, partition, committedOffset: null, lagRecords: unread };
       }
     }

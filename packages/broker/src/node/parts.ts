@@ -26,7 +26,7 @@ import type { DeadLetterContext } from '../share/dead-letter-writer.ts';
 import { ShareService } from '../share/share-service.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { ConsoleCore } from '../console/console-core.ts';
-import { ReadAhead } from '../fetch/read-ahead.ts';
+import { ReadAhead } from '../replica/read-ahead.ts';
 import { MirrorService } from '../mirror/mirror-service.ts';
 import { shareStateBudgetOf, clientLimits, enforceProducerLimit } from './client-limits.ts';
 import { BrokerMetrics } from '../observability/metrics.ts';

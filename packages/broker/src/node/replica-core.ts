@@ -210,13 +210,13 @@ export class ReplicaCore {
   }
 
   #newReplicaDirectories(): ReplicaDirectories {
-    const { config, platform, controller, brokerEpoch, log, logManager } = this.#options;
+    const { config, platform, controller, brokerEpoch, log } = this.#options;
     return new ReplicaDirectories({
       clock: platform.clock,
       scheduler: platform.scheduler,
       nodeId: config.nodeId,
       brokerEpoch,
-      directoryOf: ({ log }) => (log === null ? null : (logManager.directoryOf(log)?.directoryId ?? null)),
+      directoryOf: (partition) => this.directoryMoves.directoryOf(partition)?.directoryId ?? null,
       assign: (request) => controller.call(controllerApis.assignReplicasToDirs, request, alterPartitionTimeoutMs),
       onLastCopy: (partition, isNew) => this.replicas.onLastCopy(partition, isNew),
       onFailure: (error) =>
@@ -245,8 +245,7 @@ export class ReplicaCore {
   #mayTruncate(partition: Partition, plan: Truncation): boolean {
     if (!plan.isBelowHighWatermark || partition.desired.isRecovering) return true;
     if (this.#options.config.durability === 'page-cache') return true;
-    const recovery = partition.log?.recovery;
-    if (recovery?.lostDurableRecords === true || recovery?.wasCutInTheMiddle === true) return true;
+    if (partition.wasDamagedAtStartup) return true;
     if (this.topicConfigs.of(partition.topicName).uncleanLeaderElectionEnable) return true;
     this.#options.log.onTruncationRejected(partition, plan);
     return false;

@@ -152,7 +152,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     this.#loggers
       .of('leaders')
       .debug(
-        { ...idsOf(partition), leaderEpoch: state.leaderEpoch, isr: state.isr, logEndOffset: partition.log?.logEndOffset },
+        { ...idsOf(partition), leaderEpoch: state.leaderEpoch, isr: state.isr, logEndOffset: partition.bounds.logEndOffset },
         'became leader',
       );
   }

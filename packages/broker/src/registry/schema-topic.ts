@@ -98,7 +98,7 @@ export class SchemaTopic {
   async read(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {
     const local = this.#localLeader(topicId);
     if (typeof local === 'number') return failed(local);
-    const end = local.log.logEndOffset;
+    const end = local.replica.bounds.logEndOffset;
     await this.#whenCommitted(local.leader, end);
     return readUpTo(local.replica, local.leader, { offset, end });
   }
@@ -128,7 +128,7 @@ export class SchemaTopic {
    */
   append(records: readonly RecordDraft[], at: Offset): Promise<void> | null {
     const local = this.#localLeader(this.image?.id ?? '');
-    if (typeof local === 'number' || local.log.logEndOffset !== at) return null;
+    if (typeof local === 'number' || local.replica.bounds.logEndOffset !== at) return null;
     const errorCode = local.leader.checkAppend(-1);
     if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) return null;
     if (errorCode !== ErrorCode.NONE) throw new Error(messageFor(errorCode));
@@ -176,15 +176,12 @@ async function readUpTo(
   role: PartitionLeader | PartitionFollower,
   { offset, end }: { readonly offset: Offset; readonly end: Offset },
 ): Promise<ReadSchemaLogResponseDraft> {
-  const { log } = replica;
-  if (log === null) return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  const { bounds, reader } = replica;
   const maxOffset = Math.min(end, role.highWatermark);
-  const from = offset === 0 ? log.logStartOffset : offset;
-  if (from < log.logStartOffset || from > Math.max(end, log.logEndOffset)) return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
+  const from = offset === 0 ? bounds.logStartOffset : offset;
+  if (from < bounds.logStartOffset || from > Math.max(end, bounds.logEndOffset)) return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
   if (from >= maxOffset) return { errorCode: ErrorCode.NONE, nextOffset: from, isEnd: true, records: [] };
-  const read = await replica.read(role, (open) =>
-    open.read({ fetchOffset: from, maxOffset, maxBytes: maxReadBytes, minOneBatch: true }),
-  );
+  const read = await reader.read(role, { fetchOffset: from, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
   if (typeof read === 'number') return failed(read);
   if (read.kind === 'outOfRange') return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
   if (read.kind === 'corrupt') return failed(ErrorCode.KAFKA_STORAGE_ERROR);

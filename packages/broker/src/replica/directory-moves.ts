@@ -6,7 +6,7 @@
  * last failed on a full disk or a corrupt log. By default there is one concurrent move per directory. Together they copy at
  * most `replica.alter.log.dirs.io.max.bytes.per.second`.
  */
-import { setRepeating, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
+import { expectDefined, setRepeating, sometimes, type Clock, type Timer, type Timers } from '@jackdaw/base';
 import { StorageError, type LogDirectory, type LogManager, type MoveOutcome, type PartitionLog } from '@jackdaw/log';
 import type { ConfigView } from '@jackdaw/metadata';
 import { sleep } from '../time/sleep.ts';
@@ -54,8 +54,23 @@ export class DirectoryMoves {
     this.#timer = setRepeating(options.timers, tickMs, () => this.#tick());
   }
 
-  /** Creates the future replica and starts copying to it. Rejects with StorageError. */
-  async begin(partition: Partition, log: PartitionLog, to: LogDirectory): Promise<void> {
+  /** Returns the directory of the replica's log, or null until it is open. */
+  directoryOf({ log }: Partition): LogDirectory | null {
+    return log === null ? null : (this.#options.logManager.directoryOf(log) ?? null);
+  }
+
+  /** Yields the future replicas in a directory, with their size and their lag behind the current replica. */
+  *futureReplicasIn(directory: LogDirectory): Generator<{ replica: Partition; sizeBytes: number; offsetLag: number }> {
+    for (const { log, copy, to } of this.#options.logManager.moves.all()) {
+      const replica = this.#options.replicaOf(log);
+      if (replica === undefined || to !== directory) continue;
+      yield { replica, sizeBytes: copy.sizeBytes, offsetLag: Math.max(0, log.logEndOffset - copy.logEndOffset) };
+    }
+  }
+
+  /** Creates the future replica of an open partition, and starts copying to it. Rejects with StorageError. */
+  async begin(partition: Partition, to: LogDirectory): Promise<void> {
+    const log = expectDefined(partition.log, 'only an open log can move');
     const { logManager, events } = this.#options;
     if (logManager.directoryOf(log) === to) return this.#cancel(log);
     await logManager.moves.begin(log, to);

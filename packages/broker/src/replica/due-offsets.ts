@@ -1,5 +1,5 @@
 /**
- * Persists the due offsets of this broker's replicas of delayed topics (see `delayed-end.ts`).
+ * Persists the due offsets of this broker's replicas of delayed topics (see `delivery-delay.ts`).
  *
  * One write covers all partitions that changed since the last. Every log directory stores all offsets, keyed by topic id, so
  * that a log can move between disks and a recreated topic starts fresh. The file exists only if some topic has a delay.
@@ -18,7 +18,7 @@ export interface DueOffsetsOptions {
 }
 
 /** The minimum interval between writes. Records may become due every millisecond, and the disks have other data to sync. */
-const pauseMs = 20;
+const minWriteIntervalMs = 20;
 /** The backoff after a write that failed on all disks. */
 const retryMs = 1_000;
 
@@ -82,7 +82,7 @@ export class DueOffsets {
       if (isStored) onStored(offsets.get(key) ?? 0);
       else if (!this.#waiting.has(key)) this.#waiting.set(key, onStored);
     }
-    this.#timer = timers.setTimer(isStored ? pauseMs : retryMs, () => {
+    this.#timer = timers.setTimer(isStored ? minWriteIntervalMs : retryMs, () => {
       this.#isBusy = false;
       this.#maybeWrite();
     });

@@ -14,10 +14,10 @@ import { buggify, Slices, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Clock, NodeId, Offset, Scheduler, Timer } from '@jackdaw/base';
 import { StorageError, type ReadResult } from '@jackdaw/log';
-import type { PartitionLeader } from '@jackdaw/replication';
+import type { DeliveryEnds, PartitionLeader } from '@jackdaw/replication';
 import type { FollowerMessage, OpenFetchMessage, PositionMessage } from '../rpc/messages.ts';
 import type { Partition, PartitionListener } from './partition.ts';
-import type { DeliveryEnds, PartitionPush } from '../rpc/push-codec.ts';
+import type { PartitionPush } from '../rpc/push-codec.ts';
 import type { PacedThrottle } from './paced-throttle.ts';
 
 /** The maximum unacknowledged bytes in flight to one follower. */
@@ -464,7 +464,7 @@ export class FollowerStream {
   #queueData(fetch: Fetch, batches: readonly Uint8Array[], bytes: number): void {
     fetch.sentHighWatermark = fetch.partition.highWatermark;
     fetch.sentLogStartOffset = fetch.partition.log?.logStartOffset ?? 0;
-    fetch.sentDelivery = fetch.partition.deliveryEnds;
+    fetch.sentDelivery = fetch.partition.visibility.ends;
     this.#highWatermarkDirty.delete(fetch);
     this.#queue(pushOf(fetch.handle, fetch.partition, { batches }), bytes);
   }
@@ -497,13 +497,13 @@ function pushOf(handle: number, partition: Partition | undefined, content: PushC
     diverging: content.diverging ?? null,
     batches: content.batches ?? [],
     producers: null,
-    delivery: partition?.deliveryEnds ?? null,
+    delivery: partition?.visibility.ends ?? null,
   };
 }
 
 /** Whether the log start offset, high watermark or delivery offsets have changed since the last push. */
 function haveBoundsMoved({ partition, sentHighWatermark, sentLogStartOffset, sentDelivery }: Fetch): boolean {
-  const delivery = partition.deliveryEnds;
+  const delivery = partition.visibility.ends;
   if (delivery?.dueOffset !== sentDelivery?.dueOffset || delivery?.visibleOffset !== sentDelivery?.visibleOffset) return true;
   return partition.highWatermark > sentHighWatermark || (partition.log?.logStartOffset ?? 0) > sentLogStartOffset;
 }

@@ -268,7 +268,7 @@ export class LeaderLink {
     if (plan === null) return this.#reopenLater(fetch);
     if (!this.#options.mayTruncate(fetch.partition, plan)) return;
     fetch.follower.truncate(plan, producers);
-    fetch.partition.onTruncated();
+    fetch.partition.visibility.onTruncated();
     this.#options.onTruncated(fetch.partition, plan);
     if (fetch.truncations > 0) sometimes('broker: logs match only after several truncations');
     if (++fetch.truncations > maxTruncationsInARow) this.#reopenLater(fetch);
@@ -283,7 +283,7 @@ export class LeaderLink {
     const highWatermarkBefore = fetch.follower.highWatermark;
     fetch.follower.onAppended(push.highWatermark);
     fetch.partition.onLeaderEnd(push.logEndOffset);
-    fetch.partition.onLeaderDelivery(push.delivery);
+    fetch.partition.visibility.onLeaderPush(push.delivery);
     const start = Math.min(push.logStartOffset, fetch.follower.highWatermark);
     // The new log start offset is reported once it is on disk. DeleteRecords on the leader waits for that.
     if (start > log.durableStartOffset) log.advanceLogStartOffset(start, fetch.follower.highWatermark);
@@ -385,7 +385,7 @@ export class LeaderLink {
 }
 
 function withDueOffset<T extends PositionMessage>(position: T, { partition }: Fetch): T {
-  const dueOffset = partition.storedDueOffset;
+  const dueOffset = partition.visibility.storedDueOffset;
   return dueOffset > 0 ? { ...position, dueOffset } : position;
 }
 

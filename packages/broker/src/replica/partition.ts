@@ -4,13 +4,14 @@
  * The replica manager assigns roles from the metadata. Callers pass the role object that they looked up when they append or
  * read. A role object lives for one leader epoch and is never reused, so an operation under a stale role is rejected.
  */
-import { assert, sometimes, type Clock, type LeaderEpoch, type NodeId, type Offset } from '@jackdaw/base';
+import { assert, type Clock, type LeaderEpoch, type NodeId, type Offset } from '@jackdaw/base';
 import { StorageError, type AppendResult, type LeaderAppendOptions, type PartitionLog } from '@jackdaw/log';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { DeliveryEnds } from '../rpc/push-codec.ts';
-import { DelayedEnd, type DelayedEndOptions } from './delayed-end.ts';
 import type { GapGuard } from './gap-guard.ts';
 import type { PartitionFollower, PartitionLeader, PartitionState } from '@jackdaw/replication';
+import { PartitionBounds } from './partition-bounds.ts';
+import { PartitionReader } from './partition-reader.ts';
+import { fullVisibility, type Visibility } from './visibility.ts';
 
 export type Role =
   | { readonly kind: 'leader'; readonly leader: PartitionLeader }
@@ -42,10 +43,15 @@ export interface PartitionListener {
 /** The partition's owner, which is notified of corruption and storage failures. */
 export interface PartitionHost {
   readonly clock: Clock;
+  /** By default, consumers see every committed record. */
+  newVisibility?(partition: Partition): Visibility;
   /** Called when a batch at or after the offset fails its CRC check. */
   onCorrupt(partition: Partition, offset: Offset): void;
   onStorageFailure(partition: Partition, error: Error): void;
 }
+
+/** The state of idempotent and transactional producers in a partition. */
+export type ProducerState = Pick<PartitionLog, 'activeProducers' | 'hasOpenTransaction' | 'beginVerification'>;
 
 export type AppendOptions = Omit<LeaderAppendOptions, 'leaderEpoch' | 'nowMs'>;
 
@@ -55,6 +61,9 @@ export class Partition {
   readonly partition: number;
   /** Set while the log has a gap from a salvage that another replica may be able to fill. */
   gapGuard: GapGuard | null = null;
+  readonly bounds = new PartitionBounds(this);
+  readonly reader = new PartitionReader(this);
+  readonly visibility: Visibility;
   readonly #host: PartitionHost;
   readonly #listeners = new Set<PartitionListener>();
   #log: PartitionLog | null = null;
@@ -66,12 +75,6 @@ export class Partition {
   #damagedFrom: Offset | null = null;
   #isRefetching = false;
   #lastKnownHighWatermark: Offset = 0;
-  /** Null if the topic has no delivery delay. */
-  #delayedEnd: DelayedEnd | null = null;
-  /** The log end offset when the leader last had no delay, or −1 if unknown. Consumers may have seen everything before it. */
-  #undelayedEnd: Offset = -1;
-  /** The delivery offsets last received from the leader, which may learn of a new delay before this broker does. */
-  #leaderDeliveryEnds: DeliveryEnds | null = null;
 
   constructor(key: { topicName: string; topicId: string; partition: number }, desired: DesiredPartition, host: PartitionHost) {
     this.topicName = key.topicName;
@@ -79,15 +82,20 @@ export class Partition {
     this.partition = key.partition;
     this.#desired = desired;
     this.#host = host;
+    this.visibility = host.newVisibility?.(this) ?? fullVisibility;
   }
 
   get name(): string {
     return `${this.topicName}-${this.partition}`;
   }
 
-  /** Null until the log is open. */
+  /** Null until the log is open. Only `replica/` and `storage/` use it; other code uses `bounds`, `reader` and `producers`. */
   get log(): PartitionLog | null {
     return this.#log;
+  }
+
+  get isOpen(): boolean {
+    return this.#log !== null;
   }
 
   get role(): Role {
@@ -120,26 +128,14 @@ export class Partition {
     return this.#lastKnownHighWatermark;
   }
 
-  /** The end of the records that consumers may read, or null while it is unknown. */
-  get readableEnd(): Offset | null {
-    return this.readableUpTo(this.highWatermark);
+  /** Null until the log is open. */
+  get producers(): ProducerState | null {
+    return this.#log;
   }
 
-  /** Like `readableEnd`, but for a high watermark that the caller read earlier. */
-  readableUpTo(highWatermark: Offset): Offset | null {
-    if (this.#delayedEnd === null) return highWatermark;
-    const { offset } = this.#delayedEnd;
-    return offset === null ? null : Math.min(highWatermark, offset);
-  }
-
-  /** The delivery offsets that a leader sends to its followers, or null if the topic has no delay. */
-  get deliveryEnds(): DeliveryEnds | null {
-    return this.#delayedEnd?.ends ?? null;
-  }
-
-  /** The highest due offset that this replica has written to disk. Followers report it to the leader. */
-  get storedDueOffset(): Offset {
-    return this.#delayedEnd?.storedDueOffset ?? 0;
+  /** The size of the local log, or null until it is open. */
+  get size(): { readonly sizeBytes: number; readonly segmentCount: number } | null {
+    return this.#log;
   }
 
   /**
@@ -165,6 +161,12 @@ export class Partition {
     return this.#damagedFrom;
   }
 
+  /** True if recovery found that the log had lost durable records. */
+  get wasDamagedAtStartup(): boolean {
+    const recovery = this.#log?.recovery;
+    return recovery !== undefined && (recovery.lostDurableRecords || recovery.wasCutInTheMiddle);
+  }
+
   /** True after the corrupt part was truncated, while the controller still marks this replica as lost. */
   get isRefetching(): boolean {
     return this.#isRefetching;
@@ -184,10 +186,10 @@ export class Partition {
     return result;
   }
 
-  /** Appends mirrored batches, keeping the offsets from the source cluster. Propagates the log's errors. */
-  appendCopied(leader: PartitionLeader, batches: Uint8Array): void {
+  /** Appends batches as the leader, keeping the offsets that they already have. Propagates the log's errors. */
+  appendWithOffsets(leader: PartitionLeader, batches: Uint8Array): void {
     const log = this.#log;
-    assert(log !== null && this.leader === leader, 'only who leads the copy appends to it');
+    assert(log !== null && this.leader === leader, 'only the current leader appends');
     try {
       log.appendAsFollower(batches, { isForReaders: true });
     } catch (error) {
@@ -202,7 +204,7 @@ export class Partition {
     for (const listener of this.#listeners) listener.onAppended?.(this);
   }
 
-  /** Deletes the records before `offset`, which must not exceed the high watermark. Returns an error code. */
+  /** Deletes the records before `offset`. Returns OFFSET_OUT_OF_RANGE if it is above the cleanup limit. */
   deleteBefore(leader: PartitionLeader, offset: Offset): number {
     const log = this.#log;
     if (log === null || this.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -211,46 +213,16 @@ export class Partition {
     return error;
   }
 
-  /**
-   * Runs `read` under the given role, and returns its result or an error code. If the role ends during a disk read, the data
-   * must not be served (A20).
-   */
-  read<T extends object>(
-    role: PartitionLeader | PartitionFollower,
-    read: (log: PartitionLog) => T | Promise<T>,
-  ): T | number | Promise<T | number> {
-    const log = this.#log;
-    if (log === null || !this.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    const fail = (error: unknown): number => this.#readFailure(role, error);
-    try {
-      const result = read(log);
-      if (!(result instanceof Promise)) return result;
-      return result.then((late) => {
-        if (this.hasRole(role)) return late;
-        sometimes('broker: read for a consumer came after the end of the role');
-        return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-      }, fail);
-    } catch (error) {
-      return fail(error);
-    }
-  }
-
   /** Whether `role` is the partition's current role. */
   hasRole(role: PartitionLeader | PartitionFollower): boolean {
     return this.leader === role || this.follower === role;
   }
 
-  /**
-   * Maps a read failure to a partition error code. Files that vanished because the topic was deleted only mean that the role
-   * was lost. Any other I/O error takes the partition offline, as a failed append does (B9).
-   */
-  #readFailure(role: PartitionLeader | PartitionFollower, error: unknown): number {
-    if (!(error instanceof StorageError)) throw error;
-    if (!this.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+  /** Reports a failed read. Anything but corruption takes the partition offline, as a failed append does (B9). */
+  onReadFailure(error: StorageError): void {
     // Corruption is repaired from another replica. A search does not report its offset, so the whole log is refetched (B3).
-    if (error.kind === 'corrupt') this.#host.onCorrupt(this, this.#log?.logStartOffset ?? 0);
+    if (error.kind === 'corrupt') this.#host.onCorrupt(this, this.bounds.logStartOffset);
     else this.#host.onStorageFailure(this, error);
-    return ErrorCode.KAFKA_STORAGE_ERROR;
   }
 
   // Updates from the replica manager and the leader -----------------------------------------------------------
@@ -267,59 +239,16 @@ export class Partition {
     if (!desired.isLost) this.#isRefetching = false;
   }
 
-  /** Sets the delivery delay, where 0 means none. Records that were already readable stay readable. */
-  delayDelivery(delayMs: number, options: DelayedEndOptions): void {
-    const before = this.#delayedEnd;
-    if (before !== null && delayMs > 0) return before.setDelay(delayMs);
-    if (before === null && delayMs === 0) return;
-    before?.close();
-    this.#delayedEnd = null;
-    if (delayMs > 0) this.#beginDelay(delayMs, options);
-    else sometimes('broker: delay of a partition taken away');
-    this.notifyHighWatermark();
-  }
-
-  #beginDelay(delayMs: number, options: DelayedEndOptions): void {
-    const delayed = new DelayedEnd(this, options);
-    const { highWatermark, leader } = this;
-    this.#recordUndelayedEnd();
-    if (this.#undelayedEnd >= 0) {
-      delayed.learn({ dueOffset: this.#undelayedEnd, visibleOffset: Math.min(highWatermark, this.#undelayedEnd) });
-    }
-    if (this.#leaderDeliveryEnds !== null) delayed.learn(this.#leaderDeliveryEnds);
-    this.#delayedEnd = delayed;
-    delayed.setDelay(delayMs);
-    delayed.onRole(leader?.isHighWatermarkReady === true ? highWatermark : undefined);
-  }
-
-  #recordUndelayedEnd(): void {
-    if (this.leader !== null && this.#delayedEnd === null) this.#undelayedEnd = this.#log?.logEndOffset ?? -1;
-  }
-
-  /** Called for each push from the leader, after its batches are appended. `ends` is null if the leader has no delay. */
-  onLeaderDelivery(ends: DeliveryEnds | null): void {
-    this.#leaderDeliveryEnds = ends;
-    if (ends === null) this.#undelayedEnd = this.#log?.logEndOffset ?? -1;
-    this.#delayedEnd?.learn(ends ?? { dueOffset: this.#undelayedEnd, visibleOffset: this.highWatermark });
-  }
-
-  /** Called after the log has been truncated. */
-  onTruncated(): void {
-    this.#leaderDeliveryEnds = null;
-    this.#undelayedEnd = Math.min(this.#undelayedEnd, this.#log?.logEndOffset ?? -1);
-    this.#delayedEnd?.onTruncated();
-  }
-
   remove(): void {
     this.#isRemoved = true;
-    this.#delayedEnd?.close();
+    this.visibility.close();
   }
 
   changeRole(role: Role): void {
     this.#lastKnownHighWatermark = this.highWatermark;
-    this.#recordUndelayedEnd();
+    this.visibility.beforeRoleChange();
     this.#role = role;
-    this.#delayedEnd?.onRole();
+    this.visibility.afterRoleChange();
     for (const listener of [...this.#listeners]) listener.onRoleChanged?.(this);
   }
 
@@ -345,7 +274,7 @@ export class Partition {
     this.#damagedFrom = null;
     this.#isRefetching = true;
     this.#leaderEndOffset = -1;
-    this.onTruncated();
+    this.visibility.onTruncated();
   }
 
   onLeaderEnd(logEndOffset: Offset): void {
@@ -361,7 +290,7 @@ export class Partition {
   }
 
   notifyHighWatermark(): void {
-    this.#delayedEnd?.onHighWatermark();
+    this.visibility.onHighWatermark();
     for (const listener of this.#listeners) listener.onHighWatermark?.(this);
   }
 }

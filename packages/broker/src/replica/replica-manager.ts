@@ -12,12 +12,14 @@ import { appendReplicated, isTransientError, StorageError, TopicIdMismatchError 
 import type { LogConfig, LogDirectory, LogManager, PartitionLog } from '@jackdaw/log';
 import { PartitionFollower, PartitionLeader, type PartitionState, type BrokerState } from '@jackdaw/replication';
 import { IncomingReplicaLimiter } from './incoming-replicas.ts';
+import { DeliveryDelay, type DeliveryDelayOptions } from './delivery-delay.ts';
 import { DueOffsets } from './due-offsets.ts';
 import { logPositionOf, type LogPosition } from './log-position.ts';
 import { canSettleSalvage, guardGap, repairOnlyCopy, settleSalvage } from './only-copy.ts';
 import { truncateCorruptLog, failureOfDisk } from './replica-directories.ts';
 import type { PartitionName, ReplicaEvents } from './replica-events.ts';
 import { Partition, type DesiredPartition, type PartitionHost } from './partition.ts';
+import type { Visibility } from './visibility.ts';
 
 export interface PartitionKey {
   readonly topicName: string;
@@ -82,6 +84,7 @@ export class ReplicaManager implements PartitionHost {
   readonly #formerLeaders = new WeakSet<Partition>();
   readonly #incoming: IncomingReplicaLimiter;
   readonly #dueOffsets: DueOffsets;
+  readonly #delayOptions: DeliveryDelayOptions;
   #isClosed = false;
   /** The number of corrupt batches that reads have found since startup. */
   corruptBatches = 0;
@@ -91,6 +94,8 @@ export class ReplicaManager implements PartitionHost {
     this.#slices = new Slices('directories of partitions', options);
     this.#incoming = new IncomingReplicaLimiter(options);
     this.#dueOffsets = new DueOffsets(options);
+    const { clock, timers, deliveryDelayMs: delayMsOf, followerDurable: onStored } = options;
+    this.#delayOptions = { clock, timers, dueOffsets: this.#dueOffsets, delayMsOf, onStored };
   }
 
   get clock(): Clock {
@@ -179,20 +184,13 @@ export class ReplicaManager implements PartitionHost {
   /** Applies a change to the topic's config or to the broker defaults. */
   updateConfig(localReplica: Partition): void {
     const { topicName, log, leader } = localReplica;
-    if (log !== null) this.#delayDelivery(localReplica);
+    if (log !== null) localReplica.visibility.onConfig();
     log?.updateConfig(this.#options.logConfig(topicName));
     leader?.onLocalProgress(this.#options.clock.monotonicMs());
   }
 
-  #delayDelivery(localReplica: Partition): void {
-    const { clock, timers, deliveryDelayMs, followerDurable } = this.#options;
-    const onStored = (): void => followerDurable(localReplica);
-    localReplica.delayDelivery(deliveryDelayMs(localReplica.topicName), {
-      clock,
-      timers,
-      dueOffsets: this.#dueOffsets,
-      onStored,
-    });
+  newVisibility(partition: Partition): Visibility {
+    return new DeliveryDelay(partition, this.#delayOptions);
   }
 
   /** Called by the log flusher when the log's records are durable up to `log.durableOffset`. */
@@ -324,7 +322,7 @@ export class ReplicaManager implements PartitionHost {
       if (log.upkeep.hasSalvage) await this.#settleSalvage(localReplica, log);
       guardGap(localReplica, log, this.#options);
       localReplica.open(log, this.#options.logManager.highWatermarkCheckpoint(log));
-      this.#delayDelivery(localReplica);
+      localReplica.visibility.onConfig();
     } catch (error) {
       localReplica.failStorage(error instanceof Error ? error : new Error(String(error)));
       this.#incoming.onUpdate(localReplica);

@@ -4,13 +4,12 @@
  * Old request versions use topic names, and new ones use ids. An unknown id returns UNKNOWN_TOPIC_ID, so that a client cannot
  * mistake a recreated topic for the old one (A25).
  */
-import { ErrorCode, zeroUuid, type ErrorName } from '@jackdaw/protocol';
+import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import type { NodeId } from '@jackdaw/base';
 import { addressOf, type MetadataImage, type TopicImage } from '@jackdaw/metadata';
 import type { PartitionLeader } from '@jackdaw/replication';
-import type { PartitionLog } from '@jackdaw/log';
 import type { ReplicaManager } from './replica-manager.ts';
-import type { Partition } from './partition.ts';
+import type { Partition, ProducerState } from './partition.ts';
 
 export interface TopicRef {
   readonly name: string;
@@ -21,13 +20,11 @@ export interface TopicRef {
 export interface LeaderPartition {
   readonly replica: Partition;
   readonly leader: PartitionLeader;
-  readonly log: PartitionLog;
+  readonly producers: ProducerState;
 }
 
-type Code = (typeof ErrorCode)[ErrorName];
-
 /** Returns the topic, by id if one is given and otherwise by name, or an error code. */
-export function findTopic(image: MetadataImage, ref: TopicRef): TopicImage | Code {
+export function findTopic(image: MetadataImage, ref: TopicRef): TopicImage | ErrorCode {
   if (ref.id !== zeroUuid && ref.id !== '') return image.topicsById.get(ref.id) ?? ErrorCode.UNKNOWN_TOPIC_ID;
   return image.topicByName(ref.name) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
@@ -46,13 +43,13 @@ export function findLeaderPartition(
   broker: { readonly replicas: ReplicaManager },
   topic: TopicImage,
   partition: number,
-): LeaderPartition | Code {
+): LeaderPartition | ErrorCode {
   if (!topic.partitions.has(partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const replica = broker.replicas.getById(topic.id, partition);
   if (replica === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   if (replica.storageFailure !== null) return ErrorCode.KAFKA_STORAGE_ERROR;
-  const { leader, log } = replica;
-  return leader === null || log === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : { replica, leader, log };
+  const { leader, producers } = replica;
+  return leader === null || producers === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : { replica, leader, producers };
 }
 
 export interface LeaderHint {

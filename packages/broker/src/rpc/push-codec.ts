@@ -5,6 +5,7 @@
  * into the buffer that gRPC sends, and decodes batches as views of the received buffer. The bytes match the .proto definition
  * exactly, which a test verifies.
  */
+import type { DeliveryEnds } from '@jackdaw/replication';
 import { Buffer } from 'node:buffer';
 import { fieldSize, ProtoReader, ProtoWriter, varintSize } from './proto-bytes.ts';
 
@@ -24,12 +25,6 @@ export interface PartitionPush {
   readonly producers: Uint8Array | null;
   /** Null if the topic has no delivery delay. */
   readonly delivery: DeliveryEnds | null;
-}
-
-/** The delivery offsets of a delayed topic (`replica/delayed-end.ts`). */
-export interface DeliveryEnds {
-  readonly dueOffset: number;
-  readonly visibleOffset: number;
 }
 
 export function encodePush(partitions: readonly PartitionPush[]): Buffer {

@@ -51,7 +51,7 @@ export class PendingRecords {
   async read(offsets: readonly Offset[], { isComplete = false, maxMessageBytes = 0 } = {}): Promise<ReadRecords> {
     const { replica, broker } = this.#options;
     const found = new Map<Offset, StoredRecord>();
-    const start = replica.log?.logStartOffset ?? 0;
+    const start = replica.bounds.logStartOffset;
     const missing = offsets.filter((offset) => offset < start);
     if (missing.length > 0 && !isComplete) return { records: found, missing };
     const maxRecordBytes = Math.max(maxMessageBytes, maxCopiedRecordBytes);
@@ -82,8 +82,11 @@ export class PendingRecords {
     const { replica, leader, broker } = this.#options;
     let maxBytes = 1;
     for (let next = offset + 1; next <= offset + nearOffsets; next++) if (scan.wanted.has(next)) maxBytes = maxReadBytes;
-    const read = await replica.read(leader, (log) => {
-      return log.read({ fetchOffset: offset, maxOffset: leader.highWatermark, maxBytes, minOneBatch: true });
+    const read = await replica.reader.read(leader, {
+      fetchOffset: offset,
+      maxOffset: leader.highWatermark,
+      maxBytes,
+      minOneBatch: true,
     });
     if (typeof read === 'number' || read.kind !== 'data') return;
     const maxDecompressedBytes = broker.topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;

@@ -68,7 +68,7 @@ export class ScheduleLeader {
     const { leader } = options;
     const isKnown = (): boolean => leader.isHighWatermarkReady && this.#position >= leader.highWatermark;
     this.waiting = new WaitingRecords({ ...options, state: () => this.#state, isKnown });
-    this.#position = replica.log?.logStartOffset ?? 0;
+    this.#position = replica.bounds.logStartOffset;
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
     void this.#run();
   }
@@ -90,9 +90,9 @@ export class ScheduleLeader {
   /** Returns a check for whether this leader has read the next batch that is appended, or never will. */
   watchNextAppend(): () => boolean {
     const { replica, broker } = this.#options;
-    const offset = replica.log?.logEndOffset ?? 0;
+    const offset = replica.bounds.logEndOffset;
     const deadlineMs = broker.clock.monotonicMs() + maxAppendDelayMs;
-    const hasFailed = (): boolean => replica.log?.logEndOffset === offset && broker.clock.monotonicMs() > deadlineMs;
+    const hasFailed = (): boolean => replica.bounds.logEndOffset === offset && broker.clock.monotonicMs() > deadlineMs;
     return () => this.#isOver || this.#position > offset || hasFailed();
   }
 
@@ -142,13 +142,16 @@ export class ScheduleLeader {
     const slices = new Slices('schedules', broker);
     while (!this.#isOver && this.#position < leader.highWatermark) {
       const fetchOffset = this.#position;
-      const read = await replica.read(leader, (log) => {
-        return log.read({ fetchOffset, maxOffset: leader.highWatermark, maxBytes: maxReadBytes, minOneBatch: true });
+      const read = await replica.reader.read(leader, {
+        fetchOffset,
+        maxOffset: leader.highWatermark,
+        maxBytes: maxReadBytes,
+        minOneBatch: true,
       });
       if (this.#isOver) return;
       if (typeof read === 'number') throw new Error(`failed to read ${replica.name} at offset ${fetchOffset}: error ${read}`);
       if (read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);
-      if (read.kind === 'outOfRange') this.#position = Math.max(fetchOffset, replica.log?.logStartOffset ?? 0);
+      if (read.kind === 'outOfRange') this.#position = Math.max(fetchOffset, replica.bounds.logStartOffset);
       else {
         this.#replay(read.chunks, fetchOffset);
         this.#position = read.nextOffset;
@@ -174,7 +177,7 @@ export class ScheduleLeader {
     const neededBytes = this.#loadedBytes;
     this.#state = new SchedulePartition(limits);
     this.#loadedBytes = 0;
-    this.#position = replica.log?.logStartOffset ?? 0;
+    this.#position = replica.bounds.logStartOffset;
     this.#unloadedReason = `${replica.name} is not loaded: ${reason}`;
     for (let waitedMs = 0; !this.#isOver; waitedMs += maxWaitMs) {
       if (waitedMs >= this.#loadBackoffMs && this.#budget.hasRoomFor(neededBytes)) break;
@@ -246,17 +249,20 @@ export class ScheduleLeader {
     const needed = Math.min(this.#state.firstNeeded(), this.#position);
     const start = await this.#startOfBatch(needed);
     const before = broker.clock.wallMs() - retentionMs;
-    const young = await replica.read(leader, async (log) => ({ found: await log.offsetForTimestamp(before, start) }));
+    const young = await replica.reader.offsetForTimestamp(leader, before, start);
     if (this.#isOver || typeof young === 'number') return;
-    const offset = young.found?.offset ?? start;
-    if (offset > (replica.log?.logStartOffset ?? 0)) replica.deleteBefore(leader, await this.#startOfBatch(offset));
+    const offset = young?.offset ?? start;
+    if (offset > replica.bounds.logStartOffset) replica.deleteBefore(leader, await this.#startOfBatch(offset));
   }
 
   /** Returns the offset of the first control record that describes the batch containing `offset`. */
   async #startOfBatch(offset: Offset): Promise<Offset> {
     const { replica, leader } = this.#options;
-    const read = await replica.read(leader, (log) => {
-      return log.read({ fetchOffset: offset, maxOffset: leader.highWatermark, maxBytes: 1, minOneBatch: true });
+    const read = await replica.reader.read(leader, {
+      fetchOffset: offset,
+      maxOffset: leader.highWatermark,
+      maxBytes: 1,
+      minOneBatch: true,
     });
     const [first] = typeof read === 'object' && read.kind === 'data' ? read.chunks : [];
     if (first === undefined) return offset;

@@ -100,8 +100,8 @@ export class WaitingRecords {
   }
 
   #rejectionOf(offset: Offset, isLeaving: boolean): RejectedRecord {
-    const { name, log } = this.#options.replica;
-    const end = log?.logEndOffset ?? 0;
+    const { name, bounds } = this.#options.replica;
+    const end = bounds.logEndOffset;
     if (offset < 0 || offset >= end) {
       const errorMessage = `${name} has no offset ${offset}; its log end offset is ${end}`;
       return { offset, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, errorMessage };

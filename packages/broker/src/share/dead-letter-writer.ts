@@ -232,16 +232,15 @@ export class DeadLetterWriter {
     const { firstOffset, lastOffset: lastOfFirstRange } = ranges[0] as DeadLetters;
     const { lastOffset } = ranges.at(-1) as DeadLetters;
     const { leaderPartition, config, copier, topicConfigs } = this.#options;
-    const { replica, leader, log } = leaderPartition;
+    const { replica, leader } = leaderPartition;
+    const { bounds, reader } = replica;
     const records = new Map<Offset, Content>();
     const endOffset = lastOffset + 1;
     if (!config().copiesDeadLetters) return { records, endOffset };
-    if (firstOffset < log.logStartOffset) return { records, endOffset: Math.min(endOffset, log.logStartOffset) };
+    if (firstOffset < bounds.logStartOffset) return { records, endOffset: Math.min(endOffset, bounds.logStartOffset) };
     // Delivered records are committed, even if a new leader's high watermark has not reached them yet.
-    const maxOffset = log.logEndOffset;
-    const read = await replica.read(leader, async (open) => {
-      return await open.read({ fetchOffset: firstOffset, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
-    });
+    const maxOffset = bounds.logEndOffset;
+    const read = await reader.read(leader, { fetchOffset: firstOffset, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
     if (typeof read === 'number' || read.kind !== 'data' || read.nextOffset <= firstOffset) {
       // The other ranges may still be readable.
       return { records, endOffset: lastOfFirstRange + 1 };

@@ -196,7 +196,7 @@ async function readOne(
   );
   // Either retention deleted the offset, or it is beyond this leader's log end, in which case the fetch waits for more data.
   if (read.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-    if (source.leaderPartition.log.logStartOffset > fromOffset) source.onLogStart();
+    if (source.leaderPartition.replica.bounds.logStartOffset > fromOffset) source.onLogStart();
     return none(ErrorCode.NONE);
   }
   if (read.errorCode !== ErrorCode.NONE) return none(read.errorCode);

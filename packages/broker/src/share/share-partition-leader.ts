@@ -186,7 +186,7 @@ export class SharePartitionLeader {
   }
 
   onLogStart(): void {
-    this.#state?.onLogStart(this.leaderPartition.log.logStartOffset);
+    this.#state?.onLogStart(this.leaderPartition.replica.bounds.logStartOffset);
     this.#changed();
   }
 

@@ -1,6 +1,6 @@
 /** Resolves a share group's start offset in a partition that it has never read (`share.auto.offset.reset`). */
 import type { Clock, Offset } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { LeaderPartition } from '../replica/topic-lookup.ts';
 
 const byDuration = /^by_duration:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i;
@@ -11,17 +11,14 @@ export async function startOffsetOf(
   reset: string,
   clock: Clock,
 ): Promise<Offset | { errorCode: number }> {
-  const { log, leader, replica } = leaderPartition;
-  if (reset.toLowerCase() === 'earliest') return log.logStartOffset;
-  const end = replica.readableEnd;
+  const { leader, replica } = leaderPartition;
+  if (reset.toLowerCase() === 'earliest') return replica.bounds.logStartOffset;
+  const end = replica.bounds.visibleEndOffset;
   if (end === null || !leader.isHighWatermarkReady) return { errorCode: ErrorCode.OFFSET_NOT_AVAILABLE };
   const durationMs = durationMsOf(reset);
   if (durationMs === null) return end;
-  const found = await replica.read(leader, async (open) => ({
-    at: await open.offsetForTimestamp(clock.wallMs() - durationMs, end),
-  }));
-  if (typeof found === 'number') return { errorCode: found };
-  return found.at?.offset ?? end;
+  const found = await replica.reader.offsetForTimestamp(leader, clock.wallMs() - durationMs, end);
+  return isError(found) ? { errorCode: found } : (found?.offset ?? end);
 }
 
 /** Returns the duration of a `by_duration` strategy, or null for `latest`. */

@@ -34,7 +34,9 @@ export class FirstBatches {
 
   /** Whether the batch must go through `append`. Otherwise it can be appended immediately. */
   mustWait(batch: Pick<FirstBatch, 'leaderPartition' | 'producerId' | 'producerEpoch'>): boolean {
-    return !batch.leaderPartition.log.hasOpenTransaction(batch.producerId, batch.producerEpoch) || this.#behind.has(keyOf(batch));
+    return (
+      !batch.leaderPartition.producers.hasOpenTransaction(batch.producerId, batch.producerEpoch) || this.#behind.has(keyOf(batch))
+    );
   }
 
   /** Verifies and appends one producer's batches. Resolves when all of them are settled. */
@@ -87,7 +89,7 @@ export class FirstBatches {
       const { producerId, producerEpoch, leaderPartition } = batch;
       // A batch with another epoch belongs to another transaction, which needs its own verification.
       const isOther = producerEpoch !== head.producerEpoch;
-      const isOpen = leaderPartition.log.hasOpenTransaction(producerId, producerEpoch);
+      const isOpen = leaderPartition.producers.hasOpenTransaction(producerId, producerEpoch);
       batch.settle(isOther ? ErrorCode.CONCURRENT_TRANSACTIONS : errorCode, isOpen ? undefined : verification);
     }
   }
@@ -97,7 +99,7 @@ function beginVerification(
   { leaderPartition, producerId, producerEpoch, baseSequence }: FirstBatch,
   { mayAdd }: Transaction,
 ): Verification {
-  return leaderPartition.log.beginVerification({ producerId, producerEpoch, baseSequence, supportsEpochBump: mayAdd });
+  return leaderPartition.producers.beginVerification({ producerId, producerEpoch, baseSequence, supportsEpochBump: mayAdd });
 }
 
 /**
@@ -110,7 +112,7 @@ function mustVerifyAgain(
   { leaderPartition, producerId, producerEpoch }: Pick<FirstBatch, 'leaderPartition' | 'producerId' | 'producerEpoch'>,
   { verification, transaction }: { readonly verification: Verification; readonly transaction: Transaction },
 ): boolean {
-  return transaction.mayAdd && verification.isOver && !leaderPartition.log.hasOpenTransaction(producerId, producerEpoch);
+  return transaction.mayAdd && verification.isOver && !leaderPartition.producers.hasOpenTransaction(producerId, producerEpoch);
 }
 
 function keyOf({ leaderPartition, producerId }: Pick<FirstBatch, 'leaderPartition' | 'producerId'>): string {

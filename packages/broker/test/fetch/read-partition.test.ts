@@ -7,7 +7,7 @@ import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import type { PartitionFollower, PartitionLeader } from '@jackdaw/replication';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
 import type { FetchPartition } from '../../src/fetch/fetch-sessions.ts';
-import { ReadAhead } from '../../src/fetch/read-ahead.ts';
+import { ReadAhead } from '../../src/replica/read-ahead.ts';
 import { readPartition } from '../../src/fetch/read-partition.ts';
 import { ResponseMemory } from '../../src/net/response-memory.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';

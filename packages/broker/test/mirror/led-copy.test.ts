@@ -32,11 +32,20 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
       return log.logEndOffset;
     },
   };
-  const appendCopied = (_leader: unknown, bytes: Uint8Array): void => {
+  const appendWithOffsets = (_leader: unknown, bytes: Uint8Array): void => {
     const positions = [...eachBatch(bytes), bytes.length];
     log.batches.push(...positions.slice(1).map((end, i) => bytes.subarray(positions[i], end)));
   };
-  const replica = { topicName: 'orders', topicId, partition: 0, log, leader, appendCopied };
+  const replica = {
+    topicName: 'orders',
+    topicId,
+    partition: 0,
+    bounds: log,
+    reader: log,
+    producers: log,
+    leader,
+    appendWithOffsets,
+  };
   const settings = { mirror: 'old', sourceTopic: 'orders', sourceTopicId: '', state: state as 'finishing' };
   const copy = new MirrorPartition({
     replica: replica as unknown as Partition,

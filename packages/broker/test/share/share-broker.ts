@@ -12,7 +12,7 @@ import type { PartitionLeader } from '@jackdaw/replication';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
 import { shareFetchHandler } from '../../src/api/78-share-fetch.ts';
 import { shareAcknowledgeHandler } from '../../src/api/79-share-acknowledge.ts';
-import { ReadAhead } from '../../src/fetch/read-ahead.ts';
+import { ReadAhead } from '../../src/replica/read-ahead.ts';
 import { ResponseMemory } from '../../src/net/response-memory.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { Partition } from '../../src/replica/partition.ts';

@@ -71,7 +71,7 @@ export class VisibleEnds implements Check {
       const known = this.#known(replica.partition);
       if (replica.leader !== null) this.#followLeader(known, node, replica);
       // Each broker applies the config independently, so skip a follower that has no delay configured yet.
-      if (replica.leader !== null || (replica.follower !== null && replica.deliveryEnds !== null))
+      if (replica.leader !== null || (replica.follower !== null && replica.visibility.ends !== null))
         expectEnd(known, node, replica);
     }
   }
@@ -81,7 +81,7 @@ export class VisibleEnds implements Check {
     for (const batch of known.committed.takeNew(node, replica)) {
       known.waiting.push({ endOffset: batchLastOffset(batch, 0) + 1, dueMs: batchMaxTimestamp(batch, 0) + this.#delayMs });
     }
-    if (replica.deliveryEnds === null) known.dueEnd = Math.max(known.dueEnd, replica.log?.logEndOffset ?? 0);
+    if (replica.visibility.ends === null) known.dueEnd = Math.max(known.dueEnd, replica.log?.logEndOffset ?? 0);
     const nowMs = wallMsOf(node);
     for (const { endOffset, dueMs } of known.waiting) {
       if (endOffset <= known.dueEnd) continue;
@@ -100,13 +100,15 @@ export class VisibleEnds implements Check {
 }
 
 function expectEnd(known: KnownPartition, node: SimNode, replica: Partition): void {
-  const { readableEnd: end, leader, name } = replica;
+  const { leader, name } = replica;
+  const end = replica.bounds.visibleEndOffset;
   if (end === null) return;
   if (end > known.dueEnd) {
     fail('VisibleOnlyWhenDue', `node ${node.id} shows ${name} up to ${end}; it was due up to ${known.dueEnd} at most`);
   }
   // Without a delay, the visible end offset is the high watermark, which a new leader does not expose immediately (A10).
-  const isExposed = leader?.leaderEpoch === known.newestEpoch && (replica.deliveryEnds !== null || leader.isHighWatermarkReady);
+  const isExposed =
+    leader?.leaderEpoch === known.newestEpoch && (replica.visibility.ends !== null || leader.isHighWatermarkReady);
   if (isExposed && end < known.shownEnd) {
     const detail = `leads ${name} in epoch ${known.newestEpoch} and shows it up to ${end}; it was up to ${known.shownEnd}`;
     fail('VisibleEndNeverGoesBack', `node ${node.id} ${detail}`);

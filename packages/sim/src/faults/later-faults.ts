@@ -41,11 +41,11 @@ export function failInRelease(context: FaultContext): void {
   const hitsLeader = prng.chance(0.8);
   const visible = new Map<Partition, number>();
   const isThere = ({ localReplica }: LeaderReplica): boolean => {
-    const { dueOffset = 0, visibleOffset = 0 } = localReplica.deliveryEnds ?? {};
+    const { dueOffset = 0, visibleOffset = 0 } = localReplica.visibility.ends ?? {};
     const before = visible.get(localReplica) ?? visibleOffset;
     visible.set(localReplica, visibleOffset);
     if (step === 'shown') return visibleOffset > before;
-    return (step === 'due' ? dueOffset : localReplica.storedDueOffset) > visibleOffset;
+    return (step === 'due' ? dueOffset : localReplica.visibility.storedDueOffset) > visibleOffset;
   };
   let found: LeaderReplica | undefined;
   when(context, {

@@ -4,8 +4,9 @@
  *
  * A segment's timestamp is the time of its last append. Offsets above the high watermark are replaced by the high watermark.
  */
+import { expectDefined } from '@jackdaw/base';
 import type { ListOffsetsRequest } from '@jackdaw/protocol';
-import type { LeaderPartition } from '../replica/topic-lookup.ts';
+import type { LeaderPartition } from './topic-lookup.ts';
 
 const latestTimestamp = -1;
 const earliestTimestamp = -2;
@@ -13,18 +14,15 @@ const earliestTimestamp = -2;
 type OffsetQuery = Pick<ListOffsetsRequest['topics'][number]['partitions'][number], 'timestamp' | 'maxNumOffsets'>;
 
 /** Returns null if the result depends on a high watermark that a new leader has not established yet. */
-export function segmentOffsets(
-  { replica, leader, log }: LeaderPartition,
-  requested: OffsetQuery,
-  nowMs: number,
-): number[] | null {
+export function segmentOffsets({ replica, leader }: LeaderPartition, requested: OffsetQuery, nowMs: number): number[] | null {
+  const log = expectDefined(replica.log, 'a leader has an open log');
   const points = log.segmentTimes.map(({ baseOffset, lastAppendMs }) => {
     return { offset: Math.max(baseOffset, log.logStartOffset), timeMs: lastAppendMs };
   });
   if (log.logEndOffset > log.activeSegmentBaseOffset) points.push({ offset: log.logEndOffset, timeMs: nowMs });
   const count = countUntil(points, requested.timestamp);
   const offsets = points.slice(Math.max(0, count - Math.max(0, requested.maxNumOffsets)), count).map(({ offset }) => offset);
-  const end = replica.readableEnd;
+  const end = replica.bounds.visibleEndOffset;
   if (end !== null && offsets.every((offset) => offset <= end)) return offsets.toReversed();
   if (end === null || !leader.isHighWatermarkReady) return null;
   return [end, ...offsets.filter((offset) => offset <= end).toReversed()];

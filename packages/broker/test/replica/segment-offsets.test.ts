@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { segmentOffsets } from '../../src/api/segment-offsets.ts';
+import { segmentOffsets } from '../../src/replica/segment-offsets.ts';
 import type { LeaderPartition } from '../../src/replica/topic-lookup.ts';
 
 const segmentTimes = [0, 10, 20].map((baseOffset, i) => ({ baseOffset, lastAppendMs: 1_000 * (i + 1) }));
@@ -18,8 +18,8 @@ function listOffsets(
 ): number[] | null {
   const led = { log: { ...log, ...partition.log }, leader: { ...leader, ...partition.leader } };
   // Without a delivery delay, consumers may read up to the high watermark.
-  const replica = { readableEnd: led.leader.highWatermark };
-  return segmentOffsets({ ...led, replica } as unknown as LeaderPartition, { timestamp, maxNumOffsets }, 9_000);
+  const replica = { log: led.log, bounds: { visibleEndOffset: led.leader.highWatermark } };
+  return segmentOffsets({ leader: led.leader, replica } as unknown as LeaderPartition, { timestamp, maxNumOffsets }, 9_000);
 }
 
 test('latest returns the end offset and then segment base offsets, and earliest the start offset', () => {

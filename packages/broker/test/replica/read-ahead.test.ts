@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReadBuffers, type ReadOptions, type ReadResult } from '@jackdaw/log';
-import { ReadAhead } from '../../src/fetch/read-ahead.ts';
+import { ReadAhead } from '../../src/replica/read-ahead.ts';
 
 const mib = 1 << 20;
 const options = { fetchOffset: 0, maxOffset: 100, maxBytes: mib, minOneBatch: true };

@@ -1,0 +1,112 @@
+/**
+ * Searches the log of a delayed partition for records that have become due, while this broker leads it. A search starts when the
+ * high watermark advances, or at the time when the previous search found that the next record is due.
+ */
+import { sometimes, type Clock, type Offset, type Timer, type Timers } from '@jackdaw/base';
+import type { PartitionLog } from '@jackdaw/log';
+import { batchBaseOffset, batchMaxTimestamp, eachBatch } from '@jackdaw/protocol';
+import type { DelayedEnd, PartitionLeader } from '@jackdaw/replication';
+
+export interface DueSearchOptions {
+  readonly partition: { readonly log: PartitionLog | null; readonly leader: PartitionLeader | null };
+  readonly end: Pick<DelayedEnd, 'dueOffset' | 'needsSearch'>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Called with the end of the due records, unless the leader or the delay changed during the search. */
+  readonly onFound: (leader: PartitionLeader, dueOffset: Offset) => void;
+}
+
+/** The end of the due records, and when the next one is due. `nextAtMs` is null if all committed records are due. */
+interface DueRecords {
+  readonly offset: Offset;
+  readonly nextAtMs: number | null;
+}
+
+/** The backoff after a failed search. The log may be offline or about to close. */
+const retryMs = 1_000;
+/** Timers do not react to wall-clock changes, so long waits are split up. */
+const maxTimerMs = 1_000;
+const maxReadBytes = 64 << 10;
+
+export class DueSearch {
+  readonly #options: DueSearchOptions;
+  #delayMs = 0;
+  #timer: Timer | null = null;
+  #isSearching = false;
+  #isClosed = false;
+
+  constructor(options: DueSearchOptions) {
+    this.#options = options;
+  }
+
+  setDelay(delayMs: number): void {
+    if (delayMs === this.#delayMs) return;
+    this.#delayMs = delayMs;
+    this.restart();
+  }
+
+  /** Starts a search, unless none is needed or a search or a timer is already pending. */
+  maybeStart(): void {
+    const { leader, log } = this.#options.partition;
+    if (leader === null || log === null || this.#isClosed || this.#isSearching || this.#timer !== null) return;
+    if (!this.#options.end.needsSearch) return;
+    this.#isSearching = true;
+    void this.#search(leader, log);
+  }
+
+  /** Searches now instead of waiting for the timer. */
+  restart(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+    this.maybeStart();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+  }
+
+  async #search(leader: PartitionLeader, log: PartitionLog): Promise<void> {
+    const { partition, timers, onFound } = this.#options;
+    const delayMs = this.#delayMs;
+    // Ignore read errors here. Regular reads of the log will report them.
+    const found = await this.#find(log, leader.highWatermark).catch(() => null);
+    if (this.#isClosed) return;
+    const isCurrent = partition.leader === leader && this.#delayMs === delayMs;
+    if (isCurrent && found !== null) onFound(leader, found.offset);
+    this.#isSearching = false;
+    if (!isCurrent || found?.nextAtMs === null) this.maybeStart();
+    else if (found === null) this.#timer = timers.setTimer(retryMs, () => this.restart());
+    else this.#searchAt(found.nextAtMs);
+  }
+
+  async #find(log: PartitionLog, highWatermark: Offset): Promise<DueRecords | null> {
+    const { clock, end } = this.#options;
+    const delayMs = this.#delayMs;
+    const notDueFromMs = clock.wallMs() - delayMs + 1;
+    const firstNotDue = await log.offsetForTimestamp(notDueFromMs, highWatermark);
+    if (firstNotDue === null) return { offset: highWatermark, nextAtMs: null };
+    if (firstNotDue.offset >= end.dueOffset) return { offset: firstNotDue.offset, nextAtMs: firstNotDue.timestamp + delayMs };
+    // A faster clock made this record due. The time index cannot find lower timestamps after it, so scan the batches.
+    sometimes('broker: record that is due is too young for this clock');
+    const fetchOffset = Math.max(end.dueOffset, log.logStartOffset);
+    if (fetchOffset >= highWatermark) return { offset: highWatermark, nextAtMs: null };
+    const read = await log.read({ fetchOffset, maxOffset: highWatermark, maxBytes: maxReadBytes, minOneBatch: true });
+    if (read.kind !== 'data' || read.nextOffset <= fetchOffset) return null;
+    for (const chunk of read.chunks) {
+      for (const position of eachBatch(chunk)) {
+        const timestamp = batchMaxTimestamp(chunk, position);
+        if (timestamp >= notDueFromMs) return { offset: batchBaseOffset(chunk, position), nextAtMs: timestamp + delayMs };
+      }
+    }
+    return { offset: read.nextOffset, nextAtMs: 0 };
+  }
+
+  #searchAt(atMs: number): void {
+    const { clock, timers } = this.#options;
+    this.#timer = timers.setTimer(Math.min(Math.max(1, atMs - clock.wallMs()), maxTimerMs), () => {
+      if (clock.wallMs() < atMs) this.#searchAt(atMs);
+      else this.restart();
+    });
+  }
+}

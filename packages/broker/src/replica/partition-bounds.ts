@@ -1,0 +1,102 @@
+/**
+ * The single definition of a replica's offsets. Fetch, share fetch, ListOffsets, lag, retention, compaction and DeleteRecords all
+ * take them from here:
+ *
+ *     log start ≤ local log start ≤ last stable ≤ visible end ≤ high watermark ≤ log end
+ *
+ * The values are live, so read them again after an await. The log's offsets are 0 until it is open.
+ */
+import type { Offset } from '@jackdaw/base';
+import type { PartitionLog } from '@jackdaw/log';
+import type { Visibility } from './visibility.ts';
+
+/** Determines how far a client may read. */
+export interface ReadIsolation {
+  /** True for read_committed, which stops at the first open transaction (C8). */
+  readonly isCommittedOnly: boolean;
+  /** True for a client that is authorized to read the records that consumers cannot see yet. */
+  readonly includesHidden: boolean;
+}
+
+export interface BoundedReplica {
+  readonly log: Pick<PartitionLog, 'logStartOffset' | 'durableStartOffset' | 'logEndOffset' | 'lastStableOffset'> | null;
+  readonly highWatermark: Offset;
+  readonly visibility: Pick<Visibility, 'hiddenFrom'>;
+}
+
+export class PartitionBounds {
+  readonly #replica: BoundedReplica;
+
+  constructor(replica: BoundedReplica) {
+    this.#replica = replica;
+  }
+
+  /** The first offset that can be read. */
+  get logStartOffset(): Offset {
+    return this.#replica.log?.logStartOffset ?? 0;
+  }
+
+  /** The first offset on this broker's disk. All records are local, so it equals the log start offset. */
+  get localLogStartOffset(): Offset {
+    return this.logStartOffset;
+  }
+
+  /** The log start offset that is guaranteed after a crash. */
+  get durableStartOffset(): Offset {
+    return this.#replica.log?.durableStartOffset ?? 0;
+  }
+
+  /** The end of the committed records. */
+  get highWatermark(): Offset {
+    return this.#replica.highWatermark;
+  }
+
+  get logEndOffset(): Offset {
+    return this.#replica.log?.logEndOffset ?? 0;
+  }
+
+  /** Whether the topic can have committed records that consumers do not see. */
+  get canHideRecords(): boolean {
+    return this.#replica.visibility.hiddenFrom !== Infinity;
+  }
+
+  /**
+   * The end of the records that consumers may read, which they are told is the high watermark. Null while it is unknown, shortly
+   * after startup or an election.
+   */
+  get visibleEndOffset(): Offset | null {
+    const { highWatermark, visibility } = this.#replica;
+    const { hiddenFrom } = visibility;
+    return hiddenFrom === null ? null : Math.min(highWatermark, hiddenFrom);
+  }
+
+  /** The start of the oldest undecided transaction, or the high watermark if there is none. It ignores hidden records. */
+  get firstUnstableOffset(): Offset {
+    const { log, highWatermark } = this.#replica;
+    return log?.lastStableOffset(highWatermark) ?? highWatermark;
+  }
+
+  /**
+   * Retention, compaction and DeleteRecords may remove only records below this offset, so that they never remove one that
+   * consumers could not read yet (B14).
+   */
+  get cleanupLimit(): Offset {
+    return this.visibleEndOffset ?? this.logStartOffset;
+  }
+
+  /** Returns the high watermark as reported to a client, or null while it is unknown. */
+  highWatermarkFor(includesHidden: boolean): Offset | null {
+    return includesHidden ? this.highWatermark : this.visibleEndOffset;
+  }
+
+  /** Returns the last stable offset as reported to a client, or null while it is unknown. */
+  lastStableOffsetFor(includesHidden: boolean): Offset | null {
+    const end = this.highWatermarkFor(includesHidden);
+    return end === null ? null : Math.min(end, this.firstUnstableOffset);
+  }
+
+  /** Returns the end of the records that a client may read, or null while it is unknown. */
+  endOffsetFor({ isCommittedOnly, includesHidden }: ReadIsolation): Offset | null {
+    return isCommittedOnly ? this.lastStableOffsetFor(includesHidden) : this.highWatermarkFor(includesHidden);
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * Reads and searches one replica's log for the rest of the broker.
+ *
+ * Callers pass the role under which they read. If that role ends during a disk read, the data must not be served (A20), so the
+ * result is NOT_LEADER_OR_FOLLOWER. A disk failure is reported to the replica's owner, and becomes KAFKA_STORAGE_ERROR.
+ */
+import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
+import { StorageError, type PartitionLog, type ReadOptions, type ReadResult, type TimestampOffset } from '@jackdaw/log';
+import { batchMaxTimestamp, ErrorCode } from '@jackdaw/protocol';
+import type { EpochEndOffset, PartitionFollower, PartitionLeader } from '@jackdaw/replication';
+import type { ReadAhead } from './read-ahead.ts';
+
+export type ReaderRole = PartitionLeader | PartitionFollower;
+
+export interface ReadReplica {
+  readonly log: PartitionLog | null;
+  hasRole(role: ReaderRole): boolean;
+  /** Called when a read under the current role has failed. */
+  onReadFailure(error: StorageError): void;
+}
+
+export class PartitionReader {
+  readonly #replica: ReadReplica;
+
+  constructor(replica: ReadReplica) {
+    this.#replica = replica;
+  }
+
+  /** Reads batches. Returns synchronously if they are in memory. */
+  read(role: ReaderRole, options: ReadOptions, readAhead?: ReadAhead): ReadResult | ErrorCode | Promise<ReadResult | ErrorCode> {
+    return this.#underRole(role, (log) => (readAhead === undefined ? log.read(options) : readAhead.read(log, options)));
+  }
+
+  /** Finds the first record below `endOffset` with a timestamp of at least `timestampMs`. Resolves to null if there is none. */
+  async offsetForTimestamp(
+    role: ReaderRole,
+    timestampMs: number,
+    endOffset: Offset,
+  ): Promise<TimestampOffset | null | ErrorCode> {
+    return await this.#underRole(role, (log) => log.offsetForTimestamp(timestampMs, endOffset));
+  }
+
+  /** Finds the record with the largest timestamp in the whole log. */
+  async maxTimestampOffset(role: ReaderRole): Promise<TimestampOffset | null | ErrorCode> {
+    return await this.#underRole(role, (log) => log.maxTimestampOffset());
+  }
+
+  /** Finds the record with the largest timestamp below `endOffset`. The topic must use LogAppendTime. */
+  async lastAppendTimeOffset(role: ReaderRole, endOffset: Offset): Promise<TimestampOffset | null | ErrorCode> {
+    return await this.#underRole(role, async (log) => {
+      if (endOffset <= log.logStartOffset) return null;
+      const read = await log.read({ fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });
+      const [batch] = read.kind === 'data' ? read.chunks : [];
+      return batch === undefined ? null : await log.offsetForTimestamp(batchMaxTimestamp(batch, 0), endOffset);
+    });
+  }
+
+  /** Returns where the leader epoch ends in this log. Both values are −1 if the epoch is unknown (KIP-320). */
+  endOffsetForEpoch(epoch: LeaderEpoch): EpochEndOffset {
+    return this.#replica.log?.endOffsetForEpoch(epoch) ?? { leaderEpoch: -1, endOffset: -1 };
+  }
+
+  epochForOffset(offset: Offset): LeaderEpoch | null {
+    return this.#replica.log?.epochForOffset(offset) ?? null;
+  }
+
+  #underRole<T>(role: ReaderRole, read: (log: PartitionLog) => T | Promise<T>): T | ErrorCode | Promise<T | ErrorCode> {
+    const replica = this.#replica;
+    const { log } = replica;
+    if (log === null || !replica.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    const fail = (error: unknown): ErrorCode => this.#errorCodeOf(role, error);
+    try {
+      const result = read(log);
+      if (!(result instanceof Promise)) return result;
+      return result.then((late) => {
+        if (replica.hasRole(role)) return late;
+        sometimes('broker: read for a consumer came after the end of the role');
+        return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      }, fail);
+    } catch (error) {
+      return fail(error);
+    }
+  }
+
+  /** Files that vanished because the topic was deleted only mean that the role was lost. */
+  #errorCodeOf(role: ReaderRole, error: unknown): ErrorCode {
+    if (!(error instanceof StorageError)) throw error;
+    if (!this.#replica.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    this.#replica.onReadFailure(error);
+    return ErrorCode.KAFKA_STORAGE_ERROR;
+  }
+}
