@@ -11,10 +11,10 @@ reading=$!
 
 dev() { "$node" "$jackdaw" dev "$@" --data-dir "$data"; }
 expect "dev add" '5 .*running' -- dev add 2
-expect "dev remove" 'broker 1 is removed' -- dev remove 1
-expect "dev remove, again" 'broker 2 is removed' -- dev remove 2
+expect "dev remove" 'removed broker 1 and its data' -- dev remove 1
+expect "dev remove, again" 'removed broker 2 and its data' -- dev remove 2
 expect "dev add, again" '6 .*running' -- dev add
-expect "dev remove, the last of the first ones" 'broker 3 is removed' 'there are 4, 5, 6' -- dev remove 3
+expect "dev remove, the last of the first ones" 'removed broker 3 and its data' 'brokers are 4, 5, 6' -- dev remove 3
 expect "the producer went on meanwhile" -- kill -0 $sending
 
 # steady: prints the producer's results for the whole run and what the group consumed.
