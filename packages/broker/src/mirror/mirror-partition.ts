@@ -122,7 +122,7 @@ export class MirrorPartition implements CopiedPartition {
 
   deleteBefore(offset: number): void {
     const { replica, leader } = this.#options;
-    replica.deleteBefore(leader, Math.min(offset, leader.highWatermark));
+    replica.deleteBefore(leader, Math.min(offset, replica.bounds.cleanupLimit));
   }
 
   finish(): void {

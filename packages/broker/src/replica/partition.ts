@@ -208,7 +208,7 @@ export class Partition {
   deleteBefore(leader: PartitionLeader, offset: Offset): number {
     const log = this.#log;
     if (log === null || this.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    const error = log.advanceLogStartOffset(offset, leader.highWatermark);
+    const error = log.advanceLogStartOffset(offset, this.bounds.cleanupLimit);
     if (error === ErrorCode.NONE) for (const listener of this.#listeners) listener.onLogStart?.(this);
     return error;
   }

@@ -90,7 +90,7 @@ export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogCo
     segmentJitterMs: config.segmentJitterMs,
     segmentIndexBytes: config.segmentIndexBytes,
     indexIntervalBytes: config.indexIntervalBytes,
-    retentionMs: config.retentionMs,
+    retentionMs: effectiveRetentionMs(config),
     retentionBytes: config.retentionBytes,
     isDelete: config.isDeleting,
     isCompact: config.isCompacting,
@@ -105,4 +105,12 @@ export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogCo
     flushMs: config.flushMs,
     flushMode: durability === 'page-cache' ? 'pageCache' : 'durable',
   };
+}
+
+/**
+ * A topic's own `retention.ms` must exceed its delivery delay, but the broker's default may not. Records would then expire as
+ * soon as they become visible, so that retention counts from the end of the delay.
+ */
+function effectiveRetentionMs({ retentionMs, deliveryDelayMs }: TopicConfig): number {
+  return retentionMs >= 0 && retentionMs <= deliveryDelayMs ? deliveryDelayMs + retentionMs : retentionMs;
 }

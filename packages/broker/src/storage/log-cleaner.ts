@@ -16,7 +16,7 @@ export interface CleanerEvents {
 }
 
 export interface Cleaning {
-  readonly highWatermarkOf: (log: PartitionLog) => number;
+  readonly cleanupLimitOf: (log: PartitionLog) => number;
   /** Returns false when the broker is stopping, which aborts a compaction in progress. */
   readonly shouldContinue: () => boolean;
   readonly events: CleanerEvents;

@@ -58,6 +58,7 @@ export class Maintenance {
     const { broker, isrUpdater, cleanerEvents: events } = this.#options;
     const { view } = broker.config;
     const highWatermarkOf = (log: PartitionLog): number => highWatermark(broker, log);
+    const cleanupLimitOf = (log: PartitionLog): number => broker.replicas.ofLog(log)?.bounds.cleanupLimit ?? 0;
     return [
       {
         name: 'ISR check',
@@ -74,7 +75,7 @@ export class Maintenance {
       {
         name: 'retention',
         intervalMs: () => view.number('log.retention.check.interval.ms'),
-        run: () => broker.logManager.runRetention(broker.clock.wallMs(), highWatermarkOf),
+        run: () => broker.logManager.runRetention(broker.clock.wallMs(), cleanupLimitOf),
       },
       {
         name: 'removal of deleted files',
@@ -84,7 +85,7 @@ export class Maintenance {
       {
         name: 'compaction',
         intervalMs: () => view.number('log.cleaner.backoff.ms'),
-        run: () => cleanLogs(broker, { highWatermarkOf, events, shouldContinue: () => !this.#isClosed }),
+        run: () => cleanLogs(broker, { cleanupLimitOf, events, shouldContinue: () => !this.#isClosed }),
       },
       {
         name: 'high watermark checkpoint',
@@ -134,7 +135,7 @@ function flushIntervalMs({ config }: MaintainedBroker): number {
   return config.view.isSet(key) ? config.view.number(key) : defaultFlushIntervalMs;
 }
 
-/** Returns the high watermark of the log's replica, or 0 if it has none. Retention and compaction must stay below it. */
+/** Returns the high watermark of the log's replica, or 0 if it has none. */
 export function highWatermark(broker: MaintainedBroker, log: PartitionLog): number {
   const replica = broker.replicas.ofLog(log);
   return replica?.highWatermark ?? 0;

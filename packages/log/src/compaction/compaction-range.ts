@@ -1,7 +1,7 @@
 /**
  * Determines which part of a log can be compacted, and how dirty that part is (Kafka's LogCleanerManager).
  *
- * The range consists of whole segments and excludes the active one. It ends at the high watermark, the oldest open transaction
+ * The range consists of whole segments and excludes the active one. It ends at the cleanup limit, the oldest open transaction
  * or the first unsynced data, whichever comes first, so it never includes records that could still be truncated or aborted
  * (B15).
  */

@@ -9,7 +9,7 @@ import { StorageError } from '../disk/fs.ts';
 import type { PartitionLog } from '../partition/partition-log.ts';
 
 export interface CompactionRun extends Omit<CompactionOptions, 'nowMs'> {
-  readonly highWatermarkOf: (log: PartitionLog) => Offset;
+  readonly cleanupLimitOf: (log: PartitionLog) => Offset;
   /** Returns false for logs whose size is bounded by another mechanism. */
   readonly mayCompact: (log: PartitionLog) => boolean;
   readonly onResult: (log: PartitionLog, result: CompactionResult) => void;
@@ -20,7 +20,7 @@ export async function runCompactions(
   logs: readonly PartitionLog[],
   run: CompactionRun & { readonly nowMs: number; readonly loop: EventLoop },
 ): Promise<boolean> {
-  const rangeOf = (log: PartitionLog): CompactionRange | null => log.upkeep.compactionRange(run.nowMs, run.highWatermarkOf(log));
+  const rangeOf = (log: PartitionLog): CompactionRange | null => log.upkeep.compactionRange(run.nowMs, run.cleanupLimitOf(log));
   const due: { readonly log: PartitionLog; readonly dirtyShare: number }[] = [];
   const slices = new Slices('compaction', run.loop);
   for (const log of logs) {

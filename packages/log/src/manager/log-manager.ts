@@ -234,13 +234,13 @@ export class LogManager {
   }
 
   /** Applies retention to every log, yielding to the event loop between logs, and then removes expired deleted files. */
-  async runRetention(nowMs: number, highWatermarkOf: (log: PartitionLog) => Offset): Promise<void> {
+  async runRetention(nowMs: number, cleanupLimitOf: (log: PartitionLog) => Offset): Promise<void> {
     const trustedMs = this.trustedWallMs(nowMs);
     for (const log of [...this.logs()]) {
       // The topic may have been deleted since this loop started.
       if (log.isOffline || this.directoryOf(log) === undefined) continue;
       try {
-        await log.upkeep.retain(trustedMs, highWatermarkOf(log));
+        await log.upkeep.retain(trustedMs, cleanupLimitOf(log));
       } catch (error) {
         // A full disk must not stop other logs from freeing space, and a failed disk has already gone offline.
         if (!(error instanceof StorageError)) throw error;

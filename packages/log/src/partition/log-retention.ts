@@ -1,7 +1,7 @@
 /**
  * Deletes old segments by age, by size and below the log start offset (Kafka's UnifiedLog.deleteOldSegments).
  *
- * Only whole segments are deleted, oldest first, and never one that extends above the high watermark (B14).
+ * Only whole segments are deleted, oldest first, and never one that extends above the cleanup limit (B14).
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -22,7 +22,8 @@ export interface RetainedLog extends RollingLog {
 export interface RetentionLimits {
   /** The current wall-clock time. */
   readonly nowMs: number;
-  readonly highWatermark: Offset;
+  /** The end of the records that consumers can see. It is at most the high watermark. */
+  readonly cleanupLimit: Offset;
 }
 
 interface Retained {
@@ -63,26 +64,27 @@ function firstUnconfirmed({ segments, config }: RetainedLog, { nowMs }: Retentio
 }
 
 /** Applies `retention.ms`, `retention.bytes` and the log start offset. */
-function deleteOldSegments(log: RetainedLog, { nowMs, highWatermark }: RetentionLimits): Retained {
+function deleteOldSegments(log: RetainedLog, { nowMs, cleanupLimit }: RetentionLimits): Retained {
   const { segments, config } = log;
   const { retentionBytes, retentionMs } = config;
   const rules = [(_segment: Segment, next: Segment | undefined) => next !== undefined && next.baseOffset <= segments.startOffset];
-  if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(segments, retentionBytes));
+  if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(segments, retentionBytes, cleanupLimit));
   if (config.isDelete && retentionMs >= 0) rules.push((segment) => segmentAge(segment, nowMs, retentionMs) === 'expired');
   let deletedSegments = 0;
   for (const isDeletable of rules) {
-    const retained = deleteWhile(log, { nowMs, highWatermark }, isDeletable);
+    const retained = deleteWhile(log, { nowMs, cleanupLimit }, isDeletable);
     deletedSegments += retained.deletedSegments;
     if (retained.awaitedStart !== null) return { ...retained, deletedSegments };
   }
   return { deletedSegments, awaitedStart: null };
 }
 
-function isExcess(segments: SegmentList, retentionBytes: number): (segment: Segment) => boolean {
+/** Segments that consumers cannot see yet do not count. They would push out every record as soon as it becomes visible. */
+function isExcess(segments: SegmentList, retentionBytes: number, cleanupLimit: Offset): (segment: Segment) => boolean {
   let excessBytes: number | null = null;
   return (segment) => {
     // Computed on first use, after the earlier rules have deleted their segments.
-    excessBytes ??= segments.sizeBytes - retentionBytes;
+    excessBytes ??= segments.all.reduce((sum, one) => sum + (one.baseOffset < cleanupLimit ? one.sizeBytes : 0), -retentionBytes);
     if (excessBytes < segment.sizeBytes) return false;
     excessBytes -= segment.sizeBytes;
     return true;
@@ -100,7 +102,7 @@ function deleteWhile(
   for (; count < segments.count; count++) {
     const segment = segments.at(count);
     const next = segments.at(count + 1);
-    if (segment === undefined || limits.highWatermark < (next?.baseOffset ?? segments.endOffset)) break;
+    if (segment === undefined || limits.cleanupLimit < (next?.baseOffset ?? segments.endOffset)) break;
     if (next === undefined && segment.sizeBytes === 0) break;
     if (!isDeletable(segment, next)) break;
   }

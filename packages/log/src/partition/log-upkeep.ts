@@ -26,13 +26,13 @@ export class LogUpkeep {
    * Applies retention and expires producers. Segments are renamed to `.deleted` for `removeDueFiles` to remove. May first have
    * to sync the producer snapshot and leader epochs. Rejects with StorageError.
    */
-  async retain(nowMs: number, highWatermark: Offset): Promise<{ deletedSegments: number }> {
+  async retain(nowMs: number, cleanupLimit: Offset): Promise<{ deletedSegments: number }> {
     const { current } = this.#log;
     const { status } = current;
     let deletedSegments = 0;
     try {
       status.expectOpen();
-      deletedSegments = await retainLog(current, { nowMs, highWatermark }, () => status.isOver);
+      deletedSegments = await retainLog(current, { nowMs, cleanupLimit }, () => status.isOver);
     } catch (error) {
       // The log may have been closed for deletion.
       if (status.isClosed) return { deletedSegments };
@@ -48,10 +48,10 @@ export class LogUpkeep {
   }
 
   /** Returns the range that can be compacted now, or null if there is none or the log is not eligible. */
-  compactionRange(nowMs: number, highWatermark: Offset): CompactionRange | null {
+  compactionRange(nowMs: number, cleanupLimit: Offset): CompactionRange | null {
     const { status, isMoving, durable } = this.#log.current;
     if (status.isOver || status.isClosing || isMoving || this.#repairing !== null) return null;
-    const stableOffset = this.#log.lastStableOffset(highWatermark);
+    const stableOffset = this.#log.lastStableOffset(cleanupLimit);
     // Exclude records that a leader change, an abort or a crash could still remove.
     return compactionRange(this.#log.current, nowMs, Math.min(stableOffset, durable.syncedOffset));
   }
