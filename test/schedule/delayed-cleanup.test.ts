@@ -29,7 +29,7 @@ async function startOffsetOf(client: Cluster, topic: string): Promise<number> {
 
 async function setDelay(client: Cluster, name: string, value: string): Promise<void> {
   const changes = [{ key: 'jackdaw.delivery.delay.ms', value, operation: 'set' as const }];
-  assert.equal((await alterConfigs(client, { type: 'topic', name }, changes)).error, null);
+  assert.equal((await alterConfigs(client, { type: 'topic', name }, changes)).error, undefined);
 }
 
 async function fill(cluster: TestCluster, topic: string): Promise<void> {

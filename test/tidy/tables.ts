@@ -91,6 +91,8 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
       'transactions',
       'storage',
       'fetch',
+      'append',
+      'features',
       'share',
       'registry',
       'mirror',

@@ -19,7 +19,7 @@ import { naming, requires, requiresOfEach } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler, type AccessRule } from './handler.ts';
 import { hasShareGroups } from '../groups/share-groups.ts';
-import { checkTransactionsEnabled } from './transaction-requests.ts';
+import { checkTransactionsEnabled } from '../transactions/transactions-enabled.ts';
 
 const firstBatchedVersion = 4;
 const firstShareVersion = 6;

@@ -10,7 +10,8 @@ import type { InitProducerIdRequest, InitProducerIdResponseDraft } from '@jackda
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { initialisesProducer } from './transaction-access.ts';
-import { fencedFor, checkTransactionsEnabled } from './transaction-requests.ts';
+import { checkTransactionsEnabled } from '../transactions/transactions-enabled.ts';
+import { fencedFor } from './transaction-requests.ts';
 
 const firstVersionWithFenced = 4;
 

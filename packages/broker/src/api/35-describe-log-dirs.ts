@@ -108,7 +108,7 @@ async function topicsIn(
 }
 
 function mirrorOf(broker: BrokerServices, replica: Partition): TopicResult['partitions'][number]['mirror'] {
-  const progress = broker.mirrors.progressOf(replica);
+  const progress = broker.features.mirrors.progressOf(replica);
   if (progress === null) return null;
   const { sourceEnd: sourceEndOffset, timestamp, isFinished, problem } = progress;
   return { logEndOffset: replica.bounds.logEndOffset, sourceEndOffset, timestamp, isFinished, problem };

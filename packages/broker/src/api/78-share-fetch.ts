@@ -33,11 +33,11 @@ export const shareFetchHandler = defineHandler({
     const acknowledgements = partitionsOf(request.topics).filter(({ batches }) => batches.length > 0);
     const mayRead = readableTopics(broker, context);
     const options = { session, mayRead, mayRenew: request.isRenewAck, loop: broker, owner: context.connection.owner };
-    const acknowledging = acknowledgeAll(broker.shares, acknowledgements, options);
+    const acknowledging = acknowledgeAll(broker.features.shares, acknowledgements, options);
     const skipsFetch = request.isRenewAck || request.shareSessionEpoch === finalEpoch;
     const fetching = skipsFetch ? emptyResult : fetchFor(broker, { request, session, context });
     const [acknowledged, fetched] = await Promise.all([acknowledging, fetching]);
-    if (request.shareSessionEpoch === finalEpoch) broker.shares.sessions.close(session);
+    if (request.shareSessionEpoch === finalEpoch) broker.features.shares.sessions.close(session);
     return toResponse(broker, { session, context, acknowledged, fetched });
   },
   errorResponse: (_request, error) => failed(error),
@@ -45,7 +45,8 @@ export const shareFetchHandler = defineHandler({
 
 const emptyResult: ShareFetchResult = { throttleTimeMs: 0, partitions: [] };
 
-function limitMessage({ shares: { sessions } }: BrokerServices): string {
+function limitMessage({ features }: BrokerServices): string {
+  const { sessions } = features.shares;
   const usage = `This broker has ${sessions.size} share sessions with ${sessions.partitionCount} partitions`;
   const limits = `the limits are group.share.max.share.sessions and ${maxShareSessionPartitions} partitions`;
   return `${usage}; ${limits}. Close consumers, or subscribe to fewer topics.`;
@@ -65,7 +66,11 @@ function sessionOf(broker: BrokerServices, request: ShareFetchRequest, context: 
     partitions.map((partition) => ({ topicId, partition })),
   );
   const topicPartitions = added.map(({ topicId, partition }) => ({ topicId, partition }));
-  return broker.shares.sessions.forFetch({ groupId, memberId, epoch }, { added: topicPartitions, forgotten }, context.connection);
+  return broker.features.shares.sessions.forFetch(
+    { groupId, memberId, epoch },
+    { added: topicPartitions, forgotten },
+    context.connection,
+  );
 }
 
 async function fetchFor(
@@ -75,7 +80,7 @@ async function fetchFor(
   const { minBytes, maxBytes, maxRecords, batchSize } = request;
   const maxWaitMs = broker.admission.limitFetchWait(request.maxWaitMs);
   const { quota, connection } = context;
-  const result = await fetchRecords(broker, broker.shares.partitions, {
+  const result = await fetchRecords(broker, broker.features.shares.partitions, {
     session,
     connection,
     maxWaitMs,
@@ -131,7 +136,7 @@ function toResponse(broker: BrokerServices, { session, context, acknowledged, fe
   return {
     throttleTimeMs: fetched.throttleTimeMs,
     errorCode: ErrorCode.NONE,
-    acquisitionLockTimeoutMs: broker.shares.partitions.configOf(session.groupId).recordLockDurationMs,
+    acquisitionLockTimeoutMs: broker.features.shares.partitions.configOf(session.groupId).recordLockDurationMs,
     ...byTopic(broker, topicPartitions, { context, toPartition }),
   };
 }

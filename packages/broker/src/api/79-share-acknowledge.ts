@@ -20,7 +20,7 @@ export const shareAcknowledgeHandler = defineHandler({
     ),
   handle: async (broker, request, context) => {
     if (!hasShareGroups(broker.image())) return failed({ errorCode: ErrorCode.UNSUPPORTED_VERSION });
-    const { shares } = broker;
+    const { shares } = broker.features;
     const { groupId, memberId, shareSessionEpoch: epoch, isRenewAck: mayRenew } = request;
     const isNamed = groupId !== null && memberId !== null && memberId !== '';
     if (!isNamed) return failed({ errorCode: ErrorCode.INVALID_REQUEST });

@@ -1,10 +1,11 @@
 /**
- * The broker's components, as request handlers see them. They are assembled in broker.ts.
+ * The broker's components, as request handlers see them. They are assembled in node/parts.ts.
  */
 import type { Clock, EventLoop, NodeId, Timers } from '@jackdaw/base';
 import type { LogManager } from '@jackdaw/log';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
+import type { Appender } from '../append/appender.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ResponseMemory } from '../net/response-memory.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
@@ -22,7 +23,6 @@ import type { ScheduleService } from '../schedule/schedule-service.ts';
 import type { ShareService } from '../share/share-service.ts';
 import type { ProducerIds } from './producer-ids.ts';
 import type { RecentlyFencedBrokers } from './recently-fenced-brokers.ts';
-import type { ProduceQueues } from './produce-work.ts';
 import type { RequestAdmission } from './request-admission.ts';
 import type { StateBudget } from '../coordinators/state-budget.ts';
 import type { TopicCreation } from './topic-creation.ts';
@@ -32,7 +32,6 @@ import type { TokenSecrets } from '../security/token-secrets.ts';
 import type { Loggers } from '../logging/loggers.ts';
 import type { TrafficCounters } from '../replica/traffic-counters.ts';
 import type { PeerClient } from '../peers/peer-client.ts';
-import type { FirstBatches } from '../transactions/first-batches.ts';
 import type { ShareStateClient } from '../share-state/share-state-client.ts';
 import type { ShareStateService } from '../share-state/share-state-service.ts';
 import type { TransactionService } from '../transactions/transaction-service.ts';
@@ -46,6 +45,17 @@ export interface ReassignmentThrottle {
   /** The fraction of its allowed reassignments that the balancer starts. Null if the active controller is on another node. */
   readonly share: number | null;
 }
+
+/** The optional features, for the handlers of their own APIs. The core reaches them only as `BrokerFeature`. */
+export type BrokerFeatures = {
+  /** Delivers records to share group members. */
+  readonly shares: ShareService;
+  readonly registry: RegistryService;
+  /** Mirrors topics from other clusters. */
+  readonly mirrors: MirrorService;
+  /** Delivers scheduled records when they are due. */
+  readonly schedules: ScheduleService;
+};
 
 export interface BrokerServices extends EventLoop {
   readonly nodeId: NodeId;
@@ -74,23 +84,16 @@ export interface BrokerServices extends EventLoop {
   readonly topicConfigs: TopicConfigs;
   readonly groups: GroupService;
   readonly transactions: TransactionService;
-  /** Delivers records to share group members. */
-  readonly shares: ShareService;
+  readonly appender: Appender;
+  readonly features: BrokerFeatures;
   /** The share coordinator shards on this broker. `shareStateClient` reaches those on any broker. */
   readonly shareStates: ShareStateService;
   readonly shareStateClient: ShareStateClient;
   /** Sends requests to other brokers. */
   readonly peers: PeerClient;
-  /** Mirrors topics from other clusters. */
-  readonly mirrors: MirrorService;
-  /** Delivers scheduled records when they are due. */
-  readonly schedules: ScheduleService;
-  readonly firstBatches: FirstBatches;
-  readonly registry: RegistryService;
   readonly fetchSessions: FetchSessions;
   readonly responseMemory: ResponseMemory;
   readonly admission: RequestAdmission;
-  readonly produceQueues: ProduceQueues;
   readonly stateBudget: StateBudget;
   readonly readAhead: ReadAhead;
   readonly recentlyFenced: RecentlyFencedBrokers;

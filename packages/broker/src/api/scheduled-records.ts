@@ -18,7 +18,7 @@ import { naming } from './access-rules.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { boundedTimeoutMs } from './image-waits.ts';
-import { whenAllReplicated } from './when-replicated.ts';
+import { whenAllReplicated } from '../append/when-replicated.ts';
 
 type ListedTopic = ListScheduledRecordsResponseDraft['topics'][number];
 type ListedPartition = ListedTopic['partitions'][number];
@@ -103,7 +103,7 @@ interface Change extends Pick<RequestContext, 'connection'> {
 /** Returns the schedule partitions that this broker leads and the client may describe. */
 function localSchedulePartitions(broker: BrokerServices, access: AccessGuard): { name: string; partitions: number[] }[] {
   const topics = new Map<string, number[]>();
-  for (const { topicName, partition } of broker.schedules.stats()) {
+  for (const { topicName, partition } of broker.features.schedules.stats()) {
     if (!access.wouldAllow(describeTopic, topicName)) continue;
     const ofTopic = topics.get(topicName) ?? [];
     topics.set(topicName, ofTopic);
@@ -120,7 +120,7 @@ function find(broker: BrokerServices, name: string, index: number): SchedulePart
     const errorMessage = `${name} is not a schedule topic: it has neither jackdaw.schedule.enable=true nor jackdaw.retry.to`;
     return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
   }
-  const waiting = broker.schedules.waitingIn(leaderPartition.replica);
+  const waiting = broker.features.schedules.waitingIn(leaderPartition.replica);
   return waiting === null ? errorOf(ErrorCode.NOT_LEADER_OR_FOLLOWER) : { ...leaderPartition, waiting };
 }
 

@@ -73,7 +73,7 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
     defaultOf: (type, key) =>
       type === 'topic' ? effectiveTopicConfigText(key, new Map(), view) : (brokerConfigKeys.get(key)?.defaultValue ?? null),
     isSecret: (type, key) => (type === 'topic' ? topicConfigKeys.get(key) : brokerKeyNamed(key))?.sensitive !== false,
-    deadLetterTopicOf: (groupId) => services.shares.partitions.configOf(groupId).deadLetterTopic,
+    deadLetterTopicOf: (groupId) => services.features.shares.partitions.configOf(groupId).deadLetterTopic,
     areMovesPaused: () => view.boolean('jackdaw.balance.paused'),
     draining: () => view.list('jackdaw.balance.drain').map(Number),
     mayDo: ({ principal, address }): MayDo => {

@@ -8,14 +8,14 @@ import type { StoredSchema } from '@jackdaw/schemas';
 import type { BrokerServices } from '../api/broker-services.ts';
 import type { ConversionThread } from './conversion-thread.ts';
 
-type Broker = Pick<BrokerServices, 'registry' | 'clock' | 'access'>;
+type Broker = Pick<BrokerServices, 'features' | 'clock' | 'access'>;
 
 /** Lookups are repeated after this time, or when an ACL changes. Misses are cached too: numeric keys look like schema ids. */
 const recheckMs = 5_000;
 const maxCacheEntries = 200;
 
 export function consoleSchemas(broker: Broker, conversions: ConversionThread): SchemaAccess {
-  const { registry } = broker;
+  const { registry } = broker.features;
   const codecs = new Codecs(broker, conversions);
   return {
     ask: async (request, user) => (await registry.get()).answer(request, registry.callerOf(user)),
@@ -73,7 +73,7 @@ class Codecs {
 
   /** Denials are not audited, because the user did not request the schema and the bytes may only resemble a schema id. */
   async #readableSchema(id: number, user: ConsoleUser): Promise<StoredSchema | null> {
-    const { registry } = this.#broker;
+    const { registry } = this.#broker.features;
     const caller = registry.callerOf(user);
     try {
       return await (await registry.get()).schemaOf(id, { may: (right, subject) => caller.may(right, subject) });

@@ -66,7 +66,7 @@ function fingerprintOf(topics: ReadonlyMap<string, TopicProgress>): string {
 }
 
 /** Describes the group's loaded share partitions, which are those with current or recent members. */
-export function sharePartitionsOf({ shares, clock }: BrokerServices, groupId: string): SharePartitionStats[] {
+export function sharePartitionsOf({ features: { shares }, clock }: BrokerServices, groupId: string): SharePartitionStats[] {
   const nowMs = clock.monotonicMs();
   let room = maxRanges;
   const found: SharePartitionStats[] = [];

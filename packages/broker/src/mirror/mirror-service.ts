@@ -7,7 +7,7 @@ import {
   isMirrorConnectionKey,
   mirrorConfigKeys,
   type MetadataDelta,
-  type MirroredTopic,
+  type TopicConfig,
 } from '@jackdaw/metadata';
 import {
   connectTo,
@@ -18,19 +18,15 @@ import {
   type MirrorDefinition,
   type MirrorHost,
 } from '@jackdaw/mirror';
-import { systemClientPlatform, type ClientPlatform } from '@jackdaw/client';
-import type { Partition, PartitionListener } from '../replica/partition.ts';
-import type { Platform } from '../platform/platform.ts';
+import type { AppendCheck } from '../append/append-check.ts';
+import type { BrokerFeature } from '../features/broker-feature.ts';
+import { LeaderTasks, type Leadership, type LeaderTask } from '../features/leader-tasks.ts';
+import type { Partition } from '../replica/partition.ts';
+import { readOnlyText } from '../replica/topic-configs.ts';
 import { disallowedUrlOf } from './allowed-urls.ts';
 import { MirrorPartition } from './mirror-partition.ts';
 import type { MirroringBroker } from './mirroring-broker.ts';
 import { LocalCluster, topicsOfMirror } from './local-cluster.ts';
-
-export interface MirrorServiceOptions {
-  readonly broker: () => MirroringBroker;
-  readonly platform: Platform;
-  readonly onProblem: MirrorHost['onProblem'];
-}
 
 /** A mirrored topic's statistics, covering only the partitions that this broker leads. */
 interface TopicStats {
@@ -55,43 +51,47 @@ interface Mirror {
   metadataCopier: MetadataCopier | null;
 }
 
-interface TrackedReplica {
-  readonly listener: PartitionListener;
-  readonly mirror: string;
-  copy: MirrorPartition | null;
+/** Copies one partition while this broker leads it. */
+interface CopyTask extends LeaderTask {
+  readonly mirror: Mirror;
+  readonly partition: MirrorPartition;
 }
 
-export class MirrorService {
-  readonly #options: MirrorServiceOptions;
+export class MirrorService implements BrokerFeature {
+  readonly leaderTasks: LeaderTasks<Mirror, CopyTask>;
+  readonly #broker: MirroringBroker;
   readonly #host: MirrorHost;
   readonly #mirrors = new Map<string, Mirror>();
-  /** This broker's replicas of mirrored topics, both leaders and followers. */
-  readonly #replicas = new Map<Partition, TrackedReplica>();
   /** The bytes copied since startup, by mirror. Kept here so that the count survives reconnects and config changes. */
   readonly #copiedBytes = new Map<string, number>();
-  #isClosed = false;
 
-  constructor(options: MirrorServiceOptions) {
-    this.#options = options;
-    const { clock, scheduler, random } = options.platform;
-    const connect: ClientPlatform['connect'] = (address, how) => systemClientPlatform.connect(address, how);
-    this.#host = { platform: { clock, scheduler, random, connect }, onProblem: options.onProblem };
+  constructor(broker: MirroringBroker) {
+    this.#broker = broker;
+    this.#host = { platform: broker.platform, onProblem: broker.onProblem };
+    this.leaderTasks = new LeaderTasks({
+      keyOf: (topicName) => this.#mirrorOf(topicName),
+      start: (leadership, mirror) => this.#startCopy(leadership, mirror),
+    });
+  }
+
+  appendCheck(_topicName: string, { mirrored }: TopicConfig): AppendCheck | null {
+    return mirrored === null ? null : { kind: 'readOnly', messageFor: (topicName) => readOnlyText(topicName, mirrored) };
   }
 
   /** Returns null if the partition is not mirrored or is led by another broker. */
   progressOf(replica: Partition): CopyProgress | null {
-    const known = this.#replicas.get(replica);
-    if (known === undefined || known.copy === null) return null;
-    const mirror = this.#mirrors.get(known.mirror);
-    const progress = mirror?.copier.progressOf(known.copy) ?? null;
-    const problem = mirror?.connectionProblem ?? null;
+    const task = this.leaderTasks.get(replica);
+    if (task === null) return null;
+    const progress = task.mirror.copier.progressOf(task.partition);
+    const problem = task.mirror.connectionProblem;
     return progress === null || problem === null ? progress : { ...progress, problem };
   }
 
   /** Returns statistics for each mirror, covering the topics for which this broker leads a partition. */
   stats(): MirrorStats[] {
     const topics = new Map([...this.#mirrors.keys()].map((name) => [name, new Map<string, TopicStats>()]));
-    for (const [replica, { mirror }] of this.#replicas) {
+    for (const [replica, task] of this.leaderTasks.entries()) {
+      const mirror = task.mirror.definition.name;
       const progress = this.progressOf(replica);
       if (progress === null) continue;
       const topic = replica.topicName;
@@ -110,9 +110,7 @@ export class MirrorService {
     }));
   }
 
-  /** Called once partitions and configurations have been updated. */
   onMetadata(delta: MetadataDelta): void {
-    if (this.#isClosed) return;
     const { mirror, topic } = configResourceTypes;
     const changed = [...delta.changedConfigs.values()];
     for (const { resourceName } of changed.filter(({ resourceType }) => resourceType === mirror)) this.#update(resourceName);
@@ -120,22 +118,16 @@ export class MirrorService {
     const configured = new Set(changed.filter(({ resourceType }) => resourceType === topic).map((one) => one.resourceName));
     const topics = new Set(configured);
     for (const { topicName } of delta.partitions()) topics.add(topicName);
-    this.#refreshTopics(topics, configured);
+    this.#wakeCopiers(topics, configured);
     if (delta.changedBrokers.size > 0) for (const one of this.#mirrors.values()) this.#chooseMetadataCopier(one);
-    if (delta.deletedTopics.size === 0 && delta.changedPartitions.size === 0) return;
-    const { image } = this.#options.broker();
-    for (const [replica] of this.#replicas)
-      if (replica.isRemoved || image().topicByName(replica.topicName) === null) this.#untrack(replica);
   }
 
   close(): void {
-    this.#isClosed = true;
     for (const name of [...this.#mirrors.keys()]) this.#end(name);
-    for (const replica of [...this.#replicas.keys()]) this.#untrack(replica);
   }
 
   #update(name: string): void {
-    const { image, config } = this.#options.broker();
+    const { image, config, replicas } = this.#broker;
     const overrides = image().overridesOf(configResourceTypes.mirror, name);
     if (overrides.size === 0) {
       this.#end(name);
@@ -157,7 +149,11 @@ export class MirrorService {
     const mirror: Mirror = { definition, connectionProblem, copier: this.#newCopier(name), metadataCopier: null };
     this.#mirrors.set(name, mirror);
     this.#chooseMetadataCopier(mirror);
-    this.#refreshTopics(topicsOfMirror(image(), name));
+    // The topics may be older than the mirror, or the mirror may have been replaced to reconnect.
+    for (const topic of topicsOfMirror(image(), name)) {
+      for (const replica of replicas.ofTopic(topic)) this.leaderTasks.refresh(replica);
+    }
+    mirror.copier.onChange();
   }
 
   #newCopier(name: string): Copier {
@@ -183,7 +179,7 @@ export class MirrorService {
    * harmless.
    */
   #chooseMetadataCopier(mirror: Mirror): void {
-    const broker = this.#options.broker();
+    const broker = this.#broker;
     const alive = [...broker.image().brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId);
     const isOurs = Math.min(...alive) === broker.nodeId;
     if (isOurs === (mirror.metadataCopier !== null)) return;
@@ -202,14 +198,14 @@ export class MirrorService {
   }
 
   /**
-   * Updates the given topics. If a `configured` topic is now finishing, it wakes the metadata copier, because a user is
-   * waiting.
+   * Wakes the copiers of the changed topics. If a `configured` topic is now finishing, it also wakes the metadata copier, because
+   * a user is waiting.
    */
-  #refreshTopics(topics: Iterable<string>, configured: ReadonlySet<string> = new Set()): void {
+  #wakeCopiers(topics: Iterable<string>, configured: ReadonlySet<string>): void {
     const copied = new Set<string>();
     const ending = new Set<string>();
     for (const topic of topics) {
-      const settings = this.#refreshTopic(topic);
+      const settings = this.#broker.topicConfigs.of(topic).mirrored;
       if (settings === null) continue;
       copied.add(settings.mirror);
       if (settings.state !== 'mirroring' && configured.has(topic)) ending.add(settings.mirror);
@@ -218,53 +214,22 @@ export class MirrorService {
     for (const name of ending) this.#mirrors.get(name)?.metadataCopier?.onChange();
   }
 
-  /** Updates the tracked replicas after a topic started or stopped being mirrored, or gained partitions on this broker. */
-  #refreshTopic(topicName: string): MirroredTopic | null {
-    const { replicas, topicConfigs } = this.#options.broker();
-    const settings = topicConfigs.of(topicName).mirrored;
-    for (const replica of replicas.ofTopic(topicName)) {
-      const known = this.#replicas.get(replica);
-      if (known !== undefined && known.mirror !== settings?.mirror) this.#untrack(replica);
-      if (settings === null) continue;
-      if (!this.#replicas.has(replica)) this.#track(replica, settings.mirror);
-      // The mirror may have been created after the topic.
-      else if (known?.copy === null) this.#onRole(replica);
-    }
-    return settings;
+  #mirrorOf(topicName: string): Mirror | null {
+    const settings = this.#broker.topicConfigs.of(topicName).mirrored;
+    return settings === null ? null : (this.#mirrors.get(settings.mirror) ?? null);
   }
 
-  #track(replica: Partition, mirror: string): void {
-    const listener = { onRoleChanged: () => this.#onRole(replica) };
-    this.#replicas.set(replica, { listener, mirror, copy: null });
-    replica.listen(listener);
-    this.#onRole(replica);
-  }
-
-  #onRole(replica: Partition): void {
-    const known = this.#replicas.get(replica);
-    if (known === undefined) return;
-    const copier = this.#mirrors.get(known.mirror)?.copier;
-    if (known.copy !== null) copier?.remove(known.copy);
-    known.copy = null;
-    const { leader } = replica;
-    if (leader === null || copier === undefined) return;
-    const { topicConfigs, clock } = this.#options.broker();
-    known.copy = new MirrorPartition({
+  #startCopy({ replica, leader }: Leadership, mirror: Mirror): CopyTask {
+    const { topicConfigs, platform } = this.#broker;
+    const partition = new MirrorPartition({
       replica,
       leader,
       settings: () => topicConfigs.of(replica.topicName).mirrored,
       isCompacted: () => topicConfigs.of(replica.topicName).isCompacting,
-      wallMs: () => clock.wallMs(),
+      wallMs: () => platform.clock.wallMs(),
     });
-    copier.add(known.copy);
-  }
-
-  #untrack(replica: Partition): void {
-    const known = this.#replicas.get(replica);
-    if (known === undefined) return;
-    this.#replicas.delete(replica);
-    replica.unlisten(known.listener);
-    if (known.copy !== null) this.#mirrors.get(known.mirror)?.copier.remove(known.copy);
+    mirror.copier.add(partition);
+    return { mirror, partition, abort: () => mirror.copier.remove(partition) };
   }
 
   #end(name: string): void {
@@ -273,7 +238,7 @@ export class MirrorService {
     this.#mirrors.delete(name);
     mirror.copier.close();
     mirror.metadataCopier?.close();
-    for (const [replica, known] of this.#replicas) if (known.mirror === name) this.#untrack(replica);
+    this.leaderTasks.refreshRunning();
   }
 }
 

@@ -1,8 +1,10 @@
 /** The parts of the broker that mirrors need. */
-import type { Clock, NodeId } from '@jackdaw/base';
+import type { NodeId } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
+import type { MirrorHost } from '@jackdaw/mirror';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { PeerClient } from '../peers/peer-client.ts';
+import type { Platform } from '../platform/platform.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
@@ -10,7 +12,7 @@ import type { TopicConfigs } from '../replica/topic-configs.ts';
 export interface MirroringBroker {
   readonly nodeId: NodeId;
   readonly config: BrokerConfig;
-  readonly clock: Clock;
+  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'random' | 'connect'>;
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;
   readonly controller: ControllerClient;
@@ -19,4 +21,5 @@ export interface MirroringBroker {
   readonly peers: PeerClient;
   /** Creates an internal topic. */
   readonly createTopic: (name: string) => Promise<void>;
+  readonly onProblem: MirrorHost['onProblem'];
 }

@@ -153,11 +153,9 @@ class RunningNode implements Broker {
     const leaving = isClean ? null : this.#leaveCluster();
     leaving?.catch(() => undefined);
     await web?.close();
-    this.#parts.services.registry.close();
-    this.#parts.services.mirrors.close();
-    this.#parts.services.schedules.close();
     this.#parts.console.close();
     await ports.closeClients();
+    this.#parts.features.close();
     await maintenance.close();
     if (leaving === null) {
       this.#leaveReplication();

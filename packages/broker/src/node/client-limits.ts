@@ -3,7 +3,6 @@
  */
 import type { LogManager } from '@jackdaw/log';
 import type { BrokerServices } from '../api/broker-services.ts';
-import { ProduceQueues } from '../api/produce-work.ts';
 import { RequestAdmission } from '../api/request-admission.ts';
 import { StateBudget } from '../coordinators/state-budget.ts';
 import { FetchSessions } from '../fetch/fetch-sessions.ts';
@@ -16,8 +15,8 @@ import { memoryTotalsOf } from '../platform/memory-totals.ts';
 
 export function clientLimits(
   { config: { view }, platform, log }: NodeEnvironment,
-  { image, shares, groups, transactions }: Pick<BrokerServices, 'image' | 'shares' | 'groups' | 'transactions'>,
-): Pick<BrokerServices, 'fetchSessions' | 'responseMemory' | 'admission' | 'produceQueues' | 'stateBudget'> {
+  { image, features, groups, transactions }: Pick<BrokerServices, 'image' | 'features' | 'groups' | 'transactions'>,
+): Pick<BrokerServices, 'fetchSessions' | 'responseMemory' | 'admission' | 'stateBudget'> {
   const { clock, scheduler, random } = platform;
   const memoryLimitBytes = memoryLimitOf(platform);
   const maxSessions = (): number => view.number('max.incremental.fetch.session.cache.slots');
@@ -34,10 +33,9 @@ export function clientLimits(
       scheduler,
       image,
       fetchSessions,
-      shareSessions: shares.sessions,
+      shareSessions: features.shares.sessions,
       responseMemory,
     }),
-    produceQueues: new ProduceQueues(platform),
     stateBudget: new StateBudget({
       maxBytes: totals.coordinators,
       clock,

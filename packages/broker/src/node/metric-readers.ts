@@ -4,7 +4,7 @@
 import { transactionStatuses } from '@jackdaw/coordinator';
 import { isReassigning, type MetadataImage } from '@jackdaw/metadata';
 import type { RaftRole } from '@jackdaw/raft';
-import type { BrokerServices } from '../api/broker-services.ts';
+import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
 import type { Dispatcher } from '../api/dispatcher.ts';
 import { groupPositions } from '../groups/group-positions.ts';
 import type { Listener } from '../net/listener.ts';
@@ -72,11 +72,11 @@ export function metricSources(parts: MetricParts): MetricSources {
       loading: parts.replica.coordinators.loadTimes.groups.stats(services.clock.monotonicMs()),
     }),
     transactions: () => transactionStats(parts),
-    shares: () => shareStats(services),
+    shares: () => shareStats(services.features),
     web: parts.web,
-    registry: () => services.registry.stats(),
-    mirrors: () => services.mirrors.stats(),
-    schedules: () => scheduleStats(services),
+    registry: () => services.features.registry.stats(),
+    mirrors: () => services.features.mirrors.stats(),
+    schedules: () => scheduleStats(services.features),
     groupOffsets: () => groupOffsets(services),
     listeners: () =>
       parts.listeners().map(({ name, listener }) => ({
@@ -267,7 +267,7 @@ function transactionStats({ services, replica }: MetricParts): TransactionStats 
 const maxSharePartitions = 1_000;
 const maxSchedulePartitions = 1_000;
 
-function shareStats({ shares: { sessions, partitions, acknowledgements } }: BrokerServices): ShareStats {
+function shareStats({ shares: { sessions, partitions, acknowledgements } }: BrokerFeatures): ShareStats {
   const stats: ShareStats['partitions'][number][] = [];
   for (const [group, { leaderPartition, state, timedOutRecords, deadLetters }] of partitions.all()) {
     if (stats.length === maxSharePartitions) break;
@@ -285,7 +285,7 @@ function shareStats({ shares: { sessions, partitions, acknowledgements } }: Brok
   };
 }
 
-function scheduleStats({ schedules }: BrokerServices): SchedulePartitionStats[] {
+function scheduleStats({ schedules }: BrokerFeatures): SchedulePartitionStats[] {
   const all: SchedulePartitionStats[] = [];
   for (const { topicName: topic, ...stats } of schedules.stats()) {
     if (all.length === maxSchedulePartitions) break;

@@ -5,7 +5,7 @@
  * lazily, after construction is complete.
  */
 import type { LogManager } from '@jackdaw/log';
-import { clientHost } from '@jackdaw/metadata';
+import type { MetadataImage } from '@jackdaw/metadata';
 import { Dispatcher } from '../api/dispatcher.ts';
 import { handlers } from '../api/handlers.ts';
 import { peerServiceOf } from '../api/peer-handlers.ts';
@@ -14,21 +14,14 @@ import { registerFirstUsers } from '../api/register-first-users.ts';
 import { RecentlyFencedBrokers } from '../api/recently-fenced-brokers.ts';
 import { TopicCreation } from '../api/topic-creation.ts';
 import type { BrokerServices } from '../api/broker-services.ts';
-import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
-import { memoryTotalsOf } from '../platform/memory-totals.ts';
-import { memoryLimitOf } from '../platform/platform.ts';
-import { RecordCache } from '../schedule/record-cache.ts';
-import { RecordCopier } from '../share/record-copier.ts';
-import { ScheduleService } from '../schedule/schedule-service.ts';
-import { to } from '../security/access-guard.ts';
-import { deadLetterEnableKey } from '../share/dead-letter-target.ts';
-import type { DeadLetterContext } from '../share/dead-letter-writer.ts';
-import { ShareService } from '../share/share-service.ts';
+import { AppendQueues } from '../append/append-work.ts';
+import { Appender } from '../append/appender.ts';
+import { TopicChecks } from '../append/topic-checks.ts';
+import { FeatureHost } from '../features/feature-host.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { ConsoleCore } from '../console/console-core.ts';
 import { ReadAhead } from '../replica/read-ahead.ts';
-import { MirrorService } from '../mirror/mirror-service.ts';
-import { shareStateBudgetOf, clientLimits, enforceProducerLimit } from './client-limits.ts';
+import { clientLimits, enforceProducerLimit } from './client-limits.ts';
 import { BrokerMetrics } from '../observability/metrics.ts';
 import { requestObserver } from '../observability/request-observer.ts';
 import { PeerClient } from '../peers/peer-client.ts';
@@ -36,7 +29,6 @@ import type { PeerService } from '../peers/peer-service.ts';
 import { ControllerClient } from '../quorum/controller-client.ts';
 import { VoterMembership } from '../quorum/voter-membership.ts';
 import { rpcAddressOf } from '../quorum/rpc-address.ts';
-import { RegistryService } from '../registry/registry-service.ts';
 import { newSecurity } from '../security/security-core.ts';
 import { DirectoryFailures, directoryStates } from '../storage/directory-failures.ts';
 import { loadReport } from '../storage/load-report.ts';
@@ -44,6 +36,7 @@ import { Maintenance } from '../storage/maintenance.ts';
 import { FirstBatches } from '../transactions/first-batches.ts';
 import { metricSources } from './metric-readers.ts';
 import type { NodeEnvironment } from './environment.ts';
+import { createFeatures } from './features.ts';
 import { Membership } from './membership.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import type { NodeCore } from './node-core.ts';
@@ -52,11 +45,6 @@ import { Ports } from './ports.ts';
 import { ReplicaCore } from './replica-core.ts';
 import type { NodeStorage } from './storage.ts';
 import { WebCore } from '../web/web-core.ts';
-
-const deadLetterTopicConfigs = [
-  { name: deadLetterEnableKey, value: 'true' },
-  { name: 'message.timestamp.type', value: 'CreateTime' },
-];
 
 export class NodeParts {
   readonly environment: NodeEnvironment;
@@ -70,6 +58,7 @@ export class NodeParts {
   readonly replica: ReplicaCore;
   readonly membership: Membership;
   readonly services: BrokerServices;
+  readonly features: FeatureHost;
   /** Handles requests from other brokers. */
   readonly peerService: PeerService;
   readonly dispatcher: Dispatcher;
@@ -82,7 +71,6 @@ export class NodeParts {
   /** Null for a node without the controller role. */
   readonly ownVote: VoterMembership | null;
   readonly #directoryFailures: DirectoryFailures;
-  readonly #copier: RecordCopier;
 
   constructor(environment: NodeEnvironment, storage: NodeStorage) {
     this.environment = environment;
@@ -94,13 +82,8 @@ export class NodeParts {
     this.peers = this.#newPeerClient();
     this.replica = this.#newReplicaCore();
     this.membership = this.#newMembership();
-    this.#copier = new RecordCopier({
-      loop: environment.platform,
-      timers: environment.platform.scheduler,
-      codecs: nodeCodecs,
-      largeBatches: { run: (owner, task) => this.services.produceQueues.largeBatches.run(owner, task) },
-    });
     this.services = this.#newServices();
+    this.features = new FeatureHost(Object.values(this.services.features), this.replica.replicas);
     this.peerService = peerServiceOf(this.services, (error, apiKey) =>
       environment.log.error(error, 'request from another broker failed', { apiKey }),
     );
@@ -133,8 +116,7 @@ export class NodeParts {
       publisher.publish(delta, image);
       environment.security.onMetadata();
       services.configuredUsers.onMetadata();
-      services.mirrors.onMetadata(delta);
-      services.schedules.onMetadata(delta);
+      this.features.onMetadata(delta);
     });
   }
 
@@ -207,6 +189,7 @@ export class NodeParts {
       nextProducerId: () => this.services.producerIds.next(),
       createTopic: (name) => this.services.topicCreation.create([name]),
       produceP99: () => requests.produce.p99(),
+      onRole: (partition) => this.features.onRole(partition),
     });
   }
 
@@ -238,137 +221,79 @@ export class NodeParts {
   }
 
   #newServices(): BrokerServices {
-    const { core, logManager, controller, peers, replica, membership } = this;
-    const { config, platform, incarnationId, timers, traffic, loggers, security } = this.environment;
+    const { core, logManager, controller, peers, replica, membership, environment } = this;
+    const { config, platform, incarnationId, timers, traffic, loggers, log } = environment;
+    const { clock, scheduler } = platform;
+    const { replicas, topicConfigs, coordinators } = replica;
+    const { groups, transactions } = coordinators;
+    const { lifecycle } = membership;
     const services = (): BrokerServices => this.services;
-    const shares = new ShareService({
-      clock: platform.clock,
-      timers,
-      replicas: replica.replicas,
-      persister: replica.coordinators.shareStateClient,
-      image: () => core.metadata.image,
-      configOf: (groupId) => shareGroupConfigOf(groupId, core.metadata.image, config.view),
-      maxSessions: () => maxShareSessions(config.view),
-      budget: shareStateBudgetOf(this.environment),
-      deadLetters: this.#newDeadLetterContext(),
-      pendingDeadLetters: () => replica.coordinators.shareStates.pendingDeadLetters(),
+    const image = (): MetadataImage => core.metadata.image;
+    const security = this.#newSecurity(services);
+    const producerIds = new ProducerIds(services);
+    const topicCreation = new TopicCreation(services, (topic, reason) =>
+      log.warnRateLimited(
+        { topic },
+        `failed to create the internal topic ${topic}, which groups or transactions need: ${reason}`,
+      ),
+    );
+    const appendQueues = new AppendQueues(platform);
+    const features = createFeatures({
+      environment,
+      coordinators,
+      image,
+      replicas,
+      topicConfigs,
+      controller,
+      peers,
+      producerIds,
+      topicCreation,
+      access: security.access,
+      largeBatches: appendQueues.largeBatches,
     });
-    const { groups, transactions } = replica.coordinators;
+    const shared = {
+      config,
+      clock,
+      scheduler,
+      timers,
+      image,
+      replicas,
+      topicConfigs,
+      groups,
+      transactions,
+      peers,
+      lifecycle,
+      traffic,
+      codecs: nodeCodecs,
+    };
+    const checks = new TopicChecks((topicName, topicConfig, origin) =>
+      this.features.appendChecks(topicName, topicConfig, origin),
+    );
     return {
+      ...shared,
       nodeId: config.nodeId,
       incarnationId,
-      config,
       controller,
       logManager,
-      peers,
-      timers,
-      traffic,
       loggers,
-      clock: platform.clock,
-      scheduler: platform.scheduler,
-      image: () => core.metadata.image,
       whenApplied: (index) => core.metadata.whenApplied(index),
       controllerId: () => core.quorum.softState.leaderId ?? -1,
       clusterId: () => logManager.clusterId,
       quorum: core.quorum,
       controllerImage: () => core.controllerDriver.active?.image ?? null,
       reassignmentThrottle: () => ({ bytesPerSecond: replica.pace.heldBytesPerSecond, share: core.balancePace }),
-      lifecycle: membership.lifecycle,
-      replicas: replica.replicas,
       directoryMoves: replica.directoryMoves,
-      topicConfigs: replica.topicConfigs,
-      groups: replica.coordinators.groups,
-      transactions: replica.coordinators.transactions,
-      shareStates: replica.coordinators.shareStates,
-      shareStateClient: replica.coordinators.shareStateClient,
-      shares,
-      registry: this.#newRegistry(services),
-      mirrors: this.#newMirrors(),
-      schedules: this.#newSchedules(),
-      firstBatches: new FirstBatches(),
-      ...clientLimits(this.environment, { image: () => core.metadata.image, shares, groups, transactions }),
+      shareStates: coordinators.shareStates,
+      shareStateClient: coordinators.shareStateClient,
+      appender: new Appender({ ...shared, checks, firstBatches: new FirstBatches() }, appendQueues),
+      features,
+      ...clientLimits(environment, { image, features, groups, transactions }),
       readAhead: new ReadAhead(timers),
-      recentlyFenced: new RecentlyFencedBrokers(platform.clock, () => config.view.number('jackdaw.fenced.broker.listing.ms')),
-      producerIds: new ProducerIds(services),
-      topicCreation: new TopicCreation(services, (topic, reason) =>
-        this.environment.log.warnRateLimited(
-          { topic },
-          `failed to create the internal topic ${topic}, which groups or transactions need: ${reason}`,
-        ),
-      ),
-      codecs: nodeCodecs,
-      ...this.#newSecurity(services),
-      identityOf: (listener) => security.identityOf(listener),
-    };
-  }
-
-  #newRegistry(services: () => BrokerServices): RegistryService {
-    const { core, peers, replica } = this;
-    const { config, platform, timers, log } = this.environment;
-    return new RegistryService({
-      memoryLimitBytes: memoryLimitOf(platform),
-      nodeId: config.nodeId,
-      config,
-      clock: platform.clock,
-      scheduler: platform.scheduler,
-      timers,
-      peers,
-      replicas: replica.replicas,
-      topicConfigs: replica.topicConfigs,
-      groups: replica.coordinators.groups,
-      codecs: nodeCodecs,
-      image: () => core.metadata.image,
-      access: () => services().access,
-      createTopic: (topic) => services().topicCreation.createAs(topic),
-      onError: (error) => log.error(error, 'a request to the schema registry failed'),
-    });
-  }
-
-  #newMirrors(): MirrorService {
-    const { platform, log } = this.environment;
-    return new MirrorService({
-      broker: () => ({ ...this.services, createTopic: (name) => this.services.topicCreation.create([name]) }),
-      platform,
-      onProblem: ({ mirror, text }) => log.warnRateLimited({ mirror }, `mirror ${mirror}: ${text}`),
-    });
-  }
-
-  #newSchedules(): ScheduleService {
-    const { config, log, platform } = this.environment;
-    const maxBytes = memoryTotalsOf(config.view, platform).schedules;
-    const recordCache = new RecordCache();
-    return new ScheduleService({ maxBytes, clock: platform.clock }, () => ({
-      ...this.services,
-      copier: this.#copier,
-      recordCache,
-      view: config.view,
-      nextProducerId: () => this.services.producerIds.next(),
-      createTopic: (name) => this.services.topicCreation.create([name], deadLetterTopicConfigs),
-      mayWrite: ({ principal, host }, topic) => {
-        const guard = this.services.access.guardOf({ principal, host: clientHost(host) }, 'scheduled delivery');
-        return guard.allows(to('WRITE', 'TOPIC'), topic);
-      },
-      onBlocked: (topic, reason) =>
-        log.warnRateLimited({ topic, reason }, `delivery of due records from ${topic} is blocked: ${reason}`),
-      onError: (topic, error) => log.error(error, 'failed to deliver due scheduled records', { topic }),
-    }));
-  }
-
-  #newDeadLetterContext(): DeadLetterContext {
-    const { peers, replica } = this;
-    const { config, log } = this.environment;
-    return {
-      view: config.view,
-      copier: this.#copier,
-      peers,
-      topicConfigs: replica.topicConfigs,
-      nextProducerId: () => this.services.producerIds.next(),
-      createTopic: (name) => this.services.topicCreation.create([name], deadLetterTopicConfigs),
-      onBlocked: (group, topic, reason) =>
-        log.warnRateLimited(
-          { group, topic, reason },
-          `share group ${group} cannot write to its dead-letter topic ${topic} yet: ${reason}`,
-        ),
+      recentlyFenced: new RecentlyFencedBrokers(clock, () => config.view.number('jackdaw.fenced.broker.listing.ms')),
+      producerIds,
+      topicCreation,
+      ...security,
+      identityOf: (listener) => environment.security.identityOf(listener),
     };
   }
 

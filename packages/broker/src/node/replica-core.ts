@@ -45,6 +45,8 @@ export interface ReplicaCoreOptions {
   readonly createTopic: (name: string) => Promise<void>;
   /** The recent p99 produce latency, or null with too few samples. Reassignments are throttled to keep it steady. */
   readonly produceP99: () => MeasuredLatency | null;
+  /** Called when a partition's role changes or ends. */
+  readonly onRole: (partition: Partition) => void;
 }
 
 /** How long to wait for the controller's response to an ISR change or a directory assignment before retrying. */
@@ -199,7 +201,10 @@ export class ReplicaCore {
       followerDurable: (partition) => this.replication.onDurable(partition),
       isrMayChange: (partition) => this.isrUpdater.check(partition),
       isrUnsettled: (partition) => this.isrUpdater.watch(partition),
-      onRole: (partition) => this.coordinators.onRole(partition),
+      onRole: (partition) => {
+        this.#options.onRole(partition);
+        this.coordinators.onRole(partition);
+      },
       servedEpoch: (topicId, partition) => {
         const state = image().partition(topicId, partition);
         return state !== null && state.leader >= 0 ? state.leaderEpoch : null;

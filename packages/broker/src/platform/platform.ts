@@ -6,6 +6,7 @@
  * sockets, grpc-js and LevelDB.
  */
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
+import type { ClientPlatform } from '@jackdaw/client';
 import type { DamagedFile, Fs, Processes } from '@jackdaw/log';
 import type { SocketNetwork } from './socket-network.ts';
 import type { Database } from '../database/database.ts';
@@ -33,6 +34,8 @@ export interface Platform {
   readonly decompressGzip?: (bytes: Uint8Array, maxBytes: number) => Promise<Uint8Array>;
   /** The network between clients and brokers. */
   readonly sockets: SocketNetwork;
+  /** Connects to a broker of another cluster, as a client. */
+  readonly connect: ClientPlatform['connect'];
 }
 
 /** Returns the platform's memory limit. The default is 1 GiB, the limit in the Helm chart. */

@@ -3,6 +3,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { beginWork, endWork, type Randomness, type Scheduler } from '@jackdaw/base';
+import { systemClientPlatform } from '@jackdaw/client';
 import { NodeFs, systemProcesses } from '@jackdaw/log';
 import { createTcpNetwork } from './tcp-network.ts';
 import { openLevelDatabase } from '../database/level-database.ts';
@@ -61,4 +62,5 @@ export const systemPlatform: Platform = {
   memoryLimitBytes: memoryBytes,
   decompressGzip: decompressGzipAsync,
   sockets: createTcpNetwork(maxDescriptors),
+  connect: (address, options) => systemClientPlatform.connect(address, options),
 };

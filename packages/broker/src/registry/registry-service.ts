@@ -3,7 +3,7 @@
  * because many brokers have no API port and do not lead `_schemas`.
  */
 import { expectDefined, type EventLoop, type NodeId, type Timers } from '@jackdaw/base';
-import type { MetadataImage } from '@jackdaw/metadata';
+import type { MetadataImage, TopicConfig } from '@jackdaw/metadata';
 import type {
   Codecs,
   ForwardToRegistryRequest,
@@ -12,10 +12,14 @@ import type {
   ReadSchemaLogResponseDraft,
 } from '@jackdaw/protocol';
 import type { Caller, RegistryStats, SchemaRegistry } from '@jackdaw/registry';
+import type { AppendCheck, AppendOrigin } from '../append/append-check.ts';
+import type { BrokerFeature } from '../features/broker-feature.ts';
 import type { GroupService } from '../groups/group-service.ts';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { AccessControl } from '../security/access-control.ts';
+import { isDeadLetterTopic } from '../share/dead-letter-target.ts';
 import { OtherRegistry } from './other-registry.ts';
+import { checkSchemas } from './schema-check.ts';
 import { SchemaTopic, type SchemaTopicOptions } from './schema-topic.ts';
 import { callerOf, type RegistryUser } from './subject-permissions.ts';
 
@@ -26,7 +30,7 @@ export interface RegistryServiceOptions extends EventLoop, SchemaTopicOptions {
   readonly image: () => MetadataImage;
   readonly codecs: Codecs;
   readonly memoryLimitBytes: number;
-  readonly access: () => AccessControl;
+  readonly access: AccessControl;
   readonly groups: GroupService;
   readonly peers: PeerClient;
   readonly onError: (error: unknown) => void;
@@ -35,7 +39,7 @@ export interface RegistryServiceOptions extends EventLoop, SchemaTopicOptions {
 /** Schemas stay on the heap, which grows to a multiple of its live data between garbage collections. */
 const memoryPerRegistryByte = 16;
 
-export class RegistryService {
+export class RegistryService implements BrokerFeature {
   readonly #options: RegistryServiceOptions;
   readonly #topic: SchemaTopic;
   readonly #users = new WeakMap<Caller, RegistryUser>();
@@ -46,6 +50,13 @@ export class RegistryService {
   constructor(options: RegistryServiceOptions) {
     this.#options = options;
     this.#topic = new SchemaTopic(options);
+  }
+
+  appendCheck(topicName: string, config: TopicConfig, origin: AppendOrigin['kind']): AppendCheck | null {
+    if (!config.areKeySchemasChecked && !config.areValueSchemasChecked) return null;
+    // A dead-letter topic must also accept records that failed because they have no valid schema.
+    if (origin === 'broker' && isDeadLetterTopic(topicName, this.#options.image())) return null;
+    return { kind: 'async', run: (batch) => checkSchemas(batch, () => this.get(), this.#options) };
   }
 
   /** Returns the registry, loading it on the first call. */
@@ -68,7 +79,7 @@ export class RegistryService {
   }
 
   callerOf(user: RegistryUser): Caller {
-    const caller = callerOf(user, this.#options.access());
+    const caller = callerOf(user, this.#options.access);
     this.#users.set(caller, user);
     return caller;
   }
@@ -79,7 +90,7 @@ export class RegistryService {
   }
 
   /** Handles a request that another broker has forwarded to this one as the topic's leader. */
-  async answerForwarded(request: ForwardToRegistryRequest): Promise<ForwardToRegistryResponseDraft> {
+  async handleForwarded(request: ForwardToRegistryRequest): Promise<ForwardToRegistryResponseDraft> {
     const { method, url, body, principalType: type, principalName: name, address } = request;
     const registry = await this.get();
     const parsed = body === null ? undefined : (JSON.parse(Buffer.from(body).toString()) as unknown);

@@ -4,19 +4,16 @@
  */
 import { Slices, type Offset, type Timer } from '@jackdaw/base';
 import { batchBaseOffset, batchRecordsCount } from '@jackdaw/protocol';
-import type { PartitionLeader } from '@jackdaw/replication';
 import { notesBefore, SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
 import { whenCommitted } from '../coordinators/state-log.ts';
-import type { Partition } from '../replica/partition.ts';
+import type { Leadership, LeaderTask } from '../features/leader-tasks.ts';
 import { sleep } from '../time/sleep.ts';
 import { DeliveryRounds } from './delivery-rounds.ts';
 import type { ScheduleBudget } from './schedule-budget.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
 import { WaitingRecords } from './waiting-records.ts';
 
-export interface ScheduleLeaderOptions {
-  readonly replica: Partition;
-  readonly leader: PartitionLeader;
+export interface ScheduleLeaderOptions extends Leadership {
   readonly broker: SchedulingBroker;
 }
 
@@ -39,7 +36,7 @@ const maxWaitMs = 1_000;
 /** The longest backoff between attempts to load a partition that did not fit, and the interval of its warning. */
 const maxLoadBackoffMs = 60_000;
 
-export class ScheduleLeader {
+export class ScheduleLeader implements LeaderTask {
   /** Lets operators list and alter the pending records. */
   readonly waiting: WaitingRecords;
   readonly #options: ScheduleLeaderOptions;
@@ -53,10 +50,10 @@ export class ScheduleLeader {
   #loadBackoffMs = maxWaitMs;
   #unloadedReason: string | null = null;
   #running = 0;
-  #isClosed = false;
+  #isOver = false;
   /** Wakes the main loop while it is sleeping. */
   #wake: (() => void) | null = null;
-  /** True if `wake` was called during the loop's current iteration. */
+  /** True if `#wakeUp` was called during the loop's current iteration. */
   #isWoken = false;
   #nextUpkeepMs: number;
 
@@ -96,19 +93,18 @@ export class ScheduleLeader {
     return () => this.#isOver || this.#position > offset || hasFailed();
   }
 
-  wake(): void {
+  onHighWatermark(): void {
+    this.#wakeUp();
+  }
+
+  abort(): void {
+    this.#isOver = true;
+    this.#wakeUp();
+  }
+
+  #wakeUp(): void {
     this.#isWoken = true;
     this.#wake?.();
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    this.wake();
-  }
-
-  get #isOver(): boolean {
-    const { replica, leader } = this.#options;
-    return this.#isClosed || replica.leader !== leader;
   }
 
   /** The same retention check interval as for other topics, capped because a timer cannot exceed 24 days. */
@@ -192,7 +188,7 @@ export class ScheduleLeader {
       for (const chunk of chunks) this.#state.replay(chunk, fetchOffset);
     } catch (error) {
       // The chunk was partly applied, and retrying would apply some records twice.
-      this.close();
+      this.abort();
       throw error;
     }
   }
@@ -218,7 +214,7 @@ export class ScheduleLeader {
     this.#running--;
     // On success, the control record in the log determines the next step.
     if (backoffMs !== null) this.#state.release(work.route, broker.clock.wallMs() + backoffMs);
-    this.wake();
+    this.#wakeUp();
   }
 
   #waitUntilDue(): Promise<void> {

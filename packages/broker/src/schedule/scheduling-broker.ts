@@ -4,7 +4,6 @@ import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { Writer } from '@jackdaw/schedule';
 import type { PeerClient } from '../peers/peer-client.ts';
-import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { RecordCopier } from '../share/record-copier.ts';
 import type { RecordCache } from './record-cache.ts';
@@ -17,7 +16,6 @@ export interface SchedulingBroker extends EventLoop {
   readonly copier: RecordCopier;
   readonly recordCache: RecordCache;
   readonly peers: PeerClient;
-  readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;
   /** Returns the latest committed metadata image. Call it again after every await. */
   readonly image: () => MetadataImage;

@@ -19,7 +19,7 @@ import {
   type ShareSettings,
   type ShareWrite,
 } from '@jackdaw/share';
-import type { PartitionListener } from '../replica/partition.ts';
+import { runWhileLeader, type LeaderTask } from '../features/leader-tasks.ts';
 import type { LeaderPartition } from '../replica/topic-lookup.ts';
 import { type DeadLetterContext, DeadLetterWriter } from './dead-letter-writer.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
@@ -61,13 +61,13 @@ const retriableErrors: ReadonlySet<number> = new Set([
 /** The backoff after a failure. */
 const retryBackoffMs = 500;
 
-export class SharePartitionLeader {
+export class SharePartitionLeader implements LeaderTask {
   readonly leaderPartition: LeaderPartition;
   readonly #options: SharePartitionLeaderOptions;
   readonly #budgetId: string;
   readonly #writes: WriteQueue;
   readonly #deadLetters: DeadLetterWriter;
-  readonly #listener: PartitionListener;
+  readonly #detach: () => void;
   readonly #waiting = new Set<() => void>();
   /** Null until the state has been loaded. */
   #state: SharePartition | null = null;
@@ -92,14 +92,7 @@ export class SharePartitionLeader {
     this.#writes = new WriteQueue(persister, { key, leaderEpoch: leaderPartition.leader.leaderEpoch });
     const isActive = (): boolean => this.#endedWith === ErrorCode.NONE;
     this.#deadLetters = new DeadLetterWriter({ ...options, ...options.deadLetters, isActive });
-    this.#listener = {
-      onHighWatermark: () => this.#wake(),
-      onLogStart: () => this.onLogStart(),
-      onRoleChanged: ({ leader }) => {
-        if (leader !== leaderPartition.leader) this.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-      },
-    };
-    leaderPartition.replica.listen(this.#listener);
+    this.#detach = runWhileLeader(leaderPartition, this);
     void this.#load();
   }
 
@@ -185,6 +178,14 @@ export class SharePartitionLeader {
     await this.#write(write);
   }
 
+  onHighWatermark(): void {
+    this.#wake();
+  }
+
+  abort(): void {
+    this.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+
   onLogStart(): void {
     this.#state?.onLogStart(this.leaderPartition.replica.bounds.logStartOffset);
     this.#changed();
@@ -263,7 +264,7 @@ export class SharePartitionLeader {
     this.#timer?.cancel();
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#endedWith = errorCode;
-    this.leaderPartition.replica.unlisten(this.#listener);
+    this.#detach();
     if (this.#state === null) return;
     const { budget } = this.#options;
     budget.charge(this.#budgetId, errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? 0 : this.#state.runs.length);

@@ -87,7 +87,7 @@ export class SharePartitions {
   }
 
   close(): void {
-    for (const [, partition] of [...this.all()]) partition.end(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    for (const [, partition] of [...this.all()]) partition.abort();
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * Holds this broker's share group state: the members' share sessions and the share partitions that it leads.
  */
+import type { BrokerFeature } from '../features/broker-feature.ts';
 import { DeadLetterReminder, type DeadLetterReminderOptions } from './dead-letter-reminder.ts';
 import { SharePartitions, type SharePartitionsOptions } from './share-partitions.ts';
 import { ShareSessions } from './share-sessions.ts';
@@ -10,7 +11,7 @@ export interface ShareServiceOptions
   readonly maxSessions: () => number;
 }
 
-export class ShareService {
+export class ShareService implements BrokerFeature {
   readonly sessions: ShareSessions;
   readonly partitions: SharePartitions;
   /** The number of acknowledged records, indexed by acknowledge type. */

@@ -40,7 +40,8 @@ const noApi = -1;
 
 function gatewayHostOf(parts: GatewayParts): GatewayHost {
   const { services, platform, clients, scans, largeBatches, conversions, callers, onError } = parts;
-  const { config, access, image, registry } = services;
+  const { config, access, image } = services;
+  const { registry } = services.features;
   return {
     nodeId: services.nodeId,
     clock: platform.clock,

@@ -80,7 +80,10 @@ export class WebCore {
     const { api } = services.config;
     if (api === null) return;
     this.#gateway = await this.#newGateway();
-    const applications = [registryApplication(services.registry, this.#callers, platform), gatewayApplication(this.#gateway)];
+    const applications = [
+      registryApplication(services.features.registry, this.#callers, platform),
+      gatewayApplication(this.#gateway),
+    ];
     const server = await startWebServer({
       ...api,
       tls,
@@ -105,7 +108,7 @@ export class WebCore {
     const { services, log } = this.#options;
     this.#isOpen = true;
     // Load the schemas now, so that the first request does not wait for the whole topic to be read.
-    services.registry.warmUp().catch((error: unknown) => log.warn({ err: error }, 'the schemas could not be read yet'));
+    services.features.registry.warmUp().catch((error: unknown) => log.warn({ err: error }, 'the schemas could not be read yet'));
   }
 
   async close(): Promise<void> {

@@ -19,7 +19,7 @@ function brokerThatLeads(partitions: number) {
       topicsById: new Map(world.isKnown ? [[topicId, topic]] : []),
     }),
     replicas: {
-      getById: (_id: string, index: number) => ({ log: world.logs.has(index) ? {} : null, storageFailure: null }),
+      getById: (_id: string, index: number) => ({ isOpen: world.logs.has(index), storageFailure: null }),
     },
     clock: { monotonicMs: () => world.nowMs },
     timers: { setTimer: (_delayMs: number, fire: () => void) => void world.timers.push(fire) },

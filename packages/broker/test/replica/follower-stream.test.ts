@@ -5,6 +5,7 @@ import { ManualClock, type Scheduler } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { catchUpWindowBytes, FollowerStream } from '../../src/replica/follower-stream.ts';
 import type { Partition, PartitionListener } from '../../src/replica/partition.ts';
+import { fullVisibility } from '../../src/replica/visibility.ts';
 
 const recordBytes = 1_000;
 const readBytes = 100_000;
@@ -31,6 +32,7 @@ class FakePartition {
       return { kind: 'records', chunks: [new Uint8Array(sizeBytes)], sizeBytes, nextOffset: fetchOffset + records };
     },
   };
+  readonly visibility = fullVisibility;
   readonly #listeners = new Set<PartitionListener>();
 
   constructor(partition: number) {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionFollower } from '@jackdaw/replication';
 import type { Partition } from '../../src/replica/partition.ts';
+import { fullVisibility } from '../../src/replica/visibility.ts';
 import { LeaderLink, maxOpensInMessage } from '../../src/replica/leader-link.ts';
 import type { FollowerMessage } from '../../src/rpc/messages.ts';
 
@@ -38,7 +39,7 @@ function newLink(partitions: number) {
         return state.waitingSyncs;
       },
     };
-    return { topicId: 't', partition, log } as unknown as Partition;
+    return { topicId: 't', partition, log, visibility: fullVisibility } as unknown as Partition;
   });
   for (const partition of hosted) link.follow(partition, follower);
   const turn = (): void => deferred.splice(0).forEach((callback) => callback());

@@ -120,7 +120,7 @@ export class ShareBroker {
     const services: unknown = {
       ...common,
       nodeId: 1,
-      shares,
+      features: { shares },
       lifecycle: { isOutOfTouch: false },
       responseMemory: new ResponseMemory(systemPlatform),
       config: { view: { number: () => 55 << 20 } },

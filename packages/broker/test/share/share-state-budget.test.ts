@@ -52,7 +52,7 @@ test('scattered state counts after its members have left, until the group is del
   );
   first.connection.close();
   await new Promise(setImmediate);
-  assert.deepEqual([...broker.services.shares.partitions.all()], []);
+  assert.deepEqual([...broker.services.features.shares.partitions.all()], []);
 
   const second = await join(broker, 'b');
   assert.deepEqual(await second.take(wholeBatches), [[0, 0]]);

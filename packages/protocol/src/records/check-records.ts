@@ -43,7 +43,7 @@ interface CheckedRecords {
 }
 
 interface RejectedRecords {
-  error: number;
+  error: ErrorCode;
   message: string;
   recordErrors: RecordError[];
 }
@@ -110,7 +110,7 @@ class RecordErrors {
   #count = 0;
   #hasTimestampError = false;
 
-  add(error: number, batchIndex: number, message: string): void {
+  add(error: ErrorCode, batchIndex: number, message: string): void {
     this.#count++;
     if (error === ErrorCode.INVALID_TIMESTAMP) this.#hasTimestampError = true;
     if (this.#errors.length < maxRecordErrors) this.#errors.push({ batchIndex, message });

@@ -81,7 +81,7 @@ export interface ValidBatches {
 /** The result for a batch that failed validation. */
 export interface RejectedBatches {
   /** The Kafka error code. */
-  error: number;
+  error: ErrorCode;
   message: string;
   /** The invalid records, for produce responses from v8. Empty if the batch as a whole is invalid. */
   recordErrors: RecordError[];
@@ -216,7 +216,7 @@ function rejectTooLarge(sizeInBytes: number, options: ValidateOptions): Rejected
   return reject(ErrorCode.MESSAGE_TOO_LARGE, `the batch has ${sizeInBytes} bytes; the limit is max.message.bytes=${limit}`);
 }
 
-function reject(error: number, message: string): RejectedBatches {
+function reject(error: ErrorCode, message: string): RejectedBatches {
   return { error, message, recordErrors: [] };
 }
 

@@ -11,7 +11,7 @@ import { ProcessFs } from '../world/process-fs.ts';
 import { ProcessDied, SimProcess, type ClockFault, type DeathKind } from '../world/process.ts';
 import { DatabaseDisk } from '../world/sim-database.ts';
 import { createSimRpc } from '../world/sim-rpc.ts';
-import { createSimSockets } from '../world/sim-socket.ts';
+import { connectSimSocket, createSimSockets } from '../world/sim-socket.ts';
 import type { World } from '../world/world.ts';
 import { clientProtocol } from './logins.ts';
 
@@ -242,6 +242,8 @@ export class SimNode {
       rpc: createSimRpc({ ...network, knobs: world.knobs.rpc, tap: () => world.quorumTap }),
       maxDescriptors: Number.POSITIVE_INFINITY,
       sockets: createSimSockets({ ...network, knobs: world.knobs.sockets }),
+      connect: ({ host, port }, { signal }) =>
+        connectSimSocket({ ...network, knobs: world.knobs.sockets }, `${host}:${port}`, signal),
     };
   }
 }

@@ -4,56 +4,56 @@
  * not be parsed again.
  */
 import { clientHost, type ScheduledTopic } from '@jackdaw/metadata';
-import { batchCrc, ErrorCode, isTransactionalBatch, maxRecordErrors, RecordCursor, type RecordError } from '@jackdaw/protocol';
-import { encodeWritten, headerCountProblem, plannedBytes, planRecord, scanHeaders, type PlannedRecord } from '@jackdaw/schedule';
-import type { Connection } from '../net/connection.ts';
+import {
+  batchCrc,
+  ErrorCode,
+  isTransactionalBatch,
+  maxRecordErrors,
+  RecordCursor,
+  uncompressedRecords,
+  type RecordError,
+} from '@jackdaw/protocol';
+import {
+  encodeWritten,
+  headerCountProblem,
+  plannedBytes,
+  planRecord,
+  scanHeaders,
+  type PlannedRecord,
+  type Writer,
+} from '@jackdaw/schedule';
+import { rejected, type CheckResult, type ValidatedBatch } from '../append/append-check.ts';
 import type { Partition } from '../replica/partition.ts';
-import { targetProblem } from '../schedule/delivery-targets.ts';
-import { to, type AccessGuard } from '../security/access-guard.ts';
+import { to } from '../security/access-guard.ts';
 import { principalText } from '../security/principal.ts';
-import type { BrokerServices } from './broker-services.ts';
+import { targetProblem } from './delivery-targets.ts';
+import type { SchedulingBroker } from './scheduling-broker.ts';
 
-type Broker = Pick<BrokerServices, 'clock' | 'image' | 'topicConfigs' | 'schedules'>;
-
-/** The producing client. The fields are absent if the producer is another broker, which cannot schedule records. */
-export interface SchedulingClient {
-  readonly access?: AccessGuard;
-  readonly connection: Partial<Pick<Connection, 'principal' | 'remoteAddress'>>;
-}
-
-interface ScheduledBatch {
-  readonly replica: Partition;
+interface PlanningContext {
+  readonly broker: Pick<SchedulingBroker, 'clock' | 'image' | 'topicConfigs'>;
   readonly settings: ScheduledTopic;
-  readonly client: SchedulingClient;
-  /** The batch's validated records, uncompressed. */
-  readonly records: Uint8Array;
+  /** Reserves memory for the pending records. Returns null, or the reason to reject them. */
+  readonly tryReserve: (replica: Partition, writer: Writer, bytes: number) => string | null;
 }
 
 /** Ids and targets are stored uncompressed ahead of the batch, so their total length is limited. */
 const maxPlannedTextLength = 4 * 1024 * 1024;
+/** The cost of planning one record, expressed as the number of bytes that take as long to validate. */
+const recordCostBytes = 256;
 
-export interface ScheduleRejection {
-  readonly error: number;
-  readonly message: string;
-  readonly recordErrors: readonly RecordError[];
-}
-
-/** Returns the control batch to append ahead of `batch`, or the reason to reject the batch. */
+/** Returns the control batch to append ahead of the records, or the reason to reject them. */
 export function planSchedules(
-  broker: Broker,
-  batch: Uint8Array,
-  { replica, settings, client, records }: ScheduledBatch,
-): Uint8Array | ScheduleRejection {
-  const topic = replica.topicName;
-  const { access } = client;
-  const { principal, remoteAddress } = client.connection;
-  if (access === undefined || principal === undefined || remoteAddress === undefined) {
-    return {
-      error: ErrorCode.INVALID_REQUEST,
-      message: `${topic} is a schedule topic, and only clients can write to it`,
-      recordErrors: [],
-    };
+  { topicName, config, records: received, origin, work, replica, valid }: ValidatedBatch,
+  { broker, settings, tryReserve }: PlanningContext,
+): CheckResult {
+  if (origin.kind !== 'client') {
+    return rejected(ErrorCode.INVALID_REQUEST, `${topicName} is a schedule topic, and only clients can write to it`);
   }
+  const { access } = origin;
+  const { principal, remoteAddress } = origin.connection;
+  work.addCost(valid.recordsCount * recordCostBytes);
+  const records = uncompressedRecords(received, work, { maxDecompressedBytes: config.maxDecompressedMessageBytes });
+  const batch = valid.batches;
   const nowMs = broker.clock.wallMs();
   const planned: PlannedRecord[] = [];
   const errors: RecordError[] = [];
@@ -72,7 +72,7 @@ export function planSchedules(
         const message =
           `the record has no retries left, and ${principalText(principal)} is not authorized to write to the dead-letter ` +
           'topic';
-        return { error: ErrorCode.TOPIC_AUTHORIZATION_FAILED, message, recordErrors: [{ batchIndex, message }] };
+        return rejected(ErrorCode.TOPIC_AUTHORIZATION_FAILED, message, [{ batchIndex, message }]);
       }
       mayWriteDeadLetters = true;
     }
@@ -81,7 +81,7 @@ export function planSchedules(
       // Report the authorization error first, so that an unauthorized client learns nothing about the topic.
       if (!access.allows(to('WRITE', 'TOPIC'), target)) {
         const message = `${principalText(principal)} is not authorized to write to the record's target topic ${target}`;
-        return { error: ErrorCode.TOPIC_AUTHORIZATION_FAILED, message, recordErrors: [{ batchIndex, message }] };
+        return rejected(ErrorCode.TOPIC_AUTHORIZATION_FAILED, message, [{ batchIndex, message }]);
       }
       targets.set(target, problem === null ? null : `the record cannot be delivered to the topic ${target}: ${problem}`);
     }
@@ -91,14 +91,14 @@ export function planSchedules(
     textLength += (plan.id?.length ?? 0) + (target === planned.at(-1)?.target ? 0 : target.length);
     if (textLength > maxPlannedTextLength) {
       const tooLong = `deliver-id and deliver-to total more than ${maxPlannedTextLength} characters; send smaller batches`;
-      return { error: ErrorCode.MESSAGE_TOO_LARGE, message: tooLong, recordErrors: [] };
+      return rejected(ErrorCode.MESSAGE_TOO_LARGE, tooLong);
     }
     planned.push(plan);
   }
   const [first] = errors;
-  if (first !== undefined) return { error: ErrorCode.INVALID_RECORD, message: first.message, recordErrors: errors };
+  if (first !== undefined) return rejected(ErrorCode.INVALID_RECORD, first.message, errors);
   const writer = { principal: principalText(principal), host: clientHost(remoteAddress).text };
-  const message = broker.schedules.tryReserve(replica, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
-  if (message !== null) return { error: ErrorCode.POLICY_VIOLATION, message, recordErrors: [] };
-  return encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs);
+  const message = tryReserve(replica, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
+  if (message !== null) return rejected(ErrorCode.POLICY_VIOLATION, message);
+  return { kind: 'accepted', controlBatch: encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs) };
 }

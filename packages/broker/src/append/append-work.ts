@@ -20,15 +20,13 @@ import { FairTaskQueue, TaskQueue } from '../time/task-queue.ts';
 const maxBytesPerTurn = 4 * 1024 * 1024;
 /** The fixed cost of one partition, expressed as the number of bytes that take as long to validate. */
 const partitionBytes = 2048;
-/** The cost of planning the delivery of one scheduled record, in the same unit. */
-const scheduledRecordBytes = 256;
 /** Compressing takes about this many times as long as decompressing. */
 const compressionFactor = 8;
 /** A request may decompress to this many bytes, plus `maxCompressionRatio` times its own size. */
 const maxDecompressedRequestBytes = 256 * 1024 * 1024;
 const maxCompressionRatio = 32;
 
-/** Interrupts the validation of a large batch, which {@link ProduceWork.withDecompressed} then decompresses. */
+/** Interrupts the validation of a large batch, which {@link AppendWork.withDecompressed} then decompresses. */
 export class LargeBatchError extends Error {
   override readonly name = 'LargeBatchError';
   readonly input: CompressedBatch;
@@ -46,13 +44,13 @@ interface CompressedBatch {
 }
 
 /** The queues that all Produce requests on a broker share. */
-export class ProduceQueues {
+export class AppendQueues {
   readonly platform: EventLoop & Pick<Platform, 'decompressGzip'>;
   /** Only one large batch is in memory at a time. */
   readonly largeBatches = new FairTaskQueue();
   readonly #byConnection = new WeakMap<object, TaskQueue>();
 
-  constructor(platform: ProduceQueues['platform']) {
+  constructor(platform: AppendQueues['platform']) {
     this.platform = platform;
   }
 
@@ -69,9 +67,9 @@ export class ProduceQueues {
 }
 
 /** The codecs for one request. They count its work, and throw {@link LargeBatchError} instead of blocking the event loop. */
-export class ProduceWork implements Codecs {
+export class AppendWork implements Codecs {
   readonly #codecs: Codecs;
-  readonly #queues: ProduceQueues;
+  readonly #queues: AppendQueues;
   readonly #owner: string;
   #slices: Slices | null = null;
   #turnBytes = 0;
@@ -80,7 +78,7 @@ export class ProduceWork implements Codecs {
   /** Returns the current batch's records, or throws the error of decompressing them. */
   #current: { readonly bytes: Uint8Array; readonly result: () => Uint8Array } | null = null;
 
-  constructor(codecs: Codecs, queues: ProduceQueues, owner: string) {
+  constructor(codecs: Codecs, queues: AppendQueues, owner: string) {
     this.#owner = owner;
     this.#codecs = codecs;
     this.#queues = queues;
@@ -102,8 +100,9 @@ export class ProduceWork implements Codecs {
     this.#maxDecompressedBytes += maxCompressionRatio * records.length;
   }
 
-  addScheduledRecords(count: number): void {
-    this.#turnBytes += count * scheduledRecordBytes;
+  /** Charges the work of an append check, expressed as the number of bytes that take as long to validate. */
+  addCost(bytes: number): void {
+    this.#turnBytes += bytes;
   }
 
   async nextTurn(): Promise<void> {

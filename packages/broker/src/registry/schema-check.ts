@@ -2,10 +2,9 @@
  * Broker-side schema validation (`confluent.value.schema.validation` and its key counterpart): extracts each record's schema id
  * and checks that it is registered for the topic.
  *
- * The registry may have to read `_schemas` first, so the check runs asynchronously before the append. Its result is stored with
- * the records as the key.
+ * The registry may have to read `_schemas` first, so the check is asynchronous.
  */
-import { Slices, utf8Decode } from '@jackdaw/base';
+import { Slices, utf8Decode, type EventLoop } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
 import {
   CorruptCompressedError,
@@ -16,66 +15,29 @@ import {
   readVarint,
   RecordCursor,
   uncompressedRecords,
-  type ProduceRequest,
   type RecordError,
 } from '@jackdaw/protocol';
-import { findTopic } from '../replica/topic-lookup.ts';
-import type { BrokerServices } from './broker-services.ts';
-
-type Broker = Pick<BrokerServices, 'image' | 'topicConfigs' | 'registry' | 'codecs' | 'clock' | 'scheduler'>;
-
-export interface SchemaRejection {
-  readonly errorCode: number;
-  readonly message: string;
-  readonly recordErrors: readonly RecordError[];
-}
+import type { SchemaRegistry } from '@jackdaw/registry';
+import { accepted, rejected, type CheckResult, type IncomingBatch } from '../append/append-check.ts';
 
 /** Each unknown id costs a request to the leader of `_schemas`. The first one is enough to reject the batch. */
 const maxUnknownSchemas = 10;
 const recordsPerClockCheck = 256;
 
-/** Validation errors, keyed by a partition's record buffer. A missing entry means that the records are valid. */
-const rejections = new WeakMap<Uint8Array, SchemaRejection>();
-
-/** Returns a function that validates the request's records, or null if none of its topics has schema validation enabled. */
-export function schemaCheck(broker: Broker, { topicData }: Pick<ProduceRequest, 'topicData'>): (() => Promise<void>) | null {
-  let checks: (() => Promise<void>)[] | null = null;
-  for (const { name, topicId, partitionData } of topicData) {
-    const topic = findTopic(broker.image(), { name, id: topicId });
-    if (typeof topic === 'number') continue;
-    const config = broker.topicConfigs.of(topic.name);
-    if (!config.areKeySchemasChecked && !config.areValueSchemasChecked) continue;
-    checks ??= [];
-    for (const { records } of partitionData) {
-      if (records !== null) checks.push(() => checkRecords(broker, records, { topic: topic.name, config }));
-    }
-  }
-  if (checks === null) return null;
-  const all = checks;
-  return async () => {
-    for (const check of all) await check();
-  };
-}
-
-/** Returns the error that `schemaCheck` found for these records, or null. */
-export function schemaRejectionOf(records: Uint8Array): SchemaRejection | null {
-  return rejections.get(records) ?? null;
-}
-
-interface CheckedTopic {
-  readonly topic: string;
-  readonly config: TopicConfig;
-}
-
-async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }: CheckedTopic): Promise<void> {
+export async function checkSchemas(
+  batch: IncomingBatch,
+  loadRegistry: () => Promise<SchemaRegistry>,
+  loop: EventLoop,
+): Promise<CheckResult> {
+  const { topicName: topic, config } = batch;
   try {
-    const registry = await broker.registry.get();
-    const slices = new Slices('schema ids of produced records', broker);
+    const registry = await loadRegistry();
+    const slices = new Slices('schema ids of produced records', loop);
     const parts = partsChecked(topic, config).map((part) => ({ ...part, isKnown: new Map<number | string, boolean>() }));
     const errors: RecordError[] = [];
     let unknownSchemas = 0;
     let batchIndex = -1;
-    for (const cursor of recordsIn(broker, data, config)) {
+    for (const cursor of recordsIn(batch)) {
       if (++batchIndex % recordsPerClockCheck === 0 || cursor.headersCount > recordsPerClockCheck) {
         if (slices.isOver) await new Promise<void>(slices.next);
       }
@@ -96,17 +58,12 @@ async function checkRecords(broker: Broker, data: Uint8Array, { topic, config }:
       if (errors.length >= maxRecordErrors || unknownSchemas >= maxUnknownSchemas) break;
     }
     const [first] = errors;
-    if (first === undefined) return;
-    rejections.set(data, {
-      errorCode: ErrorCode.INVALID_RECORD,
-      message: first.message,
-      recordErrors: errors.slice(0, maxRecordErrors),
-    });
+    return first === undefined ? accepted : rejected(ErrorCode.INVALID_RECORD, first.message, errors.slice(0, maxRecordErrors));
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     const message = `failed to validate the records' schemas: ${reason}`;
     // Use an error code that producers retry.
-    rejections.set(data, { errorCode: ErrorCode.REQUEST_TIMED_OUT, message, recordErrors: [] });
+    return rejected(ErrorCode.REQUEST_TIMED_OUT, message);
   }
 }
 
@@ -132,10 +89,10 @@ function partsChecked(topic: string, config: TopicConfig): CheckedPart[] {
  * Yields one cursor, advanced to each record of the first batch. It ends early at bytes that cannot be read: the validation
  * before the append rejects those with a better error, and also rejects a second batch.
  */
-function* recordsIn({ codecs }: Broker, records: Uint8Array, config: TopicConfig): Generator<RecordCursor, void> {
+function* recordsIn({ records, config, work }: IncomingBatch): Generator<RecordCursor, void> {
   const limits = { maxDecompressedBytes: config.maxDecompressedMessageBytes };
   try {
-    const cursor = new RecordCursor(uncompressedRecords(records, codecs, limits));
+    const cursor = new RecordCursor(uncompressedRecords(records, work, limits));
     while (!cursor.isAtEnd()) {
       cursor.advance();
       yield cursor;

@@ -22,7 +22,8 @@ export interface ReplicationWaits {
   readonly waits: readonly ReplicationWait[];
   readonly timeoutMs: number;
   readonly timers: Timers;
-  readonly connection: ClientPresence;
+  /** Null if the sender is a broker. */
+  readonly connection: ClientPresence | null;
 }
 
 interface OpenWait {
@@ -40,7 +41,7 @@ export function whenAllReplicated({ waits, timeoutMs, timers, connection }: Repl
       one.wait.onSettled(error);
       if (--open > 0) return;
       timer.cancel();
-      connection.removeCloseListener(giveUp);
+      connection?.removeCloseListener(giveUp);
       resolve();
     };
     const giveUp = (): void => {
@@ -56,6 +57,6 @@ export function whenAllReplicated({ waits, timeoutMs, timers, connection }: Repl
     for (const one of begun) {
       one.waiter = one.wait.leader.whenReplicated(one.wait.requiredOffset, (error) => settle(one, error));
     }
-    if (open > 0) connection.addCloseListener(giveUp);
+    if (open > 0) connection?.addCloseListener(giveUp);
   });
 }

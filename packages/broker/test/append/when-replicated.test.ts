@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '@jackdaw/protocol';
-import { whenAllReplicated, type ReplicationWait } from '../../src/api/when-replicated.ts';
+import { whenAllReplicated, type ReplicationWait } from '../../src/append/when-replicated.ts';
 
 /** Starts a wait with fake partitions, timers and connection. */
 function waitFor(partitions: number, options: { isReplicated?: boolean } = {}) {

@@ -1,0 +1,92 @@
+/**
+ * Appends one partition's batch: checks the leadership, validates the records, runs the topic's checks, and writes. All steps
+ * are synchronous, so no check can be outdated by the time of the write.
+ */
+import { buggify } from '@jackdaw/base';
+import { isInternalTopic, type TopicConfig } from '@jackdaw/metadata';
+import { ErrorCode, isError, isTransactionalBatch, validateBatches } from '@jackdaw/protocol';
+import { cannotAcknowledge } from '../replica/isolated-leader.ts';
+import { findLeaderPartition } from '../replica/topic-lookup.ts';
+import { rejected, type AppendRejection, type CheckResult } from './append-check.ts';
+import { acksAll, type AppendRequest, type PartitionBatch } from './append-request.ts';
+import { appendTransactional } from './transactional-batch.ts';
+import { writeBatch } from './write-batch.ts';
+
+/** The maximum number of record errors in one response. Batches rejected beyond it carry only an error message. */
+const maxRecordErrorsPerResponse = 10_000;
+
+/** Fills in `batch.result`. `asyncResults` are the results of the topic's asynchronous checks, which the caller has run. */
+export function appendBatch(request: AppendRequest, batch: PartitionBatch, asyncResults: readonly CheckResult[]): void {
+  const { broker, body, origin, work } = request;
+  const { topic, records, result } = batch;
+  work.addPartition(records);
+  if (isInternalTopic(topic.name)) {
+    return result.fail(ErrorCode.INVALID_TOPIC_EXCEPTION, `clients cannot write to the internal topic ${topic.name}`);
+  }
+
+  const leaderPartition = findLeaderPartition(broker, topic, result.index);
+  if (isError(leaderPartition)) return result.fail(leaderPartition);
+  const { replica, leader } = leaderPartition;
+  if (buggify('broker: produce refused as if another led')) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  const leaderError = leader.checkAppend(body.acks);
+  if (leaderError === ErrorCode.NOT_LEADER_OR_FOLLOWER) return result.fail(leaderError, broker.lifecycle.writeRejectionReason);
+  if (leaderError !== ErrorCode.NONE) return result.fail(leaderError);
+  if (body.acks === acksAll && cannotAcknowledge(broker, leader)) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+
+  const config = broker.topicConfigs.of(topic.name);
+  const checks = broker.checks.of(topic.name, config, origin);
+  for (const check of checks) {
+    if (check.kind === 'readOnly') return result.fail(ErrorCode.INVALID_REQUEST, check.messageFor(topic.name));
+  }
+
+  const valid = validate(request, records, config);
+  if (valid.error !== null) return reject(request, batch, rejected(valid.error, valid.message, valid.recordErrors));
+
+  const controlBatches: Uint8Array[] = [];
+  for (const checked of asyncResults) {
+    if (checked.kind === 'rejected') return reject(request, batch, checked);
+    if (checked.controlBatch !== undefined) controlBatches.push(checked.controlBatch);
+  }
+  for (const check of checks) {
+    if (check.kind !== 'sync') continue;
+    const checked = check.run({ topicName: topic.name, config, records, origin, work, replica, valid });
+    if (checked.kind === 'rejected') return reject(request, batch, checked);
+    if (checked.controlBatch !== undefined) controlBatches.push(checked.controlBatch);
+  }
+
+  const checkedBatch = { leaderPartition, controlBatches, valid, result };
+  if (isTransactionalBatch(valid.batches, 0)) appendTransactional(request, checkedBatch);
+  else writeBatch(request, checkedBatch);
+}
+
+function validate(
+  { broker, work, version }: AppendRequest,
+  records: Uint8Array,
+  config: TopicConfig,
+): ReturnType<typeof validateBatches> {
+  return validateBatches(records, {
+    maxMessageBytes: config.maxMessageBytes,
+    timestampType: config.messageTimestampType,
+    beforeMaxMs: config.messageTimestampBeforeMaxMs,
+    afterMaxMs: config.messageTimestampAfterMaxMs,
+    nowMs: broker.clock.wallMs(),
+    compressionType: config.compressionType,
+    compressionLevel: compressionLevelOf(config),
+    isCompacted: config.isCompacting,
+    codecs: work,
+    maxDecompressedBytes: config.maxDecompressedMessageBytes,
+    requestVersion: version,
+  });
+}
+
+function compressionLevelOf(config: TopicConfig): number {
+  if (config.compressionType === 'lz4') return config.compressionLz4Level;
+  return config.compressionType === 'zstd' ? config.compressionZstdLevel : config.compressionGzipLevel;
+}
+
+function reject(request: AppendRequest, { topic, records, result }: PartitionBatch, rejection: AppendRejection): void {
+  request.broker.traffic.of(topic.name).bytesRejected += records.length;
+  request.recordErrorCount += rejection.recordErrors.length;
+  result.fail(rejection.errorCode, rejection.message);
+  if (request.recordErrorCount <= maxRecordErrorsPerResponse) result.recordErrors = rejection.recordErrors;
+}

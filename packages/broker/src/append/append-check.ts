@@ -1,0 +1,60 @@
+/**
+ * The extension point of the append path. A feature supplies a check for each topic that uses it, and the appender runs that
+ * check for every batch. An ordinary topic has none.
+ */
+import type { TopicConfig } from '@jackdaw/metadata';
+import type { ErrorCode, RecordError, ValidBatches } from '@jackdaw/protocol';
+import type { ClientPresence, Connection } from '../net/connection.ts';
+import type { Partition } from '../replica/partition.ts';
+import type { AccessGuard } from '../security/access-guard.ts';
+import type { AppendWork } from './append-work.ts';
+
+/** The sender of the records. Brokers send dead-letter records and scheduled records that are due. */
+export type AppendOrigin =
+  | {
+      readonly kind: 'client';
+      readonly connection: ClientPresence & Pick<Connection, 'owner' | 'isClosed' | 'principal' | 'remoteAddress'>;
+      readonly access: AccessGuard;
+    }
+  | { readonly kind: 'broker' };
+
+export interface IncomingBatch {
+  readonly topicName: string;
+  readonly config: TopicConfig;
+  /** The bytes as they were received. */
+  readonly records: Uint8Array;
+  readonly origin: AppendOrigin;
+  /** The codecs to use. They charge the request for its work, and cache the decompressed records. */
+  readonly work: AppendWork;
+}
+
+export interface ValidatedBatch extends IncomingBatch {
+  /** The partition, which this broker leads. */
+  readonly replica: Partition;
+  readonly valid: ValidBatches;
+}
+
+export interface AppendRejection {
+  readonly kind: 'rejected';
+  readonly errorCode: ErrorCode;
+  readonly message: string;
+  readonly recordErrors: readonly RecordError[];
+}
+
+export type CheckResult =
+  /** `controlBatch` is appended immediately before the records. */
+  { readonly kind: 'accepted'; readonly controlBatch?: Uint8Array } | AppendRejection;
+
+export type AppendCheck =
+  /** Rejects every batch with INVALID_REQUEST and this message. */
+  | { readonly kind: 'readOnly'; readonly messageFor: (topicName: string) => string }
+  /** Runs first, and may wait. The batch has not been validated yet, and a validation error takes precedence over the result. */
+  | { readonly kind: 'async'; readonly run: (batch: IncomingBatch) => Promise<CheckResult> }
+  /** Runs after validation. No await separates it from the append, unless the batch is the first of a transaction. */
+  | { readonly kind: 'sync'; readonly run: (batch: ValidatedBatch) => CheckResult };
+
+export const accepted: CheckResult = { kind: 'accepted' };
+
+export function rejected(errorCode: ErrorCode, message: string, recordErrors: readonly RecordError[] = []): AppendRejection {
+  return { kind: 'rejected', errorCode, message, recordErrors };
+}

@@ -1,0 +1,45 @@
+/** The inputs of an append, and the state that the batches of one request share. */
+import type { TopicImage } from '@jackdaw/metadata';
+import type { Codecs, ProduceRequest } from '@jackdaw/protocol';
+import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
+import type { TrafficCounters } from '../replica/traffic-counters.ts';
+import type { FirstBatch, FirstBatches } from '../transactions/first-batches.ts';
+import type { TransactionalBroker } from '../transactions/transactional-broker.ts';
+import type { AppendOrigin } from './append-check.ts';
+import type { PartitionResult } from './append-result.ts';
+import type { AppendWork } from './append-work.ts';
+import type { TopicChecks } from './topic-checks.ts';
+import type { ReplicationWait } from './when-replicated.ts';
+
+export const acksAll = -1;
+
+/** The parts of the broker that appends need. */
+export interface AppendingBroker extends TransactionalBroker {
+  readonly codecs: Codecs;
+  readonly lifecycle: BrokerLifecycle;
+  readonly traffic: TrafficCounters;
+  readonly checks: TopicChecks;
+  readonly firstBatches: FirstBatches;
+}
+
+export interface AppendRequest {
+  readonly broker: AppendingBroker;
+  readonly body: ProduceRequest;
+  /** The Produce version, which determines the allowed codecs and the transaction protocol. */
+  readonly version: number;
+  readonly origin: AppendOrigin;
+  readonly work: AppendWork;
+  /** The appended batches that acks=all has to wait for. */
+  readonly waits: ReplicationWait[];
+  /** The batches that are waiting for verification by their transaction coordinator. */
+  readonly firstBatches: FirstBatch[];
+  /** The number of record errors in all rejected batches so far. */
+  recordErrorCount: number;
+}
+
+/** One partition's part of a request. */
+export interface PartitionBatch {
+  readonly topic: TopicImage;
+  readonly records: Uint8Array;
+  readonly result: PartitionResult;
+}

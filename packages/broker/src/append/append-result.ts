@@ -1,0 +1,37 @@
+/** The outcome of an append. A partition's result is created first, and filled in as its batch is appended and replicated. */
+import { ErrorCode, type RecordError } from '@jackdaw/protocol';
+
+export interface TopicResult {
+  readonly name: string;
+  readonly topicId: string;
+  readonly partitions: readonly PartitionResult[];
+}
+
+const noRecordErrors: readonly RecordError[] = [];
+
+export class PartitionResult {
+  readonly index: number;
+  errorCode: number = ErrorCode.NONE;
+  /** If the message is null, clients show their default text for the error code. */
+  errorMessage: string | null = null;
+  baseOffset = -1;
+  logAppendTimeMs = -1;
+  logStartOffset = -1;
+  recordErrors = noRecordErrors;
+
+  constructor(index: number) {
+    this.index = index;
+  }
+
+  fail(errorCode: number, errorMessage: string | null = null): void {
+    this.errorCode = errorCode;
+    this.errorMessage = errorMessage;
+    this.baseOffset = -1;
+    this.logAppendTimeMs = -1;
+    this.logStartOffset = -1;
+  }
+}
+
+export function hasError({ partitions }: TopicResult): boolean {
+  return partitions.some(({ errorCode }) => errorCode !== ErrorCode.NONE);
+}

@@ -1,0 +1,133 @@
+/**
+ * The append path for produced records, whether they come from a client or from another broker.
+ *
+ * Batches from one connection are appended in the order in which they were sent. A typical request is appended before the first
+ * await. A batch is deferred if the request has used up its event-loop turn (`append-work.ts`) or the topic has an asynchronous
+ * check, and everything after it on that connection is then deferred too. A transaction's first batch in a partition waits for
+ * verification by the coordinator, and later batches for that partition queue behind it (`transactions/first-batches.ts`).
+ */
+import { buggify } from '@jackdaw/base';
+import { ErrorCode, isError, type ProduceRequest } from '@jackdaw/protocol';
+import { findTopic } from '../replica/topic-lookup.ts';
+import { sleep } from '../time/sleep.ts';
+import { appendBatch } from './append-batch.ts';
+import type { AppendOrigin, CheckResult } from './append-check.ts';
+import type { AppendingBroker, AppendRequest, PartitionBatch } from './append-request.ts';
+import { hasError, PartitionResult, type TopicResult } from './append-result.ts';
+import { AppendWork, LargeBatchError, type AppendQueues } from './append-work.ts';
+import { appendFirstBatches } from './transactional-batch.ts';
+import { whenAllReplicated } from './when-replicated.ts';
+
+const noRecords = new Uint8Array(0);
+const noResults: readonly CheckResult[] = [];
+/** Fault injection: delays the start of the replication wait long enough for the leader to have resigned. */
+const lateMs = 300;
+
+export class Appender {
+  readonly #broker: AppendingBroker;
+  readonly #queues: AppendQueues;
+
+  constructor(broker: AppendingBroker, queues: AppendQueues) {
+    this.#broker = broker;
+    this.#queues = queues;
+  }
+
+  /**
+   * Appends one batch to each partition, and with acks=all waits for replication. The caller has authorized the request. Returns
+   * synchronously if there is nothing to wait for.
+   */
+  append(body: ProduceRequest, version: number, origin: AppendOrigin): TopicResult[] | Promise<TopicResult[]> {
+    const broker = this.#broker;
+    const connection = origin.kind === 'client' ? origin.connection : null;
+    const work = new AppendWork(broker.codecs, this.#queues, connection?.owner ?? '');
+    const request: AppendRequest = { broker, body, version, origin, work, waits: [], firstBatches: [], recordErrorCount: 0 };
+    const isQueued = connection !== null && this.#queues.isBusy(connection);
+    const deferred: PartitionBatch[] = [];
+    const knownTopics: TopicResult[] = [];
+
+    const results = body.topicData.map(({ name, topicId, partitionData }): TopicResult => {
+      const topic = findTopic(broker.image(), { name, id: topicId });
+      const partitions = partitionData.map(({ index, records }) => {
+        const result = new PartitionResult(index);
+        if (body.acks < -1 || body.acks > 1) result.fail(ErrorCode.INVALID_REQUIRED_ACKS);
+        else if (isError(topic)) result.fail(topic);
+        else {
+          const batch = { topic, records: records ?? noRecords, result };
+          if (isQueued || deferred.length > 0 || !tryAppendNow(request, batch)) deferred.push(batch);
+        }
+        return result;
+      });
+      if (isError(topic)) return { name, topicId, partitions };
+      broker.traffic.of(topic.name).produceRequests++;
+      const known = { name: topic.name, topicId: topic.id, partitions };
+      knownTopics.push(known);
+      return known;
+    });
+
+    const completion = deferred.length === 0 ? complete(request, knownTopics) : this.#defer(request, deferred, knownTopics);
+    return completion === null ? results : completion.then(() => results);
+  }
+
+  async #defer(request: AppendRequest, batches: readonly PartitionBatch[], topics: readonly TopicResult[]): Promise<void> {
+    const appendAll = async (): Promise<{ completion: Promise<void> | null }> => {
+      for (const batch of batches) await appendDeferred(request, batch);
+      // Wrap the promise, so that the connection's next request does not wait for this one's replication.
+      return { completion: complete(request, topics) };
+    };
+    const { origin } = request;
+    const { completion } = await (origin.kind === 'client' ? this.#queues.inOrder(origin.connection, appendAll) : appendAll());
+    await completion;
+  }
+}
+
+/** Appends or rejects the batch in this event-loop turn. Returns false if it must be deferred. */
+function tryAppendNow(request: AppendRequest, batch: PartitionBatch): boolean {
+  const { broker, work, origin } = request;
+  const { name } = batch.topic;
+  if (work.isTurnOver || broker.checks.of(name, broker.topicConfigs.of(name), origin).some(({ kind }) => kind === 'async')) {
+    return false;
+  }
+  try {
+    appendBatch(request, batch, noResults);
+    return true;
+  } catch (error) {
+    if (error instanceof LargeBatchError) return false;
+    throw error;
+  } finally {
+    work.endBatch();
+  }
+}
+
+async function appendDeferred(request: AppendRequest, batch: PartitionBatch): Promise<void> {
+  const { broker, body, origin, work } = request;
+  const { records, result } = batch;
+  const topicName = batch.topic.name;
+  if (work.isTurnOver) await work.nextTurn();
+  // A disconnected producer will resend the request, unless it uses acks=0.
+  const isAbandoned = origin.kind === 'client' && origin.connection.isClosed && body.acks !== 0;
+  const message = isAbandoned ? 'the connection was closed' : work.limitMessage;
+  if (message !== null) return result.fail(ErrorCode.REQUEST_TIMED_OUT, message);
+  await work.withDecompressed(records, broker.topicConfigs.of(topicName).maxDecompressedMessageBytes, async () => {
+    const config = broker.topicConfigs.of(topicName);
+    const asyncResults: CheckResult[] = [];
+    for (const check of broker.checks.of(topicName, config, origin)) {
+      if (check.kind === 'async') asyncResults.push(await check.run({ topicName, config, records, origin, work }));
+    }
+    appendBatch(request, batch, asyncResults);
+  });
+  work.endBatch();
+}
+
+/** Finishes a request after its batches were appended or queued for verification. Returns null if it is complete already. */
+function complete(request: AppendRequest, topics: readonly TopicResult[]): Promise<void> | null {
+  for (const topic of topics) if (hasError(topic)) request.broker.traffic.of(topic.name).failedProduceRequests++;
+  if (request.firstBatches.length === 0) return awaitReplication(request);
+  return appendFirstBatches(request).then(() => awaitReplication(request) ?? undefined);
+}
+
+function awaitReplication({ broker: { timers }, body: { timeoutMs }, origin, waits }: AppendRequest): Promise<void> | null {
+  if (waits.length === 0) return null;
+  const connection = origin.kind === 'client' ? origin.connection : null;
+  const wait = (): Promise<void> => whenAllReplicated({ waits, timeoutMs, timers, connection });
+  return buggify('broker: produce begins to wait late') ? sleep(timers, lateMs).then(wait) : wait();
+}

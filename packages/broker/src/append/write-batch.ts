@@ -1,0 +1,40 @@
+/** The last step of an append: writes a checked batch to the log, and registers the wait for its replication. */
+import type { Verification } from '@jackdaw/log';
+import { ErrorCode, type ValidBatches } from '@jackdaw/protocol';
+import type { LeaderPartition } from '../replica/topic-lookup.ts';
+import { acksAll, type AppendRequest } from './append-request.ts';
+import type { PartitionResult } from './append-result.ts';
+
+/** A batch that has passed validation and the topic's checks. */
+export interface CheckedBatch {
+  readonly leaderPartition: LeaderPartition;
+  /** The batches that the checks supplied, which go immediately before the records. */
+  readonly controlBatches: readonly Uint8Array[];
+  readonly valid: ValidBatches;
+  readonly result: PartitionResult;
+}
+
+export function writeBatch({ broker, body, waits }: AppendRequest, batch: CheckedBatch, verification?: Verification): void {
+  const { leaderPartition, controlBatches, valid, result } = batch;
+  const { replica, leader } = leaderPartition;
+  for (const controlBatch of controlBatches) replica.append(leader, controlBatch);
+  const appended = replica.append(leader, valid.batches, verification === undefined ? {} : { verification });
+  if (appended.kind === 'error') return result.fail(appended.error, appended.message);
+  if (appended.kind === 'appended') {
+    const traffic = broker.traffic.of(replica.topicName);
+    traffic.messagesIn += valid.recordsCount;
+    traffic.bytesIn += valid.batches.length;
+  }
+  result.baseOffset = appended.baseOffset;
+  // For a duplicate, return the original batch's max timestamp, even if the topic uses CreateTime.
+  result.logAppendTimeMs = appended.kind === 'duplicate' ? appended.timestamp : valid.logAppendTimeMs;
+  result.logStartOffset = appended.logStartOffset;
+  if (body.acks === acksAll) waits.push({ leader, requiredOffset: appended.lastOffset + 1, onSettled: failOnError(result) });
+}
+
+/** A separate function, so that the waiting callback does not keep the records in memory. */
+function failOnError(result: PartitionResult): (error: number) => void {
+  return (error) => {
+    if (error !== ErrorCode.NONE) result.fail(error);
+  };
+}

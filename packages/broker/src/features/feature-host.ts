@@ -1,0 +1,45 @@
+/** Passes the broker's events on to all of its features. */
+import { configResourceTypes, type MetadataDelta } from '@jackdaw/metadata';
+import type { ChooseChecks } from '../append/topic-checks.ts';
+import type { Partition } from '../replica/partition.ts';
+import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { BrokerFeature } from './broker-feature.ts';
+
+export class FeatureHost {
+  readonly #features: readonly BrokerFeature[];
+  readonly #replicas: Pick<ReplicaManager, 'ofTopic'>;
+  #isClosed = false;
+
+  constructor(features: readonly BrokerFeature[], replicas: Pick<ReplicaManager, 'ofTopic'>) {
+    this.#features = features;
+    this.#replicas = replicas;
+  }
+
+  readonly appendChecks: ChooseChecks = (topicName, config, origin) =>
+    this.#features.flatMap((feature) => feature.appendCheck?.(topicName, config, origin) ?? []);
+
+  onRole(replica: Partition): void {
+    this.#refreshTasks(replica);
+  }
+
+  onMetadata(delta: MetadataDelta): void {
+    if (this.#isClosed) return;
+    for (const { resourceType, resourceName } of delta.changedConfigs.values()) {
+      if (resourceType !== configResourceTypes.topic) continue;
+      for (const replica of this.#replicas.ofTopic(resourceName)) this.#refreshTasks(replica);
+    }
+    for (const feature of this.#features) feature.onMetadata?.(delta);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const feature of this.#features) {
+      feature.leaderTasks?.close();
+      feature.close?.();
+    }
+  }
+
+  #refreshTasks(replica: Partition): void {
+    for (const { leaderTasks } of this.#features) leaderTasks?.refresh(replica);
+  }
+}

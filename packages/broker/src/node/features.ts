@@ -1,0 +1,144 @@
+/**
+ * Creates the broker's optional features, and gives each the few parts of the broker that it declares. To add a feature, add an
+ * entry to `createFeatures`.
+ */
+import { clientHost } from '@jackdaw/metadata';
+import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
+import { nodeCodecs } from '../codecs/codecs.ts';
+import { maxShareSessions, shareGroupConfigOf } from '../groups/share-groups.ts';
+import { MirrorService } from '../mirror/mirror-service.ts';
+import { memoryTotalsOf } from '../platform/memory-totals.ts';
+import { memoryLimitOf } from '../platform/platform.ts';
+import { RegistryService } from '../registry/registry-service.ts';
+import { RecordCache } from '../schedule/record-cache.ts';
+import { ScheduleService } from '../schedule/schedule-service.ts';
+import { to } from '../security/access-guard.ts';
+import { deadLetterEnableKey } from '../share/dead-letter-target.ts';
+import { RecordCopier } from '../share/record-copier.ts';
+import { ShareService } from '../share/share-service.ts';
+import type { FairTaskQueue } from '../time/task-queue.ts';
+import { shareStateBudgetOf } from './client-limits.ts';
+import type { Coordinators } from './coordinators.ts';
+import type { NodeEnvironment } from './environment.ts';
+
+export interface FeatureDependencies extends Pick<
+  BrokerServices,
+  'image' | 'replicas' | 'topicConfigs' | 'controller' | 'peers' | 'producerIds' | 'topicCreation' | 'access'
+> {
+  readonly environment: NodeEnvironment;
+  readonly coordinators: Coordinators;
+  /** The queue that lets only one large batch be decompressed at a time. */
+  readonly largeBatches: FairTaskQueue;
+}
+
+const deadLetterTopicConfigs = [
+  { name: deadLetterEnableKey, value: 'true' },
+  { name: 'message.timestamp.type', value: 'CreateTime' },
+];
+
+export function createFeatures(dependencies: FeatureDependencies): BrokerFeatures {
+  const { environment, largeBatches } = dependencies;
+  const { platform } = environment;
+  const copier = new RecordCopier({ loop: platform, timers: platform.scheduler, codecs: nodeCodecs, largeBatches });
+  return {
+    shares: createShares(dependencies, copier),
+    registry: createRegistry(dependencies),
+    mirrors: createMirrors(dependencies),
+    schedules: createSchedules(dependencies, copier),
+  };
+}
+
+function createShares(dependencies: FeatureDependencies, copier: RecordCopier): ShareService {
+  const { environment, coordinators, image, replicas, topicConfigs, peers, producerIds, topicCreation } = dependencies;
+  const { config, platform, timers, log } = environment;
+  return new ShareService({
+    clock: platform.clock,
+    timers,
+    replicas,
+    image,
+    persister: coordinators.shareStateClient,
+    configOf: (groupId) => shareGroupConfigOf(groupId, image(), config.view),
+    maxSessions: () => maxShareSessions(config.view),
+    budget: shareStateBudgetOf(environment),
+    pendingDeadLetters: () => coordinators.shareStates.pendingDeadLetters(),
+    deadLetters: {
+      view: config.view,
+      copier,
+      peers,
+      topicConfigs,
+      nextProducerId: () => producerIds.next(),
+      createTopic: (name) => topicCreation.create([name], deadLetterTopicConfigs),
+      onBlocked: (group, topic, reason) =>
+        log.warnRateLimited(
+          { group, topic, reason },
+          `share group ${group} cannot write to its dead-letter topic ${topic} yet: ${reason}`,
+        ),
+    },
+  });
+}
+
+function createRegistry(dependencies: FeatureDependencies): RegistryService {
+  const { environment, coordinators, image, replicas, topicConfigs, peers, topicCreation, access } = dependencies;
+  const { config, platform, timers, log } = environment;
+  return new RegistryService({
+    nodeId: config.nodeId,
+    config,
+    clock: platform.clock,
+    scheduler: platform.scheduler,
+    timers,
+    memoryLimitBytes: memoryLimitOf(platform),
+    codecs: nodeCodecs,
+    image,
+    replicas,
+    topicConfigs,
+    peers,
+    access,
+    groups: coordinators.groups,
+    createTopic: (topic) => topicCreation.createAs(topic),
+    onError: (error) => log.error(error, 'a request to the schema registry failed'),
+  });
+}
+
+function createMirrors(dependencies: FeatureDependencies): MirrorService {
+  const { environment, image, replicas, topicConfigs, controller, peers, topicCreation } = dependencies;
+  const { config, platform, log } = environment;
+  return new MirrorService({
+    nodeId: config.nodeId,
+    config,
+    platform,
+    image,
+    replicas,
+    topicConfigs,
+    controller,
+    peers,
+    createTopic: (name) => topicCreation.create([name]),
+    onProblem: ({ mirror, text }) => log.warnRateLimited({ mirror }, `mirror ${mirror}: ${text}`),
+  });
+}
+
+function createSchedules(dependencies: FeatureDependencies, copier: RecordCopier): ScheduleService {
+  const { environment, image, topicConfigs, peers, producerIds, topicCreation, access } = dependencies;
+  const { config, platform, timers, log } = environment;
+  return new ScheduleService(
+    {
+      view: config.view,
+      clock: platform.clock,
+      scheduler: platform.scheduler,
+      timers,
+      codecs: nodeCodecs,
+      copier,
+      recordCache: new RecordCache(),
+      image,
+      topicConfigs,
+      peers,
+      nextProducerId: () => producerIds.next(),
+      createTopic: (name) => topicCreation.create([name], deadLetterTopicConfigs),
+      mayWrite: ({ principal, host }, topic) =>
+        access.guardOf({ principal, host: clientHost(host) }, 'scheduled delivery').allows(to('WRITE', 'TOPIC'), topic),
+      onBlocked: (topic, reason) =>
+        log.warnRateLimited({ topic, reason }, `delivery of due records from ${topic} is blocked: ${reason}`),
+      onError: (topic, error) => log.error(error, 'failed to deliver due scheduled records', { topic }),
+    },
+    memoryTotalsOf(config.view, platform).schedules,
+  );
+}
