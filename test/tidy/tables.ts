@@ -74,6 +74,7 @@ export const partEdges: ReadonlyMap<string, ReadonlyMap<string, readonly string[
     layers([
       'codecs',
       'time',
+      'metrics',
       'config',
       'logging',
       'rpc',

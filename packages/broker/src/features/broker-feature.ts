@@ -4,6 +4,7 @@
  */
 import type { MetadataDelta, TopicConfig } from '@jackdaw/metadata';
 import type { AppendCheck, AppendOrigin } from '../append/append-check.ts';
+import type { FeatureMetrics } from '../metrics/family.ts';
 import type { LeaderTask, LeaderTasks } from './leader-tasks.ts';
 
 export interface BrokerFeature {
@@ -13,6 +14,8 @@ export interface BrokerFeature {
   appendCheck?(topicName: string, config: TopicConfig, origin: AppendOrigin['kind']): AppendCheck | null;
   /** Called for each committed metadata change, after roles, configs and leader tasks have been updated. */
   onMetadata?(delta: MetadataDelta): void;
+  /** Called once for each scrape of /metrics. */
+  metrics?(): FeatureMetrics;
   /** Called once at shutdown, after the clients have been disconnected and the leader tasks aborted. */
   close?(): void;
 }

@@ -1,6 +1,7 @@
 /** Passes the broker's events on to all of its features. */
 import { configResourceTypes, type MetadataDelta } from '@jackdaw/metadata';
 import type { ChooseChecks } from '../append/topic-checks.ts';
+import type { FeatureMetrics } from '../metrics/family.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { BrokerFeature } from './broker-feature.ts';
@@ -29,6 +30,10 @@ export class FeatureHost {
       for (const replica of this.#replicas.ofTopic(resourceName)) this.#refreshTasks(replica);
     }
     for (const feature of this.#features) feature.onMetadata?.(delta);
+  }
+
+  metrics(): FeatureMetrics[] {
+    return this.#features.flatMap((feature) => feature.metrics?.() ?? []);
   }
 
   close(): void {

@@ -21,26 +21,17 @@ import {
 import type { AppendCheck } from '../append/append-check.ts';
 import type { BrokerFeature } from '../features/broker-feature.ts';
 import { LeaderTasks, type Leadership, type LeaderTask } from '../features/leader-tasks.ts';
+import type { FeatureMetrics } from '../metrics/family.ts';
 import type { Partition } from '../replica/partition.ts';
 import { readOnlyText } from '../replica/topic-configs.ts';
 import { disallowedUrlOf } from './allowed-urls.ts';
+import { mirrorFamilies, type MirrorStats } from './mirror-metrics.ts';
 import { MirrorPartition } from './mirror-partition.ts';
 import type { MirroringBroker } from './mirroring-broker.ts';
 import { LocalCluster, topicsOfMirror } from './local-cluster.ts';
 
 /** A mirrored topic's statistics, covering only the partitions that this broker leads. */
-interface TopicStats {
-  readonly topic: string;
-  /** Null until the source's log end offsets are known. */
-  readonly lagRecords: number | null;
-  readonly stoppedPartitions: number;
-}
-
-interface MirrorStats {
-  readonly mirror: string;
-  readonly copiedBytes: number;
-  readonly topics: readonly TopicStats[];
-}
+type TopicStats = MirrorStats['topics'][number];
 
 interface Mirror {
   definition: MirrorDefinition;
@@ -87,8 +78,12 @@ export class MirrorService implements BrokerFeature {
     return progress === null || problem === null ? progress : { ...progress, problem };
   }
 
+  metrics(): FeatureMetrics {
+    return { streamed: mirrorFamilies(this.#stats()) };
+  }
+
   /** Returns statistics for each mirror, covering the topics for which this broker leads a partition. */
-  stats(): MirrorStats[] {
+  #stats(): MirrorStats[] {
     const topics = new Map([...this.#mirrors.keys()].map((name) => [name, new Map<string, TopicStats>()]));
     for (const [replica, task] of this.leaderTasks.entries()) {
       const mirror = task.mirror.definition.name;

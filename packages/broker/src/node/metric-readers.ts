@@ -4,8 +4,9 @@
 import { transactionStatuses } from '@jackdaw/coordinator';
 import { isReassigning, type MetadataImage } from '@jackdaw/metadata';
 import type { RaftRole } from '@jackdaw/raft';
-import type { BrokerFeatures, BrokerServices } from '../api/broker-services.ts';
+import type { BrokerServices } from '../api/broker-services.ts';
 import type { Dispatcher } from '../api/dispatcher.ts';
+import type { FeatureHost } from '../features/feature-host.ts';
 import { groupPositions } from '../groups/group-positions.ts';
 import type { Listener } from '../net/listener.ts';
 import type { CertificateStats } from '../security/broker-security.ts';
@@ -19,9 +20,7 @@ import {
   type PartitionStats,
   type RaftState,
   type ReplicaStats,
-  type SchedulePartitionStats,
   type GroupStats,
-  type ShareStats,
   type TransactionStats,
 } from '../observability/metric-sources.ts';
 import type { ReplicaCore } from './replica-core.ts';
@@ -30,6 +29,7 @@ import type { Health } from '../observability/health.ts';
 
 export interface MetricParts {
   readonly services: BrokerServices;
+  readonly features: FeatureHost;
   readonly core: NodeCore;
   readonly replica: ReplicaCore;
   readonly health: Health;
@@ -72,11 +72,8 @@ export function metricSources(parts: MetricParts): MetricSources {
       loading: parts.replica.coordinators.loadTimes.groups.stats(services.clock.monotonicMs()),
     }),
     transactions: () => transactionStats(parts),
-    shares: () => shareStats(services.features),
+    features: () => parts.features.metrics(),
     web: parts.web,
-    registry: () => services.features.registry.stats(),
-    mirrors: () => services.features.mirrors.stats(),
-    schedules: () => scheduleStats(services.features),
     groupOffsets: () => groupOffsets(services),
     listeners: () =>
       parts.listeners().map(({ name, listener }) => ({
@@ -261,37 +258,6 @@ function transactionStats({ services, replica }: MetricParts): TransactionStats 
     ...replica.coordinators.endedTransactions,
     loading: replica.coordinators.loadTimes.transactions.stats(services.clock.monotonicMs()),
   };
-}
-
-/** The maximum number of partitions with their own series. */
-const maxSharePartitions = 1_000;
-const maxSchedulePartitions = 1_000;
-
-function shareStats({ shares: { sessions, partitions, acknowledgements } }: BrokerFeatures): ShareStats {
-  const stats: ShareStats['partitions'][number][] = [];
-  for (const [group, { leaderPartition, state, timedOutRecords, deadLetters }] of partitions.all()) {
-    if (stats.length === maxSharePartitions) break;
-    const { topicName: topic, partition } = leaderPartition.replica;
-    const inFlightRecords = state === null ? 0 : state.endOffset - state.startOffset;
-    const inFlightRanges = state?.runs.length ?? 0;
-    stats.push({ group, topic, partition, inFlightRecords, inFlightRanges, timedOutRecords, deadLetters });
-  }
-  return {
-    sessionCount: sessions.size,
-    sessionPartitionCount: sessions.partitionCount,
-    sessionEvictions: sessions.evictions,
-    acknowledgedRecords: acknowledgements.records,
-    partitions: stats,
-  };
-}
-
-function scheduleStats({ schedules }: BrokerFeatures): SchedulePartitionStats[] {
-  const all: SchedulePartitionStats[] = [];
-  for (const { topicName: topic, ...stats } of schedules.stats()) {
-    if (all.length === maxSchedulePartitions) break;
-    all.push({ topic, ...stats });
-  }
-  return all;
 }
 
 function groupStates({ groups }: BrokerServices): Pick<GroupStats, 'byState' | 'consumerByState'> {

@@ -323,6 +323,7 @@ export class NodeParts {
     return new BrokerMetrics({
       sources: metricSources({
         services,
+        features: this.features,
         core,
         replica,
         health,

@@ -2,7 +2,7 @@
  * Metric families for this broker's group and transaction coordinators, including their partition load times.
  */
 import type { LoadStats, CountedSources, TransactionStats } from './metric-sources.ts';
-import { gauge, type Family } from './family.ts';
+import { gauge, type Family } from '../metrics/family.ts';
 
 const groups = 'kafka_server_group_coordinator_metrics_';
 /** Kafka's group states, listed so that each has a series even when its count is 0. */

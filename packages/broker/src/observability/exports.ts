@@ -1,7 +1,7 @@
 /** The public exports of the broker's logging, metrics and admin server, re-exported by `src/index.ts`. */
 
 export { startAdminServer, type AdminServer, type AdminServerOptions, type HealthReport } from './admin-server.ts';
-export { latencyBucketsSeconds, LatencyHistogram } from './latency-histogram.ts';
+export { latencyBucketsSeconds, LatencyHistogram } from '../metrics/latency-histogram.ts';
 export { clientText, createLogger, maxLoggedLength, type Logger, type LoggerOptions } from '../logging/logger.ts';
 export {
   brokerStates,

@@ -5,7 +5,7 @@ import { performance } from 'node:perf_hooks';
 import type { LoopWatch } from '../platform/loop-watch.ts';
 import { unnamedWork, type Stall } from '../platform/stall-detector.ts';
 import { DurationCounts } from './duration-counts.ts';
-import { gauge, type Family, type Sample } from './family.ts';
+import { gauge, type Family, type Sample } from '../metrics/family.ts';
 
 /** Two windows alternate, so that every scrape sees the worst of the last one to two minutes, however many scrapers there are. */
 const windowMs = 60_000;

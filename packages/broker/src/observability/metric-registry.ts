@@ -3,8 +3,8 @@
  * because several brokers may share a process. A family is registered by the first scrape that finds a sample for it.
  */
 import { Counter, Gauge, Registry, type Histogram } from 'prom-client';
-import type { Family, HistogramFamily, Labels, Sample } from './family.ts';
-import { latencyBucketsSeconds } from './latency-histogram.ts';
+import type { Family, HistogramFamily, Labels, Sample } from '../metrics/family.ts';
+import { latencyBucketsSeconds } from '../metrics/latency-histogram.ts';
 
 export class MetricRegistry {
   readonly #registry = new Registry();

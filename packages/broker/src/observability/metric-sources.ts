@@ -3,7 +3,7 @@
  * Prometheus. Counters never decrease while the broker runs.
  */
 
-import type { RegistryStats } from '@jackdaw/registry';
+import type { FeatureMetrics } from '../metrics/family.ts';
 import type { CertificateStats } from '../security/broker-security.ts';
 import type { LoginCounts } from '../security/listener-guard.ts';
 
@@ -175,47 +175,6 @@ export interface TransactionStats {
   readonly loading: LoadStats | null;
 }
 
-/** Statistics for a share partition that this broker leads. */
-export interface SharePartitionStats {
-  readonly group: string;
-  readonly topic: string;
-  readonly partition: number;
-  readonly inFlightRecords: number;
-  readonly inFlightRanges: number;
-  readonly timedOutRecords: number;
-  readonly deadLetters: { readonly written: number; readonly waiting: number };
-}
-
-export interface ShareStats {
-  readonly sessionCount: number;
-  readonly sessionPartitionCount: number;
-  readonly sessionEvictions: number;
-  /** Acknowledged record counts, indexed by the protocol's acknowledgement type. */
-  readonly acknowledgedRecords: readonly number[];
-  readonly partitions: readonly SharePartitionStats[];
-}
-
-/** Statistics for this broker's part of a mirror. */
-export interface MirrorStats {
-  readonly mirror: string;
-  /** The bytes copied since the broker started. */
-  readonly copiedBytes: number;
-  readonly topics: readonly {
-    readonly topic: string;
-    /** Null until the source's log end offsets are known. */
-    readonly lagRecords: number | null;
-    readonly stoppedPartitions: number;
-  }[];
-}
-
-/** Statistics for the pending records of a schedule partition. */
-export interface SchedulePartitionStats {
-  readonly topic: string;
-  readonly partition: number;
-  readonly waitingRecords: number;
-  readonly lateMs: number;
-}
-
 /** The number of completed requests on the API port, for one application and status. */
 export interface HttpRequestStats {
   /** A fixed name, never client-supplied text. */
@@ -256,13 +215,9 @@ export interface MetricSources {
   raft(): RaftStats | null;
   groups(): GroupStats;
   transactions(): TransactionStats;
-  shares(): ShareStats;
-  mirrors(): readonly MirrorStats[];
-  schedules(): readonly SchedulePartitionStats[];
+  features(): readonly FeatureMetrics[];
   /** Null if the API port is disabled. */
   web(): WebStats | null;
-  /** Null until this broker has read the schemas. */
-  registry(): RegistryStats | null;
   /** Committed offsets of groups that this broker coordinates; may be empty. */
   groupOffsets(): Iterable<GroupOffsetStats>;
   listeners(): Iterable<ListenerStats>;

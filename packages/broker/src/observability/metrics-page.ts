@@ -5,17 +5,14 @@
  * Any statistic that requires scanning all partitions is computed once per page.
  */
 import { coordinatorFamilies } from './coordinator-families.ts';
-import type { Family, HistogramFamily, Labels } from './family.ts';
+import type { Family, HistogramFamily, Labels } from '../metrics/family.ts';
 import type { CountedSources, Counting, GroupOffsetStats, MetricSources, PartitionStats } from './metric-sources.ts';
 import type { MetricRegistry } from './metric-registry.ts';
 import { groupFamilies, groupLabels, partitionFamilies } from './partition-families.ts';
-import { mirrorFamilies } from './mirror-families.ts';
 import type { PagePart } from './page-stream.ts';
 import { requestFamilies } from './request-families.ts';
 import type { ApiMetrics } from './request-metrics.ts';
 import { scalarFamilies } from './scalar-families.ts';
-import { scheduleFamilies } from './schedule-families.ts';
-import { shareFamilies, sharePartitionFamilies } from './share-families.ts';
 import { familyParts, labelsText } from './text-format.ts';
 import { topicFamilies } from './topic-families.ts';
 import { webFamilies } from './web-families.ts';
@@ -39,18 +36,18 @@ export interface PageContent {
 export function* pageParts(content: PageContent): Generator<PagePart> {
   const { registry, perPartition } = content;
   const sources = yield* counted(content.sources);
-  const bounded = [
+  const features = sources.features();
+  const families = [
     ...scalarFamilies(sources),
     ...coordinatorFamilies(sources),
-    ...shareFamilies(sources),
+    ...features.flatMap(({ bounded = [] }) => bounded),
     ...webFamilies(sources),
     ...content.families,
     ...requestFamilies(content.apis),
   ];
-  for (const family of bounded) yield registry.render(family);
+  for (const family of families) yield registry.render(family);
   for (const histogram of content.histograms) yield registry.renderHistogram(histogram);
-  const features = [...sharePartitionFamilies(sources), ...mirrorFamilies(sources), ...scheduleFamilies(sources)];
-  for (const family of features) yield* familyParts(family);
+  for (const { streamed = [] } of features) for (const family of streamed) yield* familyParts(family);
   const topics = yield* labelled(sources.topics(), ({ topic }) => ({ topic }));
   for (const family of topicFamilies(sources.traffic(), topics)) yield* familyParts(family);
   if (perPartition === 'off') return;
@@ -74,8 +71,6 @@ function* counted(sources: MetricSources): Generator<string, CountedSources> {
     raft: once(() => sources.raft()),
     groups: once(() => sources.groups()),
     transactions: once(() => sources.transactions()),
-    shares: once(() => sources.shares()),
-    schedules: once(() => sources.schedules()),
   };
 }
 

@@ -5,8 +5,8 @@
 import { prometheusContentType } from 'prom-client';
 import type { Timer } from '@jackdaw/base';
 import type { Platform } from '../platform/platform.ts';
-import { gauge, type Family, type HistogramFamily } from './family.ts';
-import { LatencyHistogram } from './latency-histogram.ts';
+import { gauge, type Family, type HistogramFamily } from '../metrics/family.ts';
+import { LatencyHistogram } from '../metrics/latency-histogram.ts';
 import { LoopStats } from './loop-stats.ts';
 import { MetricRegistry } from './metric-registry.ts';
 import type { MetricSources } from './metric-sources.ts';

@@ -4,8 +4,8 @@
  * replica.
  */
 
-import { groupLabel } from './group-label.ts';
-import type { Labels, Sample } from './family.ts';
+import { groupLabel } from '../metrics/group-label.ts';
+import type { Labels, Sample } from '../metrics/family.ts';
 import type { GroupOffsetStats, PartitionStats } from './metric-sources.ts';
 import { labelsText, type StreamedFamily } from './text-format.ts';
 

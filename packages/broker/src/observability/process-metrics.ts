@@ -4,7 +4,7 @@
  */
 import { readdir, stat } from 'node:fs/promises';
 import { collectDefaultMetrics, Registry } from 'prom-client';
-import { gauge, type Family } from './family.ts';
+import { gauge, type Family } from '../metrics/family.ts';
 import type { LoopStats } from './loop-stats.ts';
 
 /** prom-client's event-loop timer cannot be disabled, so it gets the longest possible interval. */

@@ -2,7 +2,7 @@
  * Metric families for requests: counts and latency quantiles by API, named as by the JMX exporter.
  */
 import type { DurationCounts } from './duration-counts.ts';
-import type { Family, Sample } from './family.ts';
+import type { Family, Sample } from '../metrics/family.ts';
 import type { ApiMetrics } from './request-metrics.ts';
 
 const quantiles = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999];

@@ -7,7 +7,7 @@
  */
 import type { Clock } from '@jackdaw/base';
 import { DurationCounts } from './duration-counts.ts';
-import { LatencyHistogram } from './latency-histogram.ts';
+import { LatencyHistogram } from '../metrics/latency-histogram.ts';
 
 /** One completed request. */
 export interface RequestObservation {

@@ -4,7 +4,7 @@
 
 import type { ControllerStats, CountedSources, RaftState, RaftStats, ReplicaStats } from './metric-sources.ts';
 import type { LoginCounts } from '../security/listener-guard.ts';
-import { gauge, meter, type Family, type Sample } from './family.ts';
+import { gauge, meter, type Family, type Sample } from '../metrics/family.ts';
 
 export function scalarFamilies(sources: CountedSources): Family[] {
   return [

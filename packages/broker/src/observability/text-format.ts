@@ -2,7 +2,7 @@
  * Renders the metric families that grow with topics, partitions or groups in Prometheus' text format, a few lines at a time. Such
  * a family may have ten thousand series, which prom-client would copy and render in one event-loop turn (decision 0019).
  */
-import type { Family, Labels } from './family.ts';
+import type { Family, Labels } from '../metrics/family.ts';
 
 /** A sample's labels may be pre-rendered by {@link labelsText}, for labels that many families share. */
 export type StreamedFamily = Family<Labels | string>;

@@ -2,7 +2,7 @@
  * Per-topic metric families. As in JMX, each also has an unlabeled series with the total.
  */
 import type { TopicCounters, TrafficCounts } from './metric-sources.ts';
-import { meter, type Sample } from './family.ts';
+import { meter, type Sample } from '../metrics/family.ts';
 import type { StreamedFamily } from './text-format.ts';
 
 const topicMeters: readonly (readonly [string, keyof TrafficCounts, string])[] = [

@@ -1,13 +1,11 @@
 /**
- * Metric families for the API port: its requests, the schema registry and the HTTP gateway. A broker without that port exports
- * none of them, unless it leads `_schemas` and registers schemas on behalf of other brokers.
+ * Metric families for the API port: its requests and the HTTP gateway. A broker without that port exports none of them.
  */
 import type { CountedSources } from './metric-sources.ts';
-import type { Family } from './family.ts';
+import type { Family } from '../metrics/family.ts';
 
 export function webFamilies(sources: CountedSources): Family[] {
   const web = sources.web();
-  const registry = sources.registry();
   const requests = web?.requests ?? [];
   return [
     {
@@ -18,14 +16,10 @@ export function webFamilies(sources: CountedSources): Family[] {
     },
     single('jackdaw_gateway_event_streams', 'Open event streams', web?.eventStreams),
     single('jackdaw_gateway_consumers', 'Consumers that were created over HTTP', web?.consumers),
-    single('jackdaw_registry_registrations_total', 'New schema versions that this broker has committed', registry?.registrations),
-    single('jackdaw_registry_subjects', 'Subjects, including soft-deleted ones', registry?.subjects),
-    single('jackdaw_registry_schemas', 'Distinct schemas across all subjects', registry?.schemas),
   ];
 }
 
-/** Builds a single-series family, which is omitted if the value is undefined. */
+/** Builds a single-series gauge, which is omitted if the value is undefined. */
 function single(name: string, help: string, value: number | undefined): Family {
-  const type = name.endsWith('_total') ? 'counter' : 'gauge';
-  return { name, help, type, samples: () => (value === undefined ? [] : [{ labels: {}, value }]) };
+  return { name, help, type: 'gauge', samples: () => (value === undefined ? [] : [{ labels: {}, value }]) };
 }

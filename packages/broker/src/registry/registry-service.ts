@@ -11,14 +11,16 @@ import type {
   ReadSchemaLogRequest,
   ReadSchemaLogResponseDraft,
 } from '@jackdaw/protocol';
-import type { Caller, RegistryStats, SchemaRegistry } from '@jackdaw/registry';
+import type { Caller, SchemaRegistry } from '@jackdaw/registry';
 import type { AppendCheck, AppendOrigin } from '../append/append-check.ts';
 import type { BrokerFeature } from '../features/broker-feature.ts';
 import type { GroupService } from '../groups/group-service.ts';
+import type { FeatureMetrics } from '../metrics/family.ts';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { AccessControl } from '../security/access-control.ts';
 import { isDeadLetterTopic } from '../share/dead-letter-target.ts';
 import { OtherRegistry } from './other-registry.ts';
+import { registryFamilies } from './registry-metrics.ts';
 import { checkSchemas } from './schema-check.ts';
 import { SchemaTopic, type SchemaTopicOptions } from './schema-topic.ts';
 import { callerOf, type RegistryUser } from './subject-permissions.ts';
@@ -69,13 +71,11 @@ export class RegistryService implements BrokerFeature {
     await (await this.get()).readAll();
   }
 
-  /**
-   * Returns null if the registry is not loaded. Also starts a refresh, so that an otherwise idle broker's statistics stay
-   * current.
-   */
-  stats(): RegistryStats | null {
+  /** Also starts a refresh, so that an otherwise idle broker's statistics stay current. */
+  metrics(): FeatureMetrics {
     this.#loaded?.refresh();
-    return this.#loaded?.stats() ?? null;
+    const stats = this.#loaded?.stats() ?? null;
+    return { bounded: stats === null ? [] : registryFamilies(stats) };
   }
 
   callerOf(user: RegistryUser): Caller {

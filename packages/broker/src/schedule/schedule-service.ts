@@ -6,12 +6,17 @@ import type { Writer } from '@jackdaw/schedule';
 import type { AppendCheck } from '../append/append-check.ts';
 import type { BrokerFeature } from '../features/broker-feature.ts';
 import { LeaderTasks } from '../features/leader-tasks.ts';
+import type { FeatureMetrics } from '../metrics/family.ts';
 import type { Partition } from '../replica/partition.ts';
 import { ScheduleBudget } from './schedule-budget.ts';
 import { planSchedules } from './schedule-check.ts';
 import { ScheduleLeader, type ScheduleStats } from './schedule-leader.ts';
+import { scheduleFamilies, type SchedulePartitionStats } from './schedule-metrics.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
 import type { WaitingRecords } from './waiting-records.ts';
+
+/** The maximum number of partitions with their own metric series. */
+const maxReportedPartitions = 1_000;
 
 export class ScheduleService implements BrokerFeature {
   readonly leaderTasks: LeaderTasks<true, ScheduleLeader>;
@@ -34,6 +39,14 @@ export class ScheduleService implements BrokerFeature {
     if (settings === null) return null;
     const tryReserve = this.#tryReserve.bind(this);
     return { kind: 'sync', run: (batch) => planSchedules(batch, { broker, settings, tryReserve }) };
+  }
+
+  metrics(): FeatureMetrics {
+    const partitions: SchedulePartitionStats[] = [];
+    for (const { topicName: topic, ...stats } of this.stats()) {
+      if (partitions.push({ topic, ...stats }) === maxReportedPartitions) break;
+    }
+    return { streamed: scheduleFamilies(partitions) };
   }
 
   /** Yields statistics for the partitions that this broker leads. */

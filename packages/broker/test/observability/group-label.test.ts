@@ -1,7 +1,7 @@
 /** Tests that group ids become distinct metric labels of bounded length. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { groupLabel } from '../../src/observability/group-label.ts';
+import { groupLabel } from '../../src/metrics/group-label.ts';
 
 test('long group ids with a common prefix get distinct labels of bounded length', () => {
   const prefix = 'g'.repeat(256);

@@ -4,9 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { register } from 'prom-client';
 import { ManualClock } from '@jackdaw/base';
-import { gauge, type Sample } from '../../src/observability/family.ts';
+import { gauge, type Sample } from '../../src/metrics/family.ts';
+import { mirrorFamilies } from '../../src/mirror/mirror-metrics.ts';
+import { scheduleFamilies } from '../../src/schedule/schedule-metrics.ts';
+import { shareMetrics } from '../../src/share/share-metrics.ts';
 import { MetricRegistry } from '../../src/observability/metric-registry.ts';
-import { LatencyHistogram } from '../../src/observability/latency-histogram.ts';
+import { LatencyHistogram } from '../../src/metrics/latency-histogram.ts';
 import type { Counting, MetricSources, PartitionStats, TopicCounters } from '../../src/observability/metric-sources.ts';
 import type { LoopFollower, LoopWatch } from '../../src/platform/loop-watch.ts';
 import { maxAutoPartitions } from '../../src/observability/metrics-page.ts';
@@ -148,27 +151,32 @@ const sources: MetricSources = {
     timedOut: 4,
     loading: { longestMs: 30, meanMs: 20 },
   }),
-  shares: () => ({
-    sessionCount: 2,
-    sessionPartitionCount: 6,
-    sessionEvictions: 1,
-    acknowledgedRecords: [0, 40, 3, 2, 1],
-    partitions: [
-      {
-        group: 'workers',
-        topic: 'jobs',
-        partition: 0,
-        inFlightRecords: 12,
-        inFlightRanges: 3,
-        timedOutRecords: 4,
-        deadLetters: { written: 2, waiting: 1 },
-      },
-    ],
-  }),
+  features: () => [
+    shareMetrics({
+      sessionCount: 2,
+      sessionPartitionCount: 6,
+      sessionEvictions: 1,
+      acknowledgedRecords: [0, 40, 3, 2, 1],
+      partitions: [
+        {
+          group: 'workers',
+          topic: 'jobs',
+          partition: 0,
+          inFlightRecords: 12,
+          inFlightRanges: 3,
+          timedOutRecords: 4,
+          deadLetters: { written: 2, waiting: 1 },
+        },
+      ],
+    }),
+    {
+      streamed: mirrorFamilies([
+        { mirror: 'old', copiedBytes: 70, topics: [{ topic: 'jobs', lagRecords: 3, stoppedPartitions: 1 }] },
+      ]),
+    },
+    { streamed: scheduleFamilies([{ topic: 'later', partition: 0, waitingRecords: 5, lateMs: 1_500 }]) },
+  ],
   web: () => null,
-  registry: () => null,
-  mirrors: () => [{ mirror: 'old', copiedBytes: 70, topics: [{ topic: 'jobs', lagRecords: 3, stoppedPartitions: 1 }] }],
-  schedules: () => [{ topic: 'later', partition: 0, waitingRecords: 5, lateMs: 1_500 }],
   groupOffsets: () => [{ group: 'g"1', topic: 'orders', partition: 0, committedOffset: 20, lagRecords: 5 }],
   listeners: () => [
     { listener: 'PLAINTEXT', connectionCount: 3, connectionsCreated: 30, bytes: { incoming: 4, outgoing: 5 }, logins: null },

@@ -38,7 +38,7 @@ export function killInDelivery(context: FaultContext): void {
 }
 
 function isAt({ services }: SimNode, step: Step): boolean {
-  for (const [groupId, { state }] of services?.shares.partitions.all() ?? []) {
+  for (const [groupId, { state }] of services?.features.shares.partitions.all() ?? []) {
     if (groupId !== shareGroup) continue;
     if (state === null) return step === 'loading';
     if (step === 'locked' && state.runs.some(({ memberId }) => memberId !== null)) return true;

@@ -1,6 +1,6 @@
 /**
  * The description of a metric family, whose samples are read when /metrics is scraped. Families of bounded size are registered
- * with prom-client (metric-registry.ts), and those that grow with topics, partitions or groups are streamed (text-format.ts).
+ * with prom-client (observability/metric-registry.ts), and those that grow with topics, partitions or groups are streamed.
  */
 import type { LatencyHistogram } from './latency-histogram.ts';
 
@@ -17,6 +17,13 @@ export interface Family<SampleLabels = Labels> {
   readonly type: 'gauge' | 'counter';
   /** Called lazily, when the page reaches this family. A family without samples is omitted. */
   readonly samples: () => Iterable<Sample<SampleLabels>>;
+}
+
+/** A feature's metrics at the time of one scrape. */
+export interface FeatureMetrics {
+  readonly bounded?: readonly Family[];
+  /** The families with a series for each topic, partition or group. */
+  readonly streamed?: readonly Family[];
 }
 
 export interface HistogramFamily {
