@@ -139,7 +139,7 @@ if [ "$level_before" = 0 ]; then
   fi
   [ "$(level transaction.version)" = 0 ] ||
     fail "unexpected transaction.version: $(level transaction.version)"
-  grep -q 'needs the feature level' "$work/early" ||
+  grep -q 'requires feature level' "$work/early" ||
     fail "the transactional producer's error does not mention the feature level: $(cat "$work/early")"
   echo 'ok    transactional producers get an error that names the required feature level'
 fi
@@ -177,10 +177,10 @@ if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
   wait "${pids[3]}" || true
   start "$old" 3
   for _ in $(seq 150); do
-    if grep -q 'refused the registration' "$work/broker-3.log"; then break; fi
+    if grep -q 'rejected the registration' "$work/broker-3.log"; then break; fi
     sleep 0.2
   done
-  grep -q 'refused the registration of broker 3: UNSUPPORTED_VERSION' "$work/broker-3.log" ||
+  grep -q 'rejected the registration of broker 3: UNSUPPORTED_VERSION' "$work/broker-3.log" ||
     fail "a broker of $release was not rejected after the feature level was raised"
   kill -9 "${pids[3]}"
   wait "${pids[3]}" 2> /dev/null || true
