@@ -27,7 +27,7 @@ import { retriableProduceErrors } from '../share/dead-letter-writer.ts';
 import type { CopyTask } from '../share/record-copier.ts';
 import { findTarget, type Target } from './delivery-targets.ts';
 import { userOf } from './schedule-budget.ts';
-import type { ScheduleLeaderOptions } from './schedule-leader.ts';
+import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { PendingRecords } from './pending-records.ts';
 
 interface Producer {

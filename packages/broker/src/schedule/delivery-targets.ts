@@ -4,8 +4,7 @@
 import { isInternalTopic } from '@jackdaw/metadata';
 import type { RouteName } from '@jackdaw/schedule';
 import { resolveDeadLetterPartition } from '../share/dead-letter-target.ts';
-import type { ScheduleLeaderOptions } from './schedule-leader.ts';
-import type { SchedulingBroker } from './scheduling-broker.ts';
+import type { ScheduleLeaderOptions, SchedulingBroker } from './scheduling-broker.ts';
 
 export interface Target {
   readonly kind: 'found';

@@ -5,7 +5,7 @@ import type { Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchSizeInBytes, eachBatch, isControlBatch, RecordCursor } from '@jackdaw/protocol';
 import { copyRecord, sizeOf, type StoredRecord } from '@jackdaw/schedule';
 import { maxCopiedRecordBytes, maxDecompressedBytesPerTask } from '../share/record-copier.ts';
-import type { ScheduleLeaderOptions } from './schedule-leader.ts';
+import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { memoryOf } from './record-cache.ts';
 
 /** The maximum size of the records in one round. */

@@ -6,16 +6,12 @@ import { Slices, type Offset, type Timer } from '@jackdaw/base';
 import { batchBaseOffset, batchRecordsCount } from '@jackdaw/protocol';
 import { notesBefore, SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
 import { whenCommitted } from '../coordinators/state-log.ts';
-import type { Leadership, LeaderTask } from '../features/leader-tasks.ts';
+import type { LeaderTask } from '../features/leader-tasks.ts';
 import { sleep } from '../time/sleep.ts';
 import { DeliveryRounds } from './delivery-rounds.ts';
 import type { ScheduleBudget } from './schedule-budget.ts';
-import type { SchedulingBroker } from './scheduling-broker.ts';
+import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { WaitingRecords } from './waiting-records.ts';
-
-export interface ScheduleLeaderOptions extends Leadership {
-  readonly broker: SchedulingBroker;
-}
 
 export interface ScheduleStats {
   readonly waitingRecords: number;

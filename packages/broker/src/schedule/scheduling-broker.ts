@@ -3,6 +3,7 @@ import type { Clock, EventLoop, Timers } from '@jackdaw/base';
 import type { ConfigView, MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { Writer } from '@jackdaw/schedule';
+import type { Leadership } from '../features/leader-tasks.ts';
 import type { PeerClient } from '../peers/peer-client.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { RecordCopier } from '../share/record-copier.ts';
@@ -26,4 +27,9 @@ export interface SchedulingBroker extends EventLoop {
   /** Called with the reason when delivery of the topic's due records is blocked. */
   readonly onBlocked: (topic: string, reason: string) => void;
   readonly onError: (topic: string, error: unknown) => void;
+}
+
+/** A schedule partition in one leader epoch. */
+export interface ScheduleLeaderOptions extends Leadership {
+  readonly broker: SchedulingBroker;
 }

@@ -7,7 +7,7 @@ import type { Offset } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { attemptOf, encodeDecision, type SchedulePartition, type StoredRecord, type WaitingRecord } from '@jackdaw/schedule';
 import { sleep } from '../time/sleep.ts';
-import type { ScheduleLeaderOptions } from './schedule-leader.ts';
+import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { PendingRecords, type ReadRecords } from './pending-records.ts';
 
 export interface ListedRecord extends WaitingRecord {
