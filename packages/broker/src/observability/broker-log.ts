@@ -363,7 +363,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
   onStall({ work, source, heldMs, ...parts }: Stall): void {
     const { computingMs, garbageMs, diskMs, waitingMs } = parts;
     const [ms, computing, garbage, disk, waiting] = [heldMs, computingMs, garbageMs, diskMs, waitingMs].map(Math.round);
-    const fields = { work, source, ms, computing, garbage, disk, waiting };
+    const fields = { work, ...(source !== undefined && { source }), ms, computing, garbage, disk, waiting };
     const line = `event loop blocked for ${ms} ms by ${work}`;
     const isNoticed = heldMs >= noticedStallMs && this.#shouldLog(`stall ${work}`);
     this.#loggers.of('eventLoop')[isNoticed ? 'warn' : 'debug'](fields, line);
