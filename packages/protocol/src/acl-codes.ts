@@ -64,7 +64,7 @@ export const operationsOfResource: ReadonlyMap<number, readonly number[]> = new 
 
 /** An authorization error, with Kafka's exact message because tools match on it. */
 export interface AuthorizationError {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string;
 }
 

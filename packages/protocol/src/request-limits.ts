@@ -1,6 +1,7 @@
 /**
  * Errors for messages that are well formed but too large to handle, and the response that reports one.
  */
+import type { ErrorCode } from './error-codes.ts';
 import { defaultOf } from './plan.ts';
 import type { MessageSchema } from './schema.ts';
 
@@ -42,7 +43,7 @@ function weightOfName({ length }: string): number {
 export function errorOnlyResponse(
   { shape }: MessageSchema,
   version: number,
-  error: { readonly errorCode: number; readonly errorMessage: string },
+  error: { readonly errorCode: ErrorCode; readonly errorMessage: string },
 ): unknown {
   const versions = shape.fields.find(([name]) => name === 'errorCode')?.[1].versions;
   if (versions === undefined || version < versions[0] || version > versions[1]) return null;

@@ -7,6 +7,7 @@
  */
 import { assert, sometimes } from '@jackdaw/base';
 import type { Offset } from '@jackdaw/base';
+import type { ErrorCode } from '@jackdaw/protocol';
 
 export interface AppendWaiter {
   /** The high watermark that must be reached: last offset + 1. */
@@ -20,9 +21,9 @@ export interface AppendWaiter {
  */
 class Entry implements AppendWaiter {
   readonly requiredOffset: Offset;
-  complete: ((error: number) => void) | null;
+  complete: ((error: ErrorCode) => void) | null;
 
-  constructor(requiredOffset: Offset, complete: (error: number) => void) {
+  constructor(requiredOffset: Offset, complete: (error: ErrorCode) => void) {
     this.requiredOffset = requiredOffset;
     this.complete = complete;
   }
@@ -42,7 +43,7 @@ export class AppendWaiters {
   }
 
   /** Adds a waiter. `complete` is called once with a Kafka error code (0 on success), unless the waiter is cancelled first. */
-  add(requiredOffset: Offset, complete: (error: number) => void): AppendWaiter {
+  add(requiredOffset: Offset, complete: (error: ErrorCode) => void): AppendWaiter {
     const entry = new Entry(requiredOffset, complete);
     let index = this.#entries.length;
     while (index > this.#head && (this.#entries[index - 1] as Entry).requiredOffset > requiredOffset) index--;
@@ -54,7 +55,7 @@ export class AppendWaiters {
     return entry;
   }
 
-  releaseUpTo(highWatermark: Offset, error: number): void {
+  releaseUpTo(highWatermark: Offset, error: ErrorCode): void {
     while (this.#head < this.#entries.length) {
       const entry = this.#entries[this.#head] as Entry;
       if (entry.requiredOffset > highWatermark) break;
@@ -79,7 +80,7 @@ export class AppendWaiters {
     others.#head = 0;
   }
 
-  failAll(error: number): void {
+  failAll(error: ErrorCode): void {
     const entries = this.#entries.slice(this.#head);
     this.#entries = [];
     this.#head = 0;
@@ -87,7 +88,7 @@ export class AppendWaiters {
   }
 }
 
-function finish(entry: Entry, error: number): void {
+function finish(entry: Entry, error: ErrorCode): void {
   const complete = entry.complete;
   entry.complete = null;
   complete?.(error);

@@ -60,7 +60,7 @@ export type FetchStartResult =
   | { readonly kind: 'accepted' }
   /** The logs diverge before `fetchOffset`. The follower truncates according to `epochEnd` and tries again (A2). */
   | { readonly kind: 'diverging'; readonly epochEnd: EpochEndOffset }
-  | { readonly kind: 'error'; readonly error: number };
+  | { readonly kind: 'error'; readonly error: ErrorCode };
 
 /** A proposed ISR, which is sent to the controller in AlterPartition with both epochs (A15). */
 export interface IsrProposal {
@@ -92,7 +92,7 @@ export class PartitionLeader {
   /** The log end offset at which the partition became idle with a full ISR. Null while periodic ISR checks are needed. */
   #settledEndOffset: Offset | null = null;
   /** The error with which leadership ended, or null while it lasts. Once it is set, no state advances. */
-  #resignedWith: number | null = null;
+  #resignedWith: ErrorCode | null = null;
   /** Null if the topic has no delivery delay. */
   #delivery: DelayedDelivery | null = null;
 
@@ -195,7 +195,7 @@ export class PartitionLeader {
   }
 
   /** Returns 0 if a produce request with these acks may append now, and a Kafka error code otherwise (A13). */
-  checkAppend(acks: number): number {
+  checkAppend(acks: number): ErrorCode {
     if (this.#resignedWith !== null) return this.#resignedWith;
     if (this.#config.mayAppend?.() === false) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     if (acks === -1 && this.isUnderMinIsr) sometimes('replication: acks=all refused because the ISR is too small');
@@ -206,7 +206,7 @@ export class PartitionLeader {
    * Calls `complete` exactly once: with 0 when every in-sync replica has the records below `requiredOffset`, or with an error
    * code. Returns null if `complete` was called synchronously.
    */
-  whenReplicated(requiredOffset: Offset, complete: (error: number) => void): AppendWaiter | null {
+  whenReplicated(requiredOffset: Offset, complete: (error: ErrorCode) => void): AppendWaiter | null {
     if (this.#resignedWith !== null) {
       sometimes('replication: wait asked of a leader that has resigned');
       complete(this.#resignedWith);
@@ -223,7 +223,7 @@ export class PartitionLeader {
    * Like `whenReplicated`, for coordinators. An ISR below the minimum does not fail the wait, because the record stays in the
    * log and may still be committed. Only the loss of leadership does.
    */
-  whenCommitted(requiredOffset: Offset, complete: (error: number) => void): AppendWaiter | null {
+  whenCommitted(requiredOffset: Offset, complete: (error: ErrorCode) => void): AppendWaiter | null {
     const known = this.#resignedWith ?? (requiredOffset <= this.#highWatermark ? ErrorCode.NONE : null);
     if (known === null) return this.#commits.add(requiredOffset, complete);
     complete(known);
@@ -316,7 +316,7 @@ export class PartitionLeader {
   }
 
   /** Validates a request's `currentLeaderEpoch`, where -1 means not specified. Returns 0 or a Kafka error code (A7). */
-  checkEpoch(currentLeaderEpoch: LeaderEpoch): number {
+  checkEpoch(currentLeaderEpoch: LeaderEpoch): ErrorCode {
     if (currentLeaderEpoch < 0 || currentLeaderEpoch === this.leaderEpoch) return ErrorCode.NONE;
     return currentLeaderEpoch < this.leaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH;
   }
@@ -379,7 +379,7 @@ export class PartitionLeader {
 
   /** Handles the AlterPartition response: the committed state, or an error code. */
   onAlterPartitionResponse(
-    response: { isr: readonly NodeId[]; partitionEpoch: number; leaderEpoch: LeaderEpoch } | { error: number },
+    response: { isr: readonly NodeId[]; partitionEpoch: number; leaderEpoch: LeaderEpoch } | { error: ErrorCode },
     nowMs: number,
   ): void {
     if ('error' in response) this.#onIsrError(response.error);
@@ -429,12 +429,12 @@ export class PartitionLeader {
   }
 
   /** Fails all waiting produce requests without giving up leadership. Their records may still be committed. */
-  failWaiting(error: number): void {
+  failWaiting(error: ErrorCode): void {
     this.#waiters.failAll(error);
   }
 
   /** Ends leadership for this epoch. Current and future waits fail with `error` (A22). */
-  resign(error: number = ErrorCode.NOT_LEADER_OR_FOLLOWER): void {
+  resign(error: ErrorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER): void {
     if (this.#waiters.size > 0) sometimes('replication: leader resigned while producers waited');
     this.#resignedWith ??= error;
     this.#waiters.failAll(error);
@@ -472,7 +472,7 @@ export class PartitionLeader {
     this.#commits.releaseUpTo(this.#highWatermark, ErrorCode.NONE);
   }
 
-  #onIsrError(error: number): void {
+  #onIsrError(error: ErrorCode): void {
     switch (error) {
       case ErrorCode.INELIGIBLE_REPLICA:
       case ErrorCode.OPERATION_NOT_ATTEMPTED:
@@ -500,7 +500,7 @@ export class PartitionLeader {
     else this.maybeAdvanceHighWatermark(nowMs);
   }
 
-  #releaseError(): number {
+  #releaseError(): ErrorCode {
     return this.isUnderMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode.NONE;
   }
 

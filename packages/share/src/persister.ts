@@ -4,6 +4,8 @@
  * The leader reads the state on the first fetch, and persists each acknowledgement before it responds to the member.
  */
 
+import type { ErrorCode } from '@jackdaw/protocol';
+
 export interface SharePartitionKey {
   readonly groupId: string;
   readonly topicId: string;
@@ -24,17 +26,14 @@ export interface ShareState {
   readonly batches: readonly StateBatch[];
 }
 
-/** An error code from the share coordinator's response. It is not an `ErrorCode`, because a newer broker may send others. */
-type ResponseErrorCode = number;
-
 /**
  * Reads and writes share partition state at the responsible coordinator. Retriable errors are retried internally, and other
  * failures are returned as Kafka error codes.
  */
 export interface SharePersister {
-  read(key: SharePartitionKey, leaderEpoch: number): Promise<ShareState | ResponseErrorCode>;
+  read(key: SharePartitionKey, leaderEpoch: number): Promise<ShareState | ErrorCode>;
   write(
     key: SharePartitionKey,
     state: ShareState & { readonly leaderEpoch: number; readonly deliveryCompleteCount: number },
-  ): Promise<ResponseErrorCode>;
+  ): Promise<ErrorCode>;
 }

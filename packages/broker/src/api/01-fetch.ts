@@ -290,7 +290,7 @@ function recordMetrics(broker: BrokerServices, requested: FetchPartition, read: 
   if (read.errorCode !== ErrorCode.NONE) traffic.failedFetchRequests++;
 }
 
-function errorsFor(request: FetchRequest, errorCode: number, version: number): FetchResponseDraft['responses'] {
+function errorsFor(request: FetchRequest, errorCode: ErrorCode, version: number): FetchResponseDraft['responses'] {
   return request.topics.map(({ topic, topicId, partitions }) => ({
     topic,
     topicId,

@@ -134,9 +134,9 @@ function offsetOf(
   const isKnownTimestamp = timestamp >= timestamps.earliestPendingUpload && version >= (firstVersions.get(timestamp) ?? 0);
   if (!isKnownTimestamp) return failed(partitionIndex, ErrorCode.UNSUPPORTED_VERSION);
   const topic = findTopic(broker.image(), { name, id: '' });
-  if (typeof topic === 'number') return failed(partitionIndex, topic);
+  if (isError(topic)) return failed(partitionIndex, topic);
   const leaderPartition = findLeaderPartitionInEpoch(broker, topic, { partition: partitionIndex, currentLeaderEpoch });
-  if (typeof leaderPartition === 'number') return failed(partitionIndex, leaderPartition);
+  if (isError(leaderPartition)) return failed(partitionIndex, leaderPartition);
   const error = authorizeDelayedRead(delayedReader, leaderPartition.replica);
   if (error !== ErrorCode.NONE) return failed(partitionIndex, error);
   const notReady = version >= offsetNotAvailableVersion ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
@@ -185,6 +185,6 @@ function lookUp(
   return (hasHidden ? reader.lastAppendTimeOffset(leader, endOffset()) : reader.maxTimestampOffset(leader)).then(resultOf);
 }
 
-function failed(partitionIndex: number, errorCode: number): Result {
+function failed(partitionIndex: number, errorCode: ErrorCode): Result {
   return { partitionIndex, errorCode, timestamp: -1, offset: -1, leaderEpoch: -1 };
 }

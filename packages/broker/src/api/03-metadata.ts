@@ -44,7 +44,7 @@ export const metadataHandler = defineHandler({
   errorResponse: (request, { errorCode }) => rejectAll(request, errorCode),
 });
 
-function rejectAll(request: MetadataRequest, errorCode: number): MetadataResponseDraft {
+function rejectAll(request: MetadataRequest, errorCode: ErrorCode): MetadataResponseDraft {
   // Not every version can encode a null name, so write '' as Kafka does.
   const topics = (request.topics ?? []).map(({ name, topicId }) => topicError({ name: name ?? '', topicId, errorCode }));
   return { throttleTimeMs: 0, brokers: [], topics, errorCode };
@@ -153,7 +153,7 @@ function describeOrFail(image: MetadataImage, name: string, describe: Descriptio
   return topicError({ name, topicId: zeroUuid, errorCode });
 }
 
-function topicError({ name, topicId, errorCode }: { name: string | null; topicId: string; errorCode: number }): TopicResponse {
+function topicError({ name, topicId, errorCode }: { name: string | null; topicId: string; errorCode: ErrorCode }): TopicResponse {
   return { errorCode, name, topicId, isInternal: name !== null && isInternalTopic(name), partitions: [] };
 }
 

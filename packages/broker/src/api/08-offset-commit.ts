@@ -5,7 +5,7 @@
  * The coordinator shard validates the topics and the member (`@jackdaw/coordinator`). The group id may be empty, for old
  * consumers that only store offsets. The response has no top-level error code, so errors are reported per partition.
  */
-import { apis } from '@jackdaw/protocol';
+import { apis, isError, type ErrorCode } from '@jackdaw/protocol';
 import type { OffsetCommitRequest, OffsetCommitResponseDraft } from '@jackdaw/protocol';
 import type { RequestContext } from '@jackdaw/coordinator';
 import { to } from '../security/access-guard.ts';
@@ -46,11 +46,11 @@ function commit(
   context: RequestContext,
 ): OffsetCommitResponseDraft | Promise<OffsetCommitResponseDraft> {
   const shard = broker.groups.shardOf(request.groupId);
-  if (typeof shard === 'number') return offsetCommitError(request, shard);
+  if (isError(shard)) return offsetCommitError(request, shard);
   return new Promise<OffsetCommitResponseDraft>((resolve) => shard.offsetCommit(request, context, resolve));
 }
 
-function offsetCommitError(request: OffsetCommitRequest, errorCode: number): OffsetCommitResponseDraft {
+function offsetCommitError(request: OffsetCommitRequest, errorCode: ErrorCode): OffsetCommitResponseDraft {
   const topics = request.topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,

@@ -6,7 +6,7 @@
  */
 import { Slices } from '@jackdaw/base';
 import { offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
-import { apis, ErrorCode, type OffsetFetchResponse } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError, type OffsetFetchResponse } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { coordinatorContext } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
@@ -79,21 +79,21 @@ async function fetchAllowed(
 
 function fetchGroup(broker: BrokerServices, requested: OffsetFetchOfGroup, context: RequestContext): Promise<GroupResponse> {
   const shard = broker.groups.shardOf(requested.group.groupId);
-  if (typeof shard === 'number') {
+  if (isError(shard)) {
     const errorCode = shard === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : shard;
     return Promise.resolve(groupError(requested.group, errorCode, context.version));
   }
   return new Promise((resolve) => shard.offsetFetch(requested, coordinatorContext(broker, context), resolve));
 }
 
-function groupError({ groupId, topics }: OffsetFetchOfGroup['group'], errorCode: number, version: number): GroupResponse {
+function groupError({ groupId, topics }: OffsetFetchOfGroup['group'], errorCode: ErrorCode, version: number): GroupResponse {
   if (version >= groupErrorVersion) return { groupId, topics: [], errorCode };
   return { groupId, topics: unauthorizedTopics(topics ?? [], errorCode), errorCode: ErrorCode.NONE };
 }
 
 function unauthorizedTopics(
   topics: NonNullable<OffsetFetchOfGroup['group']['topics']>,
-  errorCode: number,
+  errorCode: ErrorCode,
 ): GroupResponse['topics'] {
   const failed = { committedOffset: -1, committedLeaderEpoch: -1, metadata: '', errorCode };
   return topics.map(({ name, topicId, partitionIndexes }) => ({

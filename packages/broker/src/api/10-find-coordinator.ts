@@ -50,7 +50,7 @@ const findsCoordinator: Rule = {
 const shareKeyPattern = /^.*\S.*:[\w-]{22}:\d{1,10}$/s;
 
 interface Coordinator {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string | null;
   readonly nodeId: number;
   readonly host: string;
@@ -109,7 +109,7 @@ function coordinatorOf(
   return { errorCode: ErrorCode.NONE, errorMessage, nodeId, host, port };
 }
 
-function failed(errorCode: number, errorMessage: string = errorName(errorCode)): Coordinator {
+function failed(errorCode: ErrorCode, errorMessage: string = errorName(errorCode)): Coordinator {
   return { errorCode, errorMessage, nodeId: -1, host: '', port: -1 };
 }
 

@@ -4,7 +4,7 @@
  * This handler only routes the request to the coordinator shard (`@jackdaw/coordinator`). A broker that does not lead the
  * group's partition returns NOT_COORDINATOR.
  */
-import { apis, type JoinGroupResponseDraft } from '@jackdaw/protocol';
+import { apis, isError, type ErrorCode, type JoinGroupResponseDraft } from '@jackdaw/protocol';
 import { awaitGroupResponse, coordinatorContext, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
@@ -18,7 +18,7 @@ export const joinGroupHandler = defineHandler({
   access: ({ requires }) => requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
   handle: (broker, request, context) => {
     const shard = managedShardOf(broker, request.groupId);
-    if (typeof shard === 'number') return joinGroupError(shard, { memberId: request.memberId, version: context.version });
+    if (isError(shard)) return joinGroupError(shard, { memberId: request.memberId, version: context.version });
     const error = checkGroupGrowth(broker, context, { kind: 'join', request, clientId: context.clientId });
     if (error !== null) return joinGroupError(error.errorCode, { memberId: request.memberId, version: context.version });
     // Copy the metadata, because the group retains it and a view would keep the whole request buffer alive.
@@ -30,7 +30,10 @@ export const joinGroupHandler = defineHandler({
   errorResponse: (_request, { errorCode }, { version }) => joinGroupError(errorCode, { memberId: '', version }),
 });
 
-function joinGroupError(errorCode: number, { memberId, version }: { memberId: string; version: number }): JoinGroupResponseDraft {
+function joinGroupError(
+  errorCode: ErrorCode,
+  { memberId, version }: { memberId: string; version: number },
+): JoinGroupResponseDraft {
   const protocolName = version >= nullProtocolVersion ? null : '';
   return { errorCode, protocolName, leader: '', memberId, members: [] };
 }

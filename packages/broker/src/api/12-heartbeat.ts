@@ -3,7 +3,7 @@
  *
  * This handler only routes the request to the coordinator shard (`@jackdaw/coordinator`).
  */
-import { apis, type HeartbeatResponseDraft } from '@jackdaw/protocol';
+import { apis, isError, type HeartbeatResponseDraft } from '@jackdaw/protocol';
 import { coordinatorContext, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
@@ -13,7 +13,7 @@ export const heartbeatHandler = defineHandler({
   access: ({ requires }) => requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
   handle: (broker, request, context) => {
     const shard = managedShardOf(broker, request.groupId);
-    if (typeof shard === 'number') return { errorCode: shard };
+    if (isError(shard)) return { errorCode: shard };
     return new Promise<HeartbeatResponseDraft>((resolve) => {
       shard.heartbeat(request, coordinatorContext(broker, context), resolve);
     });

@@ -4,7 +4,7 @@
  *
  * This handler only routes the request to the coordinator shard (`@jackdaw/coordinator`).
  */
-import { apis, type LeaveGroupResponseDraft } from '@jackdaw/protocol';
+import { apis, isError, type LeaveGroupResponseDraft } from '@jackdaw/protocol';
 import { coordinatorContext, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
@@ -14,7 +14,7 @@ export const leaveGroupHandler = defineHandler({
   access: ({ requires }) => requires(to('READ', 'GROUP'), ({ groupId }) => groupId),
   handle: (broker, request, context) => {
     const shard = managedShardOf(broker, request.groupId);
-    if (typeof shard === 'number') return { errorCode: shard };
+    if (isError(shard)) return { errorCode: shard };
     return new Promise<LeaveGroupResponseDraft>((resolve) => {
       shard.leaveGroup(request, coordinatorContext(broker, context), resolve);
     });

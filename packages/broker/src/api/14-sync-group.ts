@@ -4,7 +4,7 @@
  * From v5, the request must name the group's protocol. As in Kafka, INCONSISTENT_GROUP_PROTOCOL is returned before any other
  * check if it does not. The coordinator shard does the rest (`@jackdaw/coordinator`).
  */
-import { apis, ErrorCode, type SyncGroupResponseDraft } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError, type SyncGroupResponseDraft } from '@jackdaw/protocol';
 import { awaitGroupResponse, coordinatorContext, managedShardOf } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
@@ -19,7 +19,7 @@ export const syncGroupHandler = defineHandler({
     const isProtocolMissing = request.protocolType === null || request.protocolName === null;
     if (context.version >= protocolVersion && isProtocolMissing) return syncGroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     const shard = managedShardOf(broker, request.groupId);
-    if (typeof shard === 'number') return syncGroupError(shard);
+    if (isError(shard)) return syncGroupError(shard);
     const error = checkGroupGrowth(broker, context, { kind: 'sync', request });
     if (error !== null) return syncGroupError(error.errorCode);
     // Copy the assignments, because the group retains them and a view would keep the whole request buffer alive.
@@ -34,6 +34,6 @@ export const syncGroupHandler = defineHandler({
   errorResponse: (_request, { errorCode }) => syncGroupError(errorCode),
 });
 
-function syncGroupError(errorCode: number): SyncGroupResponseDraft {
+function syncGroupError(errorCode: ErrorCode): SyncGroupResponseDraft {
   return { errorCode, assignment: new Uint8Array(0) };
 }

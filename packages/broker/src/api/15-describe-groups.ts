@@ -5,7 +5,7 @@
  * "Dead", and from v6 with GROUP_ID_NOT_FOUND (KIP-1043).
  */
 import type { RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
-import { apis, type DescribeGroupsRequest, type DescribeGroupsResponseDraft, ErrorCode } from '@jackdaw/protocol';
+import { apis, isError, type DescribeGroupsRequest, type DescribeGroupsResponseDraft, ErrorCode } from '@jackdaw/protocol';
 import { groupOperations } from './authorized-operations.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { coordinatorContext, groupsByShard } from './group-requests.ts';
@@ -50,10 +50,10 @@ export function describeGroupsForBroker(
 function describe(broker: BrokerServices, { groups }: DescribeGroupsRequest, context: CoordinatorContext): Group[] {
   // Deduplicate the ids, because a group's description can be a thousand times larger than its id.
   return [...groupsByShard(broker, [...new Set(groups)])].flatMap(([shard, groupIds]): Group[] =>
-    typeof shard === 'number' ? groupIds.map((groupId) => groupError(groupId, shard)) : shard.describeGroups(groupIds, context),
+    isError(shard) ? groupIds.map((groupId) => groupError(groupId, shard)) : shard.describeGroups(groupIds, context),
   );
 }
 
-function groupError(groupId: string, errorCode: number): Group {
+function groupError(groupId: string, errorCode: ErrorCode): Group {
   return { groupId, errorCode, groupState: '', protocolType: '', protocolData: '', members: [] };
 }

@@ -114,7 +114,7 @@ function withoutHiddenConfigs(topic: CreatedTopic, access: AccessGuard): Created
   return { ...topic, topicConfigErrorCode, numPartitions: -1, replicationFactor: -1, configs: [] };
 }
 
-function failed(name: string, errorCode: number, errorMessage: string) {
+function failed(name: string, errorCode: ErrorCode, errorMessage: string) {
   return {
     name,
     topicId: zeroUuid,

@@ -8,6 +8,8 @@ import type { MetadataImage } from '@jackdaw/metadata';
 import {
   apis,
   clusterResourceName,
+  isError,
+  toErrorCode,
   type DeleteTopicsRequest,
   ErrorCode,
   authorizationErrorFor,
@@ -26,7 +28,7 @@ const deleteInCluster = to('DELETE', 'CLUSTER');
 const describeTopic = to('DESCRIBE', 'TOPIC');
 
 type Targets = DeleteTopicsRequest['topics'];
-type RejectedTarget = Targets[number] & { readonly errorCode: number; readonly errorMessage?: string };
+type RejectedTarget = Targets[number] & { readonly errorCode: ErrorCode; readonly errorMessage?: string };
 
 /** Clients understand TOPIC_DELETION_DISABLED from this version on. */
 const deletionDisabledVersion = 3;
@@ -51,7 +53,7 @@ export const deleteTopicsHandler = defineHandler({
     const responses = response.responses.map((topic) =>
       topic.errorCode === ErrorCode.NONE && broker.image().topicsById.has(topic.topicId)
         ? { ...topic, errorCode: ErrorCode.REQUEST_TIMED_OUT }
-        : { ...topic, errorCode: knownError(topic.errorCode, version) },
+        : { ...topic, errorCode: knownError(toErrorCode(topic.errorCode), version) },
     );
     return { throttleTimeMs: quotaResult.throttleTimeMs(), responses: [...responses, ...rejected] };
   },
@@ -68,7 +70,7 @@ function targetsOf(request: DeleteTopicsRequest): DeleteTopicsRequest['topics'] 
 function partitionsOf(broker: BrokerServices): (target: Targets[number]) => number {
   return ({ name, topicId }) => {
     const topic = findTopic(broker.image(), { name: name ?? '', id: topicId });
-    return typeof topic === 'number' ? 0 : topic.partitions.size;
+    return isError(topic) ? 0 : topic.partitions.size;
   };
 }
 
@@ -95,7 +97,7 @@ function permitted(
   return { allowed, rejected };
 }
 
-function knownError(errorCode: number, version: number): number {
+function knownError(errorCode: ErrorCode, version: number): ErrorCode {
   const isUnknown = errorCode === ErrorCode.TOPIC_DELETION_DISABLED && version < deletionDisabledVersion;
   return isUnknown ? ErrorCode.INVALID_REQUEST : errorCode;
 }

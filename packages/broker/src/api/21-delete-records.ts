@@ -10,7 +10,7 @@
  * Internal topics are rejected. So are compact-only topics and mirrored topics (POLICY_VIOLATION).
  */
 import { isInternalTopic } from '@jackdaw/metadata';
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { DeleteRecordsRequest, DeleteRecordsResponseDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { naming } from './access-rules.ts';
@@ -67,11 +67,11 @@ interface Deletion {
 
 function deleteBefore(broker: BrokerServices, name: string, { partitionIndex, offset }: RequestedPartition): Deletion | Result {
   const topic = findTopic(broker.image(), { name, id: '' });
-  if (typeof topic === 'number') return failed(partitionIndex, topic);
+  if (isError(topic)) return failed(partitionIndex, topic);
   if (!topic.partitions.has(partitionIndex)) return failed(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   if (isInternalTopic(name)) return failed(partitionIndex, ErrorCode.INVALID_TOPIC_EXCEPTION);
   const leaderPartition = findLeaderPartition(broker, topic, partitionIndex);
-  if (typeof leaderPartition === 'number') return failed(partitionIndex, leaderPartition);
+  if (isError(leaderPartition)) return failed(partitionIndex, leaderPartition);
   const { isDeleting, isCompacting, mirrored } = broker.topicConfigs.of(name);
   if ((isCompacting && !isDeleting) || mirrored !== null) return failed(partitionIndex, ErrorCode.POLICY_VIOLATION);
   const startOffset = offset === highWatermarkOffset ? (leaderPartition.replica.bounds.visibleEndOffset ?? -1) : offset;
@@ -106,6 +106,6 @@ function lowWatermarkOf(broker: BrokerServices, { leader, replica }: LeaderParti
     .reduce((lowest, id) => Math.min(lowest, leader.follower(id)?.logStartOffset ?? -1), replica.bounds.durableStartOffset);
 }
 
-function failed(partitionIndex: number, errorCode: number): Result {
+function failed(partitionIndex: number, errorCode: ErrorCode): Result {
   return { partitionIndex, lowWatermark: -1, errorCode };
 }

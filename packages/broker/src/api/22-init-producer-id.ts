@@ -5,7 +5,7 @@
  * As in Kafka, a non-transactional producer that sends its current id and epoch gets a new pair, because no coordinator tracks
  * the old one.
  */
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { InitProducerIdRequest, InitProducerIdResponseDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
@@ -36,7 +36,7 @@ function initTransactions(
   const error = checkTransactionsEnabled(broker);
   if (error !== null) return failed(error.errorCode);
   const shard = broker.transactions.shardOf(transactionalId);
-  if (typeof shard === 'number') return failed(shard);
+  if (isError(shard)) return failed(shard);
   const growth = { kind: 'transaction', id: transactionalId, bytes: shard.growthOf(transactionalId, 0) } as const;
   if (broker.stateBudget.tryGrow(connection.owner, growth) !== null) return failed(ErrorCode.POLICY_VIOLATION);
   const expected = producerId === -1 ? null : { producerId, producerEpoch };
@@ -48,6 +48,6 @@ function initTransactions(
   });
 }
 
-function failed(errorCode: number): InitProducerIdResponseDraft {
+function failed(errorCode: ErrorCode): InitProducerIdResponseDraft {
   return { throttleTimeMs: 0, errorCode, producerId: -1, producerEpoch: -1 };
 }

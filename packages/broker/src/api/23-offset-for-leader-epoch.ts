@@ -4,7 +4,7 @@
  * An unknown epoch returns -1/-1. Consumers send replica id -1 or -2. A broker's replica id closes the connection, because
  * Jackdaw's brokers replicate over gRPC.
  */
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponseDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
@@ -42,9 +42,9 @@ export const offsetForLeaderEpochHandler = defineHandler({
 
 function epochEndOf(broker: BrokerServices, name: string, requested: RequestedPartition): Result {
   const topic = findTopic(broker.image(), { name, id: '' });
-  if (typeof topic === 'number') return failed(requested.partition, topic);
+  if (isError(topic)) return failed(requested.partition, topic);
   const leaderPartition = findLeaderPartitionInEpoch(broker, topic, requested);
-  if (typeof leaderPartition === 'number') return failed(requested.partition, leaderPartition);
+  if (isError(leaderPartition)) return failed(requested.partition, leaderPartition);
   return {
     errorCode: ErrorCode.NONE,
     partition: requested.partition,
@@ -52,6 +52,6 @@ function epochEndOf(broker: BrokerServices, name: string, requested: RequestedPa
   };
 }
 
-function failed(partition: number, errorCode: number): Result {
+function failed(partition: number, errorCode: ErrorCode): Result {
   return { errorCode, partition, leaderEpoch: -1, endOffset: -1 };
 }

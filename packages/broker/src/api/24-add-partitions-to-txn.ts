@@ -3,7 +3,13 @@
  * verify several transactions before they append (KIP-890).
  */
 import type { TopicPartition } from '@jackdaw/coordinator';
-import { ErrorCode, type AddPartitionsToTxnRequest, type AddPartitionsToTxnResponseDraft, apis } from '@jackdaw/protocol';
+import {
+  ErrorCode,
+  isError,
+  type AddPartitionsToTxnRequest,
+  type AddPartitionsToTxnResponseDraft,
+  apis,
+} from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { defineHandler } from './handler.ts';
 import { addsPartitionsToTransaction } from './transaction-access.ts';
@@ -54,7 +60,7 @@ export async function addPartitionsToTransactions(
 
 function hasMemoryFor(broker: BrokerServices, { transactionalId: id, topics }: Transaction, owner: string): boolean {
   const shard = broker.transactions.shardOf(id);
-  if (typeof shard === 'number') return true;
+  if (isError(shard)) return true;
   const bytes = shard.growthOf(
     id,
     topics.reduce((sum, { partitions }) => sum + partitions.length, 0),
@@ -66,9 +72,9 @@ function add(
   broker: BrokerServices,
   { transactionalId, producerId, producerEpoch, verifyOnly: isVerifyOnly }: Transaction,
   partitions: readonly TopicPartition[],
-): Promise<readonly number[]> | readonly number[] {
+): Promise<readonly ErrorCode[]> | readonly ErrorCode[] {
   const shard = broker.transactions.shardOf(transactionalId);
-  if (typeof shard === 'number') return partitions.map(() => shard);
+  if (isError(shard)) return partitions.map(() => shard);
   const request = { transactionalId, producerId, producerEpoch, partitions, isVerifyOnly };
   return new Promise((resolve) => shard.addPartitions(request, broker.transactions.now(), resolve));
 }

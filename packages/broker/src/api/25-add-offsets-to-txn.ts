@@ -1,7 +1,7 @@
 /**
  * AddOffsetsToTxn v0–4: adds the group's `__consumer_offsets` partition to a transaction.
  */
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { AddOffsetsToTxnResponseDraft } from '@jackdaw/protocol';
 import { offsetsTopic } from '../groups/group-service.ts';
 import { to } from '../security/access-guard.ts';
@@ -19,14 +19,14 @@ export const addOffsetsToTxnHandler = defineHandler({
     ),
   handle: async (broker, { transactionalId, producerId, producerEpoch, groupId }, { version }) => {
     const shard = broker.transactions.shardOf(transactionalId);
-    if (typeof shard === 'number') return toResponse(shard);
+    if (isError(shard)) return toResponse(shard);
     // The offsets topic does not exist yet if no client has looked up a group coordinator.
     if (broker.groups.partitionOf(groupId) === null) await broker.topicCreation.create([offsetsTopic]);
     const partition = broker.groups.partitionOf(groupId);
     if (partition === null) return toResponse(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     const partitions = [{ topic: offsetsTopic, partition }];
     const request = { transactionalId, producerId, producerEpoch, partitions, isVerifyOnly: false };
-    const errors = await new Promise<readonly number[]>((resolve) => {
+    const errors = await new Promise<readonly ErrorCode[]>((resolve) => {
       shard.addPartitions(request, broker.transactions.now(), resolve);
     });
     return toResponse(fencedFor(errors[0] ?? ErrorCode.NONE, { version, firstVersion: firstVersionWithFenced }));
@@ -34,6 +34,6 @@ export const addOffsetsToTxnHandler = defineHandler({
   errorResponse: (_request, { errorCode }) => toResponse(errorCode),
 });
 
-function toResponse(errorCode: number): AddOffsetsToTxnResponseDraft {
+function toResponse(errorCode: ErrorCode): AddOffsetsToTxnResponseDraft {
   return { throttleTimeMs: 0, errorCode };
 }

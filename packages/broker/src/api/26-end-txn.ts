@@ -1,7 +1,7 @@
 /**
  * EndTxn v0–5: commits or aborts a transaction. v5 returns the producer id and epoch for the next transaction (KIP-890).
  */
-import { apis } from '@jackdaw/protocol';
+import { apis, isError, type ErrorCode } from '@jackdaw/protocol';
 import type { EndTxnResponseDraft } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
@@ -16,7 +16,7 @@ export const endTxnHandler = defineHandler({
   access: ({ requires }) => requires(to('WRITE', 'TRANSACTIONAL_ID'), ({ transactionalId }) => transactionalId),
   handle: (broker, { transactionalId, producerId, producerEpoch, committed: isCommit }, context) => {
     const shard = broker.transactions.shardOf(transactionalId);
-    if (typeof shard === 'number') return failed(shard);
+    if (isError(shard)) return failed(shard);
     const version = context.version >= firstVersionWithEpochBump ? 2 : 0;
     const request = { transactionalId, producerId, producerEpoch, isCommit, version };
     return new Promise<EndTxnResponseDraft>((resolve) => {
@@ -29,6 +29,6 @@ export const endTxnHandler = defineHandler({
   errorResponse: (_request, { errorCode }) => failed(errorCode),
 });
 
-function failed(errorCode: number): EndTxnResponseDraft {
+function failed(errorCode: ErrorCode): EndTxnResponseDraft {
   return { throttleTimeMs: 0, errorCode, producerId: -1, producerEpoch: -1 };
 }

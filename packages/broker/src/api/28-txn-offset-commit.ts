@@ -4,7 +4,7 @@
  * A transaction's first commit to a `__consumer_offsets` partition is verified like any other first batch. From v5, the broker
  * also adds the partition to the transaction (KIP-890).
  */
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError, toErrorCode } from '@jackdaw/protocol';
 import type { TxnOffsetCommitRequest, TxnOffsetCommitResponseDraft } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { offsetsTopic } from '../groups/group-service.ts';
@@ -36,13 +36,13 @@ export const txnOffsetCommitHandler = defineHandler({
     const rejection = await maybeVerifyTransaction(broker, request, version);
     if (rejection !== ErrorCode.NONE) return offsetsError(request, errorFor(rejection, version));
     const shard = broker.groups.shardOf(request.groupId);
-    if (typeof shard === 'number') return offsetsError(request, errorFor(shard, version));
+    if (isError(shard)) return offsetsError(request, errorFor(shard, version));
     const overLimit = checkGroupGrowth(broker, context, { kind: 'transactionalCommit', request });
     if (overLimit !== null) return offsetsError(request, overLimit.errorCode);
     return await new Promise<TxnOffsetCommitResponseDraft>((resolve) => {
       shard.transactionalCommit(request, coordinatorContext(broker, context), (response) => {
         for (const { partitions } of response.topics) {
-          for (const partition of partitions) partition.errorCode = errorFor(partition.errorCode, version);
+          for (const partition of partitions) partition.errorCode = errorFor(toErrorCode(partition.errorCode), version);
         }
         resolve(response);
       });
@@ -55,7 +55,11 @@ export const txnOffsetCommitHandler = defineHandler({
  * Verifies that the offsets partition is in the transaction, or adds it, and returns an error code. The caller must append in
  * the same event-loop turn (C7).
  */
-async function maybeVerifyTransaction(broker: BrokerServices, request: TxnOffsetCommitRequest, version: number): Promise<number> {
+async function maybeVerifyTransaction(
+  broker: BrokerServices,
+  request: TxnOffsetCommitRequest,
+  version: number,
+): Promise<ErrorCode> {
   const { transactionalId, producerId, producerEpoch, groupId } = request;
   const partition = broker.groups.partitionOf(groupId);
   const producers = broker.groups.producersOf(groupId);
@@ -81,7 +85,7 @@ async function maybeVerifyTransaction(broker: BrokerServices, request: TxnOffset
   }
 }
 
-function errorFor(errorCode: number, version: number): number {
+function errorFor(errorCode: ErrorCode, version: number): ErrorCode {
   switch (errorCode) {
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
     case ErrorCode.CONCURRENT_TRANSACTIONS:
@@ -96,7 +100,7 @@ function errorFor(errorCode: number, version: number): number {
   }
 }
 
-function offsetsError({ topics }: TxnOffsetCommitRequest, errorCode: number): TxnOffsetCommitResponseDraft {
+function offsetsError({ topics }: TxnOffsetCommitRequest, errorCode: ErrorCode): TxnOffsetCommitResponseDraft {
   const results = topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,

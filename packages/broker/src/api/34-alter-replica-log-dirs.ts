@@ -7,7 +7,7 @@
  */
 import { resolve } from 'node:path';
 import { hasRoomForFuture, StorageError, type LogDirectory } from '@jackdaw/log';
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { cordonedPaths } from '../config/cordoned-log-dirs.ts';
 import { to } from '../security/access-guard.ts';
@@ -40,8 +40,8 @@ function replicasIn(dirs: readonly Dir[]): RequestedMove[] {
   );
 }
 
-function toResponse(outcomes: readonly (RequestedMove & { readonly errorCode: number })[]) {
-  const results = new Map<string, { partitionIndex: number; errorCode: number }[]>();
+function toResponse(outcomes: readonly (RequestedMove & { readonly errorCode: ErrorCode })[]) {
+  const results = new Map<string, { partitionIndex: number; errorCode: ErrorCode }[]>();
   for (const { name, index: partitionIndex, errorCode } of outcomes) {
     const ofTopic = results.get(name) ?? [];
     results.set(name, ofTopic);
@@ -50,9 +50,9 @@ function toResponse(outcomes: readonly (RequestedMove & { readonly errorCode: nu
   return { throttleTimeMs: 0, results: Array.from(results, ([topicName, partitions]) => ({ topicName, partitions })) };
 }
 
-async function alter(broker: BrokerServices, requested: RequestedMove): Promise<number> {
+async function alter(broker: BrokerServices, requested: RequestedMove): Promise<ErrorCode> {
   const directory = findDirectory(broker, requested);
-  if (typeof directory === 'number') return directory;
+  if (isError(directory)) return directory;
   const { logManager, directoryMoves } = broker;
   const { name, index } = requested;
   const topic = broker.image().topicByName(name);
@@ -74,7 +74,7 @@ async function alter(broker: BrokerServices, requested: RequestedMove): Promise<
   }
 }
 
-function findDirectory({ config, logManager }: BrokerServices, { path, name, index }: RequestedMove): LogDirectory | number {
+function findDirectory({ config, logManager }: BrokerServices, { path, name, index }: RequestedMove): LogDirectory | ErrorCode {
   if (!hasRoomForFuture(name, index)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
   const requested = resolve(path);
   if (!config.logDirs.includes(requested)) return ErrorCode.LOG_DIR_NOT_FOUND;

@@ -42,7 +42,7 @@ function ownerOf({ ownerPrincipalType, ownerPrincipalName }: CreateDelegationTok
 
 function noToken(
   request: CreateDelegationTokenRequest,
-  errorCode: number,
+  errorCode: ErrorCode,
   context: RequestContext,
 ): CreateDelegationTokenResponseDraft {
   const requester = partsOf(principalText(context.connection.principal));

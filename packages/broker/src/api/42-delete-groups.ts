@@ -3,7 +3,7 @@
  * only for Kafka Streams groups, which Jackdaw does not have.
  */
 import type { GroupShard } from '@jackdaw/coordinator';
-import { apis, type DeleteGroupsResponseDraft } from '@jackdaw/protocol';
+import { apis, isError, type DeleteGroupsResponseDraft, type ErrorCode } from '@jackdaw/protocol';
 import { coordinatorContext, groupsByShard } from './group-requests.ts';
 import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
@@ -25,7 +25,7 @@ export const deleteGroupsHandler = defineHandler({
       new Promise((resolve) => shard.deleteGroups(groupIds, now, resolve));
     const results = await Promise.all(
       [...groupsByShard(broker, new Set(request.groupsNames))].map(async ([shard, groupIds]) =>
-        typeof shard === 'number' ? groupErrors(groupIds, shard) : deleteOf(shard, groupIds),
+        isError(shard) ? groupErrors(groupIds, shard) : deleteOf(shard, groupIds),
       ),
     );
     return { throttleTimeMs: 0, results: results.flat() };
@@ -33,6 +33,6 @@ export const deleteGroupsHandler = defineHandler({
   errorResponse: (request, { errorCode }) => ({ throttleTimeMs: 0, results: groupErrors(request.groupsNames, errorCode) }),
 });
 
-function groupErrors(groupIds: readonly string[], errorCode: number): Result[] {
+function groupErrors(groupIds: readonly string[], errorCode: ErrorCode): Result[] {
   return groupIds.map((groupId) => ({ groupId, errorCode }));
 }

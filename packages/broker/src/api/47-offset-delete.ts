@@ -4,7 +4,7 @@
  * As in Kafka, unknown partitions are filtered out here. The coordinator shard decides which offsets may be deleted
  * (`@jackdaw/coordinator`). A group-level error is returned without partition results.
  */
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { OffsetDeleteRequest, OffsetDeleteResponse, OffsetDeleteResponseDraft } from '@jackdaw/protocol';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { coordinatorContext, managedShardOf } from './group-requests.ts';
@@ -25,7 +25,7 @@ export const offsetDeleteHandler = defineHandler({
     ),
   handle: (broker, request, context) => {
     const shard = managedShardOf(broker, request.groupId);
-    if (typeof shard === 'number') return offsetDeleteError(shard);
+    if (isError(shard)) return offsetDeleteError(shard);
     const { known, missing } = splitByExistence(broker.image(), request.topics, context.access);
     return new Promise<OffsetDeleteResponseDraft>((resolve) => {
       shard.offsetDelete({ ...request, topics: known }, coordinatorContext(broker, context), (response) => {
@@ -36,7 +36,7 @@ export const offsetDeleteHandler = defineHandler({
   errorResponse: (_request, { errorCode }) => offsetDeleteError(errorCode),
 });
 
-function offsetDeleteError(errorCode: number): OffsetDeleteResponseDraft {
+function offsetDeleteError(errorCode: ErrorCode): OffsetDeleteResponseDraft {
   return { errorCode, throttleTimeMs: 0, topics: [] };
 }
 

@@ -43,6 +43,6 @@ export const describeClusterHandler = defineHandler({
   errorResponse: (_request, { errorCode, errorMessage }) => failed(errorCode, errorMessage),
 });
 
-function failed(errorCode: number, errorMessage: string): DescribeClusterResponseDraft {
+function failed(errorCode: ErrorCode, errorMessage: string): DescribeClusterResponseDraft {
   return { throttleTimeMs: 0, errorCode, errorMessage, clusterId: '', brokers: [] };
 }

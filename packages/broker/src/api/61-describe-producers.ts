@@ -58,6 +58,6 @@ function noTopic(index: number): Result {
   return failed(index, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'This server does not host this topic-partition.');
 }
 
-function failed(partitionIndex: number, errorCode: number, errorMessage: string | null = null): Result {
+function failed(partitionIndex: number, errorCode: ErrorCode, errorMessage: string | null = null): Result {
   return { partitionIndex, errorCode, errorMessage, activeProducers: [] };
 }

@@ -2,7 +2,7 @@
  * DescribeTransactions v0: returns the state of transactional ids, each from its coordinator shard (KIP-664).
  */
 import { transactionError } from '@jackdaw/coordinator';
-import { apis, ErrorCode, toErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';
 import { naming } from './access-rules.ts';
 import { defineHandler } from './handler.ts';
@@ -23,13 +23,13 @@ export const describeTransactionsHandler = defineHandler({
     transactionStates: [...new Set(transactionalIds)].map((id) => {
       if (id === '') return transactionError(id, ErrorCode.INVALID_REQUEST);
       const shard = broker.transactions.shardOf(id);
-      if (typeof shard === 'number') return transactionError(id, toErrorCode(shard));
+      if (isError(shard)) return transactionError(id, shard);
       const state = shard.describe(id, broker.transactions.now());
       return { ...state, topics: state.topics.filter(({ topic }) => access.wouldAllow(describeTopic, topic)) };
     }),
   }),
   errorResponse: ({ transactionalIds }, { errorCode }) => ({
     throttleTimeMs: 0,
-    transactionStates: transactionalIds.map((id) => transactionError(id, toErrorCode(errorCode))),
+    transactionStates: transactionalIds.map((id) => transactionError(id, errorCode)),
   }),
 });

@@ -44,6 +44,6 @@ export const listTransactionsHandler = defineHandler({
   errorResponse: (_request, { errorCode }) => emptyResponse(errorCode),
 });
 
-function emptyResponse(errorCode: number): ListTransactionsResponseDraft {
+function emptyResponse(errorCode: ErrorCode): ListTransactionsResponseDraft {
   return { throttleTimeMs: 0, errorCode, unknownStateFilters: [], transactionStates: [] };
 }

@@ -6,7 +6,7 @@
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
 import type { GroupShard } from '@jackdaw/coordinator';
-import { apis, ErrorCode, authorizationErrorFor, type ConsumerGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
+import { apis, ErrorCode, authorizationErrorFor, isError, type ConsumerGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
 import { hasConsumerGroups } from '../groups/consumer-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { coordinatorContext } from './group-requests.ts';
@@ -32,7 +32,7 @@ export const consumerGroupHeartbeatHandler = defineHandler({
     const hidden = request.subscribedTopicNames?.filter((topic) => !access.allows(describeTopic, topic)) ?? [];
     if (hidden.length > 0) return heartbeatError(authorizationErrorFor(describeTopic.resourceType));
     const shard = broker.groups.shardOf(request.groupId);
-    if (typeof shard === 'number') return heartbeatError({ errorCode: shard });
+    if (isError(shard)) return heartbeatError({ errorCode: shard });
     const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
     if (error !== null) return heartbeatError(error);
     const mayRead = (topic: string): boolean => access.wouldAllow(describeTopic, topic);
@@ -60,7 +60,7 @@ function heartbeatError({
   errorCode,
   errorMessage = null,
 }: {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage?: string | null;
 }): ConsumerGroupHeartbeatResponseDraft {
   return { throttleTimeMs: 0, errorCode, errorMessage, memberEpoch: 0, heartbeatIntervalMs: 0 };

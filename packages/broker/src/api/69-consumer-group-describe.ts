@@ -1,7 +1,7 @@
 /**
  * ConsumerGroupDescribe v0–1: returns the state, members and assignments of KIP-848 consumer groups.
  */
-import { apis, type ConsumerGroupDescribeResponseDraft } from '@jackdaw/protocol';
+import { apis, type ConsumerGroupDescribeResponseDraft, type ErrorCode } from '@jackdaw/protocol';
 import { hasConsumerGroups } from '../groups/consumer-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { naming } from './access-rules.ts';
@@ -40,6 +40,6 @@ export const consumerGroupDescribeHandler = defineHandler({
   }),
 });
 
-function groupError(groupId: string, errorCode: number): Group {
+function groupError(groupId: string, errorCode: ErrorCode): Group {
   return { groupId, errorCode, groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] };
 }

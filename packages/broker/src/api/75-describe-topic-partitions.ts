@@ -154,7 +154,7 @@ function hiddenTopic(name: string): Topic {
   return { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, name, topicId: zeroUuid, isInternal: false, partitions: [] };
 }
 
-function failedAll(request: DescribeTopicPartitionsRequest, errorCode: number): DescribeTopicPartitionsResponseDraft {
+function failedAll(request: DescribeTopicPartitionsRequest, errorCode: ErrorCode): DescribeTopicPartitionsResponseDraft {
   const topics = request.topics.map(({ name }) => ({ errorCode, name, topicId: zeroUuid, partitions: [] }));
   return { throttleTimeMs: 0, topics };
 }

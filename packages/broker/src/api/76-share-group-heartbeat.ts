@@ -3,7 +3,7 @@
  *
  * The client needs DESCRIBE on every subscribed topic, or the whole request is rejected.
  */
-import { apis, ErrorCode, authorizationErrorFor, type ShareGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
+import { apis, ErrorCode, authorizationErrorFor, isError, type ShareGroupHeartbeatResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { describeTopic } from './described-groups.ts';
@@ -27,7 +27,7 @@ export const shareGroupHeartbeatHandler = defineHandler({
     if (request.subscribedTopicNames?.every(mayDescribe) === false)
       return heartbeatError(authorizationErrorFor(describeTopic.resourceType));
     const shard = broker.groups.shardOf(request.groupId);
-    if (typeof shard === 'number') return heartbeatError({ errorCode: shard });
+    if (isError(shard)) return heartbeatError({ errorCode: shard });
     const error = checkGroupGrowth(broker, context, { kind: 'heartbeat', request, clientId: context.clientId });
     if (error !== null) return heartbeatError(error);
     return new Promise<ShareGroupHeartbeatResponseDraft>((resolve) => {
@@ -38,7 +38,7 @@ export const shareGroupHeartbeatHandler = defineHandler({
 });
 
 interface HeartbeatFailure {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage?: string | null;
 }
 

@@ -1,7 +1,7 @@
 /**
  * ShareGroupDescribe v1: state, members and assignments of share groups.
  */
-import { apis, type ShareGroupDescribeResponseDraft } from '@jackdaw/protocol';
+import { apis, type ErrorCode, type ShareGroupDescribeResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
 import { naming } from './access-rules.ts';
@@ -36,6 +36,6 @@ export const shareGroupDescribeHandler = defineHandler({
   }),
 });
 
-function groupError(groupId: string, errorCode: number): Group {
+function groupError(groupId: string, errorCode: ErrorCode): Group {
   return { groupId, errorCode, groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] };
 }

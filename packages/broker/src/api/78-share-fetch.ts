@@ -5,7 +5,7 @@
  * renews locks (KIP-1222) or closes the session fetches no records.
  */
 import { maxMemberIdLength } from '@jackdaw/coordinator';
-import { apis, ErrorCode, type ShareFetchRequest, type ShareFetchResponseDraft } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError, type ShareFetchRequest, type ShareFetchResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { acknowledgeAll, type AcknowledgeResult } from '../share/acknowledge.ts';
 import { fetchRecords, type SharePartitionResult, type ShareFetchResult } from '../share/fetch-records.ts';
@@ -29,7 +29,7 @@ export const shareFetchHandler = defineHandler({
     const session = sessionOf(broker, request, context);
     if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED)
       return failed({ errorCode: session, errorMessage: limitMessage(broker) });
-    if (typeof session === 'number') return failed({ errorCode: session });
+    if (isError(session)) return failed({ errorCode: session });
     const acknowledgements = partitionsOf(request.topics).filter(({ batches }) => batches.length > 0);
     const mayRead = readableTopics(broker, context);
     const options = { session, mayRead, mayRenew: request.isRenewAck, loop: broker, owner: context.connection.owner };
@@ -52,7 +52,7 @@ function limitMessage({ features }: BrokerServices): string {
   return `${usage}; ${limits}. Close consumers, or subscribe to fewer topics.`;
 }
 
-function sessionOf(broker: BrokerServices, request: ShareFetchRequest, context: RequestContext): ShareSession | number {
+function sessionOf(broker: BrokerServices, request: ShareFetchRequest, context: RequestContext): ShareSession | ErrorCode {
   const { groupId, memberId, isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs, shareSessionEpoch: epoch } = request;
   if (groupId === null || memberId === null || memberId === '') return ErrorCode.INVALID_REQUEST;
   if (groupId.length > maxMemberIdLength || memberId.length > maxMemberIdLength) return ErrorCode.INVALID_REQUEST;
@@ -109,7 +109,7 @@ interface Outcome {
 
 /** Builds the response, merging the fetch result and the acknowledgement result of each partition. */
 function toResponse(broker: BrokerServices, { session, context, acknowledged, fetched }: Outcome): ShareFetchResponseDraft {
-  const parts = new Map<string, { read: SharePartitionResult; acknowledgeErrorCode: number }>();
+  const parts = new Map<string, { read: SharePartitionResult; acknowledgeErrorCode: ErrorCode }>();
   for (const read of fetched.partitions) parts.set(`${read.topicId}-${read.partition}`, { read, acknowledgeErrorCode: 0 });
   for (const { topicId, partition, errorCode: acknowledgeErrorCode } of acknowledged) {
     const key = `${topicId}-${partition}`;
@@ -141,7 +141,7 @@ function toResponse(broker: BrokerServices, { session, context, acknowledged, fe
   };
 }
 
-function failed(error: { readonly errorCode: number; readonly errorMessage?: string | null }): ShareFetchResponseDraft {
+function failed(error: { readonly errorCode: ErrorCode; readonly errorMessage?: string | null }): ShareFetchResponseDraft {
   const { errorCode, errorMessage = null } = error;
   return { throttleTimeMs: 0, errorCode, errorMessage, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
 }

@@ -4,7 +4,7 @@
  * Each partition gets its own result once the acknowledgements are persisted. The final epoch closes the session and releases
  * the member's remaining records.
  */
-import { apis, ErrorCode, type ShareAcknowledgeResponseDraft } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError, type ShareAcknowledgeResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { acknowledgeAll } from '../share/acknowledge.ts';
 import { finalEpoch } from '../share/share-sessions.ts';
@@ -25,7 +25,7 @@ export const shareAcknowledgeHandler = defineHandler({
     const isNamed = groupId !== null && memberId !== null && memberId !== '';
     if (!isNamed) return failed({ errorCode: ErrorCode.INVALID_REQUEST });
     const session = shares.sessions.forAcknowledge({ groupId, memberId, epoch }, context.connection.owner);
-    if (typeof session === 'number') return failed({ errorCode: session });
+    if (isError(session)) return failed({ errorCode: session });
     const mayRead = readableTopics(broker, context);
     const options = { session, mayRead, mayRenew, loop: broker, owner: context.connection.owner };
     const results = await acknowledgeAll(shares, partitionsOf(request.topics), options);
@@ -44,7 +44,7 @@ export const shareAcknowledgeHandler = defineHandler({
   errorResponse: (_request, error) => failed(error),
 });
 
-function failed(error: { readonly errorCode: number; readonly errorMessage?: string | null }): ShareAcknowledgeResponseDraft {
+function failed(error: { readonly errorCode: ErrorCode; readonly errorMessage?: string | null }): ShareAcknowledgeResponseDraft {
   const { errorCode, errorMessage = null } = error;
   return { throttleTimeMs: 0, errorCode, errorMessage, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
 }

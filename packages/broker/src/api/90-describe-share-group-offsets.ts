@@ -4,7 +4,7 @@
  * As in Kafka, the start offset is −1 if the group has no state for the partition or the state could not be read.
  */
 import { Slices } from '@jackdaw/base';
-import { apis, ErrorCode, errorName, authorizationErrorFor, zeroUuid } from '@jackdaw/protocol';
+import { apis, ErrorCode, errorName, authorizationErrorFor, isError, zeroUuid } from '@jackdaw/protocol';
 import type { DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
@@ -51,7 +51,7 @@ export const describeShareGroupOffsetsHandler = defineHandler({
   }),
 });
 
-function groupError(groupId: string, errorCode: number): Group {
+function groupError(groupId: string, errorCode: ErrorCode): Group {
   return { groupId, topics: [], errorCode, errorMessage: errorName(errorCode) };
 }
 
@@ -59,7 +59,7 @@ async function describeGroup(broker: BrokerServices, requested: RequestedGroup, 
   const { groupId } = requested;
   if (!hasShareGroups(broker.image())) return groupError(groupId, ErrorCode.UNSUPPORTED_VERSION);
   const requestedTopics = requested.topics ?? allTopics(broker, groupId, context);
-  if (typeof requestedTopics === 'number') return groupError(groupId, requestedTopics);
+  if (isError(requestedTopics)) return groupError(groupId, requestedTopics);
   const mayDescribe = ({ topicName }: { readonly topicName: string }): boolean => context.access.allows(describeTopic, topicName);
   const known = await describeTopics(broker, groupId, requestedTopics.filter(mayDescribe));
   // Unauthorized topics are reported only if the client requested them by name.
@@ -72,10 +72,10 @@ interface RequestedTopic {
   readonly partitions: readonly number[];
 }
 
-function allTopics(broker: BrokerServices, groupId: string, context: RequestContext): RequestedTopic[] | number {
+function allTopics(broker: BrokerServices, groupId: string, context: RequestContext): RequestedTopic[] | ErrorCode {
   const shard = broker.groups.shardOf(groupId);
-  const partitions = typeof shard === 'number' ? shard : shard.sharePartitions(groupId, coordinatorContext(broker, context));
-  if (typeof partitions === 'number') return partitions;
+  const partitions = isError(shard) ? shard : shard.sharePartitions(groupId, coordinatorContext(broker, context));
+  if (isError(partitions)) return partitions;
   return [...partitions].flatMap(([topicId, ofTopic]) => {
     const topicName = broker.image().topicsById.get(topicId)?.name;
     return topicName === undefined ? [] : [{ topicName, partitions: [...ofTopic] }];

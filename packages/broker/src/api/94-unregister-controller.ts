@@ -6,7 +6,7 @@
  * and a voter is rejected because it would remain a controller.
  */
 import { internalTopics } from '@jackdaw/metadata';
-import { apis, type DescribeQuorumResponse, ErrorCode, errorName } from '@jackdaw/protocol';
+import { apis, toErrorCode, type DescribeQuorumResponse, ErrorCode, errorName } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler } from './handler.ts';
@@ -26,7 +26,7 @@ export const unregisterControllerHandler = defineHandler({
 });
 
 interface UnregisterResult {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string | null;
 }
 
@@ -36,7 +36,7 @@ function checkUnregister(
   brokers: ReadonlyMap<number, unknown>,
 ): UnregisterResult {
   const quorum = topics[0]?.partitions[0];
-  if (quorum === undefined) return { errorCode, errorMessage: errorName(errorCode) };
+  if (quorum === undefined) return { errorCode: toErrorCode(errorCode), errorMessage: errorName(errorCode) };
   const { leaderId, currentVoters, observers } = quorum;
   if (id === leaderId) return failed(ErrorCode.INVALID_REQUEST, 'Controller cannot unregister itself while it is active.');
   const has = (nodes: typeof observers): boolean => nodes.some(({ replicaId }) => replicaId === id);
@@ -47,6 +47,6 @@ function checkUnregister(
   return failed(ErrorCode.CONTROLLER_ID_NOT_REGISTERED, `Controller ID ${id} is not currently registered.`);
 }
 
-function failed(errorCode: number, errorMessage: string): UnregisterResult {
+function failed(errorCode: ErrorCode, errorMessage: string): UnregisterResult {
   return { errorCode, errorMessage };
 }

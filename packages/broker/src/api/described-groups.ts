@@ -3,7 +3,7 @@
  * may not describe one of a group's topics, the whole group gets an error, because a partial description would look complete.
  */
 import type { GroupShard, RequestContext as CoordinatorContext } from '@jackdaw/coordinator';
-import { ErrorCode, authorizationErrorFor } from '@jackdaw/protocol';
+import { ErrorCode, authorizationErrorFor, isError } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';
 import { groupOperations } from './authorized-operations.ts';
 import type { BrokerServices } from './broker-services.ts';
@@ -21,7 +21,7 @@ interface DescribedGroup {
 export interface GroupDescription<Group extends DescribedGroup> {
   readonly isServed: boolean;
   readonly describe: (shard: GroupShard, groupIds: readonly string[], context: CoordinatorContext) => readonly Group[];
-  readonly failed: (groupId: string, errorCode: number) => Group;
+  readonly failed: (groupId: string, errorCode: ErrorCode) => Group;
   readonly topicsOf: (group: Group) => readonly string[];
 }
 
@@ -49,7 +49,7 @@ export function describeGroupsOf<Group extends DescribedGroup>(
   };
   const groups = [...groupsByShard(broker, named)]
     .flatMap(([shard, ofShard]) =>
-      typeof shard === 'number'
+      isError(shard)
         ? ofShard.map((groupId) => failed(groupId, shard))
         : describe(shard, ofShard, coordinatorContext(broker, context)),
     )

@@ -65,7 +65,7 @@ export interface CompletedRequest {
   /** The throttle time returned to the client. */
   readonly throttleMs: number;
   /** The error code if the whole request failed. It is 0 if only parts of it failed. */
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly context: RequestContext;
 }
 
@@ -248,7 +248,7 @@ export class Dispatcher implements ConnectionHandler {
     const produceThrottleMs = this.#throttleProduce(handler.apiKey, context, frameBytes);
     let returnedMs: number | null = null;
     // Send the response before the bookkeeping: if encoding throws, `fail` completes the request instead.
-    const finish = (handlerResponse: HandlerResponse<unknown>, errorCode: number = ErrorCode.NONE, otherwise = fail): void => {
+    const finish = (handlerResponse: HandlerResponse<unknown>, errorCode: ErrorCode = ErrorCode.NONE, otherwise = fail): void => {
       const { apiKey } = handler;
       const respondedMs = clock.monotonicMs();
       const busyMs = (returnedMs ?? respondedMs) - context.receivedMs;

@@ -45,13 +45,13 @@ function replyTo<T>(pending: PendingReply<T>): (result: T) => void {
 }
 
 /** Finds the shard for a group with members. Unlike a group that only stores offsets, it must have a non-empty id. */
-export function managedShardOf(broker: BrokerServices, groupId: string): GroupShard | number {
+export function managedShardOf(broker: BrokerServices, groupId: string): GroupShard | ErrorCode {
   return groupId === '' ? ErrorCode.INVALID_GROUP_ID : broker.groups.shardOf(groupId);
 }
 
 /** Groups the ids by their local coordinator shard, or by error code if this broker cannot serve them. */
-export function groupsByShard(broker: BrokerServices, groupIds: Iterable<string>): Map<GroupShard | number, string[]> {
-  const byShard = new Map<GroupShard | number, string[]>();
+export function groupsByShard(broker: BrokerServices, groupIds: Iterable<string>): Map<GroupShard | ErrorCode, string[]> {
+  const byShard = new Map<GroupShard | ErrorCode, string[]>();
   for (const groupId of groupIds) {
     const shard = broker.groups.shardOf(groupId);
     const ofShard = byShard.get(shard);

@@ -7,7 +7,7 @@
  * later requests on the connection queue behind it.
  */
 import { sometimes } from '@jackdaw/base';
-import type { ProduceRequest } from '@jackdaw/protocol';
+import { isError, type ProduceRequest } from '@jackdaw/protocol';
 import { findTopic } from '../replica/topic-lookup.ts';
 import { sleep } from '../time/sleep.ts';
 import type { BrokerServices } from './broker-services.ts';
@@ -61,7 +61,7 @@ function longestWaitMs(broker: Broker, { topicData }: Attempt<unknown>['request'
   let longest = 0;
   for (const { name, topicId, partitionData } of topicData) {
     const topic = findTopic(broker.image(), { name, id: topicId });
-    if (typeof topic === 'number') {
+    if (isError(topic)) {
       longest = Math.max(longest, unknownTopicWaitMs);
       continue;
     }

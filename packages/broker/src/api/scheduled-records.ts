@@ -4,7 +4,7 @@
  * delivery time.
  */
 import { jackdawLevels } from '@jackdaw/metadata';
-import { apis, ErrorCode, errorName, authorizationErrorFor, scheduledRecordActions } from '@jackdaw/protocol';
+import { apis, ErrorCode, errorName, authorizationErrorFor, isError, scheduledRecordActions } from '@jackdaw/protocol';
 import type {
   AlterScheduledRecordsRequest,
   AlterScheduledRecordsResponseDraft,
@@ -114,8 +114,8 @@ function localSchedulePartitions(broker: BrokerServices, access: AccessGuard): {
 
 function find(broker: BrokerServices, name: string, index: number): SchedulePartition | RequestError {
   const topic = findTopic(broker.image(), { name, id: '' });
-  const leaderPartition = typeof topic === 'number' ? topic : findLeaderPartition(broker, topic, index);
-  if (typeof leaderPartition === 'number') return errorOf(leaderPartition);
+  const leaderPartition = isError(topic) ? topic : findLeaderPartition(broker, topic, index);
+  if (isError(leaderPartition)) return errorOf(leaderPartition);
   if (broker.topicConfigs.scheduledOf(name) === null) {
     const errorMessage = `${name} is not a schedule topic: it has neither jackdaw.schedule.enable=true nor jackdaw.retry.to`;
     return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
@@ -124,7 +124,7 @@ function find(broker: BrokerServices, name: string, index: number): SchedulePart
   return waiting === null ? errorOf(ErrorCode.NOT_LEADER_OR_FOLLOWER) : { ...leaderPartition, waiting };
 }
 
-function errorOf(errorCode: number): RequestError {
+function errorOf(errorCode: ErrorCode): RequestError {
   return { errorCode, errorMessage: errorName(errorCode) };
 }
 
@@ -135,7 +135,7 @@ async function list(
 ): Promise<ListedPartition> {
   try {
     const records = await waiting.list(limit, deadlineMs);
-    if (typeof records === 'number') return failedList(partitionIndex, errorOf(records));
+    if (isError(records)) return failedList(partitionIndex, errorOf(records));
     const listed = records.map(({ id: deliverId, ...record }) => ({ ...record, deliverId }));
     return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed };
   } catch (error) {
@@ -149,9 +149,9 @@ async function decide(broker: BrokerServices, { waiting, leader }: ScheduleParti
   const { partitionIndex, kind, offsets, timeoutMs, connection } = change;
   const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
   const decision = await waiting.decide(kind, offsets, deadlineMs);
-  if (typeof decision === 'number') return failedChange(partitionIndex, errorOf(decision));
-  let errorCode: number = ErrorCode.NONE;
-  const onSettled = (error: number): void => {
+  if (isError(decision)) return failedChange(partitionIndex, errorOf(decision));
+  let errorCode: ErrorCode = ErrorCode.NONE;
+  const onSettled = (error: ErrorCode): void => {
     errorCode = error;
   };
   await whenAllReplicated({

@@ -2,7 +2,7 @@
  * AlterShareGroupOffsets and DeleteShareGroupOffsets (API keys 91 and 92): reset or delete the start offsets of an empty share
  * group.
  */
-import { apis, ErrorCode, errorName, authorizationErrorFor, zeroUuid } from '@jackdaw/protocol';
+import { apis, ErrorCode, errorName, authorizationErrorFor, isError, zeroUuid } from '@jackdaw/protocol';
 import type { AlterShareGroupOffsetsResponseDraft, DeleteShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
@@ -23,7 +23,7 @@ export const alterShareGroupOffsetsHandler = defineHandler({
     ),
   handle: async (broker, request, context) => {
     const shard = shardOf(broker, request.groupId);
-    if (typeof shard === 'number') return offsetsError({ errorCode: shard });
+    if (isError(shard)) return offsetsError({ errorCode: shard });
     const { allowed, hidden } = splitByAuthorization(request, context);
     const overLimit = checkGroupGrowth(broker, context, { kind: 'shareOffsets', request: allowed });
     if (overLimit !== null) return offsetsError(overLimit);
@@ -49,7 +49,7 @@ export const deleteShareGroupOffsetsHandler = defineHandler({
     ),
   handle: async (broker, request, context) => {
     const shard = shardOf(broker, request.groupId);
-    if (typeof shard === 'number') return offsetsError({ errorCode: shard });
+    if (isError(shard)) return offsetsError({ errorCode: shard });
     const { allowed, hidden } = splitByAuthorization(request, context);
     const response = await new Promise<DeleteShareGroupOffsetsResponseDraft>((resolve) => {
       shard.deleteShareGroupOffsets(allowed, coordinatorContext(broker, context), resolve);
@@ -83,11 +83,11 @@ function offsetsError({
   errorCode,
   errorMessage = null,
 }: {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage?: string | null;
 }): {
   throttleTimeMs: number;
-  errorCode: number;
+  errorCode: ErrorCode;
   errorMessage: string;
   responses: never[];
 } {

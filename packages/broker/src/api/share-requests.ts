@@ -36,7 +36,7 @@ export function partitionsOf(topics: readonly Topic[]): PartitionAcknowledgement
 /** Groups the results by topic, and adds leader hints for partitions whose leader has moved. */
 export function byTopic<T extends { readonly partitionIndex: number }>(
   broker: BrokerServices,
-  results: readonly (TopicPartitionId & { readonly errorCode: number })[],
+  results: readonly (TopicPartitionId & { readonly errorCode: ErrorCode })[],
   { context, toPartition }: { context: RequestContext; toPartition: (index: number, currentLeader: LeaderHint) => T },
 ): { responses: { topicId: string; partitions: T[] }[]; nodeEndpoints: NodeEndpoint[] } {
   const image = broker.image();

@@ -19,7 +19,7 @@ export function checkGroupGrowth(
   return { errorCode: errorCodes[growth.kind], errorMessage };
 }
 
-const errorCodes: Readonly<Record<GroupGrowth['kind'], number>> = {
+const errorCodes: Readonly<Record<GroupGrowth['kind'], ErrorCode>> = {
   join: ErrorCode.GROUP_MAX_SIZE_REACHED,
   heartbeat: ErrorCode.GROUP_MAX_SIZE_REACHED,
   sync: ErrorCode.POLICY_VIOLATION,

@@ -14,7 +14,7 @@ import type { RequestContext } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 
 /** Returns the error code to reject the request with, or NONE. */
-export function checkTokenRequest(broker: BrokerServices, { connection: { principal } }: RequestContext): number {
+export function checkTokenRequest(broker: BrokerServices, { connection: { principal } }: RequestContext): ErrorCode {
   if (principal === anonymous || principal.isTokenAuthenticated) return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
   return checkFeatureLevel(jackdawLevels.elasticAndSecure, broker.image(), 'delegation tokens')?.errorCode ?? ErrorCode.NONE;
 }

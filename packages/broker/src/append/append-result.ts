@@ -11,7 +11,7 @@ const noRecordErrors: readonly RecordError[] = [];
 
 export class PartitionResult {
   readonly index: number;
-  errorCode: number = ErrorCode.NONE;
+  errorCode: ErrorCode = ErrorCode.NONE;
   /** If the message is null, clients show their default text for the error code. */
   errorMessage: string | null = null;
   baseOffset = -1;
@@ -23,7 +23,7 @@ export class PartitionResult {
     this.index = index;
   }
 
-  fail(errorCode: number, errorMessage: string | null = null): void {
+  fail(errorCode: ErrorCode, errorMessage: string | null = null): void {
     this.errorCode = errorCode;
     this.errorMessage = errorMessage;
     this.baseOffset = -1;

@@ -30,7 +30,7 @@ export function appendTransactional(request: AppendRequest, batch: CheckedBatch)
   }
   if (firstBatches.some((other) => other.producerId !== producerId)) return result.fail(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
 
-  const settle = (errorCode: number, verification: Verification | undefined): void => {
+  const settle = (errorCode: ErrorCode, verification: Verification | undefined): void => {
     const { replica, leader } = leaderPartition;
     if (replica.leader !== leader) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     if (errorCode !== ErrorCode.NONE) {

@@ -11,11 +11,11 @@ import type { ClientPresence } from '../net/connection.ts';
 
 export interface ReplicationWait {
   /** The partition leader. It calls `complete` exactly once, possibly synchronously, unless the wait is cancelled. */
-  readonly leader: { whenReplicated(requiredOffset: number, complete: (error: number) => void): { cancel(): void } | null };
+  readonly leader: { whenReplicated(requiredOffset: number, complete: (error: ErrorCode) => void): { cancel(): void } | null };
   /** The offset after the last record that must be replicated. */
   readonly requiredOffset: number;
   /** Called once with the error code, which is 0 on success. */
-  readonly onSettled: (error: number) => void;
+  readonly onSettled: (error: ErrorCode) => void;
 }
 
 export interface ReplicationWaits {
@@ -36,7 +36,7 @@ interface OpenWait {
 export function whenAllReplicated({ waits, timeoutMs, timers, connection }: ReplicationWaits): Promise<void> {
   return new Promise((resolve) => {
     let open = waits.length;
-    const settle = (one: OpenWait, error: number): void => {
+    const settle = (one: OpenWait, error: ErrorCode): void => {
       one.isDone = true;
       one.wait.onSettled(error);
       if (--open > 0) return;

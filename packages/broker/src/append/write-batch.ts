@@ -33,7 +33,7 @@ export function writeBatch({ broker, body, waits }: AppendRequest, batch: Checke
 }
 
 /** A separate function, so that the waiting callback does not keep the records in memory. */
-function failOnError(result: PartitionResult): (error: number) => void {
+function failOnError(result: PartitionResult): (error: ErrorCode) => void {
   return (error) => {
     if (error !== ErrorCode.NONE) result.fail(error);
   };

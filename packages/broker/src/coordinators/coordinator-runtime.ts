@@ -11,7 +11,7 @@
 import { assert, buggify, during, sometimes, type Clock, type Offset, type Scheduler, type Timer } from '@jackdaw/base';
 import { maxTickIntervalMs, type CoordinatorRecord, type Now, type OpenRecords } from '@jackdaw/coordinator';
 import type { TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator';
-import { ErrorCode, type Codecs, toErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, type Codecs } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition, ProducerState } from '../replica/partition.ts';
 import { batchesOf, batchFor, replayLog, whenCommitted } from './state-log.ts';
@@ -232,12 +232,12 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     if (!this.#isCurrent(to)) return onResult(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     const appendError = leader.checkAppend(-1);
     if (appendError !== ErrorCode.NONE) sometimes('broker: group record refused because the ISR is too small');
-    if (appendError !== ErrorCode.NONE) return onResult(toErrorCode(appendError));
+    if (appendError !== ErrorCode.NONE) return onResult(appendError);
     const written = this.#write(to, entry);
     if (written.error !== ErrorCode.NONE) return onResult(written.error);
     leader.whenCommitted(written.endOffset, (errorCode) => {
       to.shard.passTime(this.now());
-      onResult(toErrorCode(errorCode));
+      onResult(errorCode);
     });
   }
 
@@ -248,7 +248,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     const result = replica.append(leader, batch, { origin: 'coordinator', transactionVersion });
     assert(result.kind !== 'duplicate', 'records of a coordinator have no sequence numbers');
     if (result.kind === 'appended') return { error: ErrorCode.NONE, endOffset: result.lastOffset + 1 };
-    return { error: toErrorCode(result.error), endOffset: -1 };
+    return { error: result.error, endOffset: -1 };
   }
 
   /** Schedules a tick within `delayMs`. No timer runs while the broker has no shards. */

@@ -13,7 +13,7 @@ export const seeDelayed = to('CLUSTER_ACTION', 'CLUSTER');
 /** The access guard of a client that requests delayed records, or null if it does not. */
 export type DelayedReader = Pick<AccessGuard, 'allows'> | null;
 
-export function authorizeDelayedRead(reader: DelayedReader, replica: Partition): number {
+export function authorizeDelayedRead(reader: DelayedReader, replica: Partition): ErrorCode {
   if (reader === null || !replica.bounds.canHideRecords) return ErrorCode.NONE;
   return reader.allows(seeDelayed, clusterResourceName) ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
 }

@@ -46,7 +46,7 @@ export interface FetchPlan {
   readonly moveToEnd: (keys: readonly string[]) => void;
 }
 
-export type FetchPlanResult = FetchPlan | { readonly error: number };
+export type FetchPlanResult = FetchPlan | { readonly error: ErrorCode };
 
 const noSession = 0;
 const initialEpoch = 0;

@@ -9,7 +9,7 @@
 import { sometimes } from '@jackdaw/base';
 import { batchPrefixOf } from '@jackdaw/http';
 import type { AbortedTransaction, ReadResult } from '@jackdaw/log';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { ReadingBroker } from './reading-broker.ts';
 import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { findTopic } from '../replica/topic-lookup.ts';
@@ -20,7 +20,7 @@ import type { FetchPartition } from './fetch-sessions.ts';
 import { followedPartition, nearestReplica, type ConsumerLocation, type ReadablePartition } from './nearest-replica.ts';
 
 export interface PartitionRead {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly highWatermark: number;
   readonly lastStableOffset: number;
   readonly logStartOffset: number;
@@ -56,10 +56,10 @@ export function readPartition(
   limits: ReadLimits,
 ): PartitionRead | Promise<PartitionRead> {
   const topic = findTopic(broker.image(), { name: requested.topic, id: requested.topicId });
-  if (typeof topic === 'number') return failed(topic);
+  if (isError(topic)) return failed(topic);
   const leaderPartition = findLeaderPartitionInEpoch(broker, topic, requested);
   const { consumer } = limits;
-  if (typeof leaderPartition === 'number') {
+  if (isError(leaderPartition)) {
     const mayFollow = leaderPartition === ErrorCode.NOT_LEADER_OR_FOLLOWER && consumer !== undefined;
     const followed = mayFollow ? followedPartition(broker, topic, requested) : null;
     return followed === null ? failed(leaderPartition) : readFrom(broker, followed, { requested, limits });
@@ -108,8 +108,8 @@ function readFrom(
   if (requested.fetchOffset >= maxOffset || (maxBytes === 0 && !limits.minOneBatch)) {
     return emptyRead(bounds, null);
   }
-  const convert = (read: ReadResult | number): PartitionRead => {
-    if (typeof read === 'number') return failed(read);
+  const convert = (read: ReadResult | ErrorCode): PartitionRead => {
+    if (isError(read)) return failed(read);
     if (read.kind === 'outOfRange') return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
     if (read.kind === 'corrupt') {
       sometimes('broker: damaged batch found for a consumer');
@@ -200,7 +200,7 @@ function emptyRead(
 }
 
 /** Builds the result for a partition that failed with `errorCode`. */
-export function failed(errorCode: number): PartitionRead {
+export function failed(errorCode: ErrorCode): PartitionRead {
   return {
     errorCode,
     highWatermark: -1,

@@ -54,7 +54,7 @@ export class GroupService implements Coordinator {
   }
 
   /** Returns the group's local shard, or an error code if the group has another coordinator or none yet. */
-  shardOf(groupId: string): GroupShard | number {
+  shardOf(groupId: string): GroupShard | ErrorCode {
     const partition = this.partitionOf(groupId);
     if (partition === null) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     if (buggify('broker: coordinator answers as if it were loading')) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
@@ -74,7 +74,7 @@ export class GroupService implements Coordinator {
   }
 
   /** Writes a transaction marker to a `__consumer_offsets` partition. Resolves to a partition-level error code. */
-  endTransaction(partition: number, end: EndOfTransaction): Promise<number> {
+  endTransaction(partition: number, end: EndOfTransaction): Promise<ErrorCode> {
     const shard = this.#runtime.shardAt(partition);
     // This error makes the marker sender look up the leader again.
     if (shard?.isActive !== true) return Promise.resolve(ErrorCode.NOT_LEADER_OR_FOLLOWER);

@@ -88,8 +88,8 @@ interface ShareStateEvents {
 
 /** Adapts the share state client to the callback interface that the group coordinator uses. */
 export function shareStatePort(keeper: ShareStateKeeper, { passTime, onFailure }: ShareStateEvents): ShareStatePort {
-  const complete = (pending: Promise<number[]>, count: number, onDone: (errorCodes: readonly ErrorCode[]) => void): void => {
-    const done = (errorCodes: readonly number[]): void => {
+  const complete = (pending: Promise<ErrorCode[]>, count: number, onDone: (errorCodes: readonly ErrorCode[]) => void): void => {
+    const done = (errorCodes: readonly ErrorCode[]): void => {
       passTime();
       onDone(errorCodes.map(toErrorCode));
     };

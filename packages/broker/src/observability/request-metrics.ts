@@ -6,6 +6,7 @@
  * older.
  */
 import type { Clock } from '@jackdaw/base';
+import type { ErrorCode } from '@jackdaw/protocol';
 import { DurationCounts } from './duration-counts.ts';
 import { LatencyHistogram } from '../metrics/latency-histogram.ts';
 
@@ -15,7 +16,7 @@ export interface RequestObservation {
   readonly api: string;
   readonly version: number;
   /** The error code if the whole request failed, or 0. */
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   /** The time spent in the handler before its first await. */
   readonly localSeconds: number;
   /** The time spent waiting for replicas, data or the group. */

@@ -5,7 +5,7 @@
  * It does not retry; the caller decides whether to, and on which broker. Requests to the local broker bypass the network.
  */
 import type { NodeId, Timers } from '@jackdaw/base';
-import { decodeBody, encodeBody, ErrorCode } from '@jackdaw/protocol';
+import { decodeBody, encodeBody, ErrorCode, toErrorCode } from '@jackdaw/protocol';
 import type { PeerRequestMessage, PeerResponseMessage } from '../rpc/messages.ts';
 import { withTimeout, PendingCalls } from '../rpc/pending-calls.ts';
 import type { RpcChannel, RpcNetwork, RpcStream } from '../rpc/rpc-network.ts';
@@ -15,9 +15,9 @@ import type { PeerApi } from './peer-apis.ts';
 /** The broker was unreachable or rejected the request. `errorCode` is a Kafka error code. */
 export class PeerError extends Error {
   override readonly name = 'PeerError';
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
 
-  constructor(errorCode: number, message: string) {
+  constructor(errorCode: ErrorCode, message: string) {
     super(message);
     this.errorCode = errorCode;
   }
@@ -144,5 +144,5 @@ export class PeerClient {
 
 function onResponse({ calls }: Peer, { correlationId, error, payload }: PeerResponseMessage): void {
   if (error === ErrorCode.NONE) calls.resolve(correlationId, payload);
-  else calls.reject(correlationId, new PeerError(error, `the broker returned error ${error}`));
+  else calls.reject(correlationId, new PeerError(toErrorCode(error), `the broker returned error ${error}`));
 }

@@ -14,6 +14,7 @@ import type { Clock, NodeId, Timer, Timers } from '@jackdaw/base';
 import {
   ErrorCode,
   errorName,
+  toErrorCode,
   type BrokerHeartbeatRequest,
   type BrokerHeartbeatRequestDraft,
   type BrokerHeartbeatResponse,
@@ -251,7 +252,7 @@ export class BrokerLifecycle {
       );
       if (this.#isStopped()) return;
       if (response.errorCode === ErrorCode.NONE) this.#onRegistered(response.brokerEpoch);
-      else this.#onRegistrationRejected(response.errorCode);
+      else this.#onRegistrationRejected(toErrorCode(response.errorCode));
     } catch (error) {
       if (this.#isStopped()) return;
       this.#options.onFailure('register', error);
@@ -268,7 +269,7 @@ export class BrokerLifecycle {
     this.#schedule(0);
   }
 
-  #onRegistrationRejected(errorCode: number): void {
+  #onRegistrationRejected(errorCode: ErrorCode): void {
     const { nodeId } = this.#options;
     const isDuplicate = errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
     const error = isDuplicate

@@ -8,7 +8,7 @@
  */
 import { sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Timers } from '@jackdaw/base';
-import { decodeBody, encodeBody, ErrorCode, type MessageSchema } from '@jackdaw/protocol';
+import { decodeBody, encodeBody, ErrorCode, toErrorCode, type MessageSchema } from '@jackdaw/protocol';
 import { withTimeout, callUntil, PendingCalls } from '../rpc/pending-calls.ts';
 import type { RpcChannel, RpcNetwork, RpcStream } from '../rpc/rpc-network.ts';
 import { rpcMethods } from '../rpc/services.ts';
@@ -185,7 +185,7 @@ export class ControllerClient {
     const isAwaited =
       error === ErrorCode.NONE
         ? this.#calls.resolve(correlationId, payload)
-        : this.#calls.reject(correlationId, new ControllerError(error, errorMessage));
+        : this.#calls.reject(correlationId, new ControllerError(toErrorCode(error), errorMessage));
     if (!isAwaited) sometimes('broker: answer of the controller came too late');
   }
 

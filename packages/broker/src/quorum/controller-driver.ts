@@ -51,9 +51,9 @@ export interface ControllerDriverOptions {
 /** A Kafka error instead of a response. The request was not executed, or its outcome is unknown. */
 export class ControllerError extends Error {
   override readonly name = 'ControllerError';
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
 
-  constructor(errorCode: number, message: string, options?: ErrorOptions) {
+  constructor(errorCode: ErrorCode, message: string, options?: ErrorOptions) {
     super(message, options);
     this.errorCode = errorCode;
   }
@@ -313,7 +313,7 @@ export class ControllerDriver {
   }
 }
 
-function errorCodeOfProposal(kind: 'notLeader' | 'tooLarge' | 'busy'): number {
+function errorCodeOfProposal(kind: 'notLeader' | 'tooLarge' | 'busy'): ErrorCode {
   if (kind === 'tooLarge') return ErrorCode.POLICY_VIOLATION;
   return kind === 'busy' ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : ErrorCode.NOT_CONTROLLER;
 }

@@ -7,7 +7,7 @@ import { jackdawLevel, jackdawVersionFeature, kraftVersionFeature, type Metadata
 import { ErrorCode } from '@jackdaw/protocol';
 
 export interface RequestError {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string;
 }
 

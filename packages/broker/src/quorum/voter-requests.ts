@@ -36,7 +36,7 @@ export interface VoterRequestsOptions {
 }
 
 interface VoterChangeResponse {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly errorMessage: string | null;
 }
 
@@ -231,6 +231,6 @@ function withoutMajority({ id, kind }: VoterChange, before: readonly NodeId[], m
   return `${count}. Node ${silent} is not responding: start it, or remove it first.`;
 }
 
-function failed(errorCode: number, errorMessage: string): VoterChangeResponse {
+function failed(errorCode: ErrorCode, errorMessage: string): VoterChangeResponse {
   return { errorCode, errorMessage };
 }

@@ -5,7 +5,7 @@
 import type { EventLoop, NodeId, Offset, Timers } from '@jackdaw/base';
 import { ownerOf } from '@jackdaw/http';
 import { jackdawLevel, jackdawLevels, type MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, errorName, type Codecs, type ReadSchemaLogResponseDraft } from '@jackdaw/protocol';
+import { ErrorCode, errorName, isError, toErrorCode, type Codecs, type ReadSchemaLogResponseDraft } from '@jackdaw/protocol';
 import {
   SchemaRegistry,
   type Caller,
@@ -96,7 +96,7 @@ class BrokerRegistryHost implements RegistryHost {
     const deadlineMs = this.#deadline();
     for (;;) {
       const read = await this.#readOnce(from);
-      if (typeof read !== 'number') return read;
+      if (!isError(read)) return read;
       if (this.clock.monotonicMs() >= deadlineMs) throw new Error(`its leader is unavailable (${errorName(read)})`);
       await sleep(this.#options.timers, retryBackoffMs);
     }
@@ -174,7 +174,7 @@ class BrokerRegistryHost implements RegistryHost {
   }
 
   /** Returns an error code for a retriable error, or null in the same cases as `RegistryHost.read`. */
-  async #readOnce(from: Offset): Promise<ReadRecords | number | null> {
+  async #readOnce(from: Offset): Promise<ReadRecords | ErrorCode | null> {
     const { image } = this.#options.topic;
     const isSame = image?.id === this.#topicId;
     this.#topicId = image?.id ?? null;
@@ -182,7 +182,7 @@ class BrokerRegistryHost implements RegistryHost {
     if (image === null) return from > 0 ? null : { records: [], next: 0, isEnd: true };
     const { errorCode, nextOffset, isEnd, records } = await this.#fetchLog(image.id, from);
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
-    if (errorCode !== ErrorCode.NONE) return errorCode;
+    if (errorCode !== ErrorCode.NONE) return toErrorCode(errorCode);
     const chunks = records instanceof Uint8Array ? [records] : records;
     const read = recordsIn(chunks, from, this.#options.codecs);
     return { records: read.records, next: read.stoppedAt ?? nextOffset, isEnd: isEnd && read.stoppedAt === null };

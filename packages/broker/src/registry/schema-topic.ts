@@ -7,6 +7,7 @@ import {
   encodeBatch,
   ErrorCode,
   errorName,
+  isError,
   type CreateTopicsRequestDraft,
   type ReadSchemaLogResponseDraft,
 } from '@jackdaw/protocol';
@@ -97,7 +98,7 @@ export class SchemaTopic {
   /** Reads committed records from an offset, after waiting for the current log end to be committed. */
   async read(topicId: string, offset: Offset): Promise<ReadSchemaLogResponseDraft> {
     const local = this.#localLeader(topicId);
-    if (typeof local === 'number') return failed(local);
+    if (isError(local)) return failed(local);
     const end = local.replica.bounds.logEndOffset;
     await this.#whenCommitted(local.leader, end);
     return readUpTo(local.replica, local.leader, { offset, end });
@@ -128,7 +129,7 @@ export class SchemaTopic {
    */
   append(records: readonly RecordDraft[], at: Offset): Promise<void> | null {
     const local = this.#localLeader(this.image?.id ?? '');
-    if (typeof local === 'number' || local.replica.bounds.logEndOffset !== at) return null;
+    if (isError(local) || local.replica.bounds.logEndOffset !== at) return null;
     const errorCode = local.leader.checkAppend(-1);
     if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) return null;
     if (errorCode !== ErrorCode.NONE) throw new Error(messageFor(errorCode));
@@ -149,7 +150,7 @@ export class SchemaTopic {
     });
   }
 
-  #localLeader(topicId: string): LeaderPartition | number {
+  #localLeader(topicId: string): LeaderPartition | ErrorCode {
     const { replicas } = this.#options;
     const topic = this.image;
     return topic?.id === topicId ? findLeaderPartition({ replicas }, topic, 0) : ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -182,18 +183,18 @@ async function readUpTo(
   if (from < bounds.logStartOffset || from > Math.max(end, bounds.logEndOffset)) return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
   if (from >= maxOffset) return { errorCode: ErrorCode.NONE, nextOffset: from, isEnd: true, records: [] };
   const read = await reader.read(role, { fetchOffset: from, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
-  if (typeof read === 'number') return failed(read);
+  if (isError(read)) return failed(read);
   if (read.kind === 'outOfRange') return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
   if (read.kind === 'corrupt') return failed(ErrorCode.KAFKA_STORAGE_ERROR);
   const { nextOffset, chunks } = read;
   return { errorCode: ErrorCode.NONE, nextOffset, isEnd: nextOffset >= maxOffset || nextOffset === from, records: chunks };
 }
 
-function failed(errorCode: number): ReadSchemaLogResponseDraft {
+function failed(errorCode: ErrorCode): ReadSchemaLogResponseDraft {
   return { errorCode, nextOffset: 0, isEnd: false, records: [] };
 }
 
-function messageFor(error: number): string {
+function messageFor(error: ErrorCode): string {
   const isShort = error === ErrorCode.NOT_ENOUGH_REPLICAS || error === ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
   return isShort ? 'too few of its replicas are in sync; start the brokers that are down' : errorName(error);
 }

@@ -451,13 +451,13 @@ export class FollowerStream {
     if (fetch.nextOffset < (fetch.partition.log?.logEndOffset ?? 0)) this.#markDirty(fetch);
   }
 
-  #fail(fetch: Fetch, error: number): void {
+  #fail(fetch: Fetch, error: ErrorCode): void {
     if (fetch.isClosed) return;
     this.#closeFetch(fetch);
     this.#sendError(fetch.handle, error, fetch.partition);
   }
 
-  #sendError(handle: number, error: number, partition?: Partition): void {
+  #sendError(handle: number, error: ErrorCode, partition?: Partition): void {
     this.#queue(pushOf(handle, partition, { error }), 0);
   }
 

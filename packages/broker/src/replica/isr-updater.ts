@@ -6,7 +6,7 @@
  * epochs, which is safe because the controller does a compare-and-set (A15).
  */
 import { buggify, Slices, sometimes } from '@jackdaw/base';
-import { ErrorCode, type AlterPartitionRequest, type AlterPartitionResponse } from '@jackdaw/protocol';
+import { ErrorCode, toErrorCode, type AlterPartitionRequest, type AlterPartitionResponse } from '@jackdaw/protocol';
 import type { Clock, NodeId, Scheduler, Timer } from '@jackdaw/base';
 import type { IsrProposal, PartitionLeader } from '@jackdaw/replication';
 import type { Partition } from './partition.ts';
@@ -160,12 +160,12 @@ export class IsrUpdater {
       if (replica.leader !== leader) continue;
       const before = [...leader.committedIsr];
       if (response.errorCode !== ErrorCode.NONE) {
-        leader.onAlterPartitionResponse({ error: response.errorCode }, nowMs);
+        leader.onAlterPartitionResponse({ error: toErrorCode(response.errorCode) }, nowMs);
         continue;
       }
       const result = results.get(replica.topicId)?.find((one) => one.partitionIndex === replica.partition);
       if (result === undefined) continue;
-      if (result.errorCode !== ErrorCode.NONE) leader.onAlterPartitionResponse({ error: result.errorCode }, nowMs);
+      if (result.errorCode !== ErrorCode.NONE) leader.onAlterPartitionResponse({ error: toErrorCode(result.errorCode) }, nowMs);
       else
         leader.onAlterPartitionResponse(
           { isr: result.isr, partitionEpoch: result.partitionEpoch, leaderEpoch: result.leaderEpoch },

@@ -205,7 +205,7 @@ export class Partition {
   }
 
   /** Deletes the records before `offset`. Returns OFFSET_OUT_OF_RANGE if it is above the cleanup limit. */
-  deleteBefore(leader: PartitionLeader, offset: Offset): number {
+  deleteBefore(leader: PartitionLeader, offset: Offset): ErrorCode {
     const log = this.#log;
     if (log === null || this.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const error = log.advanceLogStartOffset(offset, this.bounds.cleanupLimit);

@@ -558,7 +558,7 @@ export class ReplicaManager implements PartitionHost {
     return true;
   }
 
-  #leaveRole(localReplica: Partition, error: number): void {
+  #leaveRole(localReplica: Partition, error: ErrorCode): void {
     this.#options.unfollow(localReplica);
     if (localReplica.role.kind === 'leader') localReplica.role.leader.resign(error);
     if (localReplica.role.kind === 'none') return;

@@ -2,7 +2,15 @@
  * Reads due records back from the log. Only their due times and targets are kept in memory.
  */
 import type { Offset } from '@jackdaw/base';
-import { batchBaseOffset, batchLastOffset, batchSizeInBytes, eachBatch, isControlBatch, RecordCursor } from '@jackdaw/protocol';
+import {
+  batchBaseOffset,
+  batchLastOffset,
+  batchSizeInBytes,
+  eachBatch,
+  isControlBatch,
+  isError,
+  RecordCursor,
+} from '@jackdaw/protocol';
 import { copyRecord, sizeOf, type StoredRecord } from '@jackdaw/schedule';
 import { maxCopiedRecordBytes, maxDecompressedBytesPerTask } from '../share/record-copier.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
@@ -88,7 +96,7 @@ export class PendingRecords {
       maxBytes,
       minOneBatch: true,
     });
-    if (typeof read === 'number' || read.kind !== 'data') return;
+    if (isError(read) || read.kind !== 'data') return;
     const maxDecompressedBytes = broker.topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;
     const ascending = [...scan.wanted].toSorted((one, other) => one - other);
     for (const chunk of read.chunks) {

@@ -3,7 +3,7 @@
  * and starts the deliveries that are due.
  */
 import { Slices, type Offset, type Timer } from '@jackdaw/base';
-import { batchBaseOffset, batchRecordsCount } from '@jackdaw/protocol';
+import { batchBaseOffset, batchRecordsCount, isError } from '@jackdaw/protocol';
 import { notesBefore, SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
 import { whenCommitted } from '../coordinators/state-log.ts';
 import type { LeaderTask } from '../features/leader-tasks.ts';
@@ -141,7 +141,7 @@ export class ScheduleLeader implements LeaderTask {
         minOneBatch: true,
       });
       if (this.#isOver) return;
-      if (typeof read === 'number') throw new Error(`failed to read ${replica.name} at offset ${fetchOffset}: error ${read}`);
+      if (isError(read)) throw new Error(`failed to read ${replica.name} at offset ${fetchOffset}: error ${read}`);
       if (read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);
       if (read.kind === 'outOfRange') this.#position = Math.max(fetchOffset, replica.bounds.logStartOffset);
       else {
@@ -242,7 +242,7 @@ export class ScheduleLeader implements LeaderTask {
     const start = await this.#startOfBatch(needed);
     const before = broker.clock.wallMs() - retentionMs;
     const young = await replica.reader.offsetForTimestamp(leader, before, start);
-    if (this.#isOver || typeof young === 'number') return;
+    if (this.#isOver || isError(young)) return;
     const offset = young?.offset ?? start;
     if (offset > replica.bounds.logStartOffset) replica.deleteBefore(leader, await this.#startOfBatch(offset));
   }

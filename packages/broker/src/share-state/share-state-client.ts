@@ -8,7 +8,7 @@
 import type { Clock, NodeId, Timers } from '@jackdaw/base';
 import { partitionFor, type ShareStateKey, shareStateKeyText, type StateBatch } from '@jackdaw/coordinator';
 import { coordinatorTopics, type MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, type ReadShareGroupStateSummaryResponse } from '@jackdaw/protocol';
+import { ErrorCode, toErrorCode, type ReadShareGroupStateSummaryResponse } from '@jackdaw/protocol';
 import { TaskQueue } from '../time/task-queue.ts';
 import { type PeerApi, peerApis } from '../peers/peer-apis.ts';
 import { type PeerClient, PeerError } from '../peers/peer-client.ts';
@@ -100,32 +100,31 @@ export class ShareStateClient {
     this.#options = options;
   }
 
-  /** Returns the state or an error code. Reading fences writes from leaders with an older epoch. */
-  async read({ groupId, topicId, partition }: ShareStateKey, leaderEpoch: number): Promise<KnownShareState | number> {
+  /** Reading fences writes from leaders with an older epoch. */
+  async read({ groupId, topicId, partition }: ShareStateKey, leaderEpoch: number): Promise<KnownShareState | ErrorCode> {
     const partitions = [{ topicId, partition, leaderEpoch }];
     const [response] = await this.#sendWithRetries({ api: peerApis.readShareGroupState, groupId, partitions });
     if (typeof response !== 'object') return response ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     const { errorCode, stateEpoch, startOffset, stateBatches: batches } = response;
-    return errorCode === ErrorCode.NONE ? { stateEpoch, startOffset, batches } : errorCode;
+    return errorCode === ErrorCode.NONE ? { stateEpoch, startOffset, batches } : toErrorCode(errorCode);
   }
 
-  /** Resolves to an error code. */
-  async write({ groupId, topicId, partition }: ShareStateKey, { batches, ...state }: WrittenShareState): Promise<number> {
+  async write({ groupId, topicId, partition }: ShareStateKey, { batches, ...state }: WrittenShareState): Promise<ErrorCode> {
     const partitions = [{ ...state, topicId, partition, stateBatches: batches }];
     const [errorCode] = errorsOf(await this.#sendWithRetries({ api: peerApis.writeShareGroupState, groupId, partitions }));
     return errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
   }
 
   /** Resolves to an error code for each partition, in request order. The methods below also preserve that order. */
-  async initialize(groupId: string, partitions: readonly NewShareState[], shouldRetry = always): Promise<number[]> {
+  async initialize(groupId: string, partitions: readonly NewShareState[], shouldRetry = always): Promise<ErrorCode[]> {
     return errorsOf(await this.#sendWithRetries({ api: peerApis.initializeShareGroupState, groupId, partitions, shouldRetry }));
   }
 
-  async delete(groupId: string, partitions: readonly HasTopicPartition[], shouldRetry = always): Promise<number[]> {
+  async delete(groupId: string, partitions: readonly HasTopicPartition[], shouldRetry = always): Promise<ErrorCode[]> {
     return errorsOf(await this.#sendWithRetries({ api: peerApis.deleteShareGroupState, groupId, partitions, shouldRetry }));
   }
 
-  async summarize(groupId: string, partitions: readonly HasTopicPartition[]): Promise<(ShareSummary | number)[]> {
+  async summarize(groupId: string, partitions: readonly HasTopicPartition[]): Promise<(ShareSummary | ErrorCode)[]> {
     const requests = partitions.map((one) => ({ ...one, leaderEpoch: 0 }));
     return await this.#sendWithRetries({ api: peerApis.readShareGroupStateSummary, groupId, partitions: requests });
   }
@@ -137,10 +136,10 @@ export class ShareStateClient {
   /** Sends the request with retries. Returns each partition's response, or an error code if there was none, in request order. */
   async #sendWithRetries<PartitionRequest extends HasPartition, PartitionResponse extends PartitionResult>(
     call: StateCall<PartitionRequest, PartitionResponse>,
-  ): Promise<(PartitionResponse | number)[]> {
+  ): Promise<(PartitionResponse | ErrorCode)[]> {
     const { clock, timers, timeoutMs } = this.#options;
     const untilMs = clock.monotonicMs() + timeoutMs();
-    const responses = new Map<string, PartitionResponse | number>();
+    const responses = new Map<string, PartitionResponse | ErrorCode>();
     let waiting = call.partitions;
     let isUnavailable = false;
     for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
@@ -158,7 +157,7 @@ export class ShareStateClient {
   }
 
   /** UNKNOWN_TOPIC_OR_PARTITION is retried only if this broker knows the partition, since the coordinator's metadata may lag. */
-  #isRetriable({ topicId, partition }: HasTopicPartition, errorCode: number): boolean {
+  #isRetriable({ topicId, partition }: HasTopicPartition, errorCode: ErrorCode): boolean {
     if (!retriableErrors.has(errorCode)) return false;
     if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return true;
     return this.#options.image().topicsById.get(topicId)?.partitions.has(partition) === true;
@@ -166,7 +165,7 @@ export class ShareStateClient {
 
   async #sendOnce<PartitionRequest extends HasPartition, PartitionResponse extends PartitionResult>(
     { api, groupId, partitions, shouldRetry = always }: StateCall<PartitionRequest, PartitionResponse>,
-    responses: Map<string, PartitionResponse | number>,
+    responses: Map<string, PartitionResponse | ErrorCode>,
   ): Promise<void> {
     const { image, createTopic, peers, timeoutMs } = this.#options;
     const { name } = coordinatorTopics.share;
@@ -214,11 +213,11 @@ function nameOf({ topicId, partition }: HasTopicPartition): string {
   return `${topicId}:${partition}`;
 }
 
-function errorOf(response: PartitionResult | number | undefined): number {
-  return typeof response === 'object' ? response.errorCode : (response ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+function errorOf(response: PartitionResult | ErrorCode | undefined): ErrorCode {
+  return typeof response === 'object' ? toErrorCode(response.errorCode) : (response ?? ErrorCode.UNKNOWN_SERVER_ERROR);
 }
 
-function errorsOf(responses: readonly (PartitionResult | number)[]): number[] {
+function errorsOf(responses: readonly (PartitionResult | ErrorCode)[]): ErrorCode[] {
   return responses.map(errorOf);
 }
 

@@ -7,12 +7,13 @@
 import { shareStateFailure, type ShareStateCall, type ShareStateFailure, type ShareStateShard } from '@jackdaw/coordinator';
 import type { ShareStateRead, ShareStateResult, ShareStateSummary } from '@jackdaw/coordinator';
 import {
+  isError,
   type DeleteShareGroupStateRequest,
+  type ErrorCode,
   type InitializeShareGroupStateRequest,
   type ReadShareGroupStateRequest,
   type ReadShareGroupStateSummaryRequest,
   type WriteShareGroupStateRequest,
-  toErrorCode,
 } from '@jackdaw/protocol';
 import { startInSlices } from '../time/start-in-slices.ts';
 import type { ShareStateService } from './share-state-service.ts';
@@ -67,9 +68,9 @@ export function summarizeStates(
 /** Builds the error response for a client that lacks the ClusterAction permission. */
 export function shareStateErrorResponse(
   { topics }: StateRequest<HasPartition>,
-  errorCode: number,
+  errorCode: ErrorCode,
 ): StateResponse<ShareStateFailure> {
-  const failure = shareStateFailure(toErrorCode(errorCode));
+  const failure = shareStateFailure(errorCode);
   return {
     results: topics.map(({ topicId, partitions }) => ({
       topicId,
@@ -92,7 +93,7 @@ async function handleEachPartition<PartitionRequest extends HasPartition, Result
     const { partition } = params;
     const key = { groupId, topicId, partition };
     const shard = states.shardOf(key);
-    if (typeof shard === 'number') return { ...shareStateFailure(toErrorCode(shard)), partition };
+    if (isError(shard)) return { ...shareStateFailure(shard), partition };
     const result = await new Promise<Result>((reply) => handle(shard, { key, params, now: states.now(), reply }));
     return { ...result, partition };
   };

@@ -47,7 +47,7 @@ export class ShareStateService implements Coordinator {
   /**
    * Returns the local shard for a key, or an error code if this broker is not its coordinator or the topic does not exist yet.
    */
-  shardOf(key: ShareStateKey): ShareStateShard | number {
+  shardOf(key: ShareStateKey): ShareStateShard | ErrorCode {
     const topic = this.#options.image().topicByName(coordinatorTopics.share.name);
     if (topic === null) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     return this.#runtime.shardAt(partitionFor(shareStateKeyText(key), topic.partitions.size)) ?? ErrorCode.NOT_COORDINATOR;

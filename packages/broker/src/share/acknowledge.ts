@@ -3,7 +3,7 @@
  * its acknowledgements have been persisted.
  */
 import { Slices, type EventLoop } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import { parseAcknowledgements, type AcknowledgementBatch } from '@jackdaw/share';
 import type { TopicPartitionId } from './share-partitions.ts';
 import type { ShareService } from './share-service.ts';
@@ -24,7 +24,7 @@ export interface AcknowledgeOptions {
 }
 
 export interface AcknowledgeResult extends TopicPartitionId {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
 }
 
 /** A request with fewer acknowledge types than this is applied in one event-loop turn; a larger one yields between partitions. */
@@ -60,12 +60,12 @@ function acknowledgeOne(
   service: ShareService,
   { batches, ...topicPartition }: PartitionAcknowledgements,
   { session, mayRead, mayRenew }: AcknowledgeOptions,
-): Promise<number> | number {
+): Promise<ErrorCode> | ErrorCode {
   const ranges = parseAcknowledgements(batches, { mayRenew });
-  if (typeof ranges === 'number') return ranges;
+  if (isError(ranges)) return ranges;
   if (!mayRead(topicPartition.topicId)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   const partition = service.partitions.open(session.groupId, topicPartition);
-  if (typeof partition === 'number') return partition;
+  if (isError(partition)) return partition;
   const { acknowledgements } = service;
   for (const { firstOffset, lastOffset, type } of ranges) {
     acknowledgements.records[type] = (acknowledgements.records[type] ?? 0) + lastOffset - firstOffset + 1;

@@ -15,7 +15,9 @@ import {
   encodeBatch,
   ErrorCode,
   errorName,
+  isError,
   RecordCursor,
+  toErrorCode,
   type RecordToWrite,
 } from '@jackdaw/protocol';
 import { logBatches, type DeadLetters, type SharePartitionKey } from '@jackdaw/share';
@@ -109,7 +111,7 @@ export class DeadLetterWriter {
       const { deadLetterTopic } = config();
       if (deadLetterTopic === null) break;
       const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => String(error));
-      if (typeof outcome === 'number') {
+      if (isError(outcome)) {
         const { head, tail } = splitAfter(remaining, outcome);
         await onWritten(head);
         remaining = tail;
@@ -181,11 +183,11 @@ export class DeadLetterWriter {
     }
   }
 
-  async #send({ leader, topicId, partition: index }: DeadLetterPartition, records: Uint8Array): Promise<number> {
+  async #send({ leader, topicId, partition: index }: DeadLetterPartition, records: Uint8Array): Promise<ErrorCode> {
     const request = { acks: -1, timeoutMs, topicData: [{ topicId, partitionData: [{ index, records }] }] };
     try {
       const { responses } = await this.#options.peers.call(leader, peerApis.produce, { request, timeoutMs: 2 * timeoutMs });
-      return responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+      return toErrorCode(responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
     } catch (error) {
       if (error instanceof PeerError) return error.errorCode;
       throw error;
@@ -241,7 +243,7 @@ export class DeadLetterWriter {
     // Delivered records are committed, even if a new leader's high watermark has not reached them yet.
     const maxOffset = bounds.logEndOffset;
     const read = await reader.read(leader, { fetchOffset: firstOffset, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
-    if (typeof read === 'number' || read.kind !== 'data' || read.nextOffset <= firstOffset) {
+    if (isError(read) || read.kind !== 'data' || read.nextOffset <= firstOffset) {
       // The other ranges may still be readable.
       return { records, endOffset: lastOfFirstRange + 1 };
     }

@@ -6,7 +6,7 @@
  * quota acquires none. Reads return whole log batches, and batches without an acquired record are omitted from the response.
  */
 import { Slices, type EventLoop, type Timers } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import { logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share';
 import { readPartition } from '../fetch/read-partition.ts';
 import type { ReadingBroker } from '../fetch/reading-broker.ts';
@@ -42,14 +42,14 @@ export interface ShareFetchResult {
 
 /** The result for a partition that has records or an error. */
 export interface SharePartitionResult extends TopicPartitionId {
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly records: readonly Uint8Array[];
   readonly acquired: readonly AcquiredRecords[];
 }
 
 interface Read {
   readonly topicPartition: TopicPartitionId;
-  readonly errorCode: number;
+  readonly errorCode: ErrorCode;
   readonly source: SharePartitionLeader | null;
   /** The source's change counter before the read. */
   readonly changes: number;
@@ -134,7 +134,7 @@ async function readAll(
     const source = mayRead(topicPartition.topicId)
       ? partitions.open(session.groupId, topicPartition)
       : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-    if (typeof source === 'number') {
+    if (isError(source)) {
       reads.push({ topicPartition, errorCode: source, source: null, changes: 0, fromOffset: -1, batches: [], sizeBytes: 0 });
     } else {
       const options = {
@@ -168,7 +168,7 @@ async function readOne(
 ): Promise<Read> {
   const { changes, errorCode } = source;
   const fromOffset = source.nextOffset(owner);
-  const none = (code: number): Read => ({
+  const none = (code: ErrorCode): Read => ({
     topicPartition,
     errorCode: code,
     source,

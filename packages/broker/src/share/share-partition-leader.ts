@@ -7,7 +7,7 @@
  */
 import type { Clock, Offset, Timer, Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import {
   SharePartition,
   type Acknowledgement,
@@ -72,7 +72,7 @@ export class SharePartitionLeader implements LeaderTask {
   /** Null until the state has been loaded. */
   #state: SharePartition | null = null;
   /** The error code with which this instance stopped, or NONE while it is active. */
-  #endedWith: number = ErrorCode.NONE;
+  #endedWith: ErrorCode = ErrorCode.NONE;
   #timer: Timer | null = null;
   #timerDueMs = Infinity;
   /** Records waiting to be dead-lettered, in arrival order. */
@@ -97,7 +97,7 @@ export class SharePartitionLeader implements LeaderTask {
   }
 
   /** The error code to return to members. NONE while the partition is active or loading, or after a transient error. */
-  get errorCode(): number {
+  get errorCode(): ErrorCode {
     return retriableErrors.has(this.#endedWith) ? ErrorCode.NONE : this.#endedWith;
   }
 
@@ -122,7 +122,7 @@ export class SharePartitionLeader implements LeaderTask {
   async #load(): Promise<void> {
     const { key, leaderPartition, persister, clock, config } = this.#options;
     const found = await persister.read(key, leaderPartition.leader.leaderEpoch).catch(() => ErrorCode.UNKNOWN_SERVER_ERROR);
-    if (typeof found === 'number') return this.#fail(found);
+    if (isError(found)) return this.#fail(found);
     const isNew = found.startOffset < 0;
     const startOffset = isNew ? await startOffsetOf(leaderPartition, config().autoOffsetReset, clock) : found.startOffset;
     if (typeof startOffset !== 'number') return this.#fail(startOffset.errorCode);
@@ -160,12 +160,12 @@ export class SharePartitionLeader implements LeaderTask {
   }
 
   /** Resolves to an error code once the acknowledgements have been persisted. */
-  async acknowledge(memberId: string, ranges: readonly Acknowledgement[]): Promise<number> {
+  async acknowledge(memberId: string, ranges: readonly Acknowledgement[]): Promise<ErrorCode> {
     const { state } = this;
     if (state === null)
       return this.#endedWith === ErrorCode.NONE ? ErrorCode.INVALID_RECORD_STATE : this.#codeFor(this.#endedWith);
     const write = state.acknowledge(memberId, ranges, this.#options.clock.monotonicMs());
-    if (typeof write === 'number') return write;
+    if (isError(write)) return write;
     this.#setTimer();
     return write === null ? ErrorCode.NONE : this.#write(write);
   }
@@ -191,7 +191,7 @@ export class SharePartitionLeader implements LeaderTask {
     this.#changed();
   }
 
-  async #write(write: ShareWrite): Promise<number> {
+  async #write(write: ShareWrite): Promise<ErrorCode> {
     const errorCode = await this.#writes.write(write);
     this.#state?.onWritten(write, errorCode === ErrorCode.NONE);
     if (fencedErrors.has(errorCode)) this.#fail(errorCode);
@@ -200,7 +200,7 @@ export class SharePartitionLeader implements LeaderTask {
   }
 
   /** Maps a persister error to the error for members, like Kafka's `SharePartition.fetchPersisterError`. */
-  #codeFor(errorCode: number): number {
+  #codeFor(errorCode: ErrorCode): ErrorCode {
     if (fencedErrors.has(errorCode)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     return retriableErrors.has(errorCode) ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
   }
@@ -246,21 +246,21 @@ export class SharePartitionLeader implements LeaderTask {
   }
 
   /** Stops serving and unloads the partition. */
-  end(errorCode: number): void {
+  end(errorCode: ErrorCode): void {
     this.#stop(errorCode);
     this.#options.onEnded();
     this.#wake();
   }
 
   /** Stops serving, but stays registered during the backoff, so that fetches see the error instead of triggering another load. */
-  #fail(errorCode: number): void {
+  #fail(errorCode: ErrorCode): void {
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#stop(fencedErrors.has(errorCode) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode);
     this.#timer = this.#options.timers.setTimer(retryBackoffMs, () => this.end(errorCode));
     this.#wake();
   }
 
-  #stop(errorCode: number): void {
+  #stop(errorCode: ErrorCode): void {
     this.#timer?.cancel();
     if (this.#endedWith !== ErrorCode.NONE) return;
     this.#endedWith = errorCode;
@@ -312,7 +312,7 @@ function storedRangeCounter({ key, leaderPartition: { leader }, persister }: Sha
   const { leaderEpoch } = leader;
   return async () => {
     const found = await persister.read(key, leaderEpoch);
-    if (typeof found !== 'number') return found.batches.length;
+    if (!isError(found)) return found.batches.length;
     return retriableErrors.has(found) ? Infinity : 0;
   };
 }

@@ -4,7 +4,7 @@
  */
 import type { Clock, Timers } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { SharePersister } from '@jackdaw/share';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { findLeaderPartition } from '../replica/topic-lookup.ts';
@@ -44,14 +44,14 @@ export class SharePartitions {
   }
 
   /** Returns the share partition, creating it on first use, or an error code. */
-  open(groupId: string, topicPartition: TopicPartitionId): SharePartitionLeader | number {
+  open(groupId: string, topicPartition: TopicPartitionId): SharePartitionLeader | ErrorCode {
     const known = this.get(groupId, topicPartition);
     if (known !== undefined) return known;
     const { image, replicas, configOf, hasMembers, ...shared } = this.#options;
     const topic = image().topicsById.get(topicPartition.topicId);
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     const leaderPartition = findLeaderPartition({ replicas }, topic, topicPartition.partition);
-    if (typeof leaderPartition === 'number') return leaderPartition;
+    if (isError(leaderPartition)) return leaderPartition;
     const name = nameOf(topicPartition);
     const group = this.#groups.get(groupId) ?? new Map<string, SharePartitionLeader>();
     this.#groups.set(groupId, group);

@@ -6,7 +6,7 @@
  * `ShareSessionCache`, except that a user above a fair share loses sessions when another user needs one.
  */
 import { FairBudget, type Lease } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { TopicPartitionId } from './share-partitions.ts';
 
 /** The member's connection. The session is closed when the connection closes. */
@@ -88,10 +88,10 @@ export class ShareSessions {
   }
 
   /** Creates or updates the session of a ShareFetch request. Returns the session or an error code. */
-  forFetch(request: SessionRequest, change: SessionChange, connection: SessionConnection): ShareSession | number {
+  forFetch(request: SessionRequest, change: SessionChange, connection: SessionConnection): ShareSession | ErrorCode {
     if (request.epoch === firstEpoch) return this.#begin(request, change, connection);
     const session = this.#advance(request, connection.owner);
-    if (typeof session === 'number' || request.epoch === finalEpoch) return session;
+    if (isError(session) || request.epoch === finalEpoch) return session;
     for (const topicPartition of change.added) {
       const key = keyOf(topicPartition);
       if (!session.partitions.has(key)) session.partitions.set(key, topicPartition);
@@ -105,11 +105,11 @@ export class ShareSessions {
   }
 
   /** Returns the existing session of a ShareAcknowledge request, which cannot create one, or an error code. */
-  forAcknowledge(request: SessionRequest, owner: string): ShareSession | number {
+  forAcknowledge(request: SessionRequest, owner: string): ShareSession | ErrorCode {
     return this.#advance(request, owner);
   }
 
-  #advance({ groupId, memberId, epoch }: SessionRequest, owner: string): CachedSession | number {
+  #advance({ groupId, memberId, epoch }: SessionRequest, owner: string): CachedSession | ErrorCode {
     if (epoch === firstEpoch) return ErrorCode.INVALID_SHARE_SESSION_EPOCH;
     const session = this.#groups.get(groupId)?.get(memberId);
     if (session?.connection.owner !== owner) return ErrorCode.SHARE_SESSION_NOT_FOUND;
@@ -119,7 +119,11 @@ export class ShareSessions {
     return session;
   }
 
-  #begin({ groupId, memberId }: SessionRequest, { added }: SessionChange, connection: SessionConnection): ShareSession | number {
+  #begin(
+    { groupId, memberId }: SessionRequest,
+    { added }: SessionChange,
+    connection: SessionConnection,
+  ): ShareSession | ErrorCode {
     const existing = this.#groups.get(groupId)?.get(memberId);
     // Another user may reuse the member id, but does not inherit its acquired records.
     if (existing !== undefined && existing.connection.owner !== connection.owner) this.close(existing);

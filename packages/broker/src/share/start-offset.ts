@@ -10,7 +10,7 @@ export async function startOffsetOf(
   leaderPartition: LeaderPartition,
   reset: string,
   clock: Clock,
-): Promise<Offset | { errorCode: number }> {
+): Promise<Offset | { errorCode: ErrorCode }> {
   const { leader, replica } = leaderPartition;
   if (reset.toLowerCase() === 'earliest') return replica.bounds.logStartOffset;
   const end = replica.bounds.visibleEndOffset;

@@ -9,7 +9,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 
 interface QueuedWrite {
   readonly write: ShareWrite;
-  readonly settle: (errorCode: number) => void;
+  readonly settle: (errorCode: ErrorCode) => void;
 }
 
 export class WriteQueue {
@@ -33,7 +33,7 @@ export class WriteQueue {
   }
 
   /** Resolves to the persister's error code. */
-  write(write: ShareWrite): Promise<number> {
+  write(write: ShareWrite): Promise<ErrorCode> {
     return new Promise((settle) => {
       this.#waiting.push({ write, settle });
       if (!this.#isWriting) void this.#writeAll();
@@ -53,7 +53,7 @@ export class WriteQueue {
     this.#isWriting = false;
   }
 
-  async #send(write: ShareWrite): Promise<number> {
+  async #send(write: ShareWrite): Promise<ErrorCode> {
     try {
       return await this.#persister.write(this.#key, { ...write, leaderEpoch: this.#leaderEpoch });
     } catch {

@@ -14,7 +14,7 @@ export interface FirstBatch extends ProducerIdentity {
   readonly leaderPartition: LeaderPartition;
   readonly baseSequence: number;
   /** Appends the batch, or fails it with the coordinator's error. Called exactly once. */
-  readonly settle: (errorCode: number, verification: Verification | undefined) => void;
+  readonly settle: (errorCode: ErrorCode, verification: Verification | undefined) => void;
 }
 
 export interface Transaction {
@@ -64,7 +64,7 @@ export class FirstBatches {
       partition: leaderPartition.replica.partition,
     }));
     const again: Head[] = [];
-    let errors: readonly number[] = [];
+    let errors: readonly ErrorCode[] = [];
     try {
       errors = await verifyTransaction(broker, { ...transaction, producerId, producerEpoch, partitions });
     } finally {
@@ -82,7 +82,7 @@ export class FirstBatches {
    * Settles a first batch and its queue in one turn. If it failed, the queued batches fail too, so that they cannot overtake
    * its retry.
    */
-  #settle(head: FirstBatch, errorCode: number, verification: Verification): void {
+  #settle(head: FirstBatch, errorCode: ErrorCode, verification: Verification): void {
     const behind = this.#behind.get(keyOf(head)) ?? [];
     this.#behind.delete(keyOf(head));
     for (const batch of [head, ...behind]) {

@@ -41,7 +41,7 @@ export class TransactionService implements Coordinator {
   }
 
   /** Returns the id's local shard, or an error code if the id has another coordinator or none yet. */
-  shardOf(transactionalId: string): TransactionShard | number {
+  shardOf(transactionalId: string): TransactionShard | ErrorCode {
     const partition = this.partitionOf(transactionalId);
     if (partition === null) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     if (buggify('broker: transaction coordinator answers as if it were loading')) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;

@@ -5,7 +5,7 @@
  */
 import type { ProducerIdentity, TopicPartition } from '@jackdaw/coordinator';
 import { internalTopics } from '@jackdaw/metadata';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, toErrorCode } from '@jackdaw/protocol';
 import type { TransactionalBroker } from './transactional-broker.ts';
 import { peerApis } from '../peers/peer-apis.ts';
 import { PeerError } from '../peers/peer-client.ts';
@@ -19,9 +19,9 @@ export interface VerificationRequest extends ProducerIdentity {
 }
 
 /** Returns the coordinator's error code for each partition, in order. */
-export async function verifyTransaction(broker: TransactionalBroker, params: VerificationRequest): Promise<readonly number[]> {
+export async function verifyTransaction(broker: TransactionalBroker, params: VerificationRequest): Promise<readonly ErrorCode[]> {
   const { transactionalId, producerId, producerEpoch, partitions, mayAdd } = params;
-  const all = (errorCode: number): number[] => partitions.map(() => errorCode);
+  const all = (errorCode: ErrorCode): ErrorCode[] => partitions.map(() => errorCode);
   const partition = broker.transactions.partitionOf(transactionalId);
   const topic = broker.image().topicByName(internalTopics.transactionState);
   const leader = partition === null ? -1 : (topic?.partitions.get(partition)?.leader ?? -1);
@@ -31,11 +31,11 @@ export async function verifyTransaction(broker: TransactionalBroker, params: Ver
   const timeoutMs = broker.config.view.number('request.timeout.ms');
   try {
     const response = await broker.peers.call(leader, peerApis.addPartitionsToTxn, { request, timeoutMs });
-    if (response.errorCode !== ErrorCode.NONE) return all(response.errorCode);
-    const errors = new Map<string, number>();
+    if (response.errorCode !== ErrorCode.NONE) return all(toErrorCode(response.errorCode));
+    const errors = new Map<string, ErrorCode>();
     for (const { name, resultsByPartition } of response.resultsByTransaction[0]?.topicResults ?? []) {
       for (const { partitionIndex, partitionErrorCode } of resultsByPartition) {
-        errors.set(`${partitionIndex}-${name}`, partitionErrorCode);
+        errors.set(`${partitionIndex}-${name}`, toErrorCode(partitionErrorCode));
       }
     }
     return partitions.map((one) => errors.get(`${one.partition}-${one.topic}`) ?? ErrorCode.UNKNOWN_SERVER_ERROR);
@@ -46,7 +46,7 @@ export async function verifyTransaction(broker: TransactionalBroker, params: Ver
 }
 
 /** Maps a coordinator error to one that producers understand in a Produce response. */
-export function produceErrorOf(errorCode: number, { isAbortableKnown }: { readonly isAbortableKnown: boolean }): number {
+export function produceErrorOf(errorCode: ErrorCode, { isAbortableKnown }: { readonly isAbortableKnown: boolean }): ErrorCode {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:
       return ErrorCode.INVALID_PRODUCER_EPOCH;

@@ -7,7 +7,13 @@
  * marker has no effect, and the log rejects one from an older coordinator (C5).
  */
 import type { EndOfTransaction } from '@jackdaw/coordinator';
-import { encodeEndTxnMarker, ErrorCode, type WriteTxnMarkersRequest, type WriteTxnMarkersResponseDraft } from '@jackdaw/protocol';
+import {
+  encodeEndTxnMarker,
+  ErrorCode,
+  isError,
+  type WriteTxnMarkersRequest,
+  type WriteTxnMarkersResponseDraft,
+} from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import { findLeaderPartition, findTopic } from '../replica/topic-lookup.ts';
 import { startInSlices } from '../time/start-in-slices.ts';
@@ -18,7 +24,7 @@ type Marker = WriteTxnMarkersRequest['markers'][number];
 
 interface PartitionResult {
   readonly partitionIndex: number;
-  errorCode: number;
+  errorCode: ErrorCode;
 }
 
 /** The markers that a request has appended to one partition. They share one wait, because there can be thousands. */
@@ -53,7 +59,7 @@ export async function writeMarkers(
   const slicing = { work: 'transaction markers', loop: broker };
   await startInSlices(slicing, writes, async ({ marker, topic, result }) => {
     const outcome = writeMarker(broker, marker, { topic, partition: result.partitionIndex });
-    if (typeof outcome === 'number') result.errorCode = outcome;
+    if (isError(outcome)) result.errorCode = outcome;
     else if (outcome instanceof Promise) result.errorCode = await outcome;
     else {
       const ofPartition = appended.get(outcome.leader) ?? { endOffset: 0, results: [] };
@@ -74,11 +80,11 @@ function writeMarker(
   broker: TransactionalBroker,
   marker: Marker,
   { topic, partition }: { readonly topic: string; readonly partition: number },
-): AppendedMarker | Promise<number> | number {
+): AppendedMarker | Promise<ErrorCode> | ErrorCode {
   const found = findTopic(broker.image(), { name: topic, id: '' });
-  if (typeof found === 'number') return found;
+  if (isError(found)) return found;
   const leaderPartition = findLeaderPartition(broker, found, partition);
-  if (typeof leaderPartition === 'number') return leaderPartition;
+  if (isError(leaderPartition)) return leaderPartition;
   if (topic === offsetsTopic) return broker.groups.endTransaction(partition, endOf(marker));
   // A mirrored topic cannot contain the transaction's records, and a marker would shift its offsets.
   if (broker.topicConfigs.of(topic).mirrored !== null) return ErrorCode.NONE;
@@ -95,7 +101,7 @@ function endOf({ transactionResult: isCommit, ...marker }: Marker): EndOfTransac
   return { producerId, producerEpoch, coordinatorEpoch, transactionVersion, isCommit };
 }
 
-function whenReplicated(broker: TransactionalBroker, leader: PartitionLeader, endOffset: number): Promise<number> {
+function whenReplicated(broker: TransactionalBroker, leader: PartitionLeader, endOffset: number): Promise<ErrorCode> {
   return new Promise((resolve) => {
     const timeoutMs = broker.config.view.number('request.timeout.ms');
     const timer = broker.timers.setTimer(timeoutMs, () => {

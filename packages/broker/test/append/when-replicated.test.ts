@@ -9,7 +9,7 @@ function waitFor(partitions: number, options: { isReplicated?: boolean } = {}) {
   const world = {
     timers: new Set<() => void>(),
     closeListeners: new Set<() => void>(),
-    waiters: new Map<number, (error: number) => void>(),
+    waiters: new Map<number, (error: ErrorCode) => void>(),
     settled: Array.from({ length: partitions }, () => -1),
     isOver: false,
   };
@@ -44,7 +44,7 @@ function waitFor(partitions: number, options: { isReplicated?: boolean } = {}) {
       removeCloseListener: (listener) => void world.closeListeners.delete(listener),
     },
   }).then(() => (world.isOver = true));
-  const complete = (partition: number, error: number): void => {
+  const complete = (partition: number, error: ErrorCode): void => {
     const waiter = world.waiters.get(partition);
     world.waiters.delete(partition);
     waiter?.(error);

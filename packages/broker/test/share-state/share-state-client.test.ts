@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '@jackdaw/base';
 import type { MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, uuidOf } from '@jackdaw/protocol';
+import { ErrorCode, toErrorCode, uuidOf } from '@jackdaw/protocol';
 import { type PeerClient, PeerError } from '../../src/peers/peer-client.ts';
 import { ShareStateClient } from '../../src/share-state/share-state-client.ts';
 import { imageOfTopics } from '../test-images.ts';
@@ -30,7 +30,8 @@ function worldOf(errors: number[], image = imageOfTopics([orders, stateTopic])):
     assert.equal(brokerId, 3);
     const [topic = assert.fail('no topic')] = request.topics;
     asked.push(topic.partitions.map(({ partition }) => partition));
-    if (errors[0] === ErrorCode.NETWORK_EXCEPTION) return Promise.reject(new PeerError(errors.shift() ?? 0, 'not reached'));
+    if (errors[0] === ErrorCode.NETWORK_EXCEPTION)
+      return Promise.reject(new PeerError(toErrorCode(errors.shift() ?? 0), 'not reached'));
     const partitions = topic.partitions.map(({ partition }) => ({ partition, errorCode: errors.shift() ?? ErrorCode.NONE }));
     return Promise.resolve({ results: [{ topicId: topic.topicId, partitions }] });
   };

@@ -9,7 +9,7 @@ import type { ShareService } from '../../src/share/share-service.ts';
 async function turnsOf(count: number): Promise<number[]> {
   const turns: number[] = [];
   let turn = 0;
-  const acknowledge = (): Promise<number> => {
+  const acknowledge = (): Promise<ErrorCode> => {
     turns.push(turn);
     return Promise.resolve(ErrorCode.NONE);
   };

@@ -9,7 +9,7 @@ interface Kept {
 
 export class MemoryPersister implements SharePersister {
   /** The error code that every write returns. */
-  errorCode: number = ErrorCode.NONE;
+  errorCode: ErrorCode = ErrorCode.NONE;
   writes = 0;
   readonly #states = new Map<string, Kept>();
 
@@ -19,7 +19,7 @@ export class MemoryPersister implements SharePersister {
     return Promise.resolve({ stateEpoch: 1, startOffset, batches });
   }
 
-  write(key: SharePartitionKey, state: ShareState): Promise<number> {
+  write(key: SharePartitionKey, state: ShareState): Promise<ErrorCode> {
     this.writes++;
     if (this.errorCode !== ErrorCode.NONE) return Promise.resolve(this.errorCode);
     const kept = this.#of(key);

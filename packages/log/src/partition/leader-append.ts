@@ -40,7 +40,7 @@ export type AppendResult =
   /** The batch repeats one of the producer's last five. The result has the original batch's offsets (C1). */
   | { kind: 'duplicate'; baseOffset: Offset; lastOffset: Offset; timestamp: number; logStartOffset: Offset }
   /** The append was rejected and the log is unchanged. `error` is a Kafka error code. */
-  | { kind: 'error'; error: number; message: string };
+  | { kind: 'error'; error: ErrorCode; message: string };
 
 /** Appends batches as the leader. Throws StorageError if the disk is full or has failed. */
 export function appendLeader(log: GrowingLog, batches: Uint8Array, options: LeaderAppendOptions): AppendResult {
@@ -128,7 +128,7 @@ function checkProducers(
   return null;
 }
 
-function reject(error: number, message: string): AppendResult {
+function reject(error: ErrorCode, message: string): AppendResult {
   return { kind: 'error', error, message };
 }
 

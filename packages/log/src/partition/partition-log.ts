@@ -326,7 +326,7 @@ export class PartitionLog implements Flushable {
    * Advances the log start offset, for DeleteRecords or to follow the leader's. Returns a Kafka error code, OFFSET_OUT_OF_RANGE
    * if `offset` is above the high watermark. The checkpoint is asynchronous, and the next `retain` deletes the segments.
    */
-  advanceLogStartOffset(offset: Offset, highWatermark: Offset): number {
+  advanceLogStartOffset(offset: Offset, highWatermark: Offset): ErrorCode {
     if (offset > highWatermark || offset > this.logEndOffset) return ErrorCode.OFFSET_OUT_OF_RANGE;
     raiseLogStart(this.current, offset);
     this.current.startCheckpoint.requestFor(offset);

@@ -49,7 +49,7 @@ export interface ProducerCheckContext {
 }
 
 export interface Rejection {
-  error: number;
+  error: ErrorCode;
   message: string;
 }
 
@@ -258,6 +258,6 @@ function isOlderThanRetained(entry: ProducerEntry, range: SequenceRange): boolea
   return sequenceDistance(entry.startSequence, range.firstSequence) < sequenceHorizon;
 }
 
-function reject(error: number, entry: ProducerEntry, detail: string): Rejection {
+function reject(error: ErrorCode, entry: ProducerEntry, detail: string): Rejection {
   return { error, message: `producer ${entry.producerId}: ${detail}` };
 }
