@@ -60,8 +60,8 @@ step "client matrix: a slice" 8 program dist/test/clients/matrix/main.js --slice
 step "client matrix with TLS and SASL: a slice" 5 program dist/test/clients/matrix/main.js --secure --slice --quick --minutes 3
 
 suite kafka 'comparisons with a running Apache Kafka and with its libraries'
-step "responses compared with Kafka's" 5 program dist/test/peer/answers/main.js
-step "responses compared with Kafka's, with ACLs" 10 program dist/test/peer/answers/main.js --acls
+step "responses compared with Kafka's" 5 program dist/test/peer/responses/main.js
+step "responses compared with Kafka's, with ACLs" 10 program dist/test/peer/responses/main.js --acls
 step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
 step "message definitions compared with Kafka's" 2 definitions
 step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js

@@ -1,5 +1,5 @@
 // The container's health check: asks this broker's own admin server whether it is ready for clients (registered,
-// caught up, not fenced). Exit code 0 when it is, 1 with the reasons when it is not or does not answer.
+// caught up, not fenced). Exit code 0 when it is, 1 with the reasons when it is not or does not respond.
 //
 // The port may stand in a configuration file, a variable or an option. So the broker's process is looked for, and what it was
 // started with is read as it reads it. The image has this file with all that it imports (deploy/Dockerfile).
@@ -27,7 +27,7 @@ function ask({ host, port, isSecure }) {
     response.pipe(process.stdout);
     process.exitCode = response.statusCode === 200 ? 0 : 1;
   });
-  request.on('timeout', () => request.destroy(new Error('no answer within 2 s')));
+  request.on('timeout', () => request.destroy(new Error('no response within 2 s')));
   request.on('error', (error) => {
     console.error(`admin server on port ${port}: ${error.message}`);
     process.exitCode = 1;

@@ -84,10 +84,10 @@ export async function viewGroup(cluster: Cluster, groupId: string): Promise<Grou
 async function viewShareGroup(cluster: Cluster, group: ShareGroupDescription): Promise<GroupView> {
   const offsets = await fetchShareOffsets(cluster, group.groupId);
   const { logs } = await logsOf(cluster, offsets);
-  const nobody = { consumerId: null, host: null, clientId: null };
+  const noMember = { consumerId: null, host: null, clientId: null };
   const rows = offsets.map(({ topic, partition, startOffset: currentOffset, leaderEpoch, lag }) => {
     const logEndOffset = logs.get(partitionKey(topic, partition))?.end ?? null;
-    return { group: group.groupId, topic, partition, currentOffset, leaderEpoch, logEndOffset, lag, ...nobody };
+    return { group: group.groupId, topic, partition, currentOffset, leaderEpoch, logEndOffset, lag, ...noMember };
   });
   return sortedView(cluster, group, rows);
 }

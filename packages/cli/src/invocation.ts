@@ -16,7 +16,7 @@ export interface Invocation {
   /** The options that select the cluster, each preceded by a space. */
   readonly connection: string;
   /** The `--data-dir` option for `dev` commands, preceded by a space, or an empty string. */
-  readonly place: string;
+  readonly dataDirOption: string;
   /** The directory that suggested commands must be run from because they contain relative paths. Null if any directory works. */
   readonly directory: string | null;
 }
@@ -27,7 +27,7 @@ export function bareInvocation(env: Env): Invocation {
   return {
     program,
     connection: '',
-    place: '',
+    dataDirOption: '',
     directory: program === 'jackdaw' || isAbsoluteProgram(program) ? null : process.cwd(),
   };
 }
@@ -46,8 +46,8 @@ export function invocationOf(args: GlobalArgs, env: Env): Invocation {
 
 /** Returns a copy of the invocation that targets the development cluster in `dataDir`. */
 export function withDataDir(call: Invocation, dataDir: string): Invocation {
-  const place = ` --data-dir ${shellQuote(dataDir)}`;
-  return { ...call, place, directory: isAbsolute(dataDir) ? call.directory : process.cwd() };
+  const dataDirOption = ` --data-dir ${shellQuote(dataDir)}`;
+  return { ...call, dataDirOption, directory: isAbsolute(dataDir) ? call.directory : process.cwd() };
 }
 
 /** Whether the program is given by an absolute path. */
@@ -66,7 +66,8 @@ export function expandCommands(text: string, call: Invocation): string {
 /** Builds a runnable command line from the arguments that follow `jackdaw`. */
 export function completeCommand(commandArgs: string, call: Invocation): string {
   const isGiven = (option: RegExp): boolean => option.test(commandArgs);
-  if (/^dev\b/.test(commandArgs)) return `${call.program} ${commandArgs}${isGiven(/ --(data-dir|help)\b/) ? '' : call.place}`;
+  if (/^dev\b/.test(commandArgs))
+    return `${call.program} ${commandArgs}${isGiven(/ --(data-dir|help)\b/) ? '' : call.dataDirOption}`;
   const needsCluster = !/^(server|security|log|completion|version)\b/.test(commandArgs) && !isGiven(/(^| )(-b|--help)\b/);
   return `${call.program} ${commandArgs}${needsCluster ? call.connection : ''}`;
 }

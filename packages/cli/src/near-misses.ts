@@ -62,7 +62,7 @@ interface Suggestion {
   readonly path: string;
   readonly operands: readonly string[];
   /** A penalty used to rank suggestions; lower is better. A typo match costs more than a synonym. */
-  readonly doubt: number;
+  readonly distance: number;
 }
 
 /** Translates a kafka-configs command line for a topic or group, for example into `topic config set orders retention.ms=1`. */
@@ -85,8 +85,8 @@ export async function suggestCommand(argv: readonly string[]): Promise<string | 
   const ofConfigs = configCommand(argv);
   if (ofConfigs !== undefined) return formatCommand(ofConfigs);
   const { words, options } = splitArguments(argv);
-  const candidates = candidatesFor(words).toSorted((a, b) => a.doubt - b.doubt);
-  const likely = candidates.filter(({ doubt }) => doubt <= (candidates[0]?.doubt ?? 0) + 1);
+  const candidates = candidatesFor(words).toSorted((a, b) => a.distance - b.distance);
+  const likely = candidates.filter(({ distance }) => distance <= (candidates[0]?.distance ?? 0) + 1);
   // Try first with all options, then without those that the command does not support.
   for (const optionsFor of [(): typeof options => options, knownOptions]) {
     for (const { path, operands } of likely) {
@@ -156,8 +156,8 @@ function candidatesFor(words: readonly string[]): Suggestion[] {
   // For a verb without a noun, prefer the topic command, and fall back to other groups that have the verb.
   const byVerb = groups.flatMap((group) => {
     const more = group.name === 'topic' ? 2 : 4;
-    return matchVerb(group, first, verbSynonyms).map(({ name, doubt }) => {
-      return { path: `${group.name} ${name}`, operands: behind, doubt: doubt + more };
+    return matchVerb(group, first, verbSynonyms).map(({ name, distance }) => {
+      return { path: `${group.name} ${name}`, operands: behind, distance: distance + more };
     });
   });
   return [...inOrder, ...swapped, ...byVerb];
@@ -165,7 +165,7 @@ function candidatesFor(words: readonly string[]): Suggestion[] {
 
 interface NameMatch {
   readonly name: string;
-  readonly doubt: number;
+  readonly distance: number;
 }
 
 /** Returns the groups and commands that match a noun by name, alias, synonym or typo. */
@@ -177,23 +177,24 @@ function matchNoun(typed: string): NameMatch[] {
     ...singles.map((entry) => [namesOf(entry)[0] as string, namesOf(entry)[0] as string] as const),
   ]);
   const exact = known.get(word) ?? known.get(word.replace(/s$/, ''));
-  if (exact !== undefined) return [{ name: exact, doubt: 0 }];
+  if (exact !== undefined) return [{ name: exact, distance: 0 }];
   const near = nearestName(word, known.keys());
-  return near === undefined ? [] : [{ name: known.get(near) as string, doubt: 3 }];
+  return near === undefined ? [] : [{ name: known.get(near) as string, distance: 3 }];
 }
 
 /** Returns the candidate commands for a noun, given the arguments that accompany it. */
-function commandsFor({ name, doubt }: NameMatch, words: readonly string[]): Suggestion[] {
+function commandsFor({ name, distance }: NameMatch, words: readonly string[]): Suggestion[] {
   const group = groups.find((one) => one.name === name);
-  if (group === undefined) return [{ path: name, operands: words, doubt }];
+  if (group === undefined) return [{ path: name, operands: words, distance }];
   const [word, ...operands] = words;
   const list = group.commands.map((entry) => namesOf(entry)[0] as string);
   const usual = ['list', 'status', 'info'].find((one) => list.includes(one)) ?? list[0];
-  if (word === undefined) return [{ path: `${name} ${usual}`, operands: [], doubt }];
+  if (word === undefined) return [{ path: `${name} ${usual}`, operands: [], distance }];
   const known = matchVerb(group, word, verbSynonymsWithNoun);
-  if (known.length > 0) return known.map((verb) => ({ path: `${name} ${verb.name}`, operands, doubt: doubt + verb.doubt }));
+  if (known.length > 0)
+    return known.map((verb) => ({ path: `${name} ${verb.name}`, operands, distance: distance + verb.distance }));
   // In a command like `topic orders`, the second argument names a resource to describe.
-  return list.includes('describe') ? [{ path: `${name} describe`, operands: words, doubt: doubt + 4 }] : [];
+  return list.includes('describe') ? [{ path: `${name} describe`, operands: words, distance: distance + 4 }] : [];
 }
 
 /** Returns the group's commands that match a verb by name, synonym or typo. */
@@ -206,7 +207,7 @@ function matchVerb(group: CommandGroup, word: string, synonyms: readonly (readon
     .filter((words) => words.includes(word))
     .flatMap((words) => words.flatMap((one) => known.get(one) ?? []));
   const found = new Set([...(exact === undefined ? [] : [exact]), ...others]);
-  if (found.size > 0) return [...found].map((name) => ({ name, doubt: name === exact ? 0 : 1 }));
+  if (found.size > 0) return [...found].map((name) => ({ name, distance: name === exact ? 0 : 1 }));
   const near = nearestName(word, known.keys());
-  return near === undefined ? [] : [{ name: known.get(near) as string, doubt: 3 }];
+  return near === undefined ? [] : [{ name: known.get(near) as string, distance: 3 }];
 }

@@ -36,7 +36,7 @@ test('a suggested command repeats the connection options and masks secrets', () 
 });
 
 test('a backtick in a quoted argument does not end a suggested command', () => {
-  const call = { program: 'jackdaw', connection: ' -b prod:9092', place: '', directory: null };
+  const call = { program: 'jackdaw', connection: ' -b prod:9092', dataDirOption: '', directory: null };
   const command = `jackdaw acl remove ${shellQuote("User:it's `id`", 'linux')}`;
   assert.equal(expandCommands(`run \`${command}\``, call), `run \`${command} -b prod:9092\``);
 });

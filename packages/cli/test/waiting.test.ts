@@ -22,7 +22,7 @@ async function outputOn({ isTTY }: { readonly isTTY: boolean }): Promise<string>
     colorStderr: false,
     stdout: { write },
     stderr: { write, isTTY },
-    call: { program: 'jackdaw', connection: '', place: '', directory: null },
+    call: { program: 'jackdaw', connection: '', dataDirOption: '', directory: null },
   });
   const context = { out, signal: stop.signal, outputClosed: new AbortController().signal } as unknown as Context;
   const source = {

@@ -2,7 +2,7 @@
  * The console's HTTP API, version 1: what the pages and the server agree on. Types only.
  *
  * All paths are below `/api/v1`. Bodies are JSON. A GET changes nothing. Writes carry the header `x-jackdaw-console: 1`. An
- * answer that is not 2xx is an `ApiProblem`. Offsets, sizes and times (ms since 1970) are numbers. Long lists are paged by the
+ * response that is not 2xx is an `ApiProblem`. Offsets, sizes and times (ms since 1970) are numbers. Long lists are paged by the
  * server: `offset`, `limit` (at most 500), `search`, `sort`, `descending`.
  *   GET    /session                  Session. POST: Login → Session. DELETE: the end of the login
  *   GET    /overview                 Overview

@@ -68,9 +68,9 @@ export class RequestTurns {
   #schedule(steps: number): void {
     if (steps === 0) return;
     // The final callback of a round does not run a step. It only measures how long the previous step took.
-    const wanted = (this.#nextRound?.callbacks ?? 1) + steps;
+    const requested = (this.#nextRound?.callbacks ?? 1) + steps;
     const round = (this.#nextRound ??= { callbacks: 0, endMs: null });
-    for (; round.callbacks < Math.min(wanted, maxCallbacksPerRound); round.callbacks++) {
+    for (; round.callbacks < Math.min(requested, maxCallbacksPerRound); round.callbacks++) {
       this.#scheduler.defer(() => this.#onCallback(round));
     }
   }

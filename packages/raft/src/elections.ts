@@ -65,7 +65,7 @@ export function handlePreVote(core: RaftCore, request: PreVote): void {
     return;
   }
   if (isKnown && !core.log.isUpToDate(request.lastTerm, request.lastIndex)) {
-    sometimes('raft: pre-vote refused to a log that is behind');
+    sometimes('raft: pre-vote rejected for a log that is behind');
   }
   const isGranted =
     isKnown && request.term > core.term && core.log.isUpToDate(request.lastTerm, request.lastIndex) && mayVote(core);
@@ -84,7 +84,7 @@ export function handlePreVote(core: RaftCore, request: PreVote): void {
 }
 
 function rejectPreVote(core: RaftCore, request: PreVote): void {
-  sometimes('raft: removed voter told that there is a leader');
+  sometimes('raft: removed voter learns of a leader');
   const { id: from, term, options } = core;
   const { directoryId } = options;
   const addressee = toProcess(request.from, request.directoryId);
@@ -114,8 +114,8 @@ export function handleVote(core: RaftCore, request: Vote): void {
   if (!isVoter(core) && !mayVote(core)) return;
   // A wiped voter must not even raise the term. A leader with a valid lease is protected, unless it requested the election.
   if (!isKnown || request.term < core.term) {
-    if (isKnown) sometimes('raft: vote of an old term refused');
-    else sometimes('raft: vote refused to an unknown identity');
+    if (isKnown) sometimes('raft: vote request from an old term rejected');
+    else sometimes('raft: vote rejected for an unknown directory id');
     replyToVote(core, request, { isGranted: false, isUnknownIdentity: !isKnown });
     return;
   }
@@ -126,8 +126,8 @@ export function handleVote(core: RaftCore, request: Vote): void {
   if (request.term > core.term) becomeFollower(core, request.term, null);
   const hasVoteLeft = core.vote === request.from || (core.vote === null && core.leaderId === null);
   const isGranted = hasVoteLeft && core.log.isUpToDate(request.lastTerm, request.lastIndex) && mayVote(core);
-  if (!hasVoteLeft) sometimes('raft: vote refused because it was given');
-  else if (!isGranted) sometimes('raft: vote refused to a log that is behind');
+  if (!hasVoteLeft) sometimes('raft: vote rejected because it was already cast');
+  else if (!isGranted) sometimes('raft: vote rejected for a log that is behind');
   if (isGranted) {
     core.vote = request.from;
     core.electionElapsedTicks = 0;
@@ -167,7 +167,7 @@ export function handlePreVoteReply(core: RaftCore, reply: PreVoteReply): void {
   const isKnown = checkIdentity(core, reply.from, reply.directoryId);
   // A grant carries the proposed term. A rejection with a higher term makes this node adopt that term.
   if (!reply.isGranted && reply.term > core.term && isKnown) {
-    sometimes('raft: pre-vote refused from a higher term');
+    sometimes('raft: pre-vote rejected from a higher term');
     becomeFollower(core, reply.term, null);
     return;
   }
@@ -195,7 +195,7 @@ export function onVotePersisted(core: RaftCore): void {
 
 export function handleTimeoutNow(core: RaftCore): void {
   if (!mayCampaign(core)) return;
-  sometimes('raft: told to campaign at once');
+  sometimes('raft: TimeoutNow received');
   startElection(core, true);
 }
 
@@ -249,7 +249,7 @@ function handleUnknownIdentity(core: RaftCore, reply: PreVoteReply | VoteReply):
   // The local log lists this node as a voter, so it may have been removed since.
   core.mayBeRemoved = voters !== null || identities.has(core.id);
   if (core.mayBeRemoved) return;
-  sometimes('raft: told that the own disk was wiped');
+  sometimes('raft: node learns that its disk was wiped');
   core.isReportedWiped = true;
   if (core.role === 'preCandidate' || core.role === 'candidate') becomeFollower(core, core.term, null);
 }

@@ -21,8 +21,8 @@ export function handleAppend(core: RaftCore, append: Append): void {
     return;
   }
   if (!log.matches(append.prevIndex, append.prevTerm)) {
-    if (log.term(append.prevIndex) === null) sometimes('raft: append refused because entries before it are missing');
-    else sometimes('raft: append refused because the logs differ');
+    if (log.term(append.prevIndex) === null) sometimes('raft: append rejected because earlier entries are missing');
+    else sometimes('raft: append rejected because the logs differ');
     reject(core, append);
     return;
   }

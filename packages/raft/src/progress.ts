@@ -203,7 +203,7 @@ export class Progress {
     }
     // Only a rejection of the outstanding probe counts; any other is stale.
     if (this.#state === 'snapshot' || rejectedIndex !== this.#nextIndex - 1) {
-      sometimes('raft: late refusal ignored');
+      sometimes('raft: stale rejection ignored');
       return false;
     }
     if (rejectedIndex <= this.#matchIndex) {

@@ -80,7 +80,7 @@ export function maybeSendAppend(core: RaftCore, target: AppendTarget): boolean {
  * otherwise never notice. It is sent even if the window is full.
  */
 export function probeForLoss(core: RaftCore, id: NodeId, progress: Progress): void {
-  sometimes('raft: lost append looked for');
+  sometimes('raft: probe for a lost append');
   const prevIndex = progress.nextIndex - 1;
   if (core.log.term(prevIndex) !== null) {
     sendAppendMessage(core, { id, progress, prevIndex, entries: [] });

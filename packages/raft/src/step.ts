@@ -145,7 +145,7 @@ function mayLead(core: RaftCore, id: NodeId): boolean {
  * a higher term, and with pre-vote that node could otherwise never rejoin.
  */
 function deposeStaleLeader(core: RaftCore, message: Append | Heartbeat | InstallSnapshot | TimeoutNow): void {
-  sometimes('raft: message of an old leader answered');
+  sometimes('raft: response sent to a stale leader');
   const { id, term, options } = core;
   send(core, { kind: 'heartbeatReply', from: id, to: message.from, term, directoryId: options.directoryId, round: 0 });
 }

@@ -168,7 +168,7 @@ export interface VoterStatus {
 /**
  * Why there is no leader, as far as this node can tell:
  *  - `electing`: an election is due or under way;
- *  - `majorityWiped`: so many voters answer from an unknown data directory that no quorum is left of the known ones;
+ *  - `majorityWiped`: so many voters respond from an unknown data directory that no quorum is left of the known ones;
  *    this needs an operator;
  *  - `notReadmitted`: this voter's own disk was wiped, it waits for a leader to re-admit it;
  *  - `observing`: this node is no voter and has not found a leader yet.

@@ -140,7 +140,7 @@ function propose(core: RaftCore, leader: LeaderState, pending: PendingChange): v
   const contact = contactWith(core, leader, next);
   if (contact === 'unknown') return;
   if (contact !== 'majority') {
-    sometimes('raft: change of voters refused for want of a majority');
+    sometimes('raft: voter change rejected without a majority');
     end(core, leader, { kind: 'noMajority', missing: contact });
     return;
   }

@@ -126,7 +126,7 @@ export class SchemaRegistry {
   }
 
   /** Handles an in-process request from another component of this broker. */
-  async answer(request: RegistryRequest, caller: Caller): Promise<RegistryResponse> {
+  async execute(request: RegistryRequest, caller: Caller): Promise<RegistryResponse> {
     try {
       return await this.#dispatch(request, caller, { mayForward: true });
     } catch (error) {
@@ -187,7 +187,7 @@ export class SchemaRegistry {
     const { type: schemaType, text, references } = schema;
     const url = `/subjects/${encodeURIComponent(subject)}/versions`;
     const request = { method: 'POST', url, body: { schemaType, schema: text, references } };
-    const result = await this.answer(request, caller);
+    const result = await this.execute(request, caller);
     const { id, message = '' } = JSON.parse(result.text) as { readonly id?: number; readonly message?: string };
     if (result.status === 200 && id !== undefined) return id;
     throw new ApiError(result.status, 'SCHEMA_REFUSED', message);

@@ -81,7 +81,7 @@ export class IsrState {
 
   /** Handles a rejection that proves the change was not applied, by reverting to the committed ISR. */
   onRejected(): void {
-    sometimes('replication: ISR change refused');
+    sometimes('replication: ISR change rejected');
     if (this.#pending.kind === 'inFlight') this.#settle(this.#committed);
   }
 

@@ -198,7 +198,7 @@ export class PartitionLeader {
   checkAppend(acks: number): ErrorCode {
     if (this.#resignedWith !== null) return this.#resignedWith;
     if (this.#config.mayAppend?.() === false) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    if (acks === -1 && this.isUnderMinIsr) sometimes('replication: acks=all refused because the ISR is too small');
+    if (acks === -1 && this.isUnderMinIsr) sometimes('replication: acks=all rejected under min ISR');
     return acks === -1 && this.isUnderMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS : ErrorCode.NONE;
   }
 

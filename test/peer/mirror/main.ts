@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Producer } from '@jackdaw/client';
 import { blocksOf, commandsOf, pages } from '../../docs/manual.ts';
-import type { RunningSide } from '../answers/clusters.ts';
+import type { RunningSide } from '../responses/clusters.ts';
 import { installJava, kafkaVersion } from '../java.ts';
 import { MissingProgramError } from '../missing-program.ts';
 import { compareBatches, compareDumps, compareNewest, compareOffsets } from './compare.ts';

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '@jackdaw/testing';
-import { whenListening, type KafkaBrokers, type RunningSide } from '../answers/clusters.ts';
+import { whenListening, type KafkaBrokers, type RunningSide } from '../responses/clusters.ts';
 import { installJava, kafkaLibraries } from '../java.ts';
 import { clusterId, kafkaProperties } from '../kafka-node.ts';
 

@@ -13,7 +13,7 @@ import { Cluster, createTopics, type NewTopic } from '@jackdaw/client';
 import { freePorts } from '@jackdaw/testing';
 import { FaultCluster } from '../../faults/cluster.ts';
 import { waitFor } from '../../faults/wait.ts';
-import { startKafkaBrokers, type KafkaBrokers, type RunningSide } from '../answers/clusters.ts';
+import { startKafkaBrokers, type KafkaBrokers, type RunningSide } from '../responses/clusters.ts';
 import { kafkaVersion } from '../java.ts';
 import { startOlderKafka } from './older-kafka.ts';
 

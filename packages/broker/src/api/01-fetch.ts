@@ -78,7 +78,7 @@ async function fetchUntilEnough(broker: BrokerServices, fetch: Fetch): Promise<F
     if (fetch.context.connection.isClosed) sometimes('broker: fetch ended with its connection');
     if (isEnough(reads, minBytes) || fetch.context.connection.isClosed) return toResponse(broker, fetch, reads);
     if (leftMs <= 0) return toResponse(broker, fetch, reads.map(redirectIfLeaderIsolated.bind(undefined, broker)));
-    if (buggify('broker: fetch answered early')) return toResponse(broker, fetch, reads);
+    if (buggify('broker: fetch completes early')) return toResponse(broker, fetch, reads);
     const { withDelayed } = fetch.request;
     await waitForChange(broker, { reads, leftMs, withDelayed, connection: fetch.context.connection });
   }

@@ -163,7 +163,7 @@ function lookUp(
   const foundStart = (offset: number): Result => found(offset, reader.epochForOffset(offset) ?? -1);
   switch (timestamp) {
     case timestamps.latest:
-      if (!isReady) sometimes('broker: end not told until the new leader knows it');
+      if (!isReady) sometimes('broker: new leader withholds the latest offset');
       if (!isReady) return failed(partitionIndex, notReady);
       return found(endOffset(), leader.leaderEpoch);
     case timestamps.earliest:

@@ -161,7 +161,7 @@ async function decide(broker: BrokerServices, { waiting, leader }: ScheduleParti
     connection,
   });
   if (errorCode !== ErrorCode.NONE) return failedChange(partitionIndex, errorOf(errorCode));
-  return { partitionIndex, errorCode, errorMessage: null, refused: [...decision.refused] };
+  return { partitionIndex, errorCode, errorMessage: null, refused: [...decision.rejected] };
 }
 
 function failedList(partitionIndex: number, rejection: RequestError): ListedPartition {

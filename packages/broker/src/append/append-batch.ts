@@ -27,7 +27,7 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
   const leaderPartition = findLeaderPartition(broker, topic, result.index);
   if (isError(leaderPartition)) return result.fail(leaderPartition);
   const { replica, leader } = leaderPartition;
-  if (buggify('broker: produce refused as if another led')) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  if (buggify('broker: produce returns NOT_LEADER_OR_FOLLOWER')) return result.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   const leaderError = leader.checkAppend(body.acks);
   if (leaderError === ErrorCode.NOT_LEADER_OR_FOLLOWER) return result.fail(leaderError, broker.lifecycle.writeRejectionReason);
   if (leaderError !== ErrorCode.NONE) return result.fail(leaderError);

@@ -143,7 +143,7 @@ export class ConsoleCore {
     const { view } = services.config;
     const rules = new ListenerSettings(view, 'admin').string('ssl.principal.mapping.rules') ?? 'DEFAULT';
     const logins = new ConsoleLogins({
-      place: { listener: 'admin', mechanism: 'console' },
+      loginMethod: { listener: 'admin', mechanism: 'console' },
       sources: passwordSourcesOf(view, services.config.listeners, 'admin'),
       listeners,
       credentials: services.credentials,

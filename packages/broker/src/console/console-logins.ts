@@ -19,7 +19,7 @@ import { sleep } from '../time/sleep.ts';
 
 export interface ConsoleLoginsOptions {
   /** The listener and mechanism names that appear in the log. */
-  readonly place: { readonly listener: string; readonly mechanism: string };
+  readonly loginMethod: { readonly listener: string; readonly mechanism: string };
   readonly sources: PasswordSources;
   readonly listeners: Pick<ClientListeners, 'named'>;
   readonly credentials: CredentialStore;
@@ -49,7 +49,7 @@ export class ConsoleLogins {
     readonly password: string;
     readonly address: string;
   }): Promise<ConsoleUser | null> {
-    const { place, clock, timers, log, failureDelayMs } = this.#options;
+    const { loginMethod, clock, timers, log, failureDelayMs } = this.#options;
     const { user, address } = login;
     const beganMs = clock.monotonicMs();
     const isBusy = this.#checks >= maxChecks;
@@ -57,7 +57,7 @@ export class ConsoleLogins {
     try {
       const principal = isBusy ? null : await this.#principalOf(login);
       const [guard] = this.#guards();
-      const report = { ...place, client: address, user };
+      const report = { ...loginMethod, client: address, user };
       if (principal !== null) {
         if (guard !== undefined) guard.counts.accepted++;
         log.onLogin(report);

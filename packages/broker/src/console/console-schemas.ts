@@ -18,7 +18,7 @@ export function consoleSchemas(broker: Broker, conversions: ConversionThread): S
   const { registry } = broker.features;
   const codecs = new Codecs(broker, conversions);
   return {
-    ask: async (request, user) => (await registry.get()).answer(request, registry.callerOf(user)),
+    ask: async (request, user) => (await registry.get()).execute(request, registry.callerOf(user)),
     decode: (bytes, user) => codecs.decode(bytes, user),
   };
 }

@@ -231,7 +231,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     const { leader } = to;
     if (!this.#isCurrent(to)) return onResult(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     const appendError = leader.checkAppend(-1);
-    if (appendError !== ErrorCode.NONE) sometimes('broker: group record refused because the ISR is too small');
+    if (appendError !== ErrorCode.NONE) sometimes('broker: coordinator append rejected under min ISR');
     if (appendError !== ErrorCode.NONE) return onResult(appendError);
     const written = this.#write(to, entry);
     if (written.error !== ErrorCode.NONE) return onResult(written.error);
@@ -273,7 +273,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
       if (each.isLoaded) nextMs = Math.min(nextMs, each.shard.nextDeadlineMs());
     }
     this.#tickWithin(Math.min(maxTickIntervalMs, Math.max(tickMs, nextMs - now.nowMs)));
-    if (now.nowMs < this.#nextTrimCheckMs && !buggify('broker: size of a coordinator log looked at early')) return;
+    if (now.nowMs < this.#nextTrimCheckMs && !buggify('broker: coordinator log size checked early')) return;
     this.#nextTrimCheckMs = now.nowMs + trimCheckMs;
     for (const active of this.#shards.values()) if (active.isLoaded && !active.isTrimming) this.#maybeTrim(active);
   }
@@ -283,7 +283,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     const { bounds, size } = active.replica;
     if (size === null) return;
     const isLarge = size.sizeBytes >= Math.max(this.#options.maxLogBytes(), trimFactor * active.lastSnapshotBytes);
-    if (!isLarge && !buggify('broker: log of groups written anew early')) return;
+    if (!isLarge && !buggify('broker: coordinator snapshot taken early')) return;
     if (active.leader.checkAppend(-1) !== ErrorCode.NONE || !active.shard.canSnapshot) return;
     const startOffset = bounds.logEndOffset;
     const sizeBefore = size.sizeBytes;
@@ -298,7 +298,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     active.leader.whenCommitted(endOffset, (error) => {
       active.isTrimming = false;
       if (error !== ErrorCode.NONE) return;
-      sometimes('broker: log of groups written anew');
+      sometimes('broker: coordinator log trimmed after a snapshot');
       active.replica.deleteBefore(active.leader, startOffset);
     });
   }

@@ -41,7 +41,7 @@ export interface ReadLimits {
   readonly maxBytes: number;
   /** True while the fetch has no data yet, so that the first batch may exceed `maxBytes` (KIP-74). */
   readonly minOneBatch: boolean;
-  /** Of a larger first batch, only the offset and the length are returned. */
+  /** If the first batch is larger than this, only its offset and length are returned. */
   readonly maxFirstBatchBytes?: number | undefined;
   /** True for read_committed, which stops at the first open transaction. */
   readonly isCommittedOnly: boolean;
@@ -100,7 +100,7 @@ function readFrom(
     return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
   if (requested.fetchOffset < bounds.logStartOffset || isAhead) {
-    sometimes('broker: consumer asks outside the log');
+    sometimes('broker: consumer fetch is out of range');
     return failed(isNotReplicatedYet(replica, requested) ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.OFFSET_OUT_OF_RANGE);
   }
   const maxBytes = Math.max(0, Math.min(requested.maxBytes, limits.maxBytes));

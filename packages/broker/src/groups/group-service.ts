@@ -57,7 +57,7 @@ export class GroupService implements Coordinator {
   shardOf(groupId: string): GroupShard | ErrorCode {
     const partition = this.partitionOf(groupId);
     if (partition === null) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    if (buggify('broker: coordinator answers as if it were loading')) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+    if (buggify('broker: group coordinator pretends to be loading')) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     return this.#runtime.shardAt(partition) ?? ErrorCode.NOT_COORDINATOR;
   }
 

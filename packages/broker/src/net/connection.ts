@@ -394,7 +394,7 @@ export class Connection {
       slot.chunks = chunks;
       slot.reason = reason;
       this.#count(slot);
-      if (this.#slots[0] !== slot) sometimes('broker: answer held until the ones before it are sent');
+      if (this.#slots[0] !== slot) sometimes('broker: a response waits for earlier responses');
       if (this.#isDispatching || this.#slots[0] !== slot) return;
       this.#socket.cork();
       this.#sendReady();

@@ -353,7 +353,7 @@ export class BrokerLifecycle {
     const isLate = this.#isLate(nowMs);
     this.#nextHeartbeatMs = null;
     if (!isLate) return;
-    sometimes('broker: a process that stood still asks whether it was replaced');
+    sometimes('broker: a paused process checks whether it was replaced');
     this.#unconfirmedUntilMs = nowMs + this.#options.sessionTimeoutMs;
   }
 
@@ -365,7 +365,7 @@ export class BrokerLifecycle {
     this.#wantsSizes = response.wantsPartitionSizes;
     this.#requestedPositions = response.wantsLogPositions;
     if (response.errorCode === ErrorCode.STALE_BROKER_EPOCH || response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
-      if (this.#phase !== 'shuttingDown') sometimes('broker: registers anew because its registration is old');
+      if (this.#phase !== 'shuttingDown') sometimes('broker: registers again after a stale broker epoch');
       if (this.#phase === 'shuttingDown') this.#endShutDown?.('letGo');
       else {
         this.#isOut = true;

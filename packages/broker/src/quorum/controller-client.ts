@@ -186,7 +186,7 @@ export class ControllerClient {
       error === ErrorCode.NONE
         ? this.#calls.resolve(correlationId, payload)
         : this.#calls.reject(correlationId, new ControllerError(toErrorCode(error), errorMessage));
-    if (!isAwaited) sometimes('broker: answer of the controller came too late');
+    if (!isAwaited) sometimes('broker: controller response arrived after the timeout');
   }
 
   #dropStream(reason: string): void {

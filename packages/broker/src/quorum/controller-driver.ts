@@ -137,7 +137,7 @@ export class ControllerDriver {
     if (slices.isOver) await new Promise<void>(slices.next);
     const controller = this.#leadingController();
     if (controller === null) throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node is not the active controller');
-    if (buggify('broker: controller refuses as if it were not active')) {
+    if (buggify('broker: controller returns NOT_CONTROLLER')) {
       throw new ControllerError(ErrorCode.NOT_CONTROLLER, 'this node is not the active controller');
     }
     const steps = controller.handleInSteps({ ...request, principal, ...this.#moment() });
@@ -182,7 +182,7 @@ export class ControllerDriver {
     if (this.#active === null) return null;
     const { role, term, transferringTo } = this.#options.quorum().status;
     if (role !== 'leader' || term !== this.#activeTerm) {
-      sometimes('broker: no decision after a step-down that is not told yet');
+      sometimes('broker: no decision after an unreported step-down');
       return null;
     }
     if (transferringTo === null) return this.#active;

@@ -225,7 +225,7 @@ export class ControllerService {
   async #onBroken(brokerId: NodeId): Promise<void> {
     if (!this.#options.driver.isActive) return;
     const isGone = (await this.#probe(brokerId)) === 'gone';
-    if (this.#newest.has(brokerId)) sometimes('broker: another stream came while a broker was looked for');
+    if (this.#newest.has(brokerId)) sometimes('broker: a stream opened during a ping');
     // The broker may have reconnected during the ping.
     if (!this.#isClosed && !this.#newest.has(brokerId)) this.#options.driver.onBrokerStreamBroken(brokerId, isGone);
   }
@@ -277,7 +277,7 @@ export class ControllerService {
     const result = await this.#ping(registered.address);
     if (result === 'refused') sometimes('broker: nothing listens where a broker was');
     if (result === 'refused') return 'gone';
-    if (result === 'failed') sometimes('broker: a broker does not answer the question whether it is there');
+    if (result === 'failed') sometimes('broker: a ping to a broker fails');
     if (result === 'failed') return 'silent';
     const isAnother = result.incarnationId !== '' && result.incarnationId !== registered.incarnationId;
     if (isAnother) sometimes('broker: another process listens where a broker was');

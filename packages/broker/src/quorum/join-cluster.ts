@@ -54,7 +54,7 @@ export async function settleNode(config: BrokerConfig, options: JoinOptions): Pr
   if (settled.clusterId !== null && settled.clusterId !== found.clusterId) {
     throw new Error(`the quorum at ${found.address} belongs to cluster ${found.clusterId}, but cluster.id=${settled.clusterId}`);
   }
-  sometimes('broker: a new node is told which cluster it is in');
+  sometimes('broker: a new node learns the cluster id');
   const joined = { ...settled, clusterId: found.clusterId };
   if (settled.view.isSet('node.id')) return { config: joined, view: found.view };
   return { config: withId(joined, await takeNodeId(settled, found, options)), view: found.view };

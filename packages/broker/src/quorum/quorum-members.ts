@@ -177,7 +177,7 @@ export class QuorumMembers {
       if (view !== null && view.commitIndex > (newest?.commitIndex ?? ownCommitIndex)) newest = view;
     }
     if (newest !== null) {
-      sometimes('broker: a node without a leader is told who votes');
+      sometimes('broker: a node without a leader learns the voters');
       this.#onFound(newest);
     }
     this.#updateAddresses();

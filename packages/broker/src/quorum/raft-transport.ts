@@ -201,7 +201,7 @@ export class RaftTransport {
     for (const one of wrong) {
       // An older stream from the real node's address is probably left over from its previous run, so do not report it.
       if (one === newcomer || one.address !== holder) {
-        sometimes('broker: a node that runs on a copied directory is refused');
+        sometimes('broker: a node with a copied directory is rejected');
         this.#options.onRejected(peer, `at ${one.address}: ${reason.message}`);
       }
       one.stream.cancel(reason);

@@ -60,7 +60,7 @@ export class DeliveryDelay implements Visibility {
     this.close();
     this.#active = null;
     if (delayMs > 0) this.#start(delayMs);
-    else sometimes('broker: delay of a partition taken away');
+    else sometimes('broker: delivery delay removed');
     this.#partition.notifyHighWatermark();
   }
 

@@ -25,7 +25,7 @@ export interface DirectoryMovesOptions {
   readonly view: ConfigView;
   readonly logManager: LogManager;
   readonly replicaOf: (log: PartitionLog) => Partition | undefined;
-  /** Called when a move completes, so that the controller can be told the new directory. */
+  /** Called when a move completes, so that the new directory can be reported to the controller. */
   readonly onMoved: (partition: Partition) => void;
   /** Called when a batch to be copied is corrupt. */
   readonly onCorrupt: (partition: Partition, offset: number) => void;

@@ -173,11 +173,11 @@ export class FollowerStream {
     const partition = this.#options.find(open.topicId, open.partition);
     const leader = partition?.leader;
     if (partition === undefined) {
-      sometimes('broker: follower asks for a partition that is not here');
+      sometimes('broker: follower fetches an unknown partition');
       return this.#sendError(open.handle, ErrorCode.UNKNOWN_TOPIC_ID);
     }
     if (leader === null || leader === undefined || partition.log === null) {
-      sometimes('broker: follower asks one that does not lead yet');
+      sometimes('broker: follower fetches from a broker that is not the leader yet');
       return this.#sendError(open.handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
     const result = leader.checkFetchStart({
@@ -279,7 +279,7 @@ export class FollowerStream {
 
   #onRoleChanged(fetch: Fetch): void {
     if (this.#isClosed || fetch.isClosed || fetch.partition.leader === fetch.leader) return;
-    sometimes('broker: follower told that its leader leads no longer');
+    sometimes('broker: follower learns that its leader has resigned');
     this.#closeFetch(fetch);
     this.#sendError(fetch.handle, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     this.#scheduleFlush();

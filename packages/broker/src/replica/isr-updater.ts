@@ -89,7 +89,7 @@ export class IsrUpdater {
     let response = await this.#trySend(proposed);
     this.#isInFlight = false;
     if (this.#isClosed) return;
-    if (response !== null && buggify('broker: answer to an ISR change lost')) response = null;
+    if (response !== null && buggify('broker: AlterPartition response lost')) response = null;
     if (response !== null && buggify('broker: controller does not know what became of an ISR change')) {
       response = { ...response, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR };
     }
@@ -110,7 +110,7 @@ export class IsrUpdater {
     try {
       return await this.#options.alterPartition(this.#request(proposed));
     } catch (error) {
-      sometimes('broker: ISR change not answered');
+      sometimes('broker: AlterPartition got no response');
       this.#options.onFailure(error);
       return null;
     }
@@ -156,7 +156,7 @@ export class IsrUpdater {
     const results = new Map(response.topics.map((topic) => [topic.topicId, topic.partitions]));
     for (const { replica, leader } of proposed) {
       // The role may have changed, and a response for the old leader object must not reach the new one.
-      if (replica.leader !== leader) sometimes('broker: answer to an ISR change came after the end of the role');
+      if (replica.leader !== leader) sometimes('broker: AlterPartition response arrived after resigning');
       if (replica.leader !== leader) continue;
       const before = [...leader.committedIsr];
       if (response.errorCode !== ErrorCode.NONE) {

@@ -152,7 +152,7 @@ export class LeaderLink {
 
   /** Called when the broker has re-registered. Later positions must be reported under the new broker epoch (KIP-903). */
   onBrokerEpoch(): void {
-    if (this.#byHandle.size > 0) sometimes('broker: positions told again under a new registration');
+    if (this.#byHandle.size > 0) sometimes('broker: positions resent under a new registration');
     this.#transport?.write({ hello: this.#options.hello() });
     // Resend all positions, because those reported under the old epoch do not count toward the ISR (A14).
     for (const fetch of this.#byHandle.values()) this.#moved.add(fetch);

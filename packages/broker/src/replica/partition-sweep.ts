@@ -29,7 +29,7 @@ export class PartitionSweep {
   /** Starts a sweep in a later event-loop turn. */
   begin(): void {
     this.#isRequested = true;
-    if (this.#isRunning) sometimes('broker: all partitions are looked at once more');
+    if (this.#isRunning) sometimes('broker: a partition sweep is repeated');
     else void this.#run();
   }
 

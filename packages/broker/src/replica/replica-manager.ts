@@ -491,7 +491,7 @@ export class ReplicaManager implements PartitionHost {
       return;
     }
     if ((log.latestEpoch() ?? -1) >= state.leaderEpoch) {
-      sometimes('broker: told to lead in an epoch that its log has reached');
+      sometimes('broker: elected in an epoch that its log has reached');
       // The log already has records from this epoch or a later one, so leading in it again could write different ones (A9).
       this.#leaveRole(localReplica, ErrorCode.NOT_LEADER_OR_FOLLOWER);
       const text = `elected leader in epoch ${state.leaderEpoch}, but its log has already reached epoch ${log.latestEpoch()}`;
@@ -552,7 +552,7 @@ export class ReplicaManager implements PartitionHost {
       this.onStorageFailure(localReplica, error);
       return false;
     }
-    sometimes('broker: damaged log cut and fetched again');
+    sometimes('broker: corrupt log truncated and refetched');
     this.#options.events.onRefetching(localReplica, log.logEndOffset);
     this.#options.directoryMayDiffer(localReplica);
     return true;

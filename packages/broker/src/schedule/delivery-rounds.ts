@@ -160,11 +160,11 @@ export class DeliveryRounds {
       }),
     );
     if (keys.some((key) => !this.#outcomes.has(key))) return retryBackoffMs;
-    const refusals = keys.flatMap((key) => this.#outcomes.get(key) ?? []);
+    const rejections = keys.flatMap((key) => this.#outcomes.get(key) ?? []);
     for (const key of keys) this.#outcomes.delete(key);
     // The rejected batch's sequence numbers were not used, so the route needs a new producer.
-    if (refusals.length > 0) this.#producers.delete(JSON.stringify([name, round.topicId]));
-    return this.#appendControlRecord({ kind: 'settled', route: name, atMs: broker.clock.wallMs(), refusals });
+    if (rejections.length > 0) this.#producers.delete(JSON.stringify([name, round.topicId]));
+    return this.#appendControlRecord({ kind: 'settled', route: name, atMs: broker.clock.wallMs(), refusals: rejections });
   }
 
   /** Sends one batch. Returns null if it was delivered, a rejection, or a string with the reason to retry. */

@@ -33,7 +33,7 @@ export interface ReadRecords {
 /** The progress of one read. */
 interface Scan {
   /** Offsets that have not been decoded yet. */
-  readonly wanted: Set<Offset>;
+  readonly remaining: Set<Offset>;
   /** Decoded and not yet returned. Records that were written together are often due together. */
   readonly nearby: Map<Offset, StoredRecord>;
   readonly maxRecordBytes: number;
@@ -63,7 +63,7 @@ export class PendingRecords {
     const missing = offsets.filter((offset) => offset < start);
     if (missing.length > 0 && !isComplete) return { records: found, missing };
     const maxRecordBytes = Math.max(maxMessageBytes, maxCopiedRecordBytes);
-    const scan: Scan = { wanted: new Set(offsets), nearby: new Map(), maxRecordBytes, nearbyBytes: 0, decompressedBytes: 0 };
+    const scan: Scan = { remaining: new Set(offsets), nearby: new Map(), maxRecordBytes, nearbyBytes: 0, decompressedBytes: 0 };
     let sizeBytes = 0;
     let memoryBytes = 0;
     for (const offset of offsets) {
@@ -76,7 +76,7 @@ export class PendingRecords {
         record = takeNearby(scan, offset);
       }
       if (record === undefined) throw new Error(`${replica.name} has no record at offset ${offset}`);
-      scan.wanted.delete(offset);
+      scan.remaining.delete(offset);
       sizeBytes += sizeOf(record);
       memoryBytes += memoryOf(record);
       if (mayStop && (sizeBytes > maxRoundBytes || memoryBytes > maxRoundMemoryBytes)) break;
@@ -89,7 +89,7 @@ export class PendingRecords {
   async #scanFrom(offset: Offset, scan: Scan): Promise<void> {
     const { replica, leader, broker } = this.#options;
     let maxBytes = 1;
-    for (let next = offset + 1; next <= offset + nearOffsets; next++) if (scan.wanted.has(next)) maxBytes = maxReadBytes;
+    for (let next = offset + 1; next <= offset + nearOffsets; next++) if (scan.remaining.has(next)) maxBytes = maxReadBytes;
     const read = await replica.reader.read(leader, {
       fetchOffset: offset,
       maxOffset: leader.highWatermark,
@@ -98,7 +98,7 @@ export class PendingRecords {
     });
     if (isError(read) || read.kind !== 'data') return;
     const maxDecompressedBytes = broker.topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;
-    const ascending = [...scan.wanted].toSorted((one, other) => one - other);
+    const ascending = [...scan.remaining].toSorted((one, other) => one - other);
     for (const chunk of read.chunks) {
       for (const position of eachBatch(chunk)) {
         const batch = chunk.subarray(position, position + batchSizeInBytes(chunk, position));
@@ -127,7 +127,7 @@ function scanBatch(
     cursor.advance();
     const offset = baseOffset + cursor.offsetDelta;
     const hasRoom = scan.nearbyBytes + cursor.recordEnd - cursor.recordStart <= maxRoundMemoryBytes;
-    if ((hasRoom || offset === neededOffset) && scan.wanted.delete(offset)) {
+    if ((hasRoom || offset === neededOffset) && scan.remaining.delete(offset)) {
       const record = copyRecord(cursor, offset, scan.maxRecordBytes);
       scan.nearby.set(offset, record);
       scan.nearbyBytes += memoryOf(record);

@@ -24,7 +24,7 @@ export interface RejectedRecord {
 }
 
 export interface Decision {
-  readonly refused: readonly RejectedRecord[];
+  readonly rejected: readonly RejectedRecord[];
   /** The decision takes effect once the log is replicated up to this offset. 0 if nothing was written. */
   readonly endOffset: Offset;
 }
@@ -80,16 +80,16 @@ export class WaitingRecords {
     const requested = new Set(offsets);
     const found = state().find(requested);
     const waiting = [...requested].filter((offset) => found.get(offset) === 'waiting');
-    const refused = [...requested].flatMap((offset) => {
+    const rejected = [...requested].flatMap((offset) => {
       return found.get(offset) === 'waiting' ? [] : [this.#rejectionOf(offset, found.has(offset))];
     });
-    if (waiting.length === 0) return { refused, endOffset: 0 };
+    if (waiting.length === 0) return { rejected, endOffset: 0 };
     const appendError = leader.checkAppend(-1);
     if (appendError !== ErrorCode.NONE) return appendError;
     const result = replica.append(leader, encodeDecision(kind, waiting, broker.clock.wallMs()));
     if (result.kind === 'error') return result.error;
     if (kind === 'cancelled') state().cancel(waiting);
-    return { refused, endOffset: result.lastOffset + 1 };
+    return { rejected, endOffset: result.lastOffset + 1 };
   }
 
   #read(offsets: readonly Offset[]): Promise<ReadRecords> {

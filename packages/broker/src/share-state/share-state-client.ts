@@ -143,7 +143,7 @@ export class ShareStateClient {
     let waiting = call.partitions;
     let isUnavailable = false;
     for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
-      // While no coordinator answers, retry only a sample, and a different one each time.
+      // While no coordinator responds, retry only a sample, and a different one each time.
       const requests: typeof waiting = isUnavailable ? waiting.slice(0, maxSmallRequestPartitions) : waiting;
       await this.#sendOnce({ ...call, partitions: requests }, responses);
       const failed: typeof waiting = requests.filter((one) => this.#isRetriable(one, errorOf(responses.get(nameOf(one)))));

@@ -98,11 +98,14 @@ async function handleEachPartition<PartitionRequest extends HasPartition, Result
     return { ...result, partition };
   };
   const all = topics.flatMap(({ topicId, partitions }) => partitions.map((params) => ({ topicId, params })));
-  const answers = await startInSlices({ work: 'share state', loop: states.loop }, all, (one) =>
+  const partitionResults = await startInSlices({ work: 'share state', loop: states.loop }, all, (one) =>
     handlePartition(one.topicId, one.params),
   );
   let end = 0;
   return {
-    results: topics.map(({ topicId, partitions }) => ({ topicId, partitions: answers.slice(end, (end += partitions.length)) })),
+    results: topics.map(({ topicId, partitions }) => ({
+      topicId,
+      partitions: partitionResults.slice(end, (end += partitions.length)),
+    })),
   };
 }

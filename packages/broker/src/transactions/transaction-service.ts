@@ -44,7 +44,7 @@ export class TransactionService implements Coordinator {
   shardOf(transactionalId: string): TransactionShard | ErrorCode {
     const partition = this.partitionOf(transactionalId);
     if (partition === null) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    if (buggify('broker: transaction coordinator answers as if it were loading')) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+    if (buggify('broker: transaction coordinator pretends to be loading')) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     return this.#runtime.shardAt(partition) ?? ErrorCode.NOT_COORDINATOR;
   }
 

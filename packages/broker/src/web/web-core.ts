@@ -133,7 +133,7 @@ export class WebCore {
     return new WebCallers({
       hasUsers: isHttpLoginRequired(view, services.config.listeners),
       logins: new ConsoleLogins({
-        place: { listener: apiName, mechanism: 'BASIC' },
+        loginMethod: { listener: apiName, mechanism: 'BASIC' },
         sources: passwordSourcesOf(view, services.config.listeners, apiName),
         listeners,
         credentials: services.credentials,

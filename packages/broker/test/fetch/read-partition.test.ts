@@ -25,7 +25,7 @@ const requested = {
   sentLogStartOffset: -1,
 } satisfies FetchPartition;
 
-const budget = { maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false };
+const limits = { maxBytes: 1_000, minOneBatch: true, isCommittedOnly: false };
 
 /** Creates a broker that leads one partition, whose log reads complete when the test calls `finish`. */
 function slowBroker() {
@@ -42,16 +42,16 @@ function slowBroker() {
     },
   };
   const host = { clock: new ManualClock(), onCorrupt: () => undefined, onStorageFailure: () => undefined };
-  const hosted = new Partition({ topicName: 't1', topicId: 'an id', partition: 0 }, desired([1, 2, 3]), host);
-  hosted.open(log as unknown as PartitionLog, 0);
-  hosted.changeRole(leading(leader));
+  const replica = new Partition({ topicName: 't1', topicId: 'an id', partition: 0 }, desired([1, 2, 3]), host);
+  replica.open(log as unknown as PartitionLog, 0);
+  replica.changeRole(leading(leader));
   const image = { topicByName: () => ({ id: 'an id', partitions: new Map([[0, {}]]) }) };
   const lifecycle = { isOutOfTouch: false };
   const responseMemory = new ResponseMemory(systemPlatform);
   const readAhead = new ReadAhead({ setTimer: () => ({ cancel: () => undefined }) });
-  const broker: unknown = { image: () => image, replicas: { getById: () => hosted }, lifecycle, responseMemory, readAhead };
+  const broker: unknown = { image: () => image, replicas: { getById: () => replica }, lifecycle, responseMemory, readAhead };
   const read = { kind: 'records', chunks: [new Uint8Array(70)], sizeBytes: 70, nextOffset: 10 };
-  return { broker: broker as BrokerServices, hosted, lifecycle, asked, finish: () => finish(read) };
+  return { broker: broker as BrokerServices, hosted: replica, lifecycle, asked, finish: () => finish(read) };
 }
 
 function desired(isr: readonly number[]): DesiredPartition {
@@ -65,7 +65,7 @@ function leading(leader: object): Role {
 
 test('A20: records are returned if the role did not change during the read', async () => {
   const { broker, finish } = slowBroker();
-  const reading = readPartition(broker, requested, budget);
+  const reading = readPartition(broker, requested, limits);
   finish();
   const { errorCode, sizeBytes } = await reading;
   assert.deepEqual([errorCode, sizeBytes], [ErrorCode.NONE, 70]);
@@ -73,7 +73,7 @@ test('A20: records are returned if the role did not change during the read', asy
 
 test('C8: with read_committed nothing is read at or above the last stable offset', async () => {
   const { broker, asked, finish } = slowBroker();
-  const committed = { ...budget, isCommittedOnly: true };
+  const committed = { ...limits, isCommittedOnly: true };
   const reading = readPartition(broker, requested, committed);
   finish();
   assert.equal(asked[0]?.maxOffset, 4);
@@ -81,14 +81,14 @@ test('C8: with read_committed nothing is read at or above the last stable offset
   assert.deepEqual([highWatermark, lastStableOffset, abortedTransactions], [10, 4, []]);
   const atEnd = await readPartition(broker, { ...requested, fetchOffset: 4 }, committed);
   assert.deepEqual([atEnd.sizeBytes, atEnd.errorCode, atEnd.abortedTransactions], [0, ErrorCode.NONE, []]);
-  assert.equal((await readPartition(broker, { ...requested, fetchOffset: 11 }, budget)).abortedTransactions, null);
+  assert.equal((await readPartition(broker, { ...requested, fetchOffset: 11 }, limits)).abortedTransactions, null);
 });
 
 test('A20: records are discarded if leadership was lost or regained during the read', async () => {
   for (const next of [null, { highWatermark: 10, checkEpoch: () => ErrorCode.NONE }]) {
-    const { broker, hosted, finish } = slowBroker();
-    const reading = readPartition(broker, requested, budget);
-    hosted.changeRole(next === null ? { kind: 'none' } : leading(next));
+    const { broker, hosted: replica, finish } = slowBroker();
+    const reading = readPartition(broker, requested, limits);
+    replica.changeRole(next === null ? { kind: 'none' } : leading(next));
     finish();
     const { errorCode, records } = await reading;
     assert.deepEqual([errorCode, records.length], [ErrorCode.NOT_LEADER_OR_FOLLOWER, 0]);
@@ -98,17 +98,17 @@ test('A20: records are discarded if leadership was lost or regained during the r
 test('A26: an isolated leader does not return OFFSET_OUT_OF_RANGE beyond its log end (seed 7900)', async () => {
   const { broker, lifecycle } = slowBroker();
   const errorCodeFor = async (fetchOffset: number): Promise<number> =>
-    (await readPartition(broker, { ...requested, fetchOffset }, budget)).errorCode;
+    (await readPartition(broker, { ...requested, fetchOffset }, limits)).errorCode;
   assert.equal(await errorCodeFor(11), ErrorCode.OFFSET_OUT_OF_RANGE);
   lifecycle.isOutOfTouch = true;
   assert.equal(await errorCodeFor(11), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
 test('a follower checks the leader epoch before returning NOT_LEADER_OR_FOLLOWER, as in Kafka', async () => {
-  const { broker, hosted } = slowBroker();
-  hosted.changeRole({ kind: 'none' });
+  const { broker, hosted: replica } = slowBroker();
+  replica.changeRole({ kind: 'none' });
   const errorCodeFor = async (currentLeaderEpoch: number): Promise<number> =>
-    (await readPartition(broker, { ...requested, currentLeaderEpoch }, budget)).errorCode;
+    (await readPartition(broker, { ...requested, currentLeaderEpoch }, limits)).errorCode;
   assert.equal(await errorCodeFor(-1), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   assert.equal(await errorCodeFor(5), ErrorCode.NOT_LEADER_OR_FOLLOWER);
   assert.equal(await errorCodeFor(4), ErrorCode.FENCED_LEADER_EPOCH);
@@ -116,9 +116,9 @@ test('a follower checks the leader epoch before returning NOT_LEADER_OR_FOLLOWER
 });
 
 test('only an in-sync follower serves consumers, up to its high watermark (KIP-392)', async () => {
-  const { broker, hosted, lifecycle, finish } = slowBroker();
-  hosted.changeRole({ kind: 'follower', follower: { highWatermark: 5 } as PartitionFollower });
-  hosted.onLeaderEnd(12);
+  const { broker, hosted: replica, lifecycle, finish } = slowBroker();
+  replica.changeRole({ kind: 'follower', follower: { highWatermark: 5 } as PartitionFollower });
+  replica.onLeaderEnd(12);
   Object.assign(broker, { nodeId: 2, config: { view: { string: () => null } } });
   const consumer = { rack: '', listenerName: 'PLAINTEXT' };
   const read = (fetchOffset: number, currentLeaderEpoch = 5) =>
@@ -138,9 +138,9 @@ test('only an in-sync follower serves consumers, up to its high watermark (KIP-3
   assert.equal(await codeOf(11), ErrorCode.OFFSET_NOT_AVAILABLE, 'the leader has it');
   assert.equal(await codeOf(13), ErrorCode.OFFSET_OUT_OF_RANGE);
   assert.equal(await codeOf(0, -1), ErrorCode.NOT_LEADER_OR_FOLLOWER, 'who knows no epoch may have come for the leader');
-  hosted.setDesired(desired([1, 3]));
+  replica.setDesired(desired([1, 3]));
   assert.equal(await codeOf(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
-  hosted.setDesired(desired([1, 2]));
+  replica.setDesired(desired([1, 2]));
   lifecycle.isOutOfTouch = true;
   assert.equal(await codeOf(0), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });

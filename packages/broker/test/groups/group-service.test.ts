@@ -29,7 +29,7 @@ interface Settings {
 /** The leader of the only offsets partition. The test controls the followers' progress. */
 class World {
   readonly clock = new ManualClock(0, 1_760_000_000_000);
-  readonly hosted: Partition;
+  readonly replica: Partition;
   readonly logs: LogManager;
   readonly log: PartitionLog;
   readonly service: GroupService;
@@ -42,12 +42,12 @@ class World {
   private constructor(logs: LogManager, log: PartitionLog, settings: Settings) {
     this.logs = logs;
     this.log = log;
-    this.hosted = new Partition(
+    this.replica = new Partition(
       { topicName: offsetsTopic, topicId, partition: 0 },
       { state: this.#state, isRecovering: false, isLost: false, isOnlyCandidate: true, directoryId: null },
       { clock: this.clock, onCorrupt: () => undefined, onStorageFailure: () => undefined },
     );
-    this.hosted.open(log, 0);
+    this.replica.open(log, 0);
     const image = imageOfTopics([
       { name: offsetsTopic, topicId, partitions: 1, replicas },
       { name: 'orders', topicId: ordersId, partitions: 1, replicas },
@@ -81,7 +81,7 @@ class World {
   static async open(settings: Settings = {}): Promise<World> {
     const clock = new ManualClock(0, 1_760_000_000_000);
     const opened: { world?: World } = {};
-    const onDurable = (): void => opened.world?.hosted.leader?.onLocalProgress(0);
+    const onDurable = (): void => opened.world?.replica.leader?.onLocalProgress(0);
     const logs = await openTestLogs({ fs: new MemoryFs(), clock }, { onDurable });
     const log = await logs.getOrCreate({ topicName: offsetsTopic, topicId, partition: 0 }, defaultLogConfig);
     opened.world = new World(logs, log, settings);
@@ -89,7 +89,7 @@ class World {
   }
 
   get leader(): PartitionLeader {
-    return this.hosted.leader ?? assert.fail('no leader');
+    return this.replica.leader ?? assert.fail('no leader');
   }
 
   get shard(): GroupShard {
@@ -106,19 +106,19 @@ class World {
       nodeId: 1,
       state: this.#state,
       log: this.log,
-      highWatermark: this.hosted.highWatermark,
+      highWatermark: this.replica.highWatermark,
       config: {
         minInsyncReplicas: () => 2,
         replicaLagTimeMaxMs: () => 1_000,
         broker: () => ({ brokerEpoch: 1, isFenced: false, isShuttingDown: false }),
       },
       nowMs: 0,
-      onHighWatermark: () => this.hosted.notifyHighWatermark(),
+      onHighWatermark: () => this.replica.notifyHighWatermark(),
       onUnsettled: () => undefined,
     });
-    this.hosted.leader?.resign();
-    this.hosted.changeRole({ kind: 'leader', leader });
-    this.service.onRole(this.hosted);
+    this.replica.leader?.resign();
+    this.replica.changeRole({ kind: 'leader', leader });
+    this.service.onRole(this.replica);
     await settle();
     this.follow();
     await settle();

@@ -33,7 +33,7 @@ function newLink(partitions: number) {
   });
   const position = () => ({ fetchOffset: state.fetchOffset, durableOffset: state.fetchOffset, logStartOffset: 0 });
   const follower = { position } as unknown as PartitionFollower;
-  const hosted = Array.from({ length: partitions }, (_, partition): Partition => {
+  const replicas = Array.from({ length: partitions }, (_, partition): Partition => {
     const log = {
       get waitingSyncs() {
         return state.waitingSyncs;
@@ -41,7 +41,7 @@ function newLink(partitions: number) {
     };
     return { topicId: 't', partition, log, visibility: fullVisibility } as unknown as Partition;
   });
-  for (const partition of hosted) link.follow(partition, follower);
+  for (const partition of replicas) link.follow(partition, follower);
   const turn = (): void => deferred.splice(0).forEach((callback) => callback());
   const fire = (): void => {
     for (const callback of timers) {
@@ -51,7 +51,7 @@ function newLink(partitions: number) {
   };
   turn();
   written.length = 0;
-  return { link, hosted, state, written, timers, turn, fire };
+  return { link, hosted: replicas, state, written, timers, turn, fire };
 }
 
 /** Returns the handles whose positions each message reported. */
@@ -60,16 +60,16 @@ function reportedHandles(written: readonly FollowerMessage[]): number[][] {
 }
 
 test('a position is reported in the same event-loop turn in which the records became durable', () => {
-  const { link, hosted, written, timers, turn } = newLink(2);
-  for (const partition of hosted) link.onDurable(partition);
+  const { link, hosted: replicas, written, timers, turn } = newLink(2);
+  for (const partition of replicas) link.onDurable(partition);
   turn();
   assert.deepEqual([reportedHandles(written), timers.size], [[[1, 2]], 0]);
 });
 
 test('positions are batched while many logs are waiting for a sync', () => {
-  const { link, hosted, state, written, timers, turn, fire } = newLink(3);
+  const { link, hosted: replicas, state, written, timers, turn, fire } = newLink(3);
   state.waitingSyncs = 100;
-  for (const partition of hosted) {
+  for (const partition of replicas) {
     link.onDurable(partition);
     turn();
   }
@@ -79,8 +79,8 @@ test('positions are batched while many logs are waiting for a sync', () => {
 });
 
 test('an immediate report includes the batched positions', () => {
-  const { link, hosted, state, written, turn, fire } = newLink(2);
-  const [one, other] = hosted as [Partition, Partition];
+  const { link, hosted: replicas, state, written, turn, fire } = newLink(2);
+  const [one, other] = replicas as [Partition, Partition];
   state.waitingSyncs = 100;
   link.onDurable(one);
   state.waitingSyncs = 0;
@@ -92,8 +92,8 @@ test('an immediate report includes the batched positions', () => {
 });
 
 test('thousands of partitions are opened in several messages, skipping unfollowed ones', () => {
-  const { link, hosted, written, turn } = newLink(maxOpensInMessage + 2);
-  const [last, other] = [hosted.at(-1) as Partition, hosted.at(-2) as Partition];
+  const { link, hosted: replicas, written, turn } = newLink(maxOpensInMessage + 2);
+  const [last, other] = [replicas.at(-1) as Partition, replicas.at(-2) as Partition];
   link.unfollow(last);
   link.onDurable(other);
   turn();
@@ -105,9 +105,9 @@ test('thousands of partitions are opened in several messages, skipping unfollowe
 });
 
 test('closing a link cancels its timers', () => {
-  const { link, hosted, state, timers } = newLink(1);
+  const { link, hosted: replicas, state, timers } = newLink(1);
   state.waitingSyncs = 100;
-  link.onDurable(hosted[0] as Partition);
+  link.onDurable(replicas[0] as Partition);
   link.close();
   assert.equal(timers.size, 0);
 });

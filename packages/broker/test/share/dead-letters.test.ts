@@ -30,7 +30,7 @@ describe('dead-letter records', () => {
     await member.acknowledge([{ firstOffset: 3, lastOffset: 4, acknowledgeTypes: reject }]);
     await settled();
     assert.deepEqual(
-      broker.office.letters.map(({ headers }) => headers),
+      broker.deadLetters.letters.map(({ headers }) => headers),
       ['3', '4'].map((offset) => ({
         topic: 'jobs',
         partition: '0',
@@ -41,7 +41,7 @@ describe('dead-letter records', () => {
       })),
     );
     assert.deepEqual(
-      broker.office.letters.map(({ value }) => value?.length),
+      broker.deadLetters.letters.map(({ value }) => value?.length),
       [10, 10],
     );
   });
@@ -52,38 +52,38 @@ describe('dead-letter records', () => {
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [3, 1, 3, 1, 3, 3, 1, 3, 1, 3] }]);
     await settled();
     assert.deepEqual(
-      broker.office.letters.map(({ headers, value }) => [headers['offset'], value?.length]),
+      broker.deadLetters.letters.map(({ headers, value }) => [headers['offset'], value?.length]),
       ['0', '2', '4', '5', '7', '9'].map((offset) => [offset, 10]),
     );
-    assert.equal(broker.office.requests.length, 1);
+    assert.equal(broker.deadLetters.requests.length, 1);
     assert.equal(broker.persister.writes - writesBefore, 2, 'one for the acknowledgement and one for archiving');
     assert.deepEqual([...broker.persister.pendingDeadLetters()], []);
   });
 
   it('for scattered offsets are written once each when a batch ends inside a range', async () => {
     const { broker, member } = await opened();
-    broker.office.maxMessageBytes = 800;
+    broker.deadLetters.maxMessageBytes = 800;
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [3, 1, 3, 3, 3, 3, 1, 3, 1, 3] }]);
     await settled();
     assert.deepEqual(
-      broker.office.letters.map(({ headers }) => headers['offset']),
+      broker.deadLetters.letters.map(({ headers }) => headers['offset']),
       ['0', '2', '3', '4', '5', '7', '9'],
     );
-    assert.deepEqual(broker.office.requests, ['100:0', '100:2', '100:4', '100:6']);
+    assert.deepEqual(broker.deadLetters.requests, ['100:0', '100:2', '100:4', '100:6']);
     assert.deepEqual([...broker.persister.pendingDeadLetters()], []);
   });
 
   it('are retried unchanged while the leader is unavailable', async () => {
     const { broker, member } = await opened();
-    broker.office.errorCodes.push(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    broker.deadLetters.errorCodes.push(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: reject }]);
     for (let i = 0; i < 3; i++) {
       await settled();
       broker.timers.advance(5_000);
     }
     await settled();
-    assert.equal(broker.office.letters.length, 10);
-    assert.deepEqual(broker.office.requests, ['100:0', '100:0', '100:0']);
+    assert.equal(broker.deadLetters.letters.length, 10);
+    assert.deepEqual(broker.deadLetters.requests, ['100:0', '100:0', '100:0']);
   });
 
   it('wait until the topic is enabled for dead letters', async () => {
@@ -93,13 +93,13 @@ describe('dead-letter records', () => {
       await settled();
       broker.timers.advance(5_000);
     }
-    assert.deepEqual([broker.office.letters.length, broker.office.requests.length], [0, 0]);
-    assert.match(broker.office.reasons[0] ?? '', /errors.deadletterqueue.group.enable=true/);
+    assert.deepEqual([broker.deadLetters.letters.length, broker.deadLetters.requests.length], [0, 0]);
+    assert.match(broker.deadLetters.reasons[0] ?? '', /errors.deadletterqueue.group.enable=true/);
     open(broker);
     await settled();
     broker.timers.advance(5_000);
     await settled();
-    assert.equal(broker.office.letters.length, 10);
+    assert.equal(broker.deadLetters.letters.length, 10);
   });
 
   it('require the topic prefix, and auto-create the topic only if that is enabled', async () => {
@@ -109,13 +109,13 @@ describe('dead-letter records', () => {
       ['dlq.new', 'true', /is being created/, ['dlq.new']],
     ] as const) {
       const { broker, member } = await opened({ topic });
-      broker.office.settings.set('errors.deadletterqueue.auto.create.topics.enable', createsTopics);
+      broker.deadLetters.settings.set('errors.deadletterqueue.auto.create.topics.enable', createsTopics);
       await member.acknowledge([{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: reject }]);
       await settled();
       broker.timers.advance(100);
       await settled();
-      assert.match(broker.office.reasons[0] ?? '', reason);
-      assert.deepEqual([...new Set(broker.office.created)], created);
+      assert.match(broker.deadLetters.reasons[0] ?? '', reason);
+      assert.deepEqual([...new Set(broker.deadLetters.created)], created);
     }
   });
 
@@ -130,45 +130,45 @@ describe('dead-letter records', () => {
       await settled();
       broker.timers.advance(100);
       await settled();
-      assert.match(broker.office.reasons[0] ?? '', reason);
-      assert.deepEqual(broker.office.requests, []);
+      assert.match(broker.deadLetters.reasons[0] ?? '', reason);
+      assert.deepEqual(broker.deadLetters.requests, []);
     }
   });
 
   it('are written by the next leader if the previous one failed to', async () => {
     const { broker, member } = await opened();
-    broker.office.errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    broker.deadLetters.errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await member.acknowledge([{ firstOffset: 0, lastOffset: 4, acknowledgeTypes: reject }]);
     await settled();
-    assert.equal(broker.office.letters.length, 0);
+    assert.equal(broker.deadLetters.letters.length, 0);
     broker.lead(1);
     const next = broker.member('next');
     await next.sendFetch();
     await settled();
-    assert.equal(broker.office.letters.length, 5);
+    assert.equal(broker.deadLetters.letters.length, 5);
     assert.deepEqual(await next.take(), [[5, 9]]);
   });
 
   it('are written by the next leader even if the group has no members', async () => {
     const { broker, member } = await opened();
-    broker.office.errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    broker.deadLetters.errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     await member.acknowledge([{ firstOffset: 0, lastOffset: 4, acknowledgeTypes: reject }]);
     await settled();
     member.connection.close();
     broker.lead(1);
     await settled();
-    assert.equal(broker.office.letters.length, 0);
+    assert.equal(broker.deadLetters.letters.length, 0);
     broker.timers.advance(5_000);
     await settled();
-    assert.equal(broker.office.letters.length, 5);
+    assert.equal(broker.deadLetters.letters.length, 5);
     assert.deepEqual([...broker.persister.pendingDeadLetters()], []);
   });
 
   it('are not written again by the next leader when one batch of several was written', async () => {
     const { broker, member } = await opened();
-    broker.office.maxMessageBytes = 600;
+    broker.deadLetters.maxMessageBytes = 600;
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: reject }]);
-    const { letters, errorCodes } = broker.office;
+    const { letters, errorCodes } = broker.deadLetters;
     while (letters.length === 0) await Promise.resolve();
     assert.ok(letters.length < 10);
     errorCodes.push(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -182,11 +182,11 @@ describe('dead-letter records', () => {
 
   it('omit the value if the record is too large for the topic', async () => {
     const { broker, member } = await opened();
-    broker.office.maxMessageBytes = 100;
+    broker.deadLetters.maxMessageBytes = 100;
     await member.acknowledge([{ firstOffset: 0, lastOffset: 1, acknowledgeTypes: reject }]);
     await settled();
     assert.deepEqual(
-      broker.office.letters.map(({ value }) => value),
+      broker.deadLetters.letters.map(({ value }) => value),
       [null, null],
     );
   });

@@ -83,12 +83,12 @@ export class ShareBroker {
     deadLetterTopic: null,
     copiesDeadLetters: true,
   } as { -readonly [K in keyof ShareGroupConfig]: ShareGroupConfig[K] };
-  readonly office = new MemoryOffice();
+  readonly deadLetters = new MemoryOffice();
   readonly image: ReturnType<typeof imageOfTopics>;
   readonly services: BrokerServices;
   readonly #batches: { readonly baseOffset: number; readonly endOffset: number; readonly bytes: Uint8Array }[] = [];
   readonly #log = { logStartOffset: 0, logEndOffset: 0, lastStableOffset: (end: number) => end, read: this.#read.bind(this) };
-  readonly #hosted: Partition;
+  readonly #replica: Partition;
 
   constructor(maxSessions = 10, maxStateBytes = 32 << 20) {
     const { timers, persister } = this;
@@ -96,8 +96,8 @@ export class ShareBroker {
     const host = { clock, onCorrupt: () => undefined, onStorageFailure: () => undefined };
     const state = { leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1], isr: [1] };
     const desired = { state, isRecovering: false, isLost: false, isOnlyCandidate: false, directoryId: null };
-    this.#hosted = new Partition({ topicName: 'jobs', topicId, partition: 0 }, desired, host);
-    this.#hosted.open(this.#log as unknown as PartitionLog, 0);
+    this.#replica = new Partition({ topicName: 'jobs', topicId, partition: 0 }, desired, host);
+    this.#replica.open(this.#log as unknown as PartitionLog, 0);
     this.lead(0);
     const image = imageOfTopics([
       { name: 'jobs', topicId, partitions: 1, replicas: [1] },
@@ -105,18 +105,18 @@ export class ShareBroker {
     ]);
     this.image = image;
     image.replay({ type: 'featureLevel', name: 'share.version', featureLevel: 2 });
-    const replicas = { getById: () => this.#hosted } as unknown as ReplicaManager;
+    const replicas = { getById: () => this.#replica } as unknown as ReplicaManager;
     const common = { clock, timers, image: () => image, replicas };
     const shares = new ShareService({
       ...common,
       persister,
       configOf: () => this.config,
-      deadLetters: this.office.office,
+      deadLetters: this.deadLetters.office,
       budget: new ShareStateBudget({ maxBytes: maxStateBytes, clock, onExhausted: () => undefined }),
       maxSessions: () => maxSessions,
       pendingDeadLetters: () => persister.pendingDeadLetters(),
     });
-    this.office.onReminder = (request) => resumeDeadLetters(shares.partitions, request);
+    this.deadLetters.onReminder = (request) => resumeDeadLetters(shares.partitions, request);
     const services: unknown = {
       ...common,
       nodeId: 1,
@@ -143,7 +143,7 @@ export class ShareBroker {
         return log.logEndOffset;
       },
     } as unknown as PartitionLeader;
-    this.#hosted.changeRole(leaderEpoch === null ? { kind: 'none' } : { kind: 'leader', leader });
+    this.#replica.changeRole(leaderEpoch === null ? { kind: 'none' } : { kind: 'leader', leader });
   }
 
   produce(count: number): void {
@@ -152,7 +152,7 @@ export class ShareBroker {
     const endOffset = baseOffset + count;
     this.#batches.push({ baseOffset, endOffset, bytes: encodeBatch({ records, baseOffset }) });
     this.#log.logEndOffset = endOffset;
-    this.#hosted.notifyHighWatermark();
+    this.#replica.notifyHighWatermark();
   }
 
   #read({ fetchOffset, maxOffset }: ReadOptions): object {

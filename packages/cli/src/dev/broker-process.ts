@@ -46,7 +46,7 @@ export function brokerSettings(state: DevState, broker: DevBroker, { host, call 
     `default.replication.factor=${Math.min(3, count)}`,
     'group.initial.rebalance.delay.ms=0',
     `jackdaw.console.command=${call.program}`,
-    `jackdaw.console.dev.options=${call.place.trim()}`,
+    `jackdaw.console.dev.options=${call.dataDirOption.trim()}`,
     ...state.sets
       .map((set) => set.replaceAll('{id}', String(broker.id)))
       .map((set) => (state.isSecure === true ? withOwnLogin(set) : set)),
@@ -77,7 +77,7 @@ export interface SpawnOptions {
   readonly host: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The program name and options that the console uses in the CLI commands that it suggests. */
-  readonly call: Pick<Invocation, 'program' | 'place'>;
+  readonly call: Pick<Invocation, 'program' | 'dataDirOption'>;
 }
 
 /** Spawns the broker and returns its process identity without waiting for it to serve clients. */

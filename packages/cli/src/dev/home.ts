@@ -53,7 +53,7 @@ function idOf(directory: string): string {
     const stat = statSync(directory, { bigint: true, throwIfNoEntry: false });
     return stat === undefined ? '' : `${stat.dev}:${stat.ino}`;
   } catch {
-    return 'somebody else’s';
+    return 'inaccessible';
   }
 }
 

@@ -114,9 +114,12 @@ function basic(user: string, password: string): string {
 }
 
 async function ask<Result>(url: string, { method = 'GET', body }: RegistryRequest, around: RequestSettings): Promise<Result> {
-  const { status, answer } = await exchange(url, { method, body }, around);
-  if (status === 200) return answer as Result;
-  const { error_code: code = status, message = `status ${status}` } = (answer ?? {}) as { error_code?: number; message?: string };
+  const { status, responseBody } = await exchange(url, { method, body }, around);
+  if (status === 200) return responseBody as Result;
+  const { error_code: code = status, message = `status ${status}` } = (responseBody ?? {}) as {
+    error_code?: number;
+    message?: string;
+  };
   throw new RegistryError(code, message);
 }
 
@@ -124,7 +127,7 @@ function exchange(
   url: string,
   { method, body }: RegistryRequest,
   { login, tls, timeoutMs }: RequestSettings,
-): Promise<{ readonly status: number; readonly answer: unknown }> {
+): Promise<{ readonly status: number; readonly responseBody: unknown }> {
   const headers = {
     accept: 'application/vnd.schemaregistry.v1+json',
     ...(login !== null && { authorization: login }),
@@ -145,7 +148,7 @@ function exchange(
       response.setEncoding('utf8');
       response.on('data', (chunk: string) => (text += chunk));
       response.on('error', fail);
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, answer: parsed(text) }));
+      response.on('end', () => resolve({ status: response.statusCode ?? 0, responseBody: parsed(text) }));
     });
     sent.on('timeout', () => sent.destroy(new Error(`no response within ${timeoutMs} ms`)));
     sent.on('error', fail);

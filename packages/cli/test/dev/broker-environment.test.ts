@@ -33,7 +33,7 @@ test('environment variables configure dev brokers, except those for identity, ad
   const { env, kafkaVariables } = await brokerEnvironment({ PATH: '/bin', ...compose, ...ours });
   assert.equal(env['PATH'], '/bin');
   assert.deepEqual(kafkaVariables, ['KAFKA_MIN_INSYNC_REPLICAS']);
-  const surroundings = { host: 'localhost', call: { program: 'jackdaw', place: '' } };
+  const surroundings = { host: 'localhost', call: { program: 'jackdaw', dataDirOption: '' } };
   const loaded = loadConfig({ env, sets: brokerSettings(state, broker, surroundings) });
   assert.ok(loaded.ok, JSON.stringify(loaded));
   const { config } = loaded;

@@ -96,7 +96,7 @@ test('a port in use only on ::1 is not considered free', async (context) => {
 
 test('broker settings list the voters and expand {id}', () => {
   const state = stateOfTwo('/data');
-  const surroundings = { host: 'localhost', call: { program: 'npx jackdaw', place: ' --data-dir ./data' } };
+  const surroundings = { host: 'localhost', call: { program: 'npx jackdaw', dataDirOption: ' --data-dir ./data' } };
   const settings = brokerSettings(state, expectBroker(state, 2), surroundings);
   assert.ok(settings.includes('process.roles=broker'));
   assert.ok(settings.includes('controller.quorum.voters=1@127.0.0.1:9192'));

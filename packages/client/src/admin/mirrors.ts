@@ -80,8 +80,8 @@ export async function mirroredTopics(
   mirror: string | null,
   only?: readonly string[],
 ): Promise<MirroredTopic[]> {
-  const wanted = only === undefined ? null : new Set(only);
-  const isWanted = (name: string): boolean => wanted?.has(name) ?? true;
+  const requestedTopics = only === undefined ? null : new Set(only);
+  const isWanted = (name: string): boolean => requestedTopics?.has(name) ?? true;
   const topics = (await listTopics(cluster)).filter(({ name }) => isWanted(name));
   const resources = topics.map(({ name }) => ({ type: 'topic' as const, name }));
   const configs = await describeConfigs(cluster, resources, { keys: ['mirror.name', 'mirror.topic.state'] });

@@ -35,11 +35,11 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
   let open: readonly OffsetRange[] = positions.stretches;
   let left = scope.request.method === 'HEAD' ? 0 : limit;
   while (left > 0) {
-    const wanted = open.filter(({ from, to }) => from < to).map((stretch) => ({ ...stretch, offset: stretch.from }));
-    if (wanted.length === 0) break;
+    const unread = open.filter(({ from, to }) => from < to).map((stretch) => ({ ...stretch, offset: stretch.from }));
+    if (unread.length === 0) break;
     const parts = await logs.take(cluster, {
       ...step,
-      wanted,
+      wanted: unread,
       maxRecordText: maxDownloadedRecordText,
       limit: Math.min(left, Number.MAX_SAFE_INTEGER),
     });

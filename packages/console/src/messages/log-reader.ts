@@ -78,9 +78,9 @@ export class LogReader {
   }
 
   async #fetch(cluster: Cluster, step: Step): Promise<SteppedPart[]> {
-    const { topic, wanted, isCommittedOnly, owner } = step;
+    const { topic, wanted: requested, isCommittedOnly, owner } = step;
     const isolationLevel = isCommittedOnly ? 'read_committed' : 'read_uncommitted';
-    const fetched = await fetchBatches(cluster, { topic, from: wanted, isolationLevel, maxBytes });
+    const fetched = await fetchBatches(cluster, { topic, from: requested, isolationLevel, maxBytes });
     const large = fetched.find(({ bytes }) => isBatchPrefix(bytes));
     if (large === undefined) return this.#scanFetched(cluster, step, fetched);
     // A step reads at most one large batch. Other leaders' large batches wait for the next step.
@@ -92,16 +92,16 @@ export class LogReader {
   }
 
   async #scanFetched(cluster: Cluster, step: Step, fetched: readonly FetchedRange[]): Promise<SteppedPart[]> {
-    const { wanted, isCommittedOnly: _isCommittedOnly, owner, signal: _signal, ...request } = step;
+    const { wanted: requested, isCommittedOnly: _isCommittedOnly, owner, signal: _signal, ...request } = step;
     const { topic, isBackward } = request;
-    const withData = wanted.flatMap((range, i) => {
+    const withData = requested.flatMap((range, i) => {
       const { kind, bytes, aborted } = fetched[i] as FetchedRange;
       return kind === 'data' ? [{ ...range, bytes, aborted }] : [];
     });
     const scanned = withData.length === 0 ? [] : await this.#host.scan({ ...request, parts: withData }, owner);
     const byPartition = new Map(scanned.map((part) => [part.partition, part]));
-    const within = fetched.some(({ kind }) => kind === 'outside') ? await boundsOf(cluster, topic, wanted) : null;
-    return wanted.map((range, i): SteppedPart => {
+    const within = fetched.some(({ kind }) => kind === 'outside') ? await boundsOf(cluster, topic, requested) : null;
+    return requested.map((range, i): SteppedPart => {
       const { partition, from, to, offset } = range;
       const { kind, end } = fetched[i] as FetchedRange;
       const untouched = { partition, found: [], matched: 0, scanned: 0, from, to, missingFrom: null, bytesPerOffset: 0, end };

@@ -219,7 +219,7 @@ function scanBatch(
 ): number | null {
   const { request, part, room } = scan;
   const { isBackward, limit, isCounting = false } = request;
-  const { places: positions, scanned, matched } = matchesIn(batch, scan, limit - result.found.length);
+  const { matchPositions: positions, scanned, matched } = matchesIn(batch, scan, limit - result.found.length);
   for (const position of positions) {
     const isFull = result.found.length >= limit || (room.text <= 0 && result.found.length > 0);
     if (isFull && isCounting) break;
@@ -263,7 +263,7 @@ function hasReadableHeaders({ headersCount, headersPosition, recordEnd }: Record
 
 interface Matches {
   /** The matches in reading order, at most one more than requested. */
-  readonly places: readonly MatchPosition[];
+  readonly matchPositions: readonly MatchPosition[];
   readonly matched: number;
   readonly scanned: number;
 }
@@ -280,7 +280,7 @@ function matchesIn(
   let next = findCandidate?.(0) ?? 0;
   // Fast path: most batches contain no candidate, so their records need not be decoded.
   if (next < 0 && header.baseOffset >= from && header.lastOffset < to) {
-    return { places: [], matched: 0, scanned: header.recordsCount };
+    return { matchPositions: [], matched: 0, scanned: header.recordsCount };
   }
   const cursor = new RecordCursor(records);
   let positions: MatchPosition[] = [];
@@ -300,7 +300,7 @@ function matchesIn(
     // A backward scan needs only the last matches, which are not known until the batch ends.
     if (isBackward && positions.length > 2 * maxMatches) positions = positions.slice(-maxMatches);
   }
-  return { places: isBackward ? positions.slice(-maxMatches).reverse() : positions, matched, scanned };
+  return { matchPositions: isBackward ? positions.slice(-maxMatches).reverse() : positions, matched, scanned };
 }
 
 function searched(cursor: RecordCursor): Pick<ConsumedRecord, 'key' | 'value' | 'headers'> {

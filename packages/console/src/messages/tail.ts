@@ -40,8 +40,8 @@ export async function tail(cluster: Cluster, logs: LogReader, request: TailReque
   let second = { beganMs: clock.monotonicMs(), sent: 0 };
   stream.send('progress', progress);
   while (!signal.aborted) {
-    const wanted = positions.map(({ partition, from }) => ({ partition, from, offset: from, to: Number.POSITIVE_INFINITY }));
-    const parts = await logs.take(cluster, { ...step, owner, wanted, limit: maxPerSecond - second.sent });
+    const requested = positions.map(({ partition, from }) => ({ partition, from, offset: from, to: Number.POSITIVE_INFINITY }));
+    const parts = await logs.take(cluster, { ...step, owner, wanted: requested, limit: maxPerSecond - second.sent });
     const foundLength = foundLengthOf(parts);
     scope.reserve(foundLength);
     for (const { found, matched, scanned } of parts) {

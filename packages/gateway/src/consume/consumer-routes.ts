@@ -118,10 +118,10 @@ async function readRecords(call: Call): Promise<RouteResponse | typeof responseS
     try {
       // Check again, because the records may have been prefetched before the ACL was removed.
       for (const topic of new Set(records.map((record) => record.topic))) expectTopicAcl(call, 'READ', topic);
-      const { answer, count } = await rowsOf(call, records, format);
+      const { response: rows, count } = await rowsOf(call, records, format);
       instance.giveBack(records.slice(count));
       rewindUnlessSent(call, instance, [...firstPositions(records.slice(0, count)).values()]);
-      return answer;
+      return rows;
     } catch (error) {
       instance.giveBack(records);
       throw error;

@@ -47,7 +47,7 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
     begin(call);
     scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
   }
-  const answers = new OrderedResponses(scope);
+  const responses = new OrderedResponses(scope);
   await withClient(async (cluster) => {
     const stream = new JsonStream(maxStreamedRecordBytes, scope);
     const slices = new Slices('records of a stream over HTTP', host, { owner: call.scope.owner });
@@ -57,27 +57,27 @@ async function produceStream(call: Call): Promise<typeof responseSent> {
         for (const bytes of stream.push(chunk)) {
           if (slices.isOver) await new Promise<void>(slices.next);
           // Records are sent one after another, so that they keep their order.
-          const sent = await send(call, cluster, { bytes, count, slices, answers });
+          const sent = await send(call, cluster, { bytes, count, slices, responses });
           if (!response.headersSent) {
-            await sent.answer;
+            await sent.response;
             begin(call);
             scope.keepChecking(() => expectTopicAcl(call, 'WRITE', topic));
           }
           isEmpty = false;
-          answers.add(
-            sent.answer.catch((error: unknown) => errorText(call, error)),
+          responses.add(
+            sent.response.catch((error: unknown) => errorText(call, error)),
             sent.reservedBytes,
           );
-          await answers.whenRoom();
+          await responses.whenRoom();
         }
       }
       stream.expectEnd();
       if (isEmpty) throw noRecords();
     } catch (error) {
       if (!response.headersSent) throw error;
-      answers.add(Promise.resolve(errorText(call, error)), 0);
+      responses.add(Promise.resolve(errorText(call, error)), 0);
     }
-    await answers.whenWritten();
+    await responses.whenWritten();
   });
   return responseSent;
 }
@@ -93,7 +93,7 @@ function begin({ response }: Call): void {
 
 interface Sent {
   /** The record's response text. The promise may reject. */
-  readonly answer: Promise<string>;
+  readonly response: Promise<string>;
   readonly reservedBytes: number;
 }
 
@@ -102,13 +102,13 @@ interface NextRecord {
   /** The topic's partition count. */
   readonly count: number;
   readonly slices: Slices;
-  readonly answers: OrderedResponses;
+  readonly responses: OrderedResponses;
 }
 
 /** Resolves once the record has been passed to the producer or rejected. Throws if the stream cannot continue. */
-async function send(call: Call, cluster: Cluster, { bytes, count, slices, answers }: NextRecord): Promise<Sent> {
+async function send(call: Call, cluster: Cluster, { bytes, count, slices, responses }: NextRecord): Promise<Sent> {
   let reservedBytes = sendCostOf(bytes.length);
-  await answers.reserve(reservedBytes);
+  await responses.reserve(reservedBytes);
   try {
     const record = await streamedRecordOf(bytes, {
       topic: call.parameters['topic'] ?? '',
@@ -120,12 +120,12 @@ async function send(call: Call, cluster: Cluster, { bytes, count, slices, answer
     if (partition !== null && partition >= count) throw noPartition(String(partition), count);
     const encodedBytes = (record.key?.bytes?.length ?? 0) + (record.value?.bytes?.length ?? 0);
     const growth = Math.max(0, encodedBytes - bytes.length) + record.headers.length * headerOverheadBytes;
-    await answers.reserve(growth);
+    await responses.reserve(growth);
     reservedBytes += growth;
-    return { answer: produce(call, cluster, record), reservedBytes };
+    return { response: produce(call, cluster, record), reservedBytes };
   } catch (error) {
     call.signal.throwIfAborted();
-    return { answer: Promise.reject(error instanceof Error ? error : new Error(String(error))), reservedBytes };
+    return { response: Promise.reject(error instanceof Error ? error : new Error(String(error))), reservedBytes };
   }
 }
 
@@ -139,7 +139,7 @@ async function produce({ producers, may, host, parameters }: Call, cluster: Clus
     ...(partition !== null && { partition }),
     ...(timestamp !== null && { timestamp }),
   });
-  const answer = {
+  const response = {
     error_code: 200,
     cluster_id: host.clusterId(),
     topic_name: written.topic,
@@ -149,7 +149,7 @@ async function produce({ producers, may, host, parameters }: Call, cluster: Clus
     ...(key !== null && { key: described(key) }),
     ...(value !== null && { value: described(value) }),
   };
-  return `${JSON.stringify(answer)}\r\n`;
+  return `${JSON.stringify(response)}\r\n`;
 }
 
 function described({ type, subject, schemaId, bytes }: StreamedData): object {

@@ -44,7 +44,7 @@ async function readPartition(call: Call): Promise<RouteResponse> {
     timeoutMs: wholeIn(query, 'timeout', { min: 0, max: maxTimeoutMs, fallback: 0 }),
   };
   const records = await withClient((cluster) => readFrom(call, cluster, params));
-  return (await rowsOf(call, records, format)).answer;
+  return (await rowsOf(call, records, format)).response;
 }
 
 async function readFrom(call: Call, cluster: Cluster, params: ReadParams): Promise<ConsumedRecord[]> {

@@ -12,7 +12,7 @@ import { decodeData, type DataFormat, type DataSource } from './data-formats.ts'
 const maxRowsBytes = 8 * 1024 * 1024;
 
 export interface Rows {
-  readonly answer: RouteResponse;
+  readonly response: RouteResponse;
   /** The number of records in the response, which is at least one if there are any. */
   readonly count: number;
 }
@@ -29,7 +29,7 @@ export async function rowsOf(call: Call, records: readonly ConsumedRecord[], for
 /** If not even the first row fits, returns its size. The row is dropped, so that it takes no memory while the request waits. */
 async function fittingRows(call: Call, records: readonly ConsumedRecord[], format: DataFormat): Promise<Rows | number> {
   const { host, schemas, scope } = call;
-  const slices = new Slices('records for an HTTP answer', host, { owner: scope.owner });
+  const slices = new Slices('records for an HTTP response', host, { owner: scope.owner });
   const rows: string[] = [];
   let length = 0;
   for (const record of records) {
@@ -50,7 +50,7 @@ async function fittingRows(call: Call, records: readonly ConsumedRecord[], forma
     rows.push(row);
   }
   scope.signal.throwIfAborted();
-  return { answer: { status: 200, text: `[${rows.join(',')}]`, contentType: mediaTypeOf(format) }, count: rows.length };
+  return { response: { status: 200, text: `[${rows.join(',')}]`, contentType: mediaTypeOf(format) }, count: rows.length };
 }
 
 async function rowOf(

@@ -46,10 +46,10 @@ export function expectCluster({ host, parameters }: Call): void {
   throw new RestError(404, `Cluster ${cluster.slice(0, 60)} cannot be found. This one is ${host.clusterId()}.`);
 }
 
-function within(answer: Route['handle']): Route['handle'] {
+function within(handle: Route['handle']): Route['handle'] {
   return (call) => {
     expectCluster(call);
-    return answer(call);
+    return handle(call);
   };
 }
 

@@ -62,7 +62,7 @@ function restore(log: PartitionLog, entries: readonly JournalEntry[]): JournalEn
   let unapplied: JournalEntry[] = [];
   for (const entry of entries) {
     if (entry.topicId !== log.topicId) continue;
-    const isContiguous = entry.from <= log.logEndOffset && !followsDoubtfulEpoch(log, entry);
+    const isContiguous = entry.from <= log.logEndOffset && !followsUnconfirmedEpoch(log, entry);
     if (isContiguous) appendMissing(log, entry.batches);
     // If this entry continues the log, the earlier unapplied entries were truncated before the crash.
     if (isContiguous) unapplied = [];
@@ -76,11 +76,11 @@ function restore(log: PartitionLog, entries: readonly JournalEntry[]): JournalEn
  * the log ends, and only the log's last batch claims the newer epoch, that batch's epoch is more likely damaged: its CRC does not
  * cover the field.
  */
-function followsDoubtfulEpoch(log: PartitionLog, { batches, to }: JournalEntry): boolean {
-  const { doubtfulEpoch } = log.current;
-  if (doubtfulEpoch === null || doubtfulEpoch !== log.latestEpoch() || to <= log.logEndOffset) return false;
+function followsUnconfirmedEpoch(log: PartitionLog, { batches, to }: JournalEntry): boolean {
+  const { unconfirmedEpoch } = log.current;
+  if (unconfirmedEpoch === null || unconfirmedEpoch !== log.latestEpoch() || to <= log.logEndOffset) return false;
   for (let start = 0; start < batches.length; start = endOfBatch(batches, start)) {
-    if (batchBaseOffset(batches, start) === log.logEndOffset) return batchLeaderEpoch(batches, start) < doubtfulEpoch;
+    if (batchBaseOffset(batches, start) === log.logEndOffset) return batchLeaderEpoch(batches, start) < unconfirmedEpoch;
   }
   return false;
 }

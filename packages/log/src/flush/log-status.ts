@@ -104,7 +104,7 @@ export class LogStatus {
   expectStorageError(error: unknown): StorageError {
     if (!(error instanceof StorageError)) throw error;
     if (error.kind === 'noSpace') {
-      sometimes('log: change refused by a full disk');
+      sometimes('log: change rejected by a full disk');
       this.#options.onFull();
     } else this.goOffline(error);
     return error;

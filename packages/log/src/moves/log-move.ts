@@ -127,7 +127,7 @@ export class LogMove {
     const { log, copy } = this.#options;
     for (let end = this.#commonEnd(); end !== copy.logEndOffset; end = this.#commonEnd()) {
       if (end !== null && end > copy.logStartOffset) {
-        sometimes('log: copy cut where its log was cut');
+        sometimes('log: future replica truncated with its log');
         copy.truncateTo(end);
       } else {
         const { offset, snapshot } = await log.producersAtStart();

@@ -97,7 +97,7 @@ function findDuplicate(
     if (batchProducerId(bytes, position) < 0) continue;
     const known = producers.duplicateOf(bytes, position);
     if (known === undefined) continue;
-    sometimes('log: repeated batch answered with its first offset');
+    sometimes('log: duplicate batch returns its original offset');
     return {
       kind: 'duplicate',
       baseOffset: known.lastOffset - known.offsetDelta,

@@ -55,7 +55,7 @@ export class OpenLog {
   /** The checkpointed recovery point at the time this log was opened. */
   readonly recoveryPointAtOpen: Offset;
   /** See `LoadedLog`. */
-  readonly doubtfulEpoch: LeaderEpoch | null;
+  readonly unconfirmedEpoch: LeaderEpoch | null;
   /** True if recovery left salvage files in the log's directory. */
   hasSalvage: boolean;
   /** The offsets that a salvage skipped and that have not been refetched yet, or null. */
@@ -76,7 +76,7 @@ export class OpenLog {
     this.codecs = options.codecs ?? null;
     this.config = options.config;
     this.recoveryPointAtOpen = options.recoveryPoint;
-    this.doubtfulEpoch = loaded.doubtfulEpoch;
+    this.unconfirmedEpoch = loaded.unconfirmedEpoch;
     this.hasSalvage = loaded.hasSalvage;
     this.gap = loaded.gap;
     this.segments = segments;

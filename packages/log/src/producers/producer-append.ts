@@ -240,7 +240,7 @@ function checkSequence(update: ProducerUpdate, range: SequenceRange, context: Pr
       `sequences ${firstSequence} to ${range.lastSequence} have already been appended`,
     );
   }
-  sometimes('log: sequence out of order refused');
+  sometimes('log: out-of-order sequence rejected');
   return reject(
     ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
     after,

@@ -150,7 +150,7 @@ export async function readDisk(log: ReadableLog, options: ReadOptions): Promise<
     try {
       const result = await (options.skipsEmptyBatches === true ? readRecords(log, options) : readSegments(log, options));
       if (truncations === segments.truncations) return withAborted(log, options, result);
-      sometimes('log: read begun again because the log was cut meanwhile');
+      sometimes('log: read retried after a truncation');
     } catch (error) {
       // The file may have been deleted during the read, in which case the read is retried (B14).
       if (truncations === segments.truncations) throw error;

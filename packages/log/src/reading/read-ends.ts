@@ -18,17 +18,17 @@ export interface ReadCursor {
 
 export class ReadEnds {
   /** The cached positions, oldest first. */
-  readonly #ends: { readonly place: ReadCursor; readonly position: BytePosition }[] = [];
+  readonly #ends: { readonly cursor: ReadCursor; readonly position: BytePosition }[] = [];
 
-  add(place: ReadCursor, position: BytePosition): void {
+  add(cursor: ReadCursor, position: BytePosition): void {
     if (this.#ends.length === maxEnds) this.#ends.shift();
-    this.#ends.push({ place, position });
+    this.#ends.push({ cursor, position });
   }
 
   /** Removes and returns the file position of `offset`, or null if no recent read ended there. */
   take({ segment, offset, truncations }: ReadCursor): BytePosition | null {
-    const at = this.#ends.findIndex(({ place }) => place.offset === offset);
+    const at = this.#ends.findIndex(({ cursor }) => cursor.offset === offset);
     const [end] = at < 0 ? [] : this.#ends.splice(at, 1);
-    return end?.place.segment === segment && end.place.truncations === truncations ? end.position : null;
+    return end?.cursor.segment === segment && end.cursor.truncations === truncations ? end.position : null;
   }
 }

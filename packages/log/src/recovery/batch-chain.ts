@@ -25,7 +25,7 @@ export class BatchChain {
   /** The location of the last batch, if it follows an offset gap and no later batch has confirmed it. */
   gap: BatchLocation | null = null;
   /** The location of an earlier accepted batch that the latest rejected batch shows to be invalid. */
-  doubt: BatchLocation | null = null;
+  suspect: BatchLocation | null = null;
 
   constructor(start: { nextOffset: Offset; epoch: LeaderEpoch; isCompact: boolean }) {
     this.#nextOffset = start.nextOffset;
@@ -46,7 +46,7 @@ export class BatchChain {
   /** Whether the segment's base offset continues the previous segment. Only a compacted log may have gaps between segments. */
   canContinueWith(segment: Segment): boolean {
     const isGap = segment.baseOffset > this.#nextOffset;
-    if (segment.baseOffset < this.#nextOffset) this.doubt = this.gap;
+    if (segment.baseOffset < this.#nextOffset) this.suspect = this.gap;
     if (segment.baseOffset < this.#nextOffset || (isGap && !this.#isCompact)) return false;
     this.gap = null;
     this.#nextOffset = segment.baseOffset;
@@ -58,12 +58,12 @@ export class BatchChain {
     const baseOffset = batchBaseOffset(bytes, position);
     const epoch = batchLeaderEpoch(bytes, position);
     const isGap = baseOffset > this.#nextOffset;
-    if (baseOffset < this.#nextOffset) this.doubt = this.gap;
+    if (baseOffset < this.#nextOffset) this.suspect = this.gap;
     if (baseOffset < this.#nextOffset || (isGap && !this.#isCompact)) return false;
     // The batch that raised the epoch is corrupt, or was written after a truncation that a crash undid. Either way it can be
     // dropped.
     const isLower = epoch < this.#epoch;
-    if (isLower && this.#raise !== null && epoch >= this.#raise.from) this.doubt = this.#raise.location;
+    if (isLower && this.#raise !== null && epoch >= this.#raise.from) this.suspect = this.#raise.location;
     if (isLower) return false;
     this.gap = isGap ? location : null;
     this.#raise = epoch > this.#epoch ? { location, from: this.#epoch } : null;

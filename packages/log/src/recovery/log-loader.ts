@@ -70,7 +70,7 @@ export interface LoadedLog {
   producers: ProducerState;
   report: RecoveryReport;
   /** The epoch of the last batch, if neither an earlier batch nor the epoch file confirms it. */
-  doubtfulEpoch: LeaderEpoch | null;
+  unconfirmedEpoch: LeaderEpoch | null;
   hasSalvage: boolean;
   gap: Gap | null;
 }
@@ -93,7 +93,7 @@ class Loader {
   /** The sealed segments that have lost all their records. The log is truncated at the first of them. */
   #emptied: readonly Segment[] = [];
   #epochsInFile: readonly EpochEntry[] = [];
-  #doubtfulEpoch: LeaderEpoch | null = null;
+  #unconfirmedEpoch: LeaderEpoch | null = null;
   #hasSalvage = false;
   #gap: Gap | null = null;
 
@@ -158,7 +158,7 @@ class Loader {
       epochs: this.#epochs,
       producers: this.#producers,
       report: this.#report,
-      doubtfulEpoch: this.#doubtfulEpoch,
+      unconfirmedEpoch: this.#unconfirmedEpoch,
       hasSalvage: this.#hasSalvage,
       gap: this.#gap,
     };
@@ -291,9 +291,9 @@ class Loader {
     for (const segment of this.#segments.all.slice(0, firstWalked)) await this.#loadMaxTimestamp(segment);
     this.#forgetSnapshotsForReplay();
     // If a later batch invalidates one that was already applied, repeat the scan and stop before that batch.
-    for (let doubt = await this.#walkFrom(firstWalked); doubt !== null; doubt = await this.#walkFrom(firstWalked)) {
+    for (let suspect = await this.#walkFrom(firstWalked); suspect !== null; suspect = await this.#walkFrom(firstWalked)) {
       sometimes('log: batch proved wrong by a later one');
-      this.#ends.set(doubt.segment, doubt.position);
+      this.#ends.set(suspect.segment, suspect.position);
     }
     this.#segments.endOffset = this.#segments.active.indexes.nextOffset;
     this.#segments.active.becomeActive(this.#segments.active.indexes);
@@ -316,7 +316,7 @@ class Loader {
       const segment = this.#segments.at(index);
       if (segment === undefined) break;
       if (!chain.canContinueWith(segment)) {
-        if (chain.doubt !== null) return chain.doubt;
+        if (chain.suspect !== null) return chain.suspect;
         this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasValidBatch(segment, 0));
         if (this.#report.wasCutInTheMiddle) this.#options.onDamage?.();
         this.#dropFrom(index, this.#wasSynced(chain.nextOffset));
@@ -324,7 +324,7 @@ class Loader {
       }
       this.#takeSnapshotAt(index);
       const end = await this.#walk(segment, chain);
-      if (end < segment.sizeBytes && chain.doubt !== null) return chain.doubt;
+      if (end < segment.sizeBytes && chain.suspect !== null) return chain.suspect;
       if (this.#emptied.includes(segment)) {
         this.#cutAtEmptied(index);
         break;
@@ -362,8 +362,8 @@ class Loader {
   #checkLastEpoch({ lastRaise, nextOffset }: BatchChain): BatchLocation | null {
     const { hadCleanShutdown, recoveryPoint } = this.#options;
     const inFile = this.#epochsInFile.findLast(({ startOffset }) => startOffset < nextOffset);
-    this.#doubtfulEpoch = lastRaise === null || lastRaise.epoch === inFile?.epoch ? null : lastRaise.epoch;
-    const isDamaged = this.#doubtfulEpoch !== null && inFile !== undefined && hadCleanShutdown && nextOffset === recoveryPoint;
+    this.#unconfirmedEpoch = lastRaise === null || lastRaise.epoch === inFile?.epoch ? null : lastRaise.epoch;
+    const isDamaged = this.#unconfirmedEpoch !== null && inFile !== undefined && hadCleanShutdown && nextOffset === recoveryPoint;
     return isDamaged ? (lastRaise?.location ?? null) : null;
   }
 
@@ -509,7 +509,7 @@ class Loader {
       }
       this.#hasSalvage ||= isKept;
     }
-    if (dropped.length > 0) sometimes('log: segments behind a cut dropped');
+    if (dropped.length > 0) sometimes('log: segments after a truncation deleted');
     if (dropped.length > 0) directory.syncNow();
   }
 

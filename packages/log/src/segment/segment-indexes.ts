@@ -127,9 +127,9 @@ export async function rebuildIndexes(log: IndexedLog): Promise<SegmentIndexes> {
   sometimes('log: index rebuilt');
   let end = log.sizeBytes;
   for (;;) {
-    const { indexes, doubtful } = await indexUpTo(log, end);
-    if (doubtful === null) return indexes;
-    end = doubtful;
+    const { indexes, unconfirmed } = await indexUpTo(log, end);
+    if (unconfirmed === null) return indexes;
+    end = unconfirmed;
   }
 }
 
@@ -140,7 +140,7 @@ export async function rebuildIndexes(log: IndexedLog): Promise<SegmentIndexes> {
 async function indexUpTo(
   log: IndexedLog,
   end: BytePosition,
-): Promise<{ indexes: SegmentIndexes; doubtful: BytePosition | null }> {
+): Promise<{ indexes: SegmentIndexes; unconfirmed: BytePosition | null }> {
   const indexes = new SegmentIndexes(log.baseOffset);
   let gap: BytePosition | null = null;
   const range = { start: 0, end, verifyCrc: false };
@@ -151,7 +151,7 @@ async function indexUpTo(
     return true;
   });
   indexes.complete();
-  return { indexes, doubtful: scanned < end ? gap : null };
+  return { indexes, unconfirmed: scanned < end ? gap : null };
 }
 
 /**

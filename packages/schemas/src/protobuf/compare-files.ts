@@ -29,14 +29,14 @@ function typesOf(within: ProtoFile | ProtoMessage): Types {
 
 function compareTypes(comparison: Comparison, within: string, { original, update }: { original: Types; update: Types }): void {
   const { found } = comparison;
-  const messages = new Map(update.messages.map((message, place) => [message.name, { message, place }]));
-  for (const [place, message] of original.messages.entries()) {
+  const messages = new Map(update.messages.map((message, fieldPath) => [message.name, { message, place: fieldPath }]));
+  for (const [fieldPath, message] of original.messages.entries()) {
     const path = `${within}${message.name}`;
     const newer = messages.get(message.name);
     messages.delete(message.name);
     if (newer === undefined) found.push({ kind: 'MESSAGE_REMOVED', path });
     else compareMessages(comparison, path, { original: message, update: newer.message });
-    if (newer !== undefined && newer.place !== place) found.push({ kind: 'MESSAGE_MOVED', path });
+    if (newer !== undefined && newer.place !== fieldPath) found.push({ kind: 'MESSAGE_MOVED', path });
   }
   for (const name of messages.keys()) found.push({ kind: 'MESSAGE_ADDED', path: `${within}${name}` });
   const enums = new Map(update.enums.map((one) => [one.name, one]));
@@ -70,19 +70,20 @@ function compareMessages(comparison: Comparison, path: string, pair: MessagePair
   for (const number of numbers) {
     const [old, now] = [original.byNumber.get(number), update.byNumber.get(number)];
     const [oldOneof, oneof] = [original.oneofOf.get(number), update.oneofOf.get(number)];
-    const place = (name: string | undefined): string => (name === undefined ? `${path}/${number}` : `${path}/${name}/${number}`);
+    const fieldPath = (name: string | undefined): string =>
+      name === undefined ? `${path}/${number}` : `${path}/${name}/${number}`;
     if (old !== undefined && now !== undefined) {
       if (oldOneof !== undefined && oneof === undefined) {
-        comparison.found.push({ kind: 'ONEOF_FIELD_MOVED_TO_TOP_LEVEL', path: place(undefined) });
+        comparison.found.push({ kind: 'ONEOF_FIELD_MOVED_TO_TOP_LEVEL', path: fieldPath(undefined) });
       }
-      compareFields(comparison, place(oneof), { original: old, update: now });
+      compareFields(comparison, fieldPath(oneof), { original: old, update: now });
     } else if (now !== undefined) {
       const kind = oneof !== undefined ? 'ONEOF_FIELD_ADDED' : isRequired(now) ? 'REQUIRED_FIELD_ADDED' : 'FIELD_ADDED';
-      comparison.found.push({ kind, path: place(oneof) });
+      comparison.found.push({ kind, path: fieldPath(oneof) });
     } else if (oldOneof === undefined) {
-      comparison.found.push({ kind: isRequired(old) ? 'REQUIRED_FIELD_REMOVED' : 'FIELD_REMOVED', path: place(undefined) });
+      comparison.found.push({ kind: isRequired(old) ? 'REQUIRED_FIELD_REMOVED' : 'FIELD_REMOVED', path: fieldPath(undefined) });
     } else if (!gone.has(oldOneof)) {
-      comparison.found.push({ kind: 'ONEOF_FIELD_REMOVED', path: place(oldOneof) });
+      comparison.found.push({ kind: 'ONEOF_FIELD_REMOVED', path: fieldPath(oldOneof) });
     }
   }
   compareTypes(comparison, `${path}/`, { original: typesOf(pair.original), update: typesOf(pair.update) });

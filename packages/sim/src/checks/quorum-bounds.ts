@@ -24,7 +24,7 @@ const drift = 1.06;
 const toleratedShare = 1.2;
 /** The maximum time needed to reconnect after a link is restored. */
 const reconnectMs = 1_000;
-const transferMark = 'raft: told to campaign at once';
+const transferMark = 'raft: TimeoutNow received';
 
 export class QuorumBounds implements Family {
   readonly #reach: Reach;

@@ -10,7 +10,7 @@ import type { Family, LiveNode } from './watch.ts';
 const marks: ReadonlySet<string> = new Set([
   'broker: damaged batch found for a consumer',
   'broker: damaged batch found for a follower',
-  'broker: damaged log cut and fetched again',
+  'broker: corrupt log truncated and refetched',
 ]);
 
 export const realDamage: Family = {

@@ -55,7 +55,7 @@ export class VisibleEnds implements Check {
 
   /** Records immediately that the delivery delay was removed, because the delay may be restored within the same event. */
   onMark(cluster: SimCluster, name: string): void {
-    if (name !== 'broker: delay of a partition taken away') return;
+    if (name !== 'broker: delivery delay removed') return;
     for (const { leader, log, partition } of nodeOfEvent(cluster)?.services?.replicas.ofTopic(delayedTopic) ?? []) {
       if (leader === null || log === null) continue;
       const known = this.#known(partition);

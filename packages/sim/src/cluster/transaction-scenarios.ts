@@ -79,7 +79,7 @@ const rewrittenLogs: Scenario = (prng) => ({
   topics: topicsOf(prng, 3),
   workload: { ...transacting, ...drawProtocol(prng) },
   isBuggy: true,
-  always: ['broker: log of groups written anew early'],
+  always: ['broker: coordinator snapshot taken early'],
 });
 
 export const transactionScenarios: readonly Scenario[] = [killedCoordinators, killedCoordinators, lateRequests, rewrittenLogs];

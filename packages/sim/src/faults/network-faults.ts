@@ -57,7 +57,7 @@ export function bridge(context: FaultContext): void {
 export function oneWayIn(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
-  if (node.id === context.cluster.controller?.id) sometimes('fault: the active controller hears nobody');
+  if (node.id === context.cluster.controller?.id) sometimes('fault: messages to the active controller are dropped');
   blockForDuration(
     context,
     othersOf(context, node.host, context.prng.chance(0.3)).map((other): Link => [other, node.host]),
@@ -68,7 +68,7 @@ export function oneWayIn(context: FaultContext): void {
 export function oneWayOut(context: FaultContext): void {
   const node = pickTarget(context);
   if (node === null) return;
-  if (node.id === context.cluster.controller?.id) sometimes('fault: nobody hears the active controller');
+  if (node.id === context.cluster.controller?.id) sometimes('fault: messages from the active controller are dropped');
   blockForDuration(
     context,
     othersOf(context, node.host, context.prng.chance(0.3)).map((other): Link => [node.host, other]),

@@ -74,7 +74,7 @@ export function relayTail(context: FaultContext): void {
     node.kill('killed', 'processOnly');
   };
   const firstIsBack = (): void => {
-    sometimes('fault: a leader is back with records that nobody else has');
+    sometimes('fault: a leader returns with unreplicated records');
     book.release(second.id);
   };
   const secondHasLed = (): void => {

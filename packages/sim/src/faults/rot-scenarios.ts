@@ -284,7 +284,7 @@ function rotAndKill(context: FaultContext, node: SimNode, picked: PickedPartitio
     pollMs: 1,
     isDue: () => (node.services?.logManager.damagedLogs ?? 0) > 0,
     onDue: () => {
-      sometimes('fault: a broker dies between a cut of damage and its registration');
+      sometimes('fault: a broker dies between truncating corruption and registering');
       book.hold(node.id);
       node.kill('killed', 'processOnly');
       comeBackAlone(context, node, picked);

@@ -244,7 +244,7 @@ function watchAdmission(context: FaultContext, node: SimNode): void {
       return directoryId !== undefined && voters.some((voter) => voter.id === node.id && voter.directoryId === directoryId);
     },
     onDue: () => {
-      sometimes('fault: a wiped voter is told to lead as soon as it was taken in again');
+      sometimes('fault: leadership is transferred to a wiped voter as soon as it rejoins');
       leader.process?.after(0, 'promote', () => void leader.services?.quorum.handOver(slowMs));
       book.undoAfter(slowMs, undo);
     },

@@ -150,7 +150,7 @@ function crashAfterCut(context: FaultContext, node: SimNode, picked: PickedParti
       return ends.add(log.logEndOffset).size >= appends;
     },
     onDue: () => {
-      sometimes('fault: power is cut while the cut of a log is not synced');
+      sometimes('fault: power is cut before a truncation is synced');
       holdDown(context, node);
       node.kill('power', 'random');
       cluster.world.slowDisks.delete(node.id);
@@ -213,7 +213,7 @@ function rollAfterCut(context: FaultContext, { former, picked }: LoneLeader, res
       return log !== null && log.truncations > truncations && log.activeSegmentBaseOffset > log.recoveryPoint;
     },
     onDue: () => {
-      sometimes('fault: a log is cut and rolls while its recovery point is written');
+      sometimes('fault: a log is truncated and rolls while its recovery point is written');
       // Release the pending syncs. Later syncs keep hanging for a moment.
       former.disk.releaseSyncs();
       loop.after(20, { owner: null, label: 'syncs go on', callback: resume });

@@ -28,9 +28,9 @@ async function reached(kind: string, coveragePoint: string, draw = withScenario)
 
 const scenarios = [
   ['relay', 'fault: two replicas led in turns without each other'],
-  ['unregister-away', 'broker: registers anew because its registration is old'],
+  ['unregister-away', 'broker: registers again after a stale broker epoch'],
   ['blink', 'controller: duplicate registration rejected'],
-  ['promote-wiped', 'raft: vote refused to an unknown identity'],
+  ['promote-wiped', 'raft: vote rejected for an unknown directory id'],
   ['cut-snapshots', 'fault: a connection breaks while a snapshot is sent over it'],
   ['rot-index', 'fault: bits of indexes flip in a stopped broker'],
   ['rot-epoch', 'log: batch proved wrong by a later one'],
@@ -45,7 +45,7 @@ for (const [kind, coveragePoint] of scenarios) {
 }
 
 const replicationCases = [
-  ['relay-tail', 'fault: a leader is back with records that nobody else has'],
+  ['relay-tail', 'fault: a leader returns with unreplicated records'],
   ['clear-elr', 'fault: the minimum of a partition without a leader is set'],
   ['fenced-restart', 'fault: a broker serves again before its leader hears of its restart'],
   ['late-isr-change', 'fault: a member of the ISR is fenced while a change of it is under way'],
@@ -63,11 +63,11 @@ test('brokers that crash during compaction finish it after restarting and pass a
 });
 
 const diskCases = [
-  ['cut-and-roll', 'fault: a log is cut and rolls while its recovery point is written'],
+  ['cut-and-roll', 'fault: a log is truncated and rolls while its recovery point is written'],
   ['fail-in-sync', 'fault: a disk fails while files of a log are synced'],
   ['stop-while-hung', 'log: given up while it was being closed'],
   ['trim-and-fill', 'fault: the disk of a follower that has to begin inside a batch is full'],
-  ['rot-twice', 'fault: a broker dies between a cut of damage and its registration'],
+  ['rot-twice', 'fault: a broker dies between truncating corruption and registering'],
 ] as const;
 
 for (const [kind, coveragePoint] of diskCases) {

@@ -18,14 +18,14 @@ export function report(
   for (const { api, label, path, kafka, jackdaw, versions, identity } of unexpected) {
     const range = versions.length === 1 ? `${versions[0]}` : `${versions[0]}–${versions.at(-1)}`;
     const who = identity === undefined ? '' : `${identity}, `;
-    console.log(`${who}${api} v${range}, ${label}: ${path === '' ? 'the whole answer' : path}`);
+    console.log(`${who}${api} v${range}, ${label}: ${path === '' ? 'the whole response' : path}`);
     console.log(`    Kafka    ${shown(kafka)}\n    Jackdaw  ${shown(jackdaw)}`);
   }
   const unmet = isWhole ? expected.filter((known) => !found.some((one) => matches(known, one))) : [];
   for (const { api, label = 'all questions', path } of unmet) console.log(`no difference any more: ${api}, ${label}: ${path}`);
   const known = found.length - unexpected.length;
   console.log(
-    `${answers} answers of Kafka ${kafkaVersion} and Jackdaw compared: ${unexpected.length} differences, and ${known} known ones`,
+    `${answers} responses of Kafka ${kafkaVersion} and Jackdaw compared: ${unexpected.length} differences, and ${known} known ones`,
   );
   return unexpected.length + unmet.length > 0;
 }

@@ -62,7 +62,7 @@ export async function prepare(side: Side): Promise<void> {
     side.coordinator = found.nodeId;
     return found.errorCode === ErrorCode.NONE && (await commit(side)) === ErrorCode.NONE;
   });
-  await until('an answer about transactions', async () => {
+  await until('a response about transactions', async () => {
     const body = { key: 'x', keyType: 1 };
     const found = await send<typeof findCoordinatorResponse>(side, findCoordinatorRequest, { version: 3, body });
     side.transactionCoordinator = Math.max(1, found.nodeId);

@@ -2,7 +2,7 @@
  * Sends the same requests to a real Apache Kafka and to Jackdaw, in every version of every API that Jackdaw supports, and
  * compares the responses field by field.
  *
- *     node dist/test/peer/answers/main.js [WORD…]      only the APIs whose name contains one of the words
+ *     node dist/test/peer/responses/main.js [WORD…]      only the APIs whose name contains one of the words
  *     … --acls                                         with ACLs, from clients with different permissions
  *
  * Exits with 0 if the responses match apart from the known differences, with 1 if they do not, and with 77 if skipped.

@@ -9,7 +9,7 @@ export const unknownId = 'unknownUnknownUnknownA';
 const chosenIds: ReadonlySet<string> = new Set([unknownId, zeroUuid, '']);
 
 const closed = 'the connection is closed';
-const silent = 'no answer comes';
+const silent = 'no response arrives';
 
 export interface ApiRequest {
   readonly request: MessageSchema;
