@@ -7,12 +7,15 @@ import { test, type TestContext } from 'node:test';
 import {
   alterConfigs,
   alterScheduledRecords,
+  apis,
   createAcls,
+  describeTopics,
   deleteTopics,
   listOffsets,
   listScheduledRecords,
   TransactionalProducer,
 } from '@jackdaw/client';
+import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
 
 const text = (value: Uint8Array | null | undefined): string => Buffer.from(value ?? []).toString();
@@ -167,6 +170,30 @@ test('records beyond jackdaw.schedule.max.bytes are rejected, and a cancellation
       () => false,
     ),
   );
+});
+
+test('a batch whose transaction cannot be verified does not keep its memory', async (context) => {
+  const jackdaw = await cluster(context, { 'jackdaw.schedule.max.bytes': '10000' });
+  const client = await jackdaw.client();
+  const headers = later('1h', { 'deliver-id': 'x'.repeat(1_000) });
+  const record = { timestamp: Date.now(), key: null, value: Buffer.from('v'), headers };
+  const topicId = (await describeTopics(client, ['later']))[0]?.topic?.topicId ?? '';
+  const send = async (): Promise<number | undefined> => {
+    const records = encodeBatch({ records: [record], producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true });
+    const topicData = [{ name: 'later', topicId, partitionData: [{ index: 0, records }] }];
+    const { responses } = await client.callNode(1, apis.produce, {
+      transactionalId: 'unknown',
+      acks: -1,
+      timeoutMs: 5_000,
+      topicData,
+    });
+    return responses[0]?.partitionResponses[0]?.errorCode;
+  };
+  // Together, these batches need three times the limit. Memory is measured every 100 ms, so a few attempts may be rejected.
+  for (let i = 0; i < 25; i++) {
+    await jackdaw.waitFor('room for a batch', async () => (await send()) !== ErrorCode.POLICY_VIOLATION, 10_000);
+  }
+  assert.deepEqual(await listScheduledRecords(client, { topic: 'later', limit: 10 }), []);
 });
 
 test('a partition whose records do not fit in memory waits, and delivers them once there is room', async (context) => {

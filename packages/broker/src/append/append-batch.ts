@@ -49,7 +49,7 @@ export function appendBatch(request: AppendRequest, batch: PartitionBatch, async
   }
   for (const check of checks) {
     if (check.kind !== 'sync') continue;
-    const checked = check.run({ topicName: topic.name, config, records, origin, work, replica, valid });
+    const checked = check.run({ topicName: topic.name, config, records, origin, work, replica, valid, progress: result });
     if (checked.kind === 'rejected') return reject(request, batch, checked);
     if (checked.controlBatch !== undefined) controlBatches.push(checked.controlBatch);
   }

@@ -7,6 +7,7 @@ import type { ErrorCode, RecordError, ValidBatches } from '@jackdaw/protocol';
 import type { ClientPresence, Connection } from '../net/connection.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { AccessGuard } from '../security/access-guard.ts';
+import type { AppendProgress } from './append-result.ts';
 import type { AppendWork } from './append-work.ts';
 
 /** The sender of the records. Brokers send dead-letter records and scheduled records that are due. */
@@ -32,6 +33,8 @@ export interface ValidatedBatch extends IncomingBatch {
   /** The partition, which this broker leads. */
   readonly replica: Partition;
   readonly valid: ValidBatches;
+  /** A check may keep this to learn what became of the batch. */
+  readonly progress: AppendProgress;
 }
 
 export interface AppendRejection {

@@ -7,6 +7,9 @@ export interface TopicResult {
   readonly partitions: readonly PartitionResult[];
 }
 
+/** Shows whether a batch has been appended or rejected. While it is neither, it is waiting for its transaction coordinator. */
+export type AppendProgress = Readonly<Pick<PartitionResult, 'errorCode' | 'lastOffset'>>;
+
 const noRecordErrors: readonly RecordError[] = [];
 
 export class PartitionResult {
@@ -18,6 +21,8 @@ export class PartitionResult {
   logAppendTimeMs = -1;
   logStartOffset = -1;
   recordErrors = noRecordErrors;
+  /** The offset of the batch's last record once it is in the log, and −1 before. A later failure does not reset it. */
+  lastOffset = -1;
 
   constructor(index: number) {
     this.index = index;

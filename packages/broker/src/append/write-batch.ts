@@ -26,6 +26,7 @@ export function writeBatch({ broker, body, waits }: AppendRequest, batch: Checke
     traffic.bytesIn += valid.batches.length;
   }
   result.baseOffset = appended.baseOffset;
+  result.lastOffset = appended.lastOffset;
   // For a duplicate, return the original batch's max timestamp, even if the topic uses CreateTime.
   result.logAppendTimeMs = appended.kind === 'duplicate' ? appended.timestamp : valid.logAppendTimeMs;
   result.logStartOffset = appended.logStartOffset;

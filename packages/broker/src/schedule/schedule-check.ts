@@ -23,7 +23,6 @@ import {
   type Writer,
 } from '@jackdaw/schedule';
 import { rejected, type CheckResult, type ValidatedBatch } from '../append/append-check.ts';
-import type { Partition } from '../replica/partition.ts';
 import { to } from '../security/access-guard.ts';
 import { principalText } from '../security/principal.ts';
 import { targetProblem } from './delivery-targets.ts';
@@ -33,7 +32,7 @@ interface PlanningContext {
   readonly broker: Pick<SchedulingBroker, 'clock' | 'image' | 'topicConfigs'>;
   readonly settings: ScheduledTopic;
   /** Reserves memory for the pending records. Returns null, or the reason to reject them. */
-  readonly tryReserve: (replica: Partition, writer: Writer, bytes: number) => string | null;
+  readonly tryReserve: (batch: Pick<ValidatedBatch, 'replica' | 'progress'>, writer: Writer, bytes: number) => string | null;
 }
 
 /** Ids and targets are stored uncompressed ahead of the batch, so their total length is limited. */
@@ -43,7 +42,7 @@ const recordCostBytes = 256;
 
 /** Returns the control batch to append ahead of the records, or the reason to reject them. */
 export function planSchedules(
-  { topicName, config, records: received, origin, work, replica, valid }: ValidatedBatch,
+  { topicName, config, records: received, origin, work, replica, valid, progress }: ValidatedBatch,
   { broker, settings, tryReserve }: PlanningContext,
 ): CheckResult {
   if (origin.kind !== 'client') {
@@ -98,7 +97,7 @@ export function planSchedules(
   const [first] = errors;
   if (first !== undefined) return rejected(ErrorCode.INVALID_RECORD, first.message, errors);
   const writer = { principal: principalText(principal), host: clientHost(remoteAddress).text };
-  const message = tryReserve(replica, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
+  const message = tryReserve({ replica, progress }, writer, plannedBytes(planned, isTransactionalBatch(batch, 0)));
   if (message !== null) return rejected(ErrorCode.POLICY_VIOLATION, message);
   return { kind: 'accepted', controlBatch: encodeWritten({ crc: batchCrc(batch, 0), writer, records: planned }, nowMs) };
 }

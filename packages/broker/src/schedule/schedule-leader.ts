@@ -3,8 +3,9 @@
  * and starts the deliveries that are due.
  */
 import { Slices, type Offset, type Timer } from '@jackdaw/base';
-import { batchBaseOffset, batchRecordsCount, isError } from '@jackdaw/protocol';
+import { batchBaseOffset, batchRecordsCount, ErrorCode, isError } from '@jackdaw/protocol';
 import { notesBefore, SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
+import type { AppendProgress } from '../append/append-result.ts';
 import { whenCommitted } from '../coordinators/state-log.ts';
 import type { LeaderTask } from '../features/leader-tasks.ts';
 import { sleep } from '../time/sleep.ts';
@@ -24,8 +25,6 @@ const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
 const maxReadBytes = 256 << 10;
 /** The maximum number of concurrent delivery rounds. */
 const maxRunning = 32;
-/** A transactional batch is appended only after its coordinator has verified the transaction. */
-const maxAppendDelayMs = 30_000;
 const errorBackoffMs = 1_000;
 /** The longest sleep while records are pending, because timers do not react to wall-clock changes. */
 const maxWaitMs = 1_000;
@@ -80,13 +79,9 @@ export class ScheduleLeader implements LeaderTask {
     return this.#state.sizes();
   }
 
-  /** Returns a check for whether this leader has read the next batch that is appended, or never will. */
-  watchNextAppend(): () => boolean {
-    const { replica, broker } = this.#options;
-    const offset = replica.bounds.logEndOffset;
-    const deadlineMs = broker.clock.monotonicMs() + maxAppendDelayMs;
-    const hasFailed = (): boolean => replica.bounds.logEndOffset === offset && broker.clock.monotonicMs() > deadlineMs;
-    return () => this.#isOver || this.#position > offset || hasFailed();
+  /** Whether this leader has read the batch, or never will. */
+  hasRead({ lastOffset, errorCode }: AppendProgress): boolean {
+    return this.#isOver || (lastOffset >= 0 ? this.#position > lastOffset : errorCode !== ErrorCode.NONE);
   }
 
   onHighWatermark(): void {

@@ -3,7 +3,7 @@
  * broker leads it.
  */
 import type { Writer } from '@jackdaw/schedule';
-import type { AppendCheck } from '../append/append-check.ts';
+import type { AppendCheck, ValidatedBatch } from '../append/append-check.ts';
 import type { BrokerFeature } from '../features/broker-feature.ts';
 import { LeaderTasks } from '../features/leader-tasks.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
@@ -60,11 +60,11 @@ export class ScheduleService implements BrokerFeature {
   }
 
   /** Reserves memory for a batch that is about to be appended. Returns null, or the reason to reject the batch. */
-  #tryReserve(replica: Partition, writer: Writer, bytes: number): string | null {
+  #tryReserve({ replica, progress }: Pick<ValidatedBatch, 'replica' | 'progress'>, writer: Writer, bytes: number): string | null {
     const scheduleLeader = this.leaderTasks.get(replica);
     const unloadedReason = scheduleLeader?.unloadedReason ?? null;
     if (unloadedReason !== null && bytes > 0) return unloadedReason;
-    const isMeasured = scheduleLeader?.watchNextAppend() ?? ((): boolean => true);
+    const isMeasured = (): boolean => scheduleLeader?.hasRead(progress) ?? true;
     return this.#budget.tryAdd({ writer, bytes, isMeasured });
   }
 
