@@ -77,7 +77,7 @@ export interface EffectiveSetting {
 export function effectiveSettings(view: ConfigView, sources: ReadonlyMap<string, SettingOrigin>): EffectiveSetting[] {
   const others = [...sources.keys()].filter((name) => !brokerConfigKeys.has(name));
   return [...brokerConfigKeys.keys(), ...others].map((name) => {
-    const text = view.text(name);
+    const text = view.textByName(name);
     const origin = sources.get(name) ?? { source: 'default', place: '' };
     return { name, value: text === null ? null : shownValue(name, text), ...origin };
   });

@@ -2,6 +2,7 @@
  * Describes each coordinator's internal topic, FindCoordinator key type and broker configs. A coordinator stores each key's
  * state in the partition that the key maps to.
  */
+import type { NumberKey } from './config/broker-key-names.ts';
 import { internalTopics } from './topic-name.ts';
 
 export interface CoordinatorTopic {
@@ -10,12 +11,12 @@ export interface CoordinatorTopic {
   readonly keyType: number;
   /** The names of the broker configs that apply to this topic. */
   readonly settings: {
-    readonly replicationFactor: string;
-    readonly numPartitions: string;
-    readonly segmentBytes: string;
-    readonly loadBufferBytes: string;
+    readonly replicationFactor: NumberKey;
+    readonly numPartitions: NumberKey;
+    readonly segmentBytes: NumberKey;
+    readonly loadBufferBytes: NumberKey;
     /** If omitted, the default `min.insync.replicas` applies. */
-    readonly minIsr?: string;
+    readonly minIsr?: NumberKey;
   };
   readonly compressionType: string;
   /** The cleanup configs that Kafka sets on the topic. Jackdaw never applies compaction or time-based retention to these logs. */

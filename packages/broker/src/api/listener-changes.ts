@@ -42,7 +42,8 @@ export function checkListenerChanges(
     return found === null ? [] : [{ name, value, ...found }];
   });
   for (const { name, value, listener, key } of changes) {
-    if (!isLocationKey(key.name) || value === null || new ListenerSettings(view, listener).text(key.name) === value) continue;
+    if (!isLocationKey(key.name) || value === null || new ListenerSettings(view, listener).textByName(key.name) === value)
+      continue;
     return apiError(
       'INVALID_REQUEST',
       `${name}: a broker opens only files named in its static configuration; send the PEM text instead`,

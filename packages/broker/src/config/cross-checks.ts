@@ -8,10 +8,13 @@ import {
   minCoordinatorSegmentBytes,
   brokerKeyNamed,
   foreignBrokerKeys,
+  groupBrokerKey,
   guardKeys,
+  limitedGroupKeys,
   isIgnoredBrokerKey,
   largestBatchBytes,
   type ConfigView,
+  type NumberKey,
 } from '@jackdaw/metadata';
 import { checkAccess, warnAboutAccess } from './access-config.ts';
 import { unknownAssignors } from './assignor-names.ts';
@@ -29,7 +32,7 @@ export function checkValues(view: ConfigView, diagnostics: ConfigDiagnostics): v
   checkClusterId(view, diagnostics);
   checkAccess(view, diagnostics);
   checkGuards(view, diagnostics);
-  for (const name of ['log.roll.ms', 'log.retention.ms', 'log.retention.minutes', 'log.retention.hours']) {
+  for (const name of ['log.roll.ms', 'log.retention.ms', 'log.retention.minutes', 'log.retention.hours'] as const) {
     const value = view.value(name);
     const mayBeUnlimited = name !== 'log.roll.ms';
     if (typeof value !== 'number' || value >= 1 || (mayBeUnlimited && value === -1)) continue;
@@ -74,7 +77,7 @@ export function warnAboutRiskySettings(view: ConfigView, network: NetworkConfig,
   warnAboutSmallSegments(view, diagnostics);
   for (const warning of recurringWarnings({ ...network, view })) diagnostics.warn(warning);
   warnAboutAccess(view, diagnostics);
-  if (view.isSet('zookeeper.connect') && !view.isSet('controller.quorum.voters') && network.bootstrapServers.length === 0) {
+  if (view.isSetByName('zookeeper.connect') && !view.isSet('controller.quorum.voters') && network.bootstrapServers.length === 0) {
     diagnostics.warn(
       'zookeeper.connect: Jackdaw does not use ZooKeeper, so this broker forms a single-node cluster; set ' +
         'controller.quorum.voters to run several brokers as one cluster',
@@ -92,7 +95,7 @@ function warnAboutIgnoredKeys(view: ConfigView, diagnostics: ConfigDiagnostics):
   if (ignored.length === 0) return;
   const labels = ignored.map((name) => {
     const successor = foreignBrokerKeys.get(name.toLowerCase())?.successor ?? null;
-    return successor === null || view.isSet(successor) ? name : `${name} (use ${successor})`;
+    return successor === null || view.isSetByName(successor) ? name : `${name} (use ${successor})`;
   });
   diagnostics.warn(`these settings have no effect in Jackdaw and are ignored (see docs/configuration.md): ${labels.join(', ')}`);
 }
@@ -105,7 +108,11 @@ function checkClusterId(view: ConfigView, diagnostics: ConfigDiagnostics): void 
   }
 }
 
-function atMost(view: ConfigView, diagnostics: ConfigDiagnostics, [low, high, reason]: readonly [string, string, string]): void {
+function atMost(
+  view: ConfigView,
+  diagnostics: ConfigDiagnostics,
+  [low, high, reason]: readonly [NumberKey, NumberKey, string],
+): void {
   if (view.number(low) <= view.number(high)) return;
   diagnostics.error(low, `it must be at most ${high}=${view.text(high)}, ${reason}`);
 }
@@ -171,10 +178,8 @@ function warnAboutAddresses(network: NetworkConfig, diagnostics: ConfigDiagnosti
 
 /** Kafka refuses to start with these values. They are only warnings here, because earlier releases ignored these keys. */
 function warnAboutGroups(view: ConfigView, diagnostics: ConfigDiagnostics): void {
-  const timings = ['session.timeout.ms', 'heartbeat.interval.ms', 'assignment.interval.ms'];
-  const records = ['record.lock.duration.ms', 'delivery.count.limit', 'partition.max.record.locks'];
-  warnAboutLimits({ kind: 'consumer', settings: timings }, view, diagnostics);
-  warnAboutLimits({ kind: 'share', settings: [...timings, ...records] }, view, diagnostics);
+  warnAboutLimits('consumer', view, diagnostics);
+  warnAboutLimits('share', view, diagnostics);
   const unknown = unknownAssignors(view.list('group.consumer.assignors'));
   if (unknown.length > 0) {
     diagnostics.warn(
@@ -183,19 +188,14 @@ function warnAboutGroups(view: ConfigView, diagnostics: ConfigDiagnostics): void
   }
 }
 
-interface LimitedSettings {
-  readonly kind: 'consumer' | 'share';
-  readonly settings: readonly string[];
-}
-
-function warnAboutLimits({ kind, settings }: LimitedSettings, view: ConfigView, diagnostics: ConfigDiagnostics): void {
-  const key = `group.${kind}`;
-  for (const setting of settings) {
-    const value = view.number(`${key}.${setting}`);
-    const [min, max] = [view.number(`${key}.min.${setting}`), view.number(`${key}.max.${setting}`)];
+function warnAboutLimits(kind: 'consumer' | 'share', view: ConfigView, diagnostics: ConfigDiagnostics): void {
+  const key = `group.${kind}` as const;
+  for (const name of limitedGroupKeys.filter((one) => one.startsWith(`${kind}.`))) {
+    const [valueKey, minKey, maxKey] = [groupBrokerKey(name), groupBrokerKey(name, 'min'), groupBrokerKey(name, 'max')];
+    const [value, min, max] = [view.number(valueKey), view.number(minKey), view.number(maxKey)];
     if (value >= min && value <= max) continue;
     diagnostics.warn(
-      `${key}.${setting}=${value} is not between ${key}.min.${setting}=${min} and ${key}.max.${setting}=${max}: it ` +
+      `${valueKey}=${value} is not between ${minKey}=${min} and ${maxKey}=${max}: it ` +
         'applies to groups without an override, but cannot be set as an override',
     );
   }

@@ -34,7 +34,7 @@ export class ConfigDiagnostics {
 
   /** Records an error for `key`. `problem` should include the remedy. */
   error(key: string, problem: string): void {
-    this.errors.push(`${settingText(key, this.#view.text(key), this.#origins.get(key))}: ${problem}`);
+    this.errors.push(`${settingText(key, this.#view.textByName(key), this.#origins.get(key))}: ${problem}`);
   }
 
   warn(message: string): void {

@@ -4,7 +4,7 @@
  * it carries inter-broker gRPC.
  */
 
-import type { ConfigView } from '@jackdaw/metadata';
+import type { ConfigView, ListKey } from '@jackdaw/metadata';
 import type { ConfigDiagnostics } from './diagnostics.ts';
 import {
   addressText,
@@ -107,7 +107,7 @@ export function networkConfig(input: NetworkInput): NetworkConfig | null {
   };
 }
 
-function endpointsOf(input: NetworkInput, key: string): Endpoint[] {
+function endpointsOf(input: NetworkInput, key: ListKey): Endpoint[] {
   return valueOrReport(input, key, parseEndpoints(input.view.list(key)));
 }
 

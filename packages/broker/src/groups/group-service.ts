@@ -12,7 +12,7 @@ import type {
   Now,
   ShareGroupConfig,
 } from '@jackdaw/coordinator';
-import type { MetadataDelta, MetadataImage } from '@jackdaw/metadata';
+import type { MetadataDelta, MetadataImage, NumberKey } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Coordinator } from '../coordinators/coordinator.ts';
@@ -160,7 +160,7 @@ function memberUuid(random: Randomness): string {
 }
 
 /** The coordinator's settings from the broker's configuration. */
-export function groupConfigOf(view: { number(name: string): number }): GroupConfig {
+export function groupConfigOf(view: { number(name: NumberKey): number }): GroupConfig {
   return {
     ...defaultGroupConfig,
     minSessionTimeoutMs: view.number('group.min.session.timeout.ms'),

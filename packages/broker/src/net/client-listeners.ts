@@ -1,6 +1,7 @@
 /**
  * A broker's Kafka client listeners. They are bound together at startup, and opened once the broker is ready to serve.
  */
+import type { NumberKey } from '@jackdaw/metadata';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ListenerConfig } from '../config/network-config.ts';
 import { memoryTotalsOf } from '../platform/memory-totals.ts';
@@ -88,7 +89,7 @@ function requestMemoryOf({ view, platform }: ClientListenersOptions): Backpressu
 
 /** Returns the per-listener limits `listener.name.<listener>.max.connections` and `.max.connection.creation.rate`. */
 function listenerQuotasOf(settings: ListenerSettings): ListenerQuotas {
-  const own = (key: string) => (): number =>
+  const own = (key: NumberKey) => (): number =>
     settings.prefixedText(key) === null ? Number.POSITIVE_INFINITY : settings.number(key);
   return { maxConnections: own('max.connections'), perSecond: own('max.connection.creation.rate') };
 }

@@ -1,7 +1,7 @@
 /**
  * Divides a broker's memory among the pools that clients can fill. docs/limits.md shows their sum.
  */
-import type { ConfigView } from '@jackdaw/metadata';
+import type { ConfigView, NumberKey } from '@jackdaw/metadata';
 import { memoryLimitOf, type Platform } from './platform.ts';
 
 const mebibyte = 1024 * 1024;
@@ -24,7 +24,7 @@ export interface MemoryTotals {
 export function memoryTotalsOf(view: Pick<ConfigView, 'number'>, platform: Pick<Platform, 'memoryLimitBytes'>): MemoryTotals {
   const memory = memoryLimitOf(platform);
   const divisible = memory >= largeMemoryBytes ? memory : Math.max(memory / 2, memory - fixedBytes);
-  const configuredOr = (key: string, automatic: number): number =>
+  const configuredOr = (key: NumberKey, automatic: number): number =>
     view.number(key) < 0 ? Math.floor(automatic) : view.number(key);
   const requests = configuredOr('queued.max.request.bytes', 0) || Math.floor(divisible / 5);
   return {

@@ -10,9 +10,14 @@ import {
   brokerConfigKeys,
   listenerKeyPrefix,
   parseConfigValue,
+  type BooleanKey,
+  type BrokerKey,
   type ConfigMap,
   type ConfigValue,
   type ConfigView,
+  type ListKey,
+  type NumberKey,
+  type StringKey,
 } from '@jackdaw/metadata';
 
 /** Matches keys whose values are file paths or URLs. */
@@ -56,33 +61,38 @@ export class ListenerSettings {
   }
 
   /** True if the key is set for this listener or for the whole broker. */
-  isSet(key: string): boolean {
+  isSet(key: BrokerKey): boolean {
     return this.prefixedText(key) !== null || this.view.layers.staticBroker.has(key);
   }
 
-  text(key: string): string | null {
+  text(key: BrokerKey): string | null {
+    return this.textByName(key);
+  }
+
+  /** Like `text`, for the name of a declared config that is known only at runtime. */
+  textByName(key: string): string | null {
     const { staticBroker } = this.view.layers;
     return (
       this.prefixedText(key) ?? staticBroker.get(key) ?? expectDefined(brokerConfigKeys.get(key), `no key ${key}`).defaultValue
     );
   }
 
-  string(key: string): string | null {
-    const value = this.#value(key);
+  string(key: StringKey): string | null {
+    const value = this.value(key);
     return value === null ? null : String(value);
   }
 
-  list(key: string): readonly string[] {
-    const value = this.#value(key);
+  list(key: ListKey): readonly string[] {
+    const value = this.value(key);
     return Array.isArray(value) ? (value as readonly string[]) : [];
   }
 
-  number(key: string): number {
-    return Number(this.#value(key));
+  number(key: NumberKey): number {
+    return Number(this.value(key));
   }
 
-  boolean(key: string): boolean {
-    return this.#value(key) === true;
+  boolean(key: BooleanKey): boolean {
+    return this.value(key) === true;
   }
 
   /** Returns the full config name under which the key is set, for use in error messages. */
@@ -92,7 +102,7 @@ export class ListenerSettings {
   }
 
   /** Returns null for an invalid value, which the config loader has already reported. */
-  #value(key: string): ConfigValue {
+  value(key: BrokerKey): ConfigValue {
     const known = expectDefined(brokerConfigKeys.get(key), `no key ${key}`);
     const parsed = parseConfigValue(known, this.text(key));
     return parsed.ok ? parsed.value : null;

@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { isScramMechanism, JaasError, parseJaasFile, parseJaasLine, type LoginModule } from '@jackdaw/client/security';
+import type { StringKey } from '@jackdaw/metadata';
 import type { ScramMechanism } from './credentials.ts';
 import type { TokenRules } from './json-web-token.ts';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -186,7 +187,7 @@ function unverified(claim: 'audience' | 'issuer', what: string): SaslSettingErro
 }
 
 /** Kafka's own handler classes are built in. A custom class is rejected, because its checks would silently be skipped. */
-function expectNoPlugIn(settings: ListenerSettings, key: string): void {
+function expectNoPlugIn(settings: ListenerSettings, key: StringKey): void {
   const name = settings.string(key);
   if (name === null || name === '' || name.startsWith('org.apache.kafka.')) return;
   throw new SaslSettingError(

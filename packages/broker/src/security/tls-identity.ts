@@ -6,6 +6,7 @@ import { Buffer } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { X509Certificate } from 'node:crypto';
+import type { BrokerKey } from '@jackdaw/metadata';
 import { KeyStoreError, readKeyStore, readPem, type KeyEntry, type KeyStore } from '@jackdaw/pki';
 import type { ListenerSettings } from './listener-settings.ts';
 
@@ -40,11 +41,11 @@ export function readTlsIdentity(settings: ListenerSettings): TlsIdentity {
 
 /** Returns a string that changes when the certificates are replaced. It covers file metadata and inline settings. */
 export function fingerprintOf(settings: ListenerSettings): string {
-  const files = ['ssl.keystore.location', 'ssl.truststore.location'].map((key) => fileSignature(settings.string(key)));
-  return JSON.stringify([files, changeableTexts.map((key) => settings.string(key))]);
+  const files = (['ssl.keystore.location', 'ssl.truststore.location'] as const).map((key) => fileSignature(settings.string(key)));
+  return JSON.stringify([files, changeableTexts.map((key) => settings.value(key))]);
 }
 
-const changeableTexts = [
+const changeableTexts: readonly BrokerKey[] = [
   'ssl.keystore.key',
   'ssl.keystore.certificate.chain',
   'ssl.truststore.certificates',

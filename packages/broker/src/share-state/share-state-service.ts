@@ -12,7 +12,7 @@ import {
   ShareStateShard,
 } from '@jackdaw/coordinator';
 import type { Now } from '@jackdaw/coordinator';
-import { coordinatorTopics, type MetadataImage } from '@jackdaw/metadata';
+import { coordinatorTopics, type MetadataImage, type NumberKey } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Coordinator } from '../coordinators/coordinator.ts';
 import { CoordinatorRuntime, type AppendRecords, type CoordinatorRuntimeOptions } from '../coordinators/coordinator-runtime.ts';
@@ -102,7 +102,7 @@ export class ShareStateService implements Coordinator {
 }
 
 /** Reads the share coordinator's settings from the broker config. */
-export function shareStateConfigOf(view: { number(name: string): number }): ShareStateConfig {
+export function shareStateConfigOf(view: { number(name: NumberKey): number }): ShareStateConfig {
   return {
     updatesPerSnapshot: view.number('share.coordinator.snapshot.update.records.per.snapshot'),
     writeTimeoutMs: view.number('share.coordinator.write.timeout.ms'),

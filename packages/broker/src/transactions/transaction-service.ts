@@ -6,7 +6,7 @@
 import { buggify } from '@jackdaw/base';
 import { partitionFor, TransactionShard, type MarkerRequest, type NewProducerId, type Now } from '@jackdaw/coordinator';
 import type { TransactionConfig, TransactionEvent } from '@jackdaw/coordinator';
-import { internalTopics, transactionVersionFeature, type MetadataImage } from '@jackdaw/metadata';
+import { internalTopics, transactionVersionFeature, type MetadataImage, type NumberKey } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Coordinator } from '../coordinators/coordinator.ts';
 import { CoordinatorRuntime, type AppendRecords, type CoordinatorRuntimeOptions } from '../coordinators/coordinator-runtime.ts';
@@ -117,7 +117,7 @@ export class TransactionService implements Coordinator {
 }
 
 /** The coordinator's settings from the broker's configuration. */
-export function transactionConfigOf(view: { number(name: string): number }): TransactionConfig {
+export function transactionConfigOf(view: { number(name: NumberKey): number }): TransactionConfig {
   return {
     maxTimeoutMs: view.number('transaction.max.timeout.ms'),
     idExpirationMs: view.number('transactional.id.expiration.ms'),

@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { brokerConfigKeys, topicConfigKeys } from '@jackdaw/metadata';
 import { configurationJsonSchema, configurationMarkdown } from '../../src/config/docs.ts';
+import { brokerKeyNamesSource } from '../../src/config/key-names-source.ts';
 
 /** Relative to packages/broker/dist/test/config. */
 const docs = new URL('../../../../../docs/', import.meta.url);
@@ -13,6 +14,11 @@ test('docs/configuration.md and its schema are up to date (node packages/broker/
   assert.ok(existsSync(new URL('configuration.md', docs)), 'docs/configuration.md is missing');
   assert.equal(readFileSync(new URL('configuration.md', docs), 'utf8'), configurationMarkdown());
   assert.equal(readFileSync(new URL('configuration.schema.json', docs), 'utf8'), configurationJsonSchema());
+});
+
+test('the types of the broker config names are up to date (node packages/broker/dist/src/config/docs-main.js)', () => {
+  const source = readFileSync(new URL('../packages/metadata/src/config/broker-key-names.ts', docs), 'utf8');
+  assert.equal(source, brokerKeyNamesSource());
 });
 
 test('every config key is documented with a complete sentence', () => {

@@ -4,6 +4,7 @@
  * The active controller applies them to its image and the CLI to the brokers' responses, so both produce the same plan.
  */
 
+import type { NumberKey } from '../config/broker-key-names.ts';
 import type { NodeId } from '@jackdaw/base';
 import type { balanceModes } from '../config/broker-keys-balance.ts';
 import type { PartitionRegistration } from '../partition-registration.ts';
@@ -21,7 +22,7 @@ export interface BalanceGoals {
 }
 
 /** Maps each internal topic to its replication factor config. These topics may be created before all brokers have joined. */
-export const replicaFactorKeys: ReadonlyMap<string, string> = new Map(
+export const replicaFactorKeys: ReadonlyMap<string, NumberKey> = new Map<string, NumberKey>(
   allCoordinatorTopics.map(({ name, settings }) => [name, settings.replicationFactor]),
 );
 

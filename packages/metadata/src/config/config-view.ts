@@ -7,6 +7,7 @@
  */
 
 import { assert, expectDefined } from '@jackdaw/base';
+import type { BooleanKey, BrokerKey, ListKey, NumberKey, StringKey } from './broker-key-names.ts';
 import { brokerConfigKeys } from './broker-keys.ts';
 import { guardProblem, missingGuard } from './guard-keys.ts';
 import { brokerKeyNamed } from './listener-keys.ts';
@@ -86,20 +87,30 @@ export class ConfigView {
     return null;
   }
 
-  /** Returns the effective string value of a known or explicitly set config, or null if it has none. */
-  text(name: string): string | null {
+  /** Returns the effective value as it was written, or null if the config has none. */
+  text(name: BrokerKey): string | null {
+    return this.textByName(name);
+  }
+
+  /** Like `text`, for a name that is known only at runtime. The config must be declared or explicitly set. */
+  textByName(name: string): string | null {
     const { dynamicBroker, dynamicDefault, staticBroker } = this.#layers;
     const set = dynamicBroker.get(name) ?? dynamicDefault.get(name) ?? staticBroker.get(name);
     return set ?? keyNamed(name).defaultValue;
   }
 
   /** Whether any layer sets the config, even if to its default value. */
-  isSet(name: string): boolean {
+  isSet(name: BrokerKey): boolean {
+    return this.isSetByName(name);
+  }
+
+  /** Like `isSet`, for a name that is known only at runtime. */
+  isSetByName(name: string): boolean {
     const { dynamicBroker, dynamicDefault, staticBroker } = this.#layers;
     return dynamicBroker.has(name) || dynamicDefault.has(name) || staticBroker.has(name);
   }
 
-  value(name: string): ConfigValue {
+  value(name: BrokerKey): ConfigValue {
     const known = this.#parsed.get(name);
     if (known !== undefined) return known;
     const parsed = parseConfigValue(keyNamed(name), this.text(name));
@@ -109,25 +120,25 @@ export class ConfigView {
   }
 
   /** Returns the value of a numeric config that is never null. */
-  number(name: string): number {
+  number(name: NumberKey): number {
     const value = this.value(name);
     assert(typeof value === 'number', `${name} has no numeric value`);
     return value;
   }
 
-  boolean(name: string): boolean {
+  boolean(name: BooleanKey): boolean {
     const value = this.value(name);
     assert(typeof value === 'boolean', `${name} is not a boolean`);
     return value;
   }
 
-  string(name: string): string | null {
+  string(name: StringKey): string | null {
     const value = this.value(name);
     assert(value === null || typeof value === 'string', `${name} is not a string`);
     return value;
   }
 
-  list(name: string): readonly string[] {
+  list(name: ListKey): readonly string[] {
     const value = this.value(name);
     assert(value === null || Array.isArray(value), `${name} is not a list`);
     const items: readonly string[] = value ?? [];

@@ -120,9 +120,9 @@ function ownDefault(key: ConfigKey, source: ConfigSourceCode): ConfigEntrySynony
 }
 
 function describeBroker(options: DescribeOptions): ConfigEntry[] {
-  const keys = keysOf(brokerConfigKeys, options).filter((key) => !key.isDynamicOnly || options.view.isSet(key.name));
+  const keys = keysOf(brokerConfigKeys, options).filter((key) => !key.isDynamicOnly || options.view.isSetByName(key.name));
   return keys.map((key) => {
-    const text = options.view.text(key.name);
+    const text = options.view.textByName(key.name);
     return entry(key, {
       value: text === null ? null : canonicalConfigText(key, text),
       all: brokerSynonyms(key.name, options.view),

@@ -12,6 +12,7 @@ export type {
   ConfigUpdateMode,
   ConfigValue,
 } from './config-key.ts';
+export type { BooleanKey, BrokerKey, ListKey, NumberKey, StringKey } from './broker-key-names.ts';
 export { balanceModes } from './broker-keys-balance.ts';
 export { brokerConfigKeys } from './broker-keys.ts';
 export { ConfigView, type ConfigLayers, type ConfigMap, type ReferenceResolver, type References } from './config-view.ts';
@@ -32,7 +33,7 @@ export {
   type ForeignKey,
 } from './foreign-keys.ts';
 export { guardKeys, guardProblem, guardRemedy, missingGuard, type GuardKey } from './guard-keys.ts';
-export { groupNumber } from './group-config.ts';
+export { groupBrokerKey, groupNumber, limitedGroupKeys } from './group-config.ts';
 export { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
 export { brokerKeyNamed, listenerKeyOf, listenerKeyPrefix, saslMechanismNames, type ListenerKey } from './listener-keys.ts';
 export { isMirrorConnectionKey, mirrorConfigKeys, mirrorTokenUrlKey } from './mirror-keys.ts';

@@ -4,28 +4,37 @@
  * Most have a broker config that supplies the default, and two more that set the minimum and maximum. The bounds are those of
  * the local broker and may change after the group config was set, so out-of-range values are clamped when they are read.
  */
-import { assert, type ValidationError } from '@jackdaw/base';
+import type { NumberKey } from './broker-key-names.ts';
+import type { ValidationError } from '@jackdaw/base';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 
 /** The numeric group configs that have broker-level bounds. */
-const limited: ReadonlySet<string> = new Set([
+export const limitedGroupKeys = [
   'consumer.session.timeout.ms',
   'consumer.heartbeat.interval.ms',
   'consumer.assignment.interval.ms',
   'share.session.timeout.ms',
   'share.heartbeat.interval.ms',
   'share.assignment.interval.ms',
+  'share.record.lock.duration.ms',
   'share.delivery.count.limit',
   'share.partition.max.record.locks',
-  'share.record.lock.duration.ms',
-]);
-const kinds = ['consumer', 'share'];
+] as const;
+export type LimitedGroupKey = (typeof limitedGroupKeys)[number];
+
+const kinds = ['consumer', 'share'] as const;
 
 const deadLetterTopic = 'errors.deadletterqueue.topic.name';
 
 /** Returns the broker config for a group config's default or bound, such as `group.share.min.session.timeout.ms`. */
-function brokerKey(name: string, bound?: 'min' | 'max'): string {
-  return bound === undefined ? `group.${name}` : `group.${name.replace('.', `.${bound}.`)}`;
+export function groupBrokerKey(name: LimitedGroupKey, bound?: 'min' | 'max'): NumberKey {
+  return bound === undefined ? `group.${name}` : (`group.${name.replace('.', `.${bound}.`)}` as BoundKey<LimitedGroupKey>);
+}
+
+type BoundKey<Name> = Name extends `${infer Kind}.${infer Setting}` ? `group.${Kind}.${'min' | 'max'}.${Setting}` : never;
+
+function isLimited(name: string): name is LimitedGroupKey {
+  return limitedGroupKeys.some((one) => one === name);
 }
 
 export interface GroupChange {
@@ -38,12 +47,12 @@ export interface GroupChange {
 /** Returns an error if the change violates the broker's bounds, otherwise null. */
 export function checkGroupLimits({ overrides, changes }: GroupChange, view: ConfigView): ValidationError | null {
   for (const [name, text] of changes) {
-    if (!limited.has(name) || text === null) continue;
-    const [value, min, max] = [Number(text), view.number(brokerKey(name, 'min')), view.number(brokerKey(name, 'max'))];
+    if (!isLimited(name) || text === null) continue;
+    const [value, min, max] = [Number(text), view.number(groupBrokerKey(name, 'min')), view.number(groupBrokerKey(name, 'max'))];
     if (value < min || value > max) return `${name} must be in the range ${min} to ${max} inclusive.`;
   }
   for (const kind of kinds) {
-    const [session, heartbeat] = [`${kind}.session.timeout.ms`, `${kind}.heartbeat.interval.ms`];
+    const [session, heartbeat] = [`${kind}.session.timeout.ms`, `${kind}.heartbeat.interval.ms`] as const;
     if (!changes.has(session) && !changes.has(heartbeat)) continue;
     const isLonger = groupNumber(session, overrides, view) > groupNumber(heartbeat, overrides, view);
     if (!isLonger) return `${session} must be greater than ${heartbeat}`;
@@ -53,9 +62,8 @@ export function checkGroupLimits({ overrides, changes }: GroupChange, view: Conf
 }
 
 /** Returns the effective value of a numeric group config, clamped to the broker's bounds. */
-export function groupNumber(name: string, overrides: ConfigMap, view: ConfigView): number {
-  assert(limited.has(name), `${name} is no number of a group with limits`);
+export function groupNumber(name: LimitedGroupKey, overrides: ConfigMap, view: ConfigView): number {
   const text = overrides.get(name);
-  if (text === undefined) return view.number(brokerKey(name));
-  return Math.min(Math.max(Number(text), view.number(brokerKey(name, 'min'))), view.number(brokerKey(name, 'max')));
+  if (text === undefined) return view.number(groupBrokerKey(name));
+  return Math.min(Math.max(Number(text), view.number(groupBrokerKey(name, 'min'))), view.number(groupBrokerKey(name, 'max')));
 }

@@ -157,7 +157,7 @@ function effectiveText(key: ConfigKey, overrides: ConfigMap, view: ConfigView): 
   const override = overrides.get(key.name);
   if (override !== undefined && parseConfigValue(key, override).ok) return canonicalConfigText(key, override);
   for (const synonym of key.synonyms) {
-    const text = view.text(synonym.name);
+    const text = view.textByName(synonym.name);
     if (text !== null) return canonicalConfigText(key, times(text, synonym.multiplier));
   }
   return key.defaultValue === null ? null : canonicalConfigText(key, key.defaultValue);

@@ -4,6 +4,7 @@
  * Every node keeps all metadata in memory and reloads it at startup, so without these limits one user could exhaust the memory
  * of the whole cluster for good. They apply only to requests that add something. Existing metadata always loads.
  */
+import type { NumberKey } from '../config/broker-key-names.ts';
 import type { DelegationToken } from '../access/access-records.ts';
 import type { ConfigView } from '../config/config-view.ts';
 import type { MetadataImage } from '../image.ts';
@@ -78,7 +79,7 @@ export class MetadataLimits {
     );
   }
 
-  #limit(key: string, automatic: number): number {
+  #limit(key: NumberKey, automatic: number): number {
     const configured = this.#view.number(key);
     return configured < 0 ? Math.floor(automatic) : configured;
   }

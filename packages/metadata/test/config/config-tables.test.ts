@@ -342,3 +342,11 @@ test('parsing never throws, and the canonical form of a valid value is valid', (
     { numRuns: 500 },
   );
 });
+
+test('the compiler rejects a misspelled config key and an accessor of the wrong type', () => {
+  const view = new ConfigView(new Map());
+  // @ts-expect-error The key is misspelled.
+  assert.throws(() => view.number('num.partition'), /no broker configuration is called num\.partition/);
+  // @ts-expect-error The key is numeric.
+  assert.throws(() => view.boolean('num.partitions'), /is not a boolean/);
+});

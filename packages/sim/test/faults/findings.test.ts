@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSmallFile, type PartitionLog } from '@jackdaw/log';
 import type { Partition } from '@jackdaw/broker';
+import type { NumberKey } from '@jackdaw/metadata';
 import { encodeBatch } from '@jackdaw/protocol';
 import { calmPlan } from '../../src/cluster/draw-plan.ts';
 import { whatIsNotAtRest } from '../../src/cluster/at-rest.ts';
@@ -98,7 +99,7 @@ function replicasOn({ services }: SimNode): Partition[] {
   return [...(services?.replicas.partitions() ?? [])];
 }
 
-function settingOf({ services }: SimNode, name: string): number {
+function settingOf({ services }: SimNode, name: NumberKey): number {
   return services?.config.view.number(name) ?? 0;
 }
 
