@@ -344,9 +344,9 @@ test('parsing never throws, and the canonical form of a valid value is valid', (
 });
 
 test('the compiler rejects a misspelled config key and an accessor of the wrong type', () => {
-  const view = new ConfigView(new Map());
-  // @ts-expect-error The key is misspelled.
-  assert.throws(() => view.number('num.partition'), /no broker configuration is called num\.partition/);
-  // @ts-expect-error The key is numeric.
-  assert.throws(() => view.boolean('num.partitions'), /is not a boolean/);
+  type Accepts<Name> = Name extends Parameters<ConfigView['number']>[0] ? true : false;
+  // This declaration compiles only if `number` accepts exactly the first name.
+  const accepted: [Accepts<'num.partitions'>, Accepts<'num.partition'>, Accepts<'log.dirs'>] = [true, false, false];
+  const isNumeric = ['num.partitions', 'num.partition', 'log.dirs'].map((name) => brokerConfigKeys.get(name)?.type === 'int');
+  assert.deepEqual(accepted, isNumeric);
 });
