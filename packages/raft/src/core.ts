@@ -2,7 +2,7 @@
  * The state of one Raft node, shared by the modules that operate on it.
  *
  * step.ts dispatches messages to elections.ts (votes), follower.ts (messages from the leader) and replication.ts (responses
- * from followers). admission.ts, voter-changes.ts, observers.ts and reads.ts each implement one feature. leadership.ts holds
+ * from followers). admission.ts, voter-changes.ts and observers.ts each implement one feature. leadership.ts holds
  * the leader's timers, roles.ts the role transitions, and outbox.ts the outgoing messages. RaftNode wraps them for a driver.
  *
  * Only those modules modify these fields. Each field's comment states its invariant.
@@ -13,15 +13,7 @@ import type { RaftOptions } from './driver-contract.ts';
 import { RaftLog } from './log.ts';
 import type { RaftMessage } from './messages.ts';
 import type { Duplicate, Progress } from './progress.ts';
-import type { Divergence, HardState, RaftRole, ReadOutcome, VoterChange, VoterChangeState } from './types.ts';
-
-export interface PendingRead {
-  readonly readId: number;
-  /** The index that must be applied before the read is served. */
-  readonly index: RaftIndex;
-  /** The heartbeat round that a quorum must acknowledge to prove that this node was still the leader after the read arrived. */
-  readonly round: number;
-}
+import type { Divergence, HardState, RaftRole, VoterChange, VoterChangeState } from './types.ts';
 
 /** A requested voter change that has not completed. */
 export interface PendingChange {
@@ -48,9 +40,6 @@ export interface LeaderState {
   /** The index of this term's initial no-op. Once it is committed, so are all entries of earlier terms (paper §5.4.2). */
   readonly termStartIndex: RaftIndex;
   heartbeatElapsedTicks: number;
-  /** The number of the latest heartbeat round. */
-  round: number;
-  reads: PendingRead[];
   /** The total size of the entries above the commit index. */
   uncommittedBytes: number;
   /** The leadership transfer in progress. `isOrdered` is set once TimeoutNow has been sent. */
@@ -113,7 +102,6 @@ export interface RaftCore {
   outbox: RaftMessage[];
   /** Messages that may be sent only after the current state is durable. */
   outboxAfterPersist: RaftMessage[];
-  readOutcomes: ReadOutcome[];
   changeState: VoterChangeState[];
   /** The last hard state that the driver has persisted. A candidate's vote for itself counts only once it is here. */
   durable: HardState;
@@ -152,7 +140,6 @@ export function createCore(options: RaftOptions): RaftCore {
     mayFollowHint: false,
     outbox: [],
     outboxAfterPersist: [],
-    readOutcomes: [],
     changeState: [],
     durable: hardState,
   };

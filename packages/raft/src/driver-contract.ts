@@ -4,7 +4,7 @@
 import type { NodeId, Prng, RaftIndex } from '@jackdaw/base';
 import type { RaftMessage } from './messages.ts';
 import type { RaftStorage } from './storage.ts';
-import type { Entry, HardState, Snapshot, SoftState, ReadOutcome, VoterChangeState } from './types.ts';
+import type { Entry, HardState, Snapshot, SoftState, VoterChangeState } from './types.ts';
 
 /**
  * One batch of effects. The driver must process it in this order:
@@ -14,7 +14,7 @@ import type { Entry, HardState, Snapshot, SoftState, ReadOutcome, VoterChangeSta
  *    up to its index, and the entries replace the log from the first one's index onward.
  * 3. Add the same data to the RaftStorage, and restore the application from `snapshot`.
  * 4. Send `messagesAfterPersist`. They must not be sent earlier, because they claim that step 2 is durable (E2).
- * 5. Apply `committedEntries`, which are already durable, and serve the `reads` whose index has been applied.
+ * 5. Apply `committedEntries`, which are already durable.
  * 6. Call `advance(ready)`. Until then `tick`, `step`, `propose` and `takeMessages` may be called, but not `ready`.
  */
 export interface Ready {
@@ -27,7 +27,6 @@ export interface Ready {
   readonly mustSync: boolean;
   /** Set when any of its fields changed since the last Ready. */
   readonly softState: SoftState | null;
-  readonly reads: readonly ReadOutcome[];
   readonly voterChanges: readonly VoterChangeState[];
 }
 

@@ -3,7 +3,7 @@
  *
  * - Pre-vote: a node increments its term only after a majority has indicated that it would vote for it (E5).
  * - Leader lease: a voter that has heard from its leader within the election timeout ignores vote requests (E5). The lease only
- *   prevents disruption; reads never rely on it (reads.ts).
+ *   prevents disruption; safety never depends on it.
  * - Identities: a voter with a wiped disk neither campaigns nor votes, and the others report the mismatch to it (E9). A voter
  *   with no record of itself cannot tell a new cluster from a wiped disk. Before it forms a cluster, it therefore waits for
  *   replies from all voters, and settles for a majority only after a grace period.

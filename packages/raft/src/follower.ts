@@ -34,11 +34,11 @@ export function handleAppend(core: RaftCore, append: Append): void {
 }
 
 export function handleHeartbeat(core: RaftCore, heartbeat: Heartbeat): void {
-  const { commitIndex, commitTerm, round } = heartbeat;
+  const { commitIndex, commitTerm } = heartbeat;
   if (!core.log.matches(commitIndex, commitTerm)) sometimes('raft: heartbeat is ahead of the log');
   if (commitIndex > core.log.commitIndex && core.log.matches(commitIndex, commitTerm)) core.log.commitTo(commitIndex);
   const { id, term, options } = core;
-  send(core, { kind: 'heartbeatReply', from: id, to: heartbeat.from, term, directoryId: options.directoryId, round });
+  send(core, { kind: 'heartbeatReply', from: id, to: heartbeat.from, term, directoryId: options.directoryId });
 }
 
 /**

@@ -37,8 +37,6 @@ export type {
   ProposeResult,
   RaftRole,
   RaftStatus,
-  ReadOutcome,
-  ReadRequestResult,
   Snapshot,
   SnapshotMetadata,
   SoftState,

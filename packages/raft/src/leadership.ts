@@ -30,8 +30,6 @@ export function becomeLeader(core: RaftCore): void {
     duplicates: new Map(),
     termStartIndex: nextIndex,
     heartbeatElapsedTicks: 0,
-    round: 0,
-    reads: [],
     uncommittedBytes: totalBytes(core.log.entriesFrom(core.log.commitIndex + 1, Number.POSITIVE_INFINITY)),
     transfer: null,
     change: null,
@@ -90,14 +88,10 @@ function hasQuorumContact(core: RaftCore, leader: LeaderState): boolean {
   return inContact >= quorumSize;
 }
 
-/**
- * Starts a heartbeat round, which resets the followers' election timers, propagates the commit index and confirms pending
- * reads.
- */
+/** Sends heartbeats, which reset the followers' election timers and propagate the commit index. */
 export function broadcastHeartbeat(core: RaftCore): void {
   const leader = expectLeader(core);
   leader.heartbeatElapsedTicks = 0;
-  leader.round += 1;
   const { id: from, term } = core;
   const { commitIndex } = core.log;
   const commitTerm = expectDefined(core.log.term(commitIndex), 'the committed entry is in the log');
@@ -109,7 +103,6 @@ export function broadcastHeartbeat(core: RaftCore): void {
       term,
       commitIndex,
       commitTerm,
-      round: leader.round,
     });
   }
 }

@@ -11,9 +11,6 @@ export const maxOutboxMessages = 8192;
 /** The maximum number of observers per leader. Further observers get no response. */
 export const maxObservers = 1024;
 
-/** The maximum number of reads waiting for confirmation. Further reads return `busy`. */
-export const maxPendingReads = 1024;
-
 /** A leader forgets an observer that was silent for this many election timeouts. */
 export const observerSilentElections = 4;
 

@@ -91,14 +91,11 @@ export interface Heartbeat extends OfTerm {
   /** The leader's commit index. The receiver adopts it only if its own entry at that index has `commitTerm`. */
   readonly commitIndex: RaftIndex;
   readonly commitTerm: Term;
-  /** Increases within a term. The reply echoes it, which confirms pending reads (E6). */
-  readonly round: number;
 }
 
 export interface HeartbeatReply extends OfTerm {
   readonly kind: 'heartbeatReply';
   readonly directoryId: string;
-  readonly round: number;
 }
 
 /**

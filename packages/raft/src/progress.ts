@@ -85,8 +85,6 @@ export class Progress {
   #isGone = false;
   /** Ticks since the peer was last heard from. It starts at 0, which gives a new leader a grace period. */
   #silentTicks = 0;
-  /** The highest heartbeat round that the peer has acknowledged. */
-  #confirmedRound = 0;
   readonly #inflights: Inflights;
 
   constructor(nextIndex: RaftIndex, limits: ProgressLimits) {
@@ -118,10 +116,6 @@ export class Progress {
     return this.#silentTicks;
   }
 
-  get confirmedRound(): number {
-    return this.#confirmedRound;
-  }
-
   get inflightCount(): number {
     return this.#inflights.count;
   }
@@ -143,14 +137,9 @@ export class Progress {
       sometimes('raft: peer came back with another disk');
       this.#matchIndex = 0;
       this.#nextIndex = lastIndex + 1;
-      this.#confirmedRound = 0;
       this.#enter('probe');
     }
     this.#directoryId = directoryId;
-  }
-
-  onRound(round: number): void {
-    this.#confirmedRound = Math.max(this.#confirmedRound, round);
   }
 
   /** Called on a heartbeat reply. The connection works, so a lost probe may be resent. */

@@ -20,7 +20,6 @@ import { mayCampaign, onNodeGone, onVotePersisted, startPreElection } from './el
 import { entryBytes } from './entries.ts';
 import { successorOf, transferLeadership } from './leadership.ts';
 import type { RaftMessage } from './messages.ts';
-import { requestRead } from './reads.ts';
 import { appendAsLeader, maybeCommit } from './replication.ts';
 import { statusOf } from './status.ts';
 import { afterLeaderEvent, step, tick, ticksToNextAction } from './step.ts';
@@ -30,7 +29,6 @@ import type {
   HardState,
   ProposeResult,
   RaftStatus,
-  ReadRequestResult,
   Snapshot,
   SoftState,
   VoterChange,
@@ -89,11 +87,6 @@ export class RaftNode {
     return { kind: 'accepted', index, term };
   }
 
-  /** Requests a read index for a linearizable read. The result appears in Ready.reads with the same `readId` (E6). */
-  requestRead(readId: number): ReadRequestResult {
-    return requestRead(this.#core, readId);
-  }
-
   /**
    * Starts a leadership transfer. Returns false if this node is not the leader or `to` is not eligible. A failed transfer times
    * out silently.
@@ -143,7 +136,6 @@ export class RaftNode {
     return (
       core.outbox.length > 0 ||
       core.outboxAfterPersist.length > 0 ||
-      core.readOutcomes.length > 0 ||
       core.changeState.length > 0 ||
       core.log.pendingSnapshot !== null ||
       core.log.tailBytes > 0 ||
@@ -170,11 +162,9 @@ export class RaftNode {
       committedEntries: core.log.committedEntries(core.options.maxMessageBytes),
       mustSync: entries.length > 0 || snapshot !== null || this.#requiresSync(hardState),
       softState,
-      reads: core.readOutcomes,
       voterChanges: core.changeState,
     };
     core.outboxAfterPersist = [];
-    core.readOutcomes = [];
     core.changeState = [];
     if (softState !== null) this.#lastSoftState = softState;
     this.#outstanding = ready;

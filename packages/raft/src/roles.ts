@@ -54,9 +54,8 @@ function resetElection(core: RaftCore): void {
   drawElectionTimeout(core);
 }
 
-/** Fails pending reads, because another leader may already exist (E6), and reports an uncommitted voter change as lost. */
+/** Reports an uncommitted voter change as lost. */
 function leaveLeadership(core: RaftCore): void {
-  for (const read of core.leader?.reads ?? []) core.readOutcomes.push({ readId: read.readId, index: null });
   const change = core.leader?.change ?? null;
   if (change !== null) core.changeState.push({ changeId: change.changeId, kind: 'lost', wasProposed: change.index !== null });
   core.leader = null;

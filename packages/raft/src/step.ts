@@ -26,7 +26,6 @@ import type {
 } from './messages.ts';
 import { handleLeaderHint, handleObserve, tickObserver } from './observers.ts';
 import { send } from './outbox.ts';
-import { releaseReads } from './reads.ts';
 import {
   probeAfterSnapshot,
   expectLeader,
@@ -147,7 +146,7 @@ function mayLead(core: RaftCore, id: NodeId): boolean {
 function deposeStaleLeader(core: RaftCore, message: Append | Heartbeat | InstallSnapshot | TimeoutNow): void {
   sometimes('raft: response sent to a stale leader');
   const { id, term, options } = core;
-  send(core, { kind: 'heartbeatReply', from: id, to: message.from, term, directoryId: options.directoryId, round: 0 });
+  send(core, { kind: 'heartbeatReply', from: id, to: message.from, term, directoryId: options.directoryId });
 }
 
 function stepReply(core: RaftCore, reply: VoteReply | AppendReply | HeartbeatReply): void {
@@ -170,7 +169,6 @@ function handleHeartbeatReply(core: RaftCore, reply: HeartbeatReply): void {
   const progress = progressOfSender(core, leader, reply);
   if (progress === undefined) return;
   progress.onContact(reply.directoryId, core.log.lastIndex());
-  progress.onRound(reply.round);
   progress.resumeProbe();
   if (progress.state === 'snapshot') probeAfterSnapshot(core, reply.from, progress);
   else if (progress.state === 'probe') {
@@ -178,7 +176,6 @@ function handleHeartbeatReply(core: RaftCore, reply: HeartbeatReply): void {
   } else if (progress.state === 'replicate' && progress.matchIndex < core.log.lastIndex()) {
     if (!sendAppends(core, reply.from, progress)) probeForLoss(core, reply.from, progress);
   }
-  releaseReads(core, leader);
 }
 
 /** Runs the follow-up work that any event on a leader may have enabled. */

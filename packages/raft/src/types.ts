@@ -85,12 +85,6 @@ export interface SoftState {
   readonly leaderId: NodeId | null;
 }
 
-/** The result of `requestRead`: serve the read once `index` is applied. A null index means that leadership was lost. */
-export interface ReadOutcome {
-  readonly readId: number;
-  readonly index: RaftIndex | null;
-}
-
 /** Adds a voter, removes one, or updates its endpoints. */
 export type VoterChange =
   | { readonly kind: 'add'; readonly id: NodeId; readonly directoryId: string; readonly data: Uint8Array }
@@ -132,11 +126,6 @@ export type ProposeResult =
   /** The proposal exceeds `maxEntryBytes` and will never be accepted (E12). */
   | { readonly kind: 'tooLarge'; readonly limitBytes: number }
   /** `maxUncommittedBytes` is reached, or a leadership transfer is in progress. Retry later. */
-  | { readonly kind: 'busy' };
-
-export type ReadRequestResult =
-  | { readonly kind: 'accepted' }
-  | { readonly kind: 'notLeader'; readonly leaderId: NodeId | null }
   | { readonly kind: 'busy' };
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';

@@ -62,7 +62,7 @@ test("E9: a wiped voter's acknowledgements commit nothing, and its previous prog
   leader.step({ ...ackOf(2, 2, 4), directoryId: 'new' });
   assert.equal(leader.node.status().commitIndex, 3, 'the leader and a wiped disk hold 4: one of three');
   leader.node.reportGone(2);
-  leader.step({ kind: 'heartbeatReply', from: 2, to: 1, term: 2, directoryId: 'newer', round: 1 });
+  leader.step({ kind: 'heartbeatReply', from: 2, to: 1, term: 2, directoryId: 'newer' });
   assert.equal(leader.node.status().peers[0]?.matchIndex, 0);
 });
 

@@ -84,7 +84,7 @@ test('§5.3: a delayed, shorter append truncates nothing and commits only the en
 
 test('§5.3: a heartbeat commits an entry only if the follower has it with the same term', () => {
   const follower = new NodeUnderTest({ entries: logOf([1, 1, 2]) });
-  const heartbeat = { kind: 'heartbeat' as const, from: 2, to: 1, term: 4, round: 1 };
+  const heartbeat = { kind: 'heartbeat' as const, from: 2, to: 1, term: 4 };
   follower.step({ ...heartbeat, commitIndex: 3, commitTerm: 3 });
   assert.equal(follower.node.status().commitIndex, 0);
   follower.step({ ...heartbeat, commitIndex: 9, commitTerm: 4 });
@@ -177,18 +177,16 @@ test('E5: a voter that has recently heard from its leader ignores vote and pre-v
   assert.equal(only(voter.step(preVote), 'preVoteReply')[0]?.isGranted, true);
 });
 
-test('E5: a leader without a majority steps down within one election timeout and fails its pending reads', () => {
+test('E5: a leader without a majority steps down within one election timeout', () => {
   const leader = new NodeUnderTest();
   leader.becomeLeader();
   leader.step(ackOf(2, 1, 1));
-  leader.node.requestRead(1);
   leader.tick(5);
   leader.step(ackOf(2, 1, 1));
   leader.tick(9);
   assert.equal(leader.node.status().role, 'leader', 'one of two others was heard nine ticks ago');
   leader.node.tick();
   assert.equal(leader.node.status().role, 'follower');
-  assert.deepEqual(leader.node.ready().reads, [{ readId: 1, index: null }]);
 });
 
 test('E5: a node with a higher term reports it to the leader, so that it can rejoin', () => {
@@ -197,25 +195,9 @@ test('E5: a node with a higher term reports it to the leader, so that it can rej
   assert.equal(only(replies, 'heartbeatReply')[0]?.term, 7);
   const leader = new NodeUnderTest({ hardState: { term: 2 } });
   leader.becomeLeader();
-  leader.step({ kind: 'heartbeatReply', from: 3, to: 1, term: 7, directoryId: 'd3', round: 0 });
+  leader.step({ kind: 'heartbeatReply', from: 3, to: 1, term: 7, directoryId: 'd3' });
   const { role, term } = leader.node.status();
   assert.deepEqual({ role, term }, { role: 'follower', term: 7 });
-});
-
-test('E6: a read completes only after a majority acknowledges a heartbeat sent after the request (thesis §6.4)', () => {
-  const leader = new NodeUnderTest();
-  leader.becomeLeader();
-  leader.step(ackOf(2, 1, 1));
-  leader.tick(2);
-  const before = leader.node.requestRead(5);
-  assert.deepEqual(before, { kind: 'accepted' });
-  const round = only(leader.drain(), 'heartbeat')[0]?.round ?? 0;
-  const reply = { kind: 'heartbeatReply' as const, from: 2, to: 1, term: 1, directoryId: 'd2' };
-  leader.node.step({ ...reply, round: round - 1 });
-  assert.equal(leader.node.hasReady() && leader.node.ready().reads.length > 0, false, 'an older round proves nothing');
-  leader.drain();
-  leader.node.step({ ...reply, directoryId: 'a wiped disk', round });
-  assert.equal(leader.node.hasReady() && leader.node.ready().reads.length > 0, false, 'a wiped voter proves nothing');
 });
 
 test('thesis §3.10: only a leadership transfer bypasses the leader lease', () => {

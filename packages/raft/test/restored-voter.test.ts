@@ -13,7 +13,7 @@ const contradictions: Record<string, RaftMessage> = {
   'an entry with other content': appendOf({ term: 2, prev: { term: 1, index: 2 }, entries: [entryOf(2, 3, 'other')] }),
   'a preceding entry of another term': appendOf({ term: 3, prev: { term: 3, index: 4 } }),
   'a later entry of an earlier term': appendOf({ term: 3, prev: { term: 1, index: 9 } }),
-  'a heartbeat': { kind: 'heartbeat', ...fromLeader, commitIndex: 3, commitTerm: 3, round: 1 },
+  'a heartbeat': { kind: 'heartbeat', ...fromLeader, commitIndex: 3, commitTerm: 3 },
   'a snapshot': {
     kind: 'snapshot',
     ...fromLeader,

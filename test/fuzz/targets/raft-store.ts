@@ -149,7 +149,6 @@ async function written(withSnapshot: boolean): Promise<Uint8Array> {
     committedEntries: [],
     mustSync: true,
     softState: null,
-    reads: [],
     voterChanges: [],
   };
   await store.persist(ready);

@@ -155,7 +155,7 @@ function messages(term: number): RaftMessage[] {
     { kind: 'append', ...from, prevIndex: 4, prevTerm: 2, entries, commitIndex: 5 },
     { kind: 'append', ...from, prevIndex: 3, prevTerm: 1, entries: [], commitIndex: 3 },
     { kind: 'append', ...from, prevIndex: 9, prevTerm: 2, entries: [], commitIndex: 9 },
-    { kind: 'heartbeat', ...from, commitIndex: 4, commitTerm: 2, round: 3 },
+    { kind: 'heartbeat', ...from, commitIndex: 4, commitTerm: 2 },
     { kind: 'snapshot', ...from, snapshot: { metadata, data: snapshotData.subarray(0, 64) } },
     { kind: 'snapshot', ...from, snapshot: { metadata: withVoters, data: snapshotData.subarray(0, 64) } },
     { kind: 'append', ...from, prevIndex: 4, prevTerm: 2, entries: [votersEntry], commitIndex: 5 },
@@ -166,7 +166,7 @@ function messages(term: number): RaftMessage[] {
     { kind: 'voteReply', ...signed, isGranted: true, isUnknownIdentity: true },
     { kind: 'appendReply', ...signed, matchIndex: 4, rejection: null },
     { kind: 'appendReply', ...signed, matchIndex: 0, rejection: { rejectedIndex: 5, hintIndex: 3, hintTerm: 1 } },
-    { kind: 'heartbeatReply', ...signed, round: 1 },
+    { kind: 'heartbeatReply', ...signed },
     { kind: 'observe', from: 7, to: 1, directoryId: 'd7', lastIndex: 0, lastTerm: 0 },
     { kind: 'leaderHint', from: 2, to: 1, leaderId: 3 },
   ];

@@ -98,12 +98,10 @@ export class QuorumDriver {
   readonly #tickMs: number;
   readonly #ticker: QuorumTicker;
   readonly #waiters = new Map<RaftIndex, Waiter>();
-  readonly #reads = new Map<number, { resolve(): void; reject(error: Error): void }>();
   readonly #voterChanges: PendingVoterChanges;
   /** The voter set that was last passed to `onVoters`. */
   #voters: Voters | null = null;
   #transport: RaftTransport | null = null;
-  #nextReadId = 1;
   #isRunning = false;
   #isClosed = false;
   #softState: SoftState = { role: 'follower', term: 0, leaderId: null };
@@ -250,17 +248,6 @@ export class QuorumDriver {
     return { result, committed };
   }
 
-  /** Resolves when the local state includes everything committed before the call (E6). Works only on the leader. */
-  async confirmRead(): Promise<void> {
-    const readId = this.#nextReadId++;
-    this.#ticker.catchUp();
-    const request = this.#node.requestRead(readId);
-    if (request.kind !== 'accepted') throw new LeadershipLostError('this node is not the quorum leader');
-    const confirmed = new Promise<void>((resolve, reject) => this.#reads.set(readId, { resolve, reject }));
-    this.#run();
-    await confirmed;
-  }
-
   /** Changes the voter set on the leader. Resolves with the outcome, including failure or timeout. */
   async changeVoters(change: VoterChange, options: VoterChangeOptions): Promise<VoterChangeOutcome> {
     this.#ticker.catchUp();
@@ -395,12 +382,6 @@ export class QuorumDriver {
         waiter.resolve();
       } else waiter.reject(new LeadershipLostError(`entry ${entry.index} was replaced by another leader's`));
     }
-    for (const outcome of ready.reads) {
-      const read = this.#reads.get(outcome.readId);
-      this.#reads.delete(outcome.readId);
-      if (outcome.index === null) read?.reject(new LeadershipLostError('leadership was lost'));
-      else read?.resolve();
-    }
   }
 
   /** Updates the record rates. Entries that were already in the log at startup are not counted. */
@@ -421,10 +402,9 @@ export class QuorumDriver {
   }
 
   #failWaiters(reason: string): void {
-    const waiters = [...this.#waiters.values(), ...this.#reads.values()];
+    const waiters = [...this.#waiters.values()];
     if (waiters.length > 0) sometimes('broker: proposals were open when the quorum was lost');
     this.#waiters.clear();
-    this.#reads.clear();
     for (const waiter of waiters) waiter.reject(new LeadershipLostError(reason));
   }
 

@@ -48,8 +48,8 @@ export interface RaftFrame {
   voteReply?: { isGranted: boolean; isUnknownIdentity: boolean } | null;
   append?: { prevIndex: number; prevTerm: number; entries: WireEntry[]; commitIndex: number } | null;
   appendReply?: { matchIndex: number; rejection: WireRejection | null } | null;
-  heartbeat?: { commitIndex: number; commitTerm: number; round: number } | null;
-  heartbeatReply?: { round: number } | null;
+  heartbeat?: { commitIndex: number; commitTerm: number } | null;
+  heartbeatReply?: object | null;
   snapshot?: WireSnapshot | null;
   snapshotWithVoters?: WireSnapshot | null;
   timeoutNow?: object | null;
@@ -141,11 +141,11 @@ function anyMessageOf(frame: RaftFrame): RaftMessage | null {
   const term = frame.term ?? 0;
   const directoryId = frame.directoryId ?? '';
   if (frame.heartbeat) {
-    const { commitIndex, commitTerm, round } = frame.heartbeat;
-    return { from, to, term, kind: 'heartbeat', commitIndex, commitTerm, round };
+    const { commitIndex, commitTerm } = frame.heartbeat;
+    return { from, to, term, kind: 'heartbeat', commitIndex, commitTerm };
   }
   if (frame.heartbeatReply) {
-    return { from, to, term, directoryId, kind: 'heartbeatReply', round: frame.heartbeatReply.round };
+    return { from, to, term, directoryId, kind: 'heartbeatReply' };
   }
   if (frame.append) {
     const { prevIndex, prevTerm, commitIndex } = frame.append;

@@ -28,7 +28,6 @@ function readyOf(entries: Entry[]): Ready {
     committedEntries: [],
     mustSync: true,
     softState: null,
-    reads: [],
     voterChanges: [],
   };
 }

@@ -98,7 +98,7 @@ class Trio {
       mkdirSync(directory, { recursive: true });
       const database = await openLevelDatabase(directory);
       const store = await RaftStore.open(database, new Prng(node));
-      const nothing = { snapshot: null, softState: null, messages: [], messagesAfterPersist: [], reads: [], voterChanges: [] };
+      const nothing = { snapshot: null, softState: null, messages: [], messagesAfterPersist: [], voterChanges: [] };
       const hardState = { term: 1, vote: null, commitIndex: 1 };
       await store.persist({ ...nothing, hardState, entries, committedEntries: [], mustSync: true });
       await database.close();

@@ -3,7 +3,7 @@
  *
  *   nodes voters=(1,2,3) observers=(4) maxInflightMessages=2 …   creates the cluster; other options are RaftOptions
  *   strangers 5 6                adds nodes that know no voters but can contact all nodes
- *   campaign 1 | tick 1 times=5 | propose 1 text size=100 | transfer 1 to=2 | read 1 id=7
+ *   campaign 1 | tick 1 times=5 | propose 1 text size=100 | transfer 1 to=2
  *   ready 1 | persist 1          takes a Ready, and completes its write
  *   send 1                       sends the messages that need not wait for the current write
  *   deliver 1 drop=(append)      delivers node 1's inbox except the dropped kinds; duplicate=yes delivers each twice
@@ -38,7 +38,6 @@ const handlers = new Map<string, Handler>([
   ['tick', tick],
   ['propose', propose],
   ['transfer', transfer],
-  ['read', read],
   ['keep-voters', keepVoters],
   ['add', add],
   ['remove', remove],
@@ -86,10 +85,6 @@ function propose(environment: Environment, command: Command): void {
 function transfer(environment: Environment, command: Command): void {
   const isBegun = environment.node(first(command)).transferLeadership(numberOf(command, 'to'));
   environment.print(isBegun ? 'begun' : 'refused');
-}
-
-function read(environment: Environment, command: Command): void {
-  environment.print(JSON.stringify(environment.node(first(command)).requestRead(numberOf(command, 'id', 1))));
 }
 
 function keepVoters(environment: Environment, command: Command): void {

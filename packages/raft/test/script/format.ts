@@ -33,9 +33,9 @@ function formatBody(message: RaftMessage): string {
       if (message.rejection === null) return ` match=${message.matchIndex}`;
       return ` rejected=${message.rejection.rejectedIndex} hint=${message.rejection.hintTerm}/${message.rejection.hintIndex}`;
     case 'heartbeat':
-      return ` commit=${message.commitTerm}/${message.commitIndex} round=${message.round}`;
+      return ` commit=${message.commitTerm}/${message.commitIndex}`;
     case 'heartbeatReply':
-      return ` round=${message.round}`;
+      return '';
     case 'snapshot':
       return ` at=${message.snapshot.metadata.term}/${message.snapshot.metadata.index}`;
     case 'timeoutNow':
@@ -63,6 +63,5 @@ export function formatReady(ready: Ready): string[] {
       `  change ${changeId} ${[kind, ...Object.entries(rest).map(([key, value]) => `${key}=${String(value)}`)].join(' ')}`,
     );
   }
-  for (const read of ready.reads) lines.push(`  read ${read.readId} ${read.index === null ? 'lost' : `at ${read.index}`}`);
   return lines;
 }
