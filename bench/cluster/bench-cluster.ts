@@ -142,7 +142,7 @@ export class BenchCluster {
   ): Promise<ClusterMetadata> {
     const deadline = performance.now() + this.side.startTimeoutMs;
     const admin = await this.admin();
-    let last = 'no answer';
+    let last = 'no response';
     while (performance.now() < deadline) {
       for (const broker of this.brokers) if (!this.#killed.has(broker)) broker.expectAlive();
       try {
@@ -249,7 +249,7 @@ interface ClusterParts extends Starting {
 
 async function whenServing({ brokers, bootstrap, encryption, timeoutMs }: Starting): Promise<void> {
   const deadline = performance.now() + timeoutMs;
-  let last = 'no answer';
+  let last = 'no response';
   while (performance.now() < deadline) {
     for (const broker of brokers) broker.expectAlive();
     try {

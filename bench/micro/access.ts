@@ -22,7 +22,7 @@ function decision(): Micro {
   const action = { operation: AclOperation.WRITE, resourceType: AclResource.TOPIC };
   const names = Array.from({ length: 64 }, (_, i) => `team-7.orders-${i}`);
   const allowed = new Map(names.map((name) => [name, true]));
-  if (!names.every((name) => authorizer.decide(subject, action, name).isAllowed)) throw new BenchError('the user is refused');
+  if (!names.every((name) => authorizer.decide(subject, action, name).isAllowed)) throw new BenchError('the user is rejected');
   let next = 0;
   return {
     name: 'may a user write: 10,000 ACLs',

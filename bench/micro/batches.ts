@@ -79,7 +79,7 @@ function validate(native: Checksum): Micro {
     maxDecompressedBytes: 100 << 20,
   };
   const error = validateBatches(bytes, options).error;
-  if (error !== null) throw new BenchError(`the batch to measure is refused: ${JSON.stringify(error)}`);
+  if (error !== null) throw new BenchError(`the batch to measure is rejected: ${JSON.stringify(error)}`);
   return {
     name: 'validate: a batch of 120 × 1 KiB',
     bytes: bytes.length,

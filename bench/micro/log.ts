@@ -36,7 +36,7 @@ async function appends(records: number): Promise<Micro> {
     run: (calls) =>
       repeat(calls, () => {
         const result = log.appendAsLeader(batch, { leaderEpoch: 0, nowMs: 0 });
-        if (result.kind !== 'appended') throw new BenchError('an append was refused');
+        if (result.kind !== 'appended') throw new BenchError('an append was rejected');
         return result;
       }),
     runLimit: (calls) =>

@@ -98,7 +98,7 @@ function encodeProduceResponse(): Micro {
   const draft = { responses: [{ name: 'orders', partitionResponses }], throttleTimeMs: 0 };
   const bytes = Buffer.from(encodeBody(produceResponse, produceVersion, draft));
   return {
-    name: 'encode: the answer to it',
+    name: 'encode: the response to it',
     limit: 'a buffer of that size made and its 32-bit words written',
     run: (calls) => repeat(calls, () => encodeBody(produceResponse, produceVersion, draft)),
     runLimit: (calls) =>

@@ -17,7 +17,7 @@ const bank = `
 const tries = new Map();
 async function bankAnswers(payment) {
   tries.set(payment, (tries.get(payment) ?? 0) + 1);
-  if (payment === 'never' || tries.get(payment) < 3) throw new Error('no answer');
+  if (payment === 'never' || tries.get(payment) < 3) throw new Error('no response');
 }
 `;
 

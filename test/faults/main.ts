@@ -54,6 +54,6 @@ async function runRows(options: ProgramOptions): Promise<RowOutcome[]> {
 }
 
 function printed(outcome: RowOutcome): RowOutcome {
-  for (const failure of outcome.complaints) console.log(`${outcome.row.name}: ${outcome.verdict}: ${failure}`);
+  for (const failure of outcome.problems) console.log(`${outcome.row.name}: ${outcome.verdict}: ${failure}`);
   return outcome;
 }

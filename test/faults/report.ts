@@ -63,12 +63,12 @@ function columnsOf({ counts, figures, broken }: RowOutcome): string[] {
 }
 
 export function asJson(outcomes: readonly RowOutcome[], { side, brokers, seed }: RowOptions): string {
-  const rows = outcomes.map(({ row, verdict, complaints, cycles, counts, broken, figures }) => ({
+  const rows = outcomes.map(({ row, verdict, problems, cycles, counts, broken, figures }) => ({
     name: row.name,
     family: row.family,
     expected: row.expected,
     verdict,
-    complaints,
+    problems,
     cycles,
     counts,
     broken,

@@ -32,7 +32,7 @@ export interface RowOutcome {
   /** 'kept' means that all guarantees held. 'broken' means that one was violated, as `expectsLoss` requires. */
   readonly verdict: 'kept' | 'broken' | 'FAILED' | 'SKIPPED';
   /** The reasons why the row failed or was skipped. */
-  readonly complaints: readonly string[];
+  readonly problems: readonly string[];
   readonly cycles: number;
   readonly figures: ReadonlyMap<string, readonly number[]>;
   readonly counts?: Judgement['counts'];
@@ -43,7 +43,7 @@ const defaultRecoveryMs = 60_000;
 
 export async function runRow(row: FaultRow, options: RunRowOptions): Promise<RowOutcome> {
   const reason = whyNot(row, options);
-  if (reason !== undefined) return { row, verdict: 'SKIPPED', complaints: [reason], cycles: 0, figures: new Map() };
+  if (reason !== undefined) return { row, verdict: 'SKIPPED', problems: [reason], cycles: 0, figures: new Map() };
   let prepared: PreparedRow | undefined;
   try {
     prepared = await row.prepare(options.row);
@@ -51,7 +51,7 @@ export async function runRow(row: FaultRow, options: RunRowOptions): Promise<Row
   } catch (error) {
     // The row could not be set up. Report that, and continue with the other rows.
     const failure = error instanceof Error ? error.message : String(error);
-    return { row, verdict: 'FAILED', complaints: [failure], cycles: 0, figures: new Map() };
+    return { row, verdict: 'FAILED', problems: [failure], cycles: 0, figures: new Map() };
   } finally {
     await prepared?.tearDown?.();
   }
@@ -87,7 +87,7 @@ async function runPrepared(row: FaultRow, prepared: PreparedRow, options: RunRow
   const failures = [...failuresOf(judgement, options.expectsLoss), ...overLimits(limits, figures, options.slack)];
   const asExpected = options.expectsLoss ? 'broken' : 'kept';
   const verdict = failures.length === 0 ? asExpected : 'FAILED';
-  return { row, verdict, complaints: failures, cycles, figures, counts: judgement.counts, broken: judgement.broken };
+  return { row, verdict, problems: failures, cycles, figures, counts: judgement.counts, broken: judgement.broken };
 }
 
 export async function oneCycle(

@@ -77,7 +77,7 @@ async function runMixed(
   });
   const { failures, counts, broken } = judgement;
   const verdict = failures.length === 0 ? 'kept' : 'FAILED';
-  return { row: scheduleRow, verdict, complaints: failures, cycles: actions, figures, counts, broken };
+  return { row: scheduleRow, verdict, problems: failures, cycles: actions, figures, counts, broken };
 }
 
 const scheduleRow: FaultRow = {

@@ -15,7 +15,7 @@ for (const { file, target: name, broke, input } of loadRegressions()) {
     assert.ok(target !== undefined, `no target ${name}`);
     const given = Buffer.from(input);
     const outcome = await target.run(given);
-    if (outcome === 'refused') assert.deepEqual(given, Buffer.from(input), 'what is refused is not changed');
+    if (outcome === 'refused') assert.deepEqual(given, Buffer.from(input), 'what is rejected is not changed');
   });
 }
 

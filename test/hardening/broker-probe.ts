@@ -100,7 +100,7 @@ export async function produce(
     body: { acks, timeoutMs: 10_000, topicData: [{ name: topic, partitionData: [{ index: partition, records }] }] },
   });
   const outcome = response.responses[0]?.partitionResponses[0];
-  assert.ok(outcome !== undefined, 'a partition in the answer');
+  assert.ok(outcome !== undefined, 'a partition in the response');
   return outcome;
 }
 
@@ -140,7 +140,7 @@ export async function fetch(
     },
   });
   const outcome = response.responses[0]?.partitions[0];
-  assert.ok(outcome !== undefined, `a partition in the answer; error ${response.errorCode}`);
+  assert.ok(outcome !== undefined, `a partition in the response; error ${response.errorCode}`);
   return outcome;
 }
 

@@ -236,7 +236,7 @@ class FuzzRun {
       this.#generator.learn(response);
     } catch (error) {
       this.#onFinding(
-        `undecodable answer: ${definition.name} v${version}: ${error instanceof Error ? error.message : String(error)}`,
+        `undecodable response: ${definition.name} v${version}: ${error instanceof Error ? error.message : String(error)}`,
       );
     }
   }

@@ -39,7 +39,7 @@ test('C5, C7: a batch unknown to the coordinator is rejected, and without verifi
   const key = 'transaction.partition.verification.enable';
   const { error } = await alterConfigs(client, { type: 'broker', name: '' }, [{ key, operation: 'set', value: 'false' }]);
   assert.equal(error, undefined);
-  await cluster.waitFor('a batch that nobody has checked', async () => (await produce()) === ErrorCode.NONE);
+  await cluster.waitFor('an unvalidated batch', async () => (await produce()) === ErrorCode.NONE);
   await cluster.produce('orders', ['behind it']);
   assert.equal(await stableEnd(client), 0);
   const [hanging, ...others] = await findHangingTransactions(client, { topics: ['orders'], olderThanMs: 0 });

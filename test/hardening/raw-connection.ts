@@ -124,7 +124,7 @@ export class RawConnection {
   ): R {
     const reader = new Reader(frame);
     const receivedId = readResponseHeader(reader, response.key ?? -1, version);
-    if (receivedId !== correlationId) throw new Error(`the answer is to request ${receivedId}, not ${correlationId}`);
+    if (receivedId !== correlationId) throw new Error(`the response is to request ${receivedId}, not ${correlationId}`);
     return decodeBody(response, version, reader);
   }
 

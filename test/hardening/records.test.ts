@@ -199,7 +199,7 @@ for (const [name, codec] of [
     // Allow for two bombs in memory: one being decompressed and one not yet collected. Each output buffer grows by doubling, so
     // a bomb's buffers add up to twice the limit.
     assert.ok(grownMiB < 2 * 2 * 100, `the broker grew by ${Math.round(grownMiB)} MiB`);
-    assert.ok(seconds < 20, `ten refusals took ${seconds} s`);
+    assert.ok(seconds < 20, `ten rejections took ${seconds} s`);
     await broker.expectServing();
   });
 }

@@ -57,7 +57,7 @@ class Rehearsal {
       const { status, output } = this.#job(next, 'pre-upgrade', this.#expectRelease());
       return status !== 0 && expected.test(output) ? output : undefined;
     };
-    const output = await waitFor('the upgrade to be refused', checkRejected, rejectionTimeoutMs);
+    const output = await waitFor('the upgrade to be rejected', checkRejected, rejectionTimeoutMs);
     console.log(`refused: ${output.trim().split('\n')[0]}`);
   }
 

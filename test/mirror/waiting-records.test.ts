@@ -97,7 +97,7 @@ test('fetching pending records requires CLUSTER_ACTION, and a mirror without it 
     const leader = await from.leaderOf('delayed', 0);
     const request = { maxWaitMs, minBytes: 1, withDelayed, topics };
     const { responses } = await from.callNode(leader, apis.fetch, request, { maxVersion: 12, lane: `wait ${maxWaitMs}` });
-    const { errorCode, records } = responses[0]?.partitions[0] ?? assert.fail('no partition in the answer');
+    const { errorCode, records } = responses[0]?.partitions[0] ?? assert.fail('no partition in the response');
     return [errorCode, (records?.length ?? 0) > 0];
   };
   assert.deepEqual(await fetchFrom(0, true), [ErrorCode.NONE, true]);

@@ -171,7 +171,7 @@ echo 'ok    classic and KIP-848 consumers can use a group created before the upg
 node "$new" topic create later --partitions 3 --replication-factor 3 > /dev/null
 echo 'ok    topic configs are preserved, and new topics can be created'
 
-# A rollback must now be refused, because the old release cannot read the new data. 0.1.0 has a different message.
+# A rollback must now be rejected, because the old release cannot read the new data. 0.1.0 has a different message.
 if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
   kill "${pids[3]}"
   wait "${pids[3]}" || true

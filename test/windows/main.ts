@@ -26,7 +26,7 @@ try {
     console.log(`ok    ${name}, after ${((performance.now() - beganMs) / 1_000).toFixed(1)} s`);
   }
   if (command.length === 0) {
-    console.log(`ok    refused meanwhile: ${summarizeDenials()}`);
+    console.log(`ok    rejected meanwhile: ${summarizeDenials()}`);
     rmSync(machine.here, { recursive: true });
   }
 } catch (error) {

@@ -98,9 +98,9 @@ test('produced records can be consumed, and deleting a non-empty topic requires 
   const last = parsed<RecordJson>(await run(['consume', topic, '--offset', '-1', '-n', '1', '-f', 'json']));
   assert.deepEqual([last.offset, last.key, last.value], [3, 'd', '4']);
   assert.equal((await run(['consume', topic, '--from-beginning', '-e', '--filter', 'key === "b"'])).stdout, '2\n');
-  const refused = await run(['topic', 'delete', topic]);
-  assert.equal(refused.code, 2);
-  assert.match(refused.stderr, /about 4 record\(s\).*\nhint: add --yes/);
+  const rejected = await run(['topic', 'delete', topic]);
+  assert.equal(rejected.code, 2);
+  assert.match(rejected.stderr, /about 4 record\(s\).*\nhint: add --yes/);
 });
 
 test('missing topics, partitions and offsets are reported without waiting', { skip }, async () => {

@@ -60,9 +60,9 @@ test('a hint to delete a cluster includes its directory and works when pasted in
     writeFileSync(join(directory, 'dev.json'), JSON.stringify({ version: 1, clusterId: 'c', sets: [], brokers }));
   }
   const env = { XDG_STATE_HOME: join(root, 'default'), JACKDAW_DEV_DIR: '' };
-  const refused = await jackdaw(['dev', 'up', '-n', '3', '--data-dir', clusters[1]], { env });
-  assert.equal(refused.code, 2);
-  const hinted = /`([^`]+ dev down --clean [^`]+)`/.exec(refused.stderr)?.[1] ?? '';
+  const rejected = await jackdaw(['dev', 'up', '-n', '3', '--data-dir', clusters[1]], { env });
+  assert.equal(rejected.code, 2);
+  const hinted = /`([^`]+ dev down --clean [^`]+)`/.exec(rejected.stderr)?.[1] ?? '';
   const said = execFileSync('sh', ['-c', `${hinted} 2>&1`], { env: { ...process.env, ...env }, encoding: 'utf8' });
   assert.match(said, /the data of 1 broker\(s\) in .* will be permanently deleted: 1 topic\(s\), /);
   assert.deepEqual(

@@ -16,10 +16,10 @@ test('each kind of error maps to its exit code, error line and hint', () => {
   ]);
   assert.equal(exists.exitCode, 1);
   assert.equal(describeFailure(new UsageError('x')).exitCode, 2);
-  const refused = new ConnectionError('h:1', 'cannot connect to h:1: connection refused');
-  assert.equal(describeFailure(refused).exitCode, 3);
-  assert.match(describeFailure(refused).hint ?? '', /`jackdaw doctor`/);
-  assert.equal(describeFailure(new TimeoutError('late', { cause: refused })).exitCode, 3);
+  const rejected = new ConnectionError('h:1', 'cannot connect to h:1: connection refused');
+  assert.equal(describeFailure(rejected).exitCode, 3);
+  assert.match(describeFailure(rejected).hint ?? '', /`jackdaw doctor`/);
+  assert.equal(describeFailure(new TimeoutError('late', { cause: rejected })).exitCode, 3);
   assert.equal(describeFailure(new TimeoutError('late')).exitCode, 1);
   assert.equal(describeFailure(new CommandError('X', 'y', { exitCode: 4 })).exitCode, 4);
   assert.equal(describeFailure('odd').code, 'INTERNAL');

@@ -99,7 +99,7 @@ function atBrokerPort({ directory, brokers }: TestEndpoints, { certificate }: Vi
       resolve(text);
     };
     // Depending on timing, the TLS rejection surfaces on either the session or the stream.
-    const onRefused = (): void => finish('TLS refuses whoever shows no certificate');
+    const onRefused = (): void => finish('TLS refuses clients without a certificate');
     session.on('error', onRefused);
     const stream = session.request({
       ':method': 'POST',
@@ -182,9 +182,9 @@ test('unauthenticated clients are rejected, a new user has no access, and the ad
     config: loginOf('alice', 'hers'),
     certificate: readFileSync(join(security, 'alice.pem'), 'utf8'),
   };
-  const stranger = { name: 'stranger', password: 'guess', config: loginOf('stranger', 'guess'), certificate: null };
+  const outsider = { name: 'stranger', password: 'guess', config: loginOf('stranger', 'guess'), certificate: null };
   for (const [visitor, expected] of [
-    [stranger, expectedForUnauthenticated],
+    [outsider, expectedForUnauthenticated],
     [alice, expectedForNewUser],
     [admin, expectedForAdministrator],
   ] as const) {
@@ -203,7 +203,7 @@ const expectedForUnauthenticated: readonly string[] = [
   'clients  user password admin --password-file -: SASL_AUTHENTICATION_FAILED',
   'clients  acl allow alice all --cluster: SASL_AUTHENTICATION_FAILED',
   'clients  topic config set orders retention.ms=1000: SASL_AUTHENTICATION_FAILED',
-  'brokers  TLS refuses whoever shows no certificate',
+  'brokers  TLS refuses clients without a certificate',
   'console  login: 401',
   'console  metrics: 200 with orders',
   'console  overview: 401',
@@ -247,7 +247,7 @@ const expectedForAdministrator: readonly string[] = [
   'clients  user password admin --password-file -: admin',
   'clients  acl allow alice all --cluster: User:alice all cluster',
   'clients  topic config set orders retention.ms=1000: orders',
-  'brokers  TLS refuses whoever shows no certificate',
+  'brokers  TLS refuses clients without a certificate',
   'console  login: 200',
   'console  metrics: 200 with orders',
   'console  overview: 200',

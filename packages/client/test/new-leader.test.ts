@@ -30,14 +30,14 @@ interface Named {
  */
 async function startTwo(
   context: TestContext,
-  answer: (nodeId: number, request: FakeRequest, leader: Named) => void,
+  response: (nodeId: number, request: FakeRequest, leader: Named) => void,
 ): Promise<Cluster> {
   let metadataRequests = 0;
   const start = (nodeId: number) =>
     startFakeBroker((request) => {
       const { apiKey } = request.header;
       if (apiKey === ApiKey.ApiVersions) request.respond({ errorCode: 0, apiKeys: offered, throttleTimeMs: 0 });
-      else if (apiKey !== ApiKey.Metadata) answer(nodeId, request, { nodeEndpoints: endpoints().slice(1) });
+      else if (apiKey !== ApiKey.Metadata) response(nodeId, request, { nodeEndpoints: endpoints().slice(1) });
       else if (metadataRequests++ < 2) request.respond(metadata());
       return true;
     });
@@ -70,9 +70,9 @@ test('a producer immediately resends a batch to the new leader named in the resp
   const asked: number[] = [];
   const cluster = await startTwo(context, (nodeId, { respond }, leader) => {
     asked.push(nodeId);
-    const answer = nodeId === 1 ? notLeader : { errorCode: 0, baseOffset: 41 };
+    const response = nodeId === 1 ? notLeader : { errorCode: 0, baseOffset: 41 };
     respond({
-      responses: [{ name: 't', topicId, partitionResponses: [{ index: 0, baseOffset: -1, ...answer, recordErrors: [] }] }],
+      responses: [{ name: 't', topicId, partitionResponses: [{ index: 0, baseOffset: -1, ...response, recordErrors: [] }] }],
       ...(nodeId === 1 ? leader : {}),
     });
   });
@@ -87,9 +87,9 @@ test('a consumer immediately fetches from the new leader named in the response',
   const records = encodeBatch({ baseOffset: 0, records: [{ timestamp: 1, key: null, value: Buffer.from('v'), headers: [] }] });
   const cluster = await startTwo(context, (nodeId, { respond }, leader) => {
     asked.push(nodeId);
-    const answer =
+    const response =
       nodeId === 1 ? { ...notLeader, highWatermark: -1, records: null } : { errorCode: 0, highWatermark: 1, records };
-    const partitions = [{ partitionIndex: 0, abortedTransactions: null, ...answer }];
+    const partitions = [{ partitionIndex: 0, abortedTransactions: null, ...response }];
     respond({ responses: [{ topic: 't', topicId, partitions }], ...(nodeId === 1 ? leader : {}) });
   });
   const consumer = new Consumer(cluster, {});

@@ -67,7 +67,7 @@ test('the connect timeout uses the injected scheduler', async () => {
   assert.deepEqual(scheduler.delays, [77]);
   scheduler.fire(77);
   await assert.rejects(opening, new ConnectionError('b:1', 'cannot connect to b:1: timed out after 77 ms'));
-  assert.ok(isAborted, 'whoever connects is told');
+  assert.ok(isAborted, 'the pending connect is aborted');
 });
 
 test('the system platform cancels a connection attempt when the signal aborts', async () => {
@@ -82,10 +82,10 @@ test('the system platform cancels a connection attempt when the signal aborts', 
 
 test('a network error gets a readable message and leaves no timer behind', async () => {
   const scheduler = new FiredTimers();
-  const refused = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
-  const platform = platformWith(scheduler, { connect: () => Promise.reject(refused) });
+  const rejected = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
+  const platform = platformWith(scheduler, { connect: () => Promise.reject(rejected) });
   const opening = openSocket(address, resolveOptions({ bootstrapServers: 'b:1', platform }));
-  await assert.rejects(opening, { message: 'cannot connect to b:1: connection refused', cause: refused });
+  await assert.rejects(opening, { message: 'cannot connect to b:1: connection refused', cause: rejected });
   assert.deepEqual(scheduler.delays, []);
 });
 

@@ -86,5 +86,5 @@ test('ten pages receive the same overview, and unchanged partitions are counted 
     );
   }
   for (const stop of stops) stop();
-  assert.equal(fixture.tellRound, null, 'without a page nobody is asked');
+  assert.equal(fixture.tellRound, null, 'without an open page no broker is polled');
 });

@@ -329,7 +329,7 @@ test('a restarted broker imports the events that it missed and continues their i
     cluster.alter((before) => ({ ...before, isr: [1, 2, 3] }));
   }
   assert.deepEqual(back.lines, ['1 +0 all replicas are in sync again']);
-  const [{ id: ownId } = assert.fail('nothing was told')] = back.told.splice(0);
+  const [{ id: ownId } = assert.fail('nothing was reported')] = back.told.splice(0);
   back.timeline.importEvents(witness.timeline.happenings);
   assert.deepEqual(back.lines, witness.lines);
   assert.equal(back.lines.at(-1), '2 +3050 all replicas are in sync again');

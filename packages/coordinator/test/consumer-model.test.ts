@@ -72,10 +72,10 @@ class Model {
     const request = heartbeatOf(consumer, groupId);
     this.#waiting.set(consumer, request);
     this.requests++;
-    let isAnswered = false;
+    let hasResponse = false;
     this.world.shard.consumerGroupHeartbeat(request, this.world.context(name, 1), (response) => {
-      assert(!isAnswered, 'a request is answered once');
-      isAnswered = true;
+      assert(!hasResponse, 'a request is answered once');
+      hasResponse = true;
       this.responses++;
       if (this.#waiting.get(consumer) !== request) return;
       this.#waiting.delete(consumer);
@@ -106,7 +106,7 @@ class Model {
   crash(): void {
     const { world } = this;
     world.shard.onResigned();
-    assert.equal(this.responses, this.requests, 'a shard that resigns leaves nobody waiting');
+    assert.equal(this.responses, this.requests, 'a shard that resigns leaves no request pending');
     world.held.splice(0);
     world.start();
   }
@@ -241,8 +241,8 @@ function expectSettled(model: Model): void {
   assert.equal(state, 'Stable');
   const alive = [...consumers.values(), ...classics];
   assert.deepEqual(memberIds, alive.map(({ memberId }) => memberId).toSorted(), 'exactly those who live are members');
-  const wanted = new Set(alive.flatMap(({ topicNames }) => topicNames));
-  const expected = [...wanted].flatMap((name) =>
+  const requested = new Set(alive.flatMap(({ topicNames }) => topicNames));
+  const expected = [...requested].flatMap((name) =>
     Array.from({ length: world.partitionCounts.get(name) ?? 0 }, (_, partition) => `${name}-${partition}`),
   );
   const owned = Array.from(model.owned(), ([, partition]) => partition);

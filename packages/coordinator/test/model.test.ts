@@ -206,7 +206,7 @@ class Model {
   move(): void {
     const { world } = this;
     world.shard.onResigned();
-    assert.equal(this.responses, this.requests, 'a shard that resigns leaves nobody waiting');
+    assert.equal(this.responses, this.requests, 'a shard that resigns leaves no request pending');
     world.held.splice(0);
     world.start();
     this.fetch();
@@ -215,10 +215,10 @@ class Model {
   #replyTo<Response>(client: ModelClient, onResponse: (response: Response) => void): (response: Response) => void {
     this.requests++;
     const life = client.life;
-    let isAnswered = false;
+    let hasResponse = false;
     return (response) => {
-      assert(!isAnswered, 'a request is answered once');
-      isAnswered = true;
+      assert(!hasResponse, 'a request is answered once');
+      hasResponse = true;
       this.responses++;
       if (client.life === life) onResponse(response);
     };

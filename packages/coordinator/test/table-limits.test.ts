@@ -31,9 +31,9 @@ test('F3: a new transactional id beyond the limit is rejected, and existing ids 
   const world = new TransactionWorld({ maxTransactionalIds: 10 });
   const [identity] = Array.from({ length: 10 }, (_, i) => identityOf(world.init(`id-${i}`)));
   assert.ok(identity !== undefined);
-  assert.equal(world.init('one-more').answer?.error, 'POLICY_VIOLATION');
+  assert.equal(world.init('one-more').response?.error, 'POLICY_VIOLATION');
   assert.equal(world.add('id-0', identity), 'NONE');
-  assert.equal(world.end('id-0', identity, { isCommit: true }).answer?.error, 'NONE');
+  assert.equal(world.end('id-0', identity, { isCommit: true }).response?.error, 'NONE');
 });
 
 test('a classic group with more than 100,000 subscribed topic names is not converted to a consumer group', () => {

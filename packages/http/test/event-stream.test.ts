@@ -20,8 +20,8 @@ test('an event sent after the end is dropped', async () => {
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  const answer = await fetch(`http://127.0.0.1:${port}/`);
-  assert.match(await answer.text(), /event: overview\ndata: 1\n\n$/);
+  const result = await fetch(`http://127.0.0.1:${port}/`);
+  assert.match(await result.text(), /event: overview\ndata: 1\n\n$/);
   await new Promise((resolve) => server.close(resolve));
   assert.deepEqual(faults, []);
 });

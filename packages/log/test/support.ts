@@ -90,7 +90,7 @@ export async function openTestLog(fs: Fs, options: TestLogOptions = {}): Promise
 /** Appends as the leader and returns the base offset. Throws if the append is rejected. */
 export function append(log: PartitionLog, batch: Uint8Array, leaderEpoch = 0): number {
   const result = log.appendAsLeader(batch, { leaderEpoch, nowMs: startMs });
-  if (result.kind !== 'appended') throw new Error(`append was refused: ${JSON.stringify(result)}`);
+  if (result.kind !== 'appended') throw new Error(`append was rejected: ${JSON.stringify(result)}`);
   return result.baseOffset;
 }
 

@@ -93,7 +93,7 @@ test('an older release that uses only the lock file and a newer release exclude 
   const former = lockDirectory(fs, '/data', { processes: old, token: 'a' });
   const present = { processes: onMachine(2, machine), token: 'b' };
   assert.throws(() => lockDirectory(fs, '/data', present), /in use by process 1;/);
-  assert.equal(machine.locks.size, 0, 'nothing is held after a refusal');
+  assert.equal(machine.locks.size, 0, 'nothing is held after a rejection');
   former.release();
   lockDirectory(fs, '/data', present);
   assert.throws(() => lockDirectory(fs, '/data', { processes: old, token: 'c' }), /in use by process 2;/);

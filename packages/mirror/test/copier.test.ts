@@ -83,9 +83,9 @@ test('faulty source responses cause a backoff and a descriptive error', async (c
       // Without a backoff, the source would get hundreds of requests in this time.
       await sleep(300);
       assert.ok(seen.requests <= most, `case ${i}: ${seen.requests} requests`);
-      const told = problemNow();
-      if (problem === null) assert.equal(told, null);
-      else assert.match(told ?? '', problem);
+      const reported = problemNow();
+      if (problem === null) assert.equal(reported, null);
+      else assert.match(reported ?? '', problem);
     }),
   );
 });
@@ -107,7 +107,7 @@ test("a log start offset beyond the source's high watermark deletes nothing", as
       fetchOffset === 0 ? { highWatermark: 5, records: batchOf(0, 4) } : { highWatermark: 5, logStartOffset: 2 ** 40 },
   };
   const { seen } = copyFrom(context, { source, partitions: [partition] });
-  await until('a second answer', () => seen.requests > 2);
+  await until('a second response', () => seen.requests > 2);
   assert.equal(partition.logStartOffset, 0);
 });
 
@@ -124,7 +124,7 @@ test('a failing partition does not block the others', async (context) => {
   const { copier } = copyFrom(context, { source, partitions });
   await until('the last one', () => last?.logEndOffset === 1);
   assert.match((broken && copier.progressOf(broken)?.problem) ?? '', /the disk is gone/);
-  await until('the answer to the first', () => /UNKNOWN_SERVER_ERROR/.test((first && copier.progressOf(first)?.problem) ?? ''));
+  await until('the response to the first', () => /UNKNOWN_SERVER_ERROR/.test((first && copier.progressOf(first)?.problem) ?? ''));
 });
 
 test('thousands of partitions are fetched in rotation, with a limited number per request', async (context) => {

@@ -111,14 +111,14 @@ export function copyFrom(
     ) => {
       const { earliest, latest } = source.offsets ?? { earliest: 0, latest: 0 };
       const partitionsOf = topics[0]?.partitions ?? [];
-      const answers = partitionsOf.map(({ partitionIndex, timestamp }) => ({
+      const results = partitionsOf.map(({ partitionIndex, timestamp }) => ({
         partitionIndex,
         errorCode: ErrorCode.NONE,
         timestamp: -1,
         leaderEpoch: 0,
         offset: timestamp === -2 ? earliest : latest,
       }));
-      return Promise.resolve({ topics: [{ name: 'orders', partitions: answers }] });
+      return Promise.resolve({ topics: [{ name: 'orders', partitions: results }] });
     },
   };
   const copier = new Copier({

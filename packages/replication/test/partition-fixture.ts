@@ -104,7 +104,7 @@ export function reconcile(leaderLog: MemoryLog, followerLog: MemoryLog, highWate
   for (let round = 0; round < 20; round++) {
     const response: FetchStartResult = leader.checkFetchStart({ brokerId: 2, ...follower.position() });
     if (response.kind === 'accepted') return { truncatedTo, follower };
-    if (response.kind === 'error') throw new Error(`the leader refuses with error ${response.error}`);
+    if (response.kind === 'error') throw new Error(`the leader rejects with error ${response.error}`);
     const plan = follower.planTruncation(response.epochEnd);
     truncatedTo.push(plan.offset);
     follower.truncate(plan);

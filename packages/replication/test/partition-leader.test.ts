@@ -320,7 +320,7 @@ test('A26: a leader detects that a lagging ISR member stalls it, and can fail pe
   assert.deepEqual(errors, [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
   report(3, 1, { nowMs: 9_500 });
   assert.equal(leader.isHeldUp(60_000, 9_000), false);
-  assert.equal(leader.highWatermark, 1, 'what was waited for is acknowledged to whoever asks again');
+  assert.equal(leader.highWatermark, 1, 'what was waited for is acknowledged to a later waiter');
 });
 
 test('a replica cannot become leader if it is outside the ISR or its durable offset exceeds its log end', () => {

@@ -34,7 +34,7 @@ test('nothing is throttled without a limit, and earlier traffic does not count w
   throttle.record(2_000, { nowMs: 20, ...lagging });
   assert.equal(throttle.throttleTimeMs(20), 1_001);
   limit = Number.POSITIVE_INFINITY;
-  assert.equal(throttle.throttleTimeMs(21), 0, 'a limit that is taken away holds back nobody');
+  assert.equal(throttle.throttleTimeMs(21), 0, 'a removed limit throttles nothing');
 });
 
 test('a limit of 0 pauses lagging replicas until it is raised', () => {

@@ -18,7 +18,7 @@ function settled(): LeaderFixture {
 
 test('a leader settles when every replica is in the ISR and fully caught up', () => {
   const { leader, append, report, timesUnsettled } = leaderFixture();
-  assert.equal(leader.maybeSettle(), false, 'nobody has reported');
+  assert.equal(leader.maybeSettle(), false, 'no follower has reported');
   append(3);
   report(2, 3);
   report(3, 3, { durableOffset: 2 });

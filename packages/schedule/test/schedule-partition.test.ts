@@ -192,16 +192,16 @@ test('a dead letter that release 0.3.0 has delivered without a writer is not del
 
 test('a new leader does not redeliver a dead letter, even if an earlier record arrived during its delivery', () => {
   const log = new Log();
-  const refused = log.schedule([plan(50)]);
+  const rejected = log.schedule([plan(50)]);
   const leader = new Leader(log);
   const first = leader.next(100);
   assert.ok(first?.kind === 'begin');
   const earlier = log.schedule([plan(10)]);
-  log.note({ kind: 'failed', route: first.route.name, atMs: 100, offsets: [refused], reason: 'no such topic' });
+  log.note({ kind: 'failed', route: first.route.name, atMs: 100, offsets: [rejected], reason: 'no such topic' });
   const works = [leader.next(200), leader.next(200)];
   for (const work of works.toReversed()) {
     assert.ok(work?.kind === 'begin');
-    assert.deepEqual(work.offsets, work.route.name.target === '' ? [refused] : [earlier]);
+    assert.deepEqual(work.offsets, work.route.name.target === '' ? [rejected] : [earlier]);
     log.note(roundOf(work, 200, 0));
     log.note({ kind: 'settled', route: work.route.name, atMs: 200, refusals: [] });
   }

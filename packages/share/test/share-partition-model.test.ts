@@ -103,7 +103,7 @@ class Run {
       assert.equal(write, error);
       return;
     }
-    assert.equal(error, 0, 'what is refused has a reason');
+    assert.equal(error, 0, 'what is rejected has a reason');
     if (ack.type === 4 || write !== null) model.acknowledge(ack, write ?? {}, nowMs);
     if (write !== null) this.writes.push(write);
   }

@@ -31,7 +31,7 @@ const sources: Readonly<Record<Language, Source>> = {
     paid: "console.log('paid', payment);",
     bank: `console.log('try', payment);
   const answer = await new Promise((resolve) => process.stdin.once('data', resolve));
-  if (String(answer).trim() !== 'yes') throw new Error('no answer');`,
+  if (String(answer).trim() !== 'yes') throw new Error('no response');`,
   },
   python: {
     block: 'python',
@@ -47,7 +47,7 @@ const sources: Readonly<Record<Language, Source>> = {
     paid: 'System.out.println("paid " + payment);',
     bank: `System.out.println("try " + payment);
     String answer = new java.io.BufferedReader(new java.io.InputStreamReader(System.in)).readLine();
-    if (!"yes".equals(answer)) throw new Exception("no answer");`,
+    if (!"yes".equals(answer)) throw new Exception("no response");`,
   },
 };
 

@@ -50,7 +50,7 @@ export const connectionRows: readonly FaultRow[] = [
   {
     name: 'stalled-consumers-100',
     family: 'resource',
-    fault: '100 consumers send fifty fetches of up to 50 MiB each to one broker, and read no answer',
+    fault: '100 consumers send fifty fetches of up to 50 MiB each to one broker, and read no response',
     expected: `${nothingLost}; memory is bounded, and the p99 of a well-behaved client is within 2 × of before`,
     statements: ['F3'],
     cycles: 3,

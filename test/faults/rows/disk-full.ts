@@ -94,7 +94,7 @@ async function expectWritesRejected(run: FaultRun, { victims: [victim = 0] }: Ac
   const probe = await Probe.open(cluster, victim);
   try {
     const isRejected = async (): Promise<true | undefined> => ((await probe.write('full?')).error === 0 ? undefined : true);
-    await waitFor('records are refused', isRejected, rejectedWithinMs);
+    await waitFor('records are rejected', isRejected, rejectedWithinMs);
     const refusedMs = performance.now() - beganMs;
     await expectOthersGoOn(run, victim);
     const othersMs = performance.now() - beganMs;

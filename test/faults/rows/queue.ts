@@ -33,7 +33,7 @@ export const queueRows: readonly FaultRow[] = [
     family: 'process',
     fault: 'SIGKILL of a broker, of a process with four of the twenty workers of a share group, or of both',
     expected:
-      'every record is worked on, and none comes again after a worker was told that it is done; those that are rejected have ' +
+      'every record is worked on, and none comes again after its acknowledgement was confirmed; those that are rejected have ' +
       'a dead letter, and no others',
     statements: ['D12', 'D13', 'D14', 'D15'],
     cycles: 20,

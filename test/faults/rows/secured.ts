@@ -17,7 +17,7 @@ export const securedRows: readonly FaultRow[] = [
     name: 'secured-kill-leader',
     family: 'process',
     fault: 'SIGKILL of a leader while access control lists change, with TLS, logins, lists and quotas switched on',
-    expected: 'nothing acknowledged is lost, and nobody is refused what he may do',
+    expected: 'nothing acknowledged is lost, and no authorized request is denied',
     statements: ['F13', 'A19', 'A20', 'A21', 'C1', 'D2'],
     cycles: 5,
     sides: ['jackdaw'],

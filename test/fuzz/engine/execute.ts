@@ -51,7 +51,7 @@ function measure(target: Target, input: Uint8Array): Measured | Promise<Measured
   const measured = (outcome: Outcome): Measured => {
     const ms = performance.now() - started;
     const bytes = allocated() - bytesBefore;
-    if (outcome === 'refused' && given.compare(input) !== 0) throw new OracleError('the input was refused, and changed');
+    if (outcome === 'refused' && given.compare(input) !== 0) throw new OracleError('the input was rejected, and changed');
     return { outcome, ms, bytes };
   };
   const result = target.run(given);

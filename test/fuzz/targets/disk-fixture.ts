@@ -110,7 +110,7 @@ function fill(log: PartitionLog): void {
   const prng = new Prng(3);
   const append = (batch: Uint8Array, leaderEpoch: number): void => {
     const result = log.appendAsLeader(batch, { leaderEpoch, nowMs, origin: 'coordinator' });
-    if (result.kind !== 'appended') throw new Error(`the fixture was refused: ${JSON.stringify(result)}`);
+    if (result.kind !== 'appended') throw new Error(`the fixture was rejected: ${JSON.stringify(result)}`);
   };
   const transactional = { producerId: 9, producerEpoch: 0, isTransactional: true };
   const marker = { producerId: 9, producerEpoch: 0, coordinatorEpoch: 1, timestamp: nowMs };

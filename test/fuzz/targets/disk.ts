@@ -143,7 +143,7 @@ export async function use(log: PartitionLog): Promise<void> {
   await lookUp(() => log.offsetForTimestamp(nowMs, logEndOffset));
   await lookUp(() => log.maxTimestampOffset());
   const result = log.appendAsLeader(extra, { leaderEpoch: Math.max(log.latestEpoch() ?? 0, 5), nowMs });
-  expect(result.kind === 'appended', `an append is refused: ${JSON.stringify(result)}`);
+  expect(result.kind === 'appended', `an append is rejected: ${JSON.stringify(result)}`);
   expect(result.baseOffset === logEndOffset, `an append goes to ${result.baseOffset}, the log ends at ${logEndOffset}`);
   const read = await log.read({ fetchOffset: logEndOffset, maxOffset: log.logEndOffset, maxBytes: 1, minOneBatch: true });
   expect(read.kind === 'data' && read.nextOffset === log.logEndOffset, 'what was appended can be read');

@@ -67,7 +67,7 @@ async function start(input: Uint8Array): Promise<Outcome> {
   } catch (error) {
     const isDeclared =
       error instanceof StorageError || error instanceof MetadataFormatError || error instanceof ContradictionError;
-    expect(!isDeclared || error.message !== '', 'a refusal says why');
+    expect(!isDeclared || error.message !== '', 'a rejection says why');
     if (isDeclared) return 'refused';
     throw error;
   }

@@ -47,7 +47,7 @@ function validate(input: Uint8Array): Outcome {
   const options = variants[input.length % variants.length] as ValidateOptions;
   const result = validateBatches(input, options);
   if (result.error !== null) {
-    expect(Number.isInteger(result.error) && result.error > 0 && result.message !== '', 'a refusal has an error and a message');
+    expect(Number.isInteger(result.error) && result.error > 0 && result.message !== '', 'a rejection has an error and a message');
     return 'refused';
   }
   const { batches, recordsCount } = result;
@@ -104,7 +104,7 @@ export const recordTargets: readonly Target[] = [
   {
     ...shared,
     name: 'records-decode',
-    what: 'the records of a batch that nobody has checked, through decodeRecords',
+    what: 'the records of an unvalidated batch, through decodeRecords',
     seeds: (prng) => [...sampleBatches(prng), ...allBombs()],
     run: decode,
   },

@@ -201,7 +201,7 @@ function prngSkip(frame: Uint8Array): number {
 export const requestTargets: readonly Target[] = [
   {
     name: 'client-requests',
-    what: 'a stream of request frames through FrameReader, the dispatcher, all decoders and refusals',
+    what: 'a stream of request frames through FrameReader, the dispatcher, all decoders and rejections',
     seeds,
     run: receive,
     mutate: partsMutator({ ...lengthPrefixed, fieldsOf }),

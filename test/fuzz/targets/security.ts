@@ -63,13 +63,13 @@ export const securityTargets: readonly Target[] = [
   },
   {
     name: 'sasl-scram',
-    what: 'messages of SCRAM, and the same again as the answer',
+    what: 'messages of SCRAM, and the same again as the response',
     seeds: () => [text('n,,n=alice,r=abc'), text('n,a=alice,n=alice,r=abc,tokenauth=true'), text('n,,n=a=2Cb=3D,r=%x,x=1')],
     run: async (input) => {
       const exchange = scramExchange({ mechanism: 'SCRAM-SHA-256', credentials: nobody });
       const first = await exchange.step(Buffer.from(input));
       const second = await exchange.step(Buffer.from(input));
-      expect(second.kind === 'refused', 'nobody is let in');
+      expect(second.kind === 'refused', 'no client is authenticated');
       return stepOutcome(first);
     },
   },

@@ -55,7 +55,7 @@ export async function moveUsers(stage: Stage, commands: readonly string[]): Prom
   });
   for (const [username, password, mechanism, isRight] of logins) {
     const isIn = await canLogIn(stage, { username, password, mechanism });
-    const text = `${username} with the password "${password}" and ${mechanism} ${isIn ? 'logs in' : 'is refused'}`;
+    const text = `${username} with the password "${password}" and ${mechanism} ${isIn ? 'logs in' : 'is rejected'}`;
     console.log(text);
     if (isIn !== isRight) problems.push(text);
   }

@@ -17,7 +17,7 @@ const ownFeatures = 'each advertises the features that it has';
 const ownQuorum = 'the metadata log is another one: other offsets, and voters have directory ids from the start';
 const noLogStart = 'Kafka tells it beside some errors and not beside others; no client looks there';
 const keepsInstanceId = 'a member keeps its instance id as long as it lives; in Kafka it would have both';
-const hasText = 'a refusal says what was refused; Kafka leaves the text out here';
+const hasText = 'a rejection says what was rejected; Kafka leaves the text out here';
 const saysMore = 'Jackdaw says what is wrong with the records';
 
 export const knownDifferences: readonly KnownDifference[] = [
@@ -28,13 +28,14 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     api: 'ConsumerGroupHeartbeat',
     path: 'heartbeatIntervalMs',
-    reason: 'whoever waits for an assignment is told to come again sooner',
+    reason: 'a member that waits for an assignment gets a shorter heartbeat interval',
   },
   {
     api: 'ConsumerGroupHeartbeat',
     label: 'joins again',
     path: '',
-    reason: 'a static member that was fenced, or lost the answer, gets its place back; in Kafka it waits until it has timed out',
+    reason:
+      'a static member that was fenced, or lost the response, gets its place back; in Kafka it waits until it has timed out',
   },
   { api: 'ConsumerGroupHeartbeat', label: 'joins again with another instance id', path: '', reason: keepsInstanceId },
   { api: 'ConsumerGroupHeartbeat', label: 'joins again without its instance id', path: '', reason: keepsInstanceId },
@@ -110,7 +111,7 @@ export const knownAuthorizationDifferences: readonly KnownDifference[] = [
   {
     api: 'DescribeUserScramCredentials',
     path: '',
-    reason: 'Kafka fails to answer whoever may not ask, and leaves the client waiting',
+    reason: 'Kafka sends no response to an unauthorized client, and leaves the client waiting',
   },
   { api: 'Fetch', path: 'responses.partitions.abortedTransactions', reason: isEmpty },
   { api: 'FindCoordinator', path: 'coordinators.errorMessage', reason: hasText },
@@ -130,14 +131,14 @@ export const knownAuthorizationDifferences: readonly KnownDifference[] = [
   {
     api: 'ShareAcknowledge',
     path: 'responses.partitions.errorMessage',
-    reason: 'Kafka has a text for some refusals; no client shows it',
+    reason: 'Kafka has a text for some rejections; no client shows it',
   },
   { api: 'ShareAcknowledge', label: 'no group id', path: 'errorCode', reason: rightsFirst },
   {
     api: 'ShareAcknowledge',
     label: 'ranges that overlap',
     path: 'responses.partitions.errorCode',
-    reason: 'Kafka refuses two ranges that share one record only once it looks at the record',
+    reason: 'Kafka rejects two ranges that share one record only once it looks at the record',
   },
   ...['errorCode', 'acquisitionLockTimeoutMs', 'responses'].map((path) => ({
     api: 'ShareAcknowledge',

@@ -141,8 +141,8 @@ async function commit(side: Side): Promise<number> {
   const partitions = [{ partitionIndex: 0, committedOffset: 2, committedLeaderEpoch: 0, committedMetadata: 'here' }];
   const body = { groupId: 'simple', memberId: '', topics: [{ name: 'led', partitions }] };
   const request = { version: 8, body, to: side.coordinator };
-  const { topics: answers } = await send<typeof offsetCommitResponse>(side, offsetCommitRequest, request);
-  return answers[0]?.partitions[0]?.errorCode ?? -1;
+  const { topics: results } = await send<typeof offsetCommitResponse>(side, offsetCommitRequest, request);
+  return results[0]?.partitions[0]?.errorCode ?? -1;
 }
 
 async function joinBusyGroup(side: Side): Promise<void> {

@@ -22,7 +22,7 @@ function brokerWith(settings: ReadonlyMap<string, string> = new Map(), level = 1
     consumerGroupHeartbeat: (
       _request: unknown,
       { mayRead = () => true }: { mayRead?: (topic: string) => boolean },
-      reply: (answer: unknown) => void,
+      reply: (response: unknown) => void,
     ) => reply({ errorCode: 0, memberId: ['orders', 'salaries'].filter(mayRead).join() }),
     continueMatching: () => false,
     describeConsumerGroups: (groupIds: readonly string[]) =>
@@ -51,12 +51,12 @@ async function beat(broker: BrokerServices, fields: object): Promise<ConsumerGro
 
 async function describe(groupIds: readonly string[], context = contextOf(1, limited)): Promise<[string, number, number][]> {
   const request = { groupIds, includeAuthorizedOperations: false };
-  const answer = (await consumerGroupDescribeHandler.authorizeAndHandle(
+  const response = (await consumerGroupDescribeHandler.authorizeAndHandle(
     brokerWith(),
     request,
     context,
   )) as ConsumerGroupDescribeResponse;
-  return answer.groups.map(({ groupId, errorCode, members }) => [groupId, errorCode, members.length]);
+  return response.groups.map(({ groupId, errorCode, members }) => [groupId, errorCode, members.length]);
 }
 
 test('a heartbeat requires READ on the group and DESCRIBE on the subscribed topics', async () => {

@@ -116,7 +116,7 @@ test('a large response is encoded in time slices, and encoding errors are still 
     [broken, { topics: 0, errors: 1 }],
   ] as const) {
     let [errors, turns, nowMs] = [0, 0, 0];
-    const notExpected = (): void => assert.fail('it has an answer');
+    const notExpected = (): void => assert.fail('it has a response');
     const handler = defineHandler({
       api: apis.metadata,
       access: ({ allowAll }) => allowAll('a test'),
@@ -167,7 +167,7 @@ test('a producer over its quota is muted before the response, so pipelined reque
     admission: { maxElements: 200_000, costOf: () => null },
     timers: { setTimer: (delayMs: number, callback: () => void) => (events.push(`for ${delayMs} ms`), callback()) },
   };
-  const notExpected = (): void => assert.fail('it has an answer, or an error');
+  const notExpected = (): void => assert.fail('it has a response, or an error');
   const observer = { onResponse: notExpected, onError: notExpected, onRejected: notExpected, onClosed: notExpected };
   const chunks = encodeRequestFrame({
     schema: produceRequest,

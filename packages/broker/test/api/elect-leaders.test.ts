@@ -28,10 +28,10 @@ test('elections are forwarded in batches of 1,000 and merged into one response',
   const names = Array.from({ length: 2_500 }, (_none, i) => `t${i}`);
   const topicPartitions = names.map((topic) => ({ topic, partitions: [0] }));
   const request = { electionType: 0, topicPartitions, timeoutMs: 1_000 };
-  const answer = await electLeadersHandler.handle(broker as unknown as BrokerServices, request, contextOf(2));
+  const response = await electLeadersHandler.handle(broker as unknown as BrokerServices, request, contextOf(2));
   assert.deepEqual(asked, [1_000, 1_000, 500]);
   assert.deepEqual(
-    (answer as ElectLeadersResponseDraft).replicaElectionResults.map(({ topic }) => topic),
+    (response as ElectLeadersResponseDraft).replicaElectionResults.map(({ topic }) => topic),
     names,
   );
   await electLeadersHandler.handle(broker as unknown as BrokerServices, { ...request, topicPartitions: null }, contextOf(2));

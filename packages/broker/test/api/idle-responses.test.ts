@@ -106,8 +106,8 @@ test('reassignments are rejected while the cluster may contain 0.1.0 brokers', a
 
 test('listing or altering scheduled records requires the feature level', async () => {
   const remedy = /requires feature level jackdaw.version 2; the cluster is at 0\..* jackdaw cluster features upgrade/;
-  const wanted = { topics: null, limit: 1, timeoutMs: 1_000 };
-  const listed = await send<ListScheduledRecordsResponse>(ApiKey.ListScheduledRecords, wanted);
+  const requested = { topics: null, limit: 1, timeoutMs: 1_000 };
+  const listed = await send<ListScheduledRecordsResponse>(ApiKey.ListScheduledRecords, requested);
   const topics = [{ name: 'later', partitions: [{ partitionIndex: 0, offsets: [1] }] }];
   const change = { action: 0, topics, timeoutMs: 1_000 };
   const altered = await send<AlterScheduledRecordsResponse>(ApiKey.AlterScheduledRecords, change);

@@ -38,8 +38,8 @@ function brokerWith(settings: Record<string, number | boolean>, code: number | n
 async function errorOf(broker: BrokerServices, name: string): Promise<string> {
   const request = { topics: [{ name, topicId: 'AAAAAAAAAAAAAAAAAAAAAA' }], allowAutoTopicCreation: true } as MetadataRequest;
   const context = contextOf(9);
-  const answer = (await metadataHandler.handle(broker, request, context)) as MetadataResponseDraft;
-  return errorName(answer.topics[0]?.errorCode ?? -99);
+  const response = (await metadataHandler.handle(broker, request, context)) as MetadataResponseDraft;
+  return errorName(response.topics[0]?.errorCode ?? -99);
 }
 
 const settings = { 'auto.create.topics.enable': true, 'num.partitions': 7, 'default.replication.factor': 2 };
@@ -69,13 +69,13 @@ test('too few brokers causes a retriable error, and the next request retries the
 test('a failure to create an internal topic is reported with its reason', async () => {
   const numbers = { 'offsets.topic.num.partitions': 4, 'offsets.topic.replication.factor': 3, 'offsets.topic.segment.bytes': 1 };
   const { broker } = brokerWith(numbers, ErrorCode.INVALID_REPLICATION_FACTOR);
-  const refused: string[][] = [];
+  const rejected: string[][] = [];
   const creation = new TopicCreation(
     () => broker,
-    (...why) => refused.push(why),
+    (...why) => rejected.push(why),
   );
   await creation.create(['__consumer_offsets', 'orders']);
-  assert.deepEqual(refused, [['__consumer_offsets', 'INVALID_REPLICATION_FACTOR']]);
+  assert.deepEqual(rejected, [['__consumer_offsets', 'INVALID_REPLICATION_FACTOR']]);
 });
 
 test('no topic is created if auto-creation is disabled or the name is invalid', async () => {

@@ -13,10 +13,10 @@ const replicas = (...ids: number[]) => ids.map((replicaId) => ({ replicaId }));
 /** Sends the request to a cluster with voters 1 to 3, leader 2, observer 4 and offline broker 5. */
 async function unregister(controllerId: number, quorum: object = {}): Promise<UnregisterControllerResponseDraft> {
   const partition = { leaderId: 2, currentVoters: replicas(1, 2, 3), observers: replicas(4) };
-  const answer = { errorCode: 0, topics: [{ partitions: [partition] }], ...quorum };
+  const response = { errorCode: 0, topics: [{ partitions: [partition] }], ...quorum };
   const broker = {
     config: { view: { number: () => 1_000 } },
-    controller: { call: () => Promise.resolve(answer) },
+    controller: { call: () => Promise.resolve(response) },
     image: () => ({ brokers: new Map([1, 2, 3, 4, 5].map((id) => [id, {}])) }),
   } as unknown as BrokerServices;
   const context = { version: 0 } as RequestContext;

@@ -50,12 +50,12 @@ test('a corrupt batch fails only the search that reads it', async (context) => {
   const thread = threadWith(context, systemPlatform.scheduler);
   const damaged = batch.slice();
   damaged[damaged.length - 9] = (damaged[damaged.length - 9] as number) ^ 1;
-  const [refused, answered] = await Promise.allSettled([
+  const [rejected, responded] = await Promise.allSettled([
     thread.scan(request('7', damaged), 'anna'),
     offsetsFor(thread, 'record 77'),
   ]);
-  assert.match(refused.status === 'rejected' ? String(refused.reason) : '', /t-0: a batch at offset 0 fails its checksum/);
-  assert.deepEqual(answered.status === 'fulfilled' && answered.value, [77, 770, 771, 772, 773, 774, 775, 776, 777, 778]);
+  assert.match(rejected.status === 'rejected' ? String(rejected.reason) : '', /t-0: a batch at offset 0 fails its checksum/);
+  assert.deepEqual(responded.status === 'fulfilled' && responded.value, [77, 770, 771, 772, 773, 774, 775, 776, 777, 778]);
 });
 
 test('a scan that times out is aborted, and the next search gets a new thread', async (context) => {

@@ -44,9 +44,9 @@ test('long lists are split into small messages and reassembled', () => {
     const portions = [...portionsOf(stats, empty)];
     const lengths = portions.flatMap(({ topics, groups, shares = [] }) => [topics.length, groups.length, shares.length]);
     assert.ok(Math.max(...lengths) <= 500);
-    const told = portions.map((portion) => joined.add(portion));
-    assert.deepEqual(told.pop(), { ...stats, hasMore: false });
-    assert.ok(told.every((one) => one === null));
+    const reported = portions.map((portion) => joined.add(portion));
+    assert.deepEqual(reported.pop(), { ...stats, hasMore: false });
+    assert.ok(reported.every((one) => one === null));
     assert.deepEqual(joined.add(stats), { ...stats, hasMore: false }, 'a broker that sends all at once');
   }
 });

@@ -105,10 +105,10 @@ test('B10: a write fails with noSpace once the reserved space is exhausted', asy
   execFileSync('mkdir', [directory]);
   const db = await openLevelDatabase(directory);
   fill(disk);
-  const writeUntilRefused = async (): Promise<never> => {
+  const writeUntilRejected = async (): Promise<never> => {
     for (let i = 0; ; i++) await db.write([{ type: 'put', key: `${i}`, value: Buffer.alloc(100_000, i) }], true);
   };
-  await assert.rejects(writeUntilRefused(), (error) => error instanceof StorageError && error.kind === 'noSpace');
+  await assert.rejects(writeUntilRejected(), (error) => error instanceof StorageError && error.kind === 'noSpace');
   await db.close();
 });
 

@@ -48,7 +48,7 @@ function requestOf({ sessionId = 0, sessionEpoch = 0, count = 0, from = 0, forge
 }
 
 function planned(result: FetchPlanResult): FetchPlan {
-  if ('error' in result) assert.fail(`refused with error ${result.error}`);
+  if ('error' in result) assert.fail(`rejected with error ${result.error}`);
   return result;
 }
 

@@ -51,7 +51,7 @@ function slowBroker() {
   const readAhead = new ReadAhead({ setTimer: () => ({ cancel: () => undefined }) });
   const broker: unknown = { image: () => image, replicas: { getById: () => replica }, lifecycle, responseMemory, readAhead };
   const read = { kind: 'records', chunks: [new Uint8Array(70)], sizeBytes: 70, nextOffset: 10 };
-  return { broker: broker as BrokerServices, hosted: replica, lifecycle, asked, finish: () => finish(read) };
+  return { broker: broker as BrokerServices, localReplica: replica, lifecycle, asked, finish: () => finish(read) };
 }
 
 function desired(isr: readonly number[]): DesiredPartition {
@@ -86,7 +86,7 @@ test('C8: with read_committed nothing is read at or above the last stable offset
 
 test('A20: records are discarded if leadership was lost or regained during the read', async () => {
   for (const next of [null, { highWatermark: 10, checkEpoch: () => ErrorCode.NONE }]) {
-    const { broker, hosted: replica, finish } = slowBroker();
+    const { broker, localReplica: replica, finish } = slowBroker();
     const reading = readPartition(broker, requested, limits);
     replica.changeRole(next === null ? { kind: 'none' } : leading(next));
     finish();
@@ -105,7 +105,7 @@ test('A26: an isolated leader does not return OFFSET_OUT_OF_RANGE beyond its log
 });
 
 test('a follower checks the leader epoch before returning NOT_LEADER_OR_FOLLOWER, as in Kafka', async () => {
-  const { broker, hosted: replica } = slowBroker();
+  const { broker, localReplica: replica } = slowBroker();
   replica.changeRole({ kind: 'none' });
   const errorCodeFor = async (currentLeaderEpoch: number): Promise<number> =>
     (await readPartition(broker, { ...requested, currentLeaderEpoch }, limits)).errorCode;
@@ -116,7 +116,7 @@ test('a follower checks the leader epoch before returning NOT_LEADER_OR_FOLLOWER
 });
 
 test('only an in-sync follower serves consumers, up to its high watermark (KIP-392)', async () => {
-  const { broker, hosted: replica, lifecycle, finish } = slowBroker();
+  const { broker, localReplica: replica, lifecycle, finish } = slowBroker();
   replica.changeRole({ kind: 'follower', follower: { highWatermark: 5 } as PartitionFollower });
   replica.onLeaderEnd(12);
   Object.assign(broker, { nodeId: 2, config: { view: { string: () => null } } });

@@ -154,7 +154,7 @@ class World {
   }
 
   commit(offset: number, { group = groupId, metadata = '' } = {}): { errorCode: number | null } {
-    const answer: { errorCode: number | null } = { errorCode: null };
+    const response: { errorCode: number | null } = { errorCode: null };
     const partition = { partitionIndex: 0, committedOffset: offset, committedLeaderEpoch: -1, commitTimestamp: -1 };
     const partitions = [{ ...partition, committedMetadata: metadata }];
     this.shard.offsetCommit(
@@ -167,9 +167,9 @@ class World {
         topics: [{ name: 'orders', topicId: ordersId, partitions }],
       },
       { ...this.service.now(), clientId: '', clientHost: '/127.0.0.1', apiVersion: 9 },
-      ({ topics }) => (answer.errorCode = topics[0]?.partitions[0]?.errorCode ?? null),
+      ({ topics }) => (response.errorCode = topics[0]?.partitions[0]?.errorCode ?? null),
     );
-    return answer;
+    return response;
   }
 
   /** Returns the offsets that OffsetFetch would see, by group. */
@@ -185,14 +185,14 @@ test('D2: a group deletion that timed out on a small ISR has the same effect aft
   await world.replicate();
   assert.equal(commit.errorCode, ErrorCode.NONE);
   assert.deepEqual(world.committed(), { [groupId]: 50 });
-  let answer: number | null = null;
+  let response: number | null = null;
   world.shard.deleteGroups([groupId], { ...world.service.now(), clientId: '', clientHost: '/', apiVersion: 2 }, ([result]) => {
-    answer = result?.errorCode ?? null;
+    response = result?.errorCode ?? null;
   });
   await settle();
   world.setIsr([1]);
   world.advance(6_000);
-  assert.equal(answer, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  assert.equal(response, ErrorCode.COORDINATOR_NOT_AVAILABLE);
   world.setIsr([1, 2, 3]);
   await world.replicate();
   const before = world.committed();

@@ -186,7 +186,7 @@ test('a long page is generated with backpressure, and a slow reader blocks no ot
   const quick = await send(server, '/health/live');
   assert.equal(quick.status, 200);
   // The socket buffers hold far less than the whole page.
-  assert.ok(written < partCount, 'the whole page was made for somebody who reads nothing');
+  assert.ok(written < partCount, 'the whole page was made for a client that reads nothing');
   const whole = await send(server, '/metrics');
   assert.equal(whole.body.length, partCount * 64 * 1024);
 });

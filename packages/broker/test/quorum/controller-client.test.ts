@@ -65,7 +65,7 @@ test('B19: a call to a local controller that is blocked on replication times out
 });
 
 test('a local controller is called without the network', async () => {
-  const answer = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null };
-  const { client } = clientWith(() => Promise.resolve(encodeBody(api.response, api.apiVersion, answer)));
-  assert.deepEqual({ ...(await client.call(api, { brokerId: 2 }, 300)) }, answer);
+  const result = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null };
+  const { client } = clientWith(() => Promise.resolve(encodeBody(api.response, api.apiVersion, result)));
+  assert.deepEqual({ ...(await client.call(api, { brokerId: 2 }, 300)) }, result);
 });

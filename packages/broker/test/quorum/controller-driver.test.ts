@@ -36,8 +36,8 @@ function startController(): { driver: ControllerDriver; quorum: Quorum; metadata
     /** The last published soft state, which the step-down test never updates. */
     softState: { role: 'leader', term: 1, leaderId: 1 },
     propose(data: Uint8Array) {
-      const refusal = quorum.role !== 'leader' ? 'notLeader' : quorum.transferringTo === null ? null : 'busy';
-      if (refusal !== null) return { result: { kind: refusal }, committed: Promise.resolve() };
+      const rejection = quorum.role !== 'leader' ? 'notLeader' : quorum.transferringTo === null ? null : 'busy';
+      if (rejection !== null) return { result: { kind: rejection }, committed: Promise.resolve() };
       quorum.lastIndex++;
       quorum.proposed.push(data);
       metadata.apply(quorum.lastIndex, quorum.term, data);
@@ -100,9 +100,9 @@ test('E11: a controller pauses during a leadership transfer and resumes if the t
   quorum.transferringTo = 2;
   driver.onBrokerStreamBroken(3, true);
   await assert.rejects(driver.handle(allocateProducerIds, 0, { brokerId: 1, brokerEpoch: 1 }), { errorCode: notController });
-  assert.equal(driver.active, first, 'nothing was decided, so nothing was refused');
+  assert.equal(driver.active, first, 'nothing was decided, so nothing was rejected');
   quorum.transferringTo = null;
   const { errorCode } = await driver.handle<{ errorCode: number }>(allocateProducerIds, 0, { brokerId: 1, brokerEpoch: 1 });
-  assert.equal(errorCode, staleBrokerEpoch, 'nobody has registered');
+  assert.equal(errorCode, staleBrokerEpoch, 'no broker has registered');
   driver.close();
 });

@@ -63,8 +63,8 @@ test('a node that has moved or restarted is accepted immediately', async () => {
     [former],
     'a:1',
   ]);
-  const stranger = process('other', { nodeId: 4, directoryId: 'its own' });
-  const presences = { 'a:1': stranger, 'b:1': process('second') };
+  const outsider = process('other', { nodeId: 4, directoryId: 'its own' });
+  const presences = { 'a:1': outsider, 'b:1': process('second') };
   assert.deepEqual(await verdict({ newcomer: moved, expectedAt: 'a:1' }, presences), [[], 'b:1'], 'another node is there now');
 });
 

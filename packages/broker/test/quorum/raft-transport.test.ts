@@ -7,12 +7,12 @@ import type { RpcNetwork } from '../../src/rpc/rpc-network.ts';
 /** Creates node 1's transport, and a function that connects processes of node 2 with the same directory id. */
 function transportWith(answering: ReadonlyMap<string, string>) {
   const events: string[] = [];
-  const answer = { clusterId: 'c', nodeId: 2, directoryId: 'd' };
+  const response = { clusterId: 'c', nodeId: 2, directoryId: 'd' };
   const rpc = {
     channel: (address: string) => ({
       call: () => {
         const incarnationId = answering.get(address);
-        return Promise.resolve(incarnationId === undefined ? 'refused' : { ...answer, incarnationId });
+        return Promise.resolve(incarnationId === undefined ? 'refused' : { ...response, incarnationId });
       },
       close: () => undefined,
     }),
@@ -37,8 +37,8 @@ function transportWith(answering: ReadonlyMap<string, string>) {
   const connect = async (address: string, incarnationId: string): Promise<void> => {
     const stream = { queuedMessages: 0, write: () => true, end: ignore, cancel: () => events.push(`${incarnationId} is ended`) };
     const headers = { 'jackdaw-node-id': '2', 'jackdaw-cluster-id': 'c', 'jackdaw-address': address };
-    const told = transport.handleLink(stream, headers);
-    told.onMessage({ from: 2, to: 1, directoryId: 'd', incarnationId });
+    const reported = transport.handleLink(stream, headers);
+    reported.onMessage({ from: 2, to: 1, directoryId: 'd', incarnationId });
     await new Promise((resolve) => setImmediate(resolve));
   };
   return { connect, events };

@@ -12,11 +12,11 @@ function linkWith(context: TestContext, nodes: Map<string, number>, addresses: r
   const timers: (() => void)[] = [];
   const rpc = {
     channel: (address: string) => ({
-      open: (_method: unknown, _headers: unknown, told: RpcStreamEvents<RaftFrame>) => {
+      open: (_method: unknown, _headers: unknown, reported: RpcStreamEvents<RaftFrame>) => {
         queueMicrotask(() => {
-          if (!nodes.has(address)) return told.onEnd({ reason: 'ECONNREFUSED', isRefused: true });
-          open.set(address, told);
-          told.onOpen?.();
+          if (!nodes.has(address)) return reported.onEnd({ reason: 'ECONNREFUSED', isRefused: true });
+          open.set(address, reported);
+          reported.onOpen?.();
         });
         return {
           queuedMessages: 0,

@@ -18,7 +18,7 @@ const record = {
 function registryAt(level: number, { hasBacklog = false } = {}) {
   const asked: string[] = [];
   const offsets: number[] = [];
-  const answer = (offset: number) =>
+  const response = (offset: number) =>
     Promise.resolve({
       errorCode: ErrorCode.NONE,
       nextOffset: 1,
@@ -36,16 +36,16 @@ function registryAt(level: number, { hasBacklog = false } = {}) {
       image: { id: 'topic', partitions: new Map() },
       leaderId: 2,
       problem: null,
-      readCopy: (_topicId: string, offset: number) => answer(offset),
+      readCopy: (_topicId: string, offset: number) => response(offset),
       readBacklog: async (_topicId: string, offset: number) =>
-        hasBacklog && offset === 0 ? { ...(await answer(0)), isEnd: false } : null,
+        hasBacklog && offset === 0 ? { ...(await response(0)), isEnd: false } : null,
       append: () => null,
     },
     peers: {
       call: (brokerId: number, { apiKey }: { apiKey: number }, { request }: { request: { offset: number } }) => {
         asked.push(`${apiKey} of ${brokerId}`);
         offsets.push(request.offset);
-        return apiKey === 20_002 ? answer(request.offset) : Promise.resolve({ status: 200, text: Buffer.from('{"id":8}') });
+        return apiKey === 20_002 ? response(request.offset) : Promise.resolve({ status: 200, text: Buffer.from('{"id":8}') });
       },
     },
     others: { look: () => Promise.resolve(), isKnown: true, reason: null },

@@ -64,11 +64,11 @@ function changeLeader(from: PartitionLog, to: PartitionLog, state: PartitionStat
   const follower = new PartitionFollower({ state, log: from, highWatermark: from.logEndOffset });
   const brokerId = 3 - state.leader;
   for (let round = 0; round < 3; round++) {
-    const answer = leader.checkFetchStart({ brokerId, ...follower.position() });
-    if (answer.kind === 'accepted') return;
+    const response = leader.checkFetchStart({ brokerId, ...follower.position() });
+    if (response.kind === 'accepted') return;
     const { logStartOffset, logEndOffset } = to;
     const bounds = { logStartOffset, logEndOffset, highWatermark: logEndOffset };
-    const plan = answer.kind === 'diverging' ? follower.planTruncation(answer.epochEnd) : follower.planOutOfRange(bounds);
+    const plan = response.kind === 'diverging' ? follower.planTruncation(response.epochEnd) : follower.planOutOfRange(bounds);
     assert.ok(plan !== null);
     follower.truncate(plan);
   }

@@ -87,7 +87,7 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
   const clock = new ManualClock(0, 0);
   /** The number of fetches opened in each turn. */
   const opened = [0];
-  const hosted = Array.from({ length: partitions }, (_, partition) => new FakePartition(partition));
+  const localReplicas = Array.from({ length: partitions }, (_, partition) => new FakePartition(partition));
   const stream = new FollowerStream({
     clusterId: 'c',
     clock,
@@ -107,7 +107,7 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
     find: (_topicId, partition) => {
       clock.advance(msPerOpen);
       opened.push((opened.pop() ?? 0) + 1);
-      return hosted[partition] as unknown as Partition;
+      return localReplicas[partition] as unknown as Partition;
     },
     onPosition: () => undefined,
     onBytesSent: () => undefined,
@@ -136,18 +136,18 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
     turn();
   };
   const total = (): number => [...sent.values()].reduce((sum, bytes) => sum + bytes, 0);
-  return { hosted, sent, throttle, turn, fire, open, acknowledge, total, opened };
+  return { localReplicas, sent, throttle, turn, fire, open, acknowledge, total, opened };
 }
 
 test('lagging partitions share a small window round-robin, leaving the rest to in-sync partitions', () => {
-  const { hosted, sent, turn, open, acknowledge, total } = newStream(101);
-  const inSync = hosted[100];
+  const { localReplicas, sent, turn, open, acknowledge, total } = newStream(101);
+  const inSync = localReplicas[100];
   assert.ok(inSync !== undefined);
   inSync.isAwaited = true;
   inSync.log.logEndOffset = 0;
-  open(hosted.map(({ partition }) => partition));
+  open(localReplicas.map(({ partition }) => partition));
   assert.ok(total() >= catchUpWindowBytes && total() < catchUpWindowBytes + readBytes, `${total()} bytes for those behind`);
-  const shares = hosted.slice(0, 41).map(({ partition }) => sent.get(partition) ?? 0);
+  const shares = localReplicas.slice(0, 41).map(({ partition }) => sent.get(partition) ?? 0);
   assert.deepEqual(new Set(shares), new Set([readBytes]), 'each had its turn before the first had another');
 
   inSync.append(1);
@@ -159,8 +159,8 @@ test('lagging partitions share a small window round-robin, leaving the rest to i
 });
 
 test('the throttle delays lagging partitions but not in-sync ones', () => {
-  const { hosted, sent, throttle, turn, fire, open, acknowledge } = newStream(2, { limit: 50_000 });
-  const [behind, inSync] = hosted;
+  const { localReplicas, sent, throttle, turn, fire, open, acknowledge } = newStream(2, { limit: 50_000 });
+  const [behind, inSync] = localReplicas;
   assert.ok(behind !== undefined && inSync !== undefined);
   inSync.isAwaited = true;
   inSync.log.logEndOffset = 0;

@@ -53,8 +53,8 @@ test('a settled partition is checked on events, not periodically', async () => {
   const { updater, run } = newUpdater();
   const quiet: FakeLeader = { isSettled: true, proposal: null, looks: 0 };
   const busy: FakeLeader = { isSettled: false, proposal: null, looks: 0 };
-  const hosted = partition(quiet);
-  updater.check(hosted);
+  const replica = partition(quiet);
+  updater.check(replica);
   updater.check(partition(busy));
   await run();
   assert.deepEqual([quiet.looks, busy.looks], [1, 1]);
@@ -62,7 +62,7 @@ test('a settled partition is checked on events, not periodically', async () => {
   await run();
   assert.deepEqual([quiet.looks, busy.looks], [1, 2]);
   quiet.isSettled = false;
-  updater.watch(hosted);
+  updater.watch(replica);
   updater.tick();
   await run();
   assert.deepEqual([quiet.looks, busy.looks], [2, 3]);
@@ -84,11 +84,11 @@ test('a recovering leader is checked on every tick, and a former leader is not',
   const { updater, run } = newUpdater();
   const recovering: FakeLeader = { isSettled: true, proposal: null, looks: 0 };
   const former: FakeLeader = { isSettled: false, proposal: null, looks: 0 };
-  const hosted = partition(former);
+  const replica = partition(former);
   updater.check(partition(recovering, true));
-  updater.check(hosted);
+  updater.check(replica);
   await run();
-  Object.assign(hosted, { leader: null });
+  Object.assign(replica, { leader: null });
   updater.tick();
   await run();
   updater.tick();

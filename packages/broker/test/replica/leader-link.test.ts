@@ -51,7 +51,7 @@ function newLink(partitions: number) {
   };
   turn();
   written.length = 0;
-  return { link, hosted: replicas, state, written, timers, turn, fire };
+  return { link, localReplicas: replicas, state, written, timers, turn, fire };
 }
 
 /** Returns the handles whose positions each message reported. */
@@ -60,14 +60,14 @@ function reportedHandles(written: readonly FollowerMessage[]): number[][] {
 }
 
 test('a position is reported in the same event-loop turn in which the records became durable', () => {
-  const { link, hosted: replicas, written, timers, turn } = newLink(2);
+  const { link, localReplicas: replicas, written, timers, turn } = newLink(2);
   for (const partition of replicas) link.onDurable(partition);
   turn();
   assert.deepEqual([reportedHandles(written), timers.size], [[[1, 2]], 0]);
 });
 
 test('positions are batched while many logs are waiting for a sync', () => {
-  const { link, hosted: replicas, state, written, timers, turn, fire } = newLink(3);
+  const { link, localReplicas: replicas, state, written, timers, turn, fire } = newLink(3);
   state.waitingSyncs = 100;
   for (const partition of replicas) {
     link.onDurable(partition);
@@ -79,7 +79,7 @@ test('positions are batched while many logs are waiting for a sync', () => {
 });
 
 test('an immediate report includes the batched positions', () => {
-  const { link, hosted: replicas, state, written, turn, fire } = newLink(2);
+  const { link, localReplicas: replicas, state, written, turn, fire } = newLink(2);
   const [one, other] = replicas as [Partition, Partition];
   state.waitingSyncs = 100;
   link.onDurable(one);
@@ -92,7 +92,7 @@ test('an immediate report includes the batched positions', () => {
 });
 
 test('thousands of partitions are opened in several messages, skipping unfollowed ones', () => {
-  const { link, hosted: replicas, written, turn } = newLink(maxOpensInMessage + 2);
+  const { link, localReplicas: replicas, written, turn } = newLink(maxOpensInMessage + 2);
   const [last, other] = [replicas.at(-1) as Partition, replicas.at(-2) as Partition];
   link.unfollow(last);
   link.onDurable(other);
@@ -105,7 +105,7 @@ test('thousands of partitions are opened in several messages, skipping unfollowe
 });
 
 test('closing a link cancels its timers', () => {
-  const { link, hosted: replicas, state, timers } = newLink(1);
+  const { link, localReplicas: replicas, state, timers } = newLink(1);
   state.waitingSyncs = 100;
   link.onDurable(replicas[0] as Partition);
   link.close();

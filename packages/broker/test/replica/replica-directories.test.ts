@@ -44,8 +44,8 @@ function fixture(): Fixture {
     directoryOf: () => newDirectory,
     assign: (request) => {
       told.push(request);
-      const answer: AssignReplicasToDirsResponse = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, directories: [] };
-      return Promise.resolve(answer);
+      const response: AssignReplicasToDirsResponse = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, directories: [] };
+      return Promise.resolve(response);
     },
     onLastCopy: () => assert.fail('nothing is damaged'),
     onFailure: (error) => assert.fail(String(error)),
@@ -66,12 +66,12 @@ function partitionOn(directory: string, partition: number): Partition {
 
 test('a replica on a replaced disk is reported until the metadata has its new directory', async () => {
   const { directories, told, turn } = fixture();
-  const hosted = partitionOn(oldDirectory, 3);
-  directories.check(hosted);
+  const replica = partitionOn(oldDirectory, 3);
+  directories.check(replica);
   await turn();
   const expected = [{ id: newDirectory, topics: [{ topicId, partitions: [{ partitionIndex: 3 }] }] }];
   assert.deepEqual(told, [{ brokerId: 1, brokerEpoch: 7, directories: expected }]);
-  hosted.setDesired(desired(newDirectory));
+  replica.setDesired(desired(newDirectory));
   await turn();
   await turn();
   assert.equal(told.length, 1);
@@ -100,12 +100,12 @@ test('a replica in its expected directory is not reported', async () => {
 
 test('the replicas of a replaced disk are reported 100 at a time', async () => {
   const { directories, told, turn } = fixture();
-  const hosted = Array.from({ length: 250 }, (_none, partition) => partitionOn(oldDirectory, partition));
-  for (const one of hosted) directories.check(one);
+  const replica = Array.from({ length: 250 }, (_none, partition) => partitionOn(oldDirectory, partition));
+  for (const one of replica) directories.check(one);
   await turn();
   const partitions = told.map((request) => request.directories.length);
   assert.deepEqual(partitions, [100, 100, 50]);
-  for (const one of hosted) one.setDesired(desired(newDirectory));
+  for (const one of replica) one.setDesired(desired(newDirectory));
   await turn();
   assert.equal(told.length, 3);
   directories.close();

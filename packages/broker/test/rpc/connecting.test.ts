@@ -56,17 +56,17 @@ test('inter-broker links ignore the http_proxy variable', async (context) => {
   context.after(() => server.close());
   const channel = network.channel(`127.0.0.1:${server.port}`, 'control');
   context.after(() => channel.close());
-  const answer = await channel.call(rpcMethods.controllerPing, question, 5_000);
-  assert.equal(typeof answer === 'object' && answer.nodeId, 7);
+  const response = await channel.call(rpcMethods.controllerPing, question, 5_000);
+  assert.equal(typeof response === 'object' && response.nodeId, 7);
   assert.equal(proxy.connections.length, 0);
 });
 
 test('only a refused connection means that a peer is down, not a DNS failure or a reset', async (context) => {
   const ask = async (address: string): Promise<unknown> => {
     const channel = network.channel(address, 'control');
-    const answer = await channel.call(rpcMethods.controllerPing, question, 5_000);
+    const response = await channel.call(rpcMethods.controllerPing, question, 5_000);
     channel.close();
-    return answer;
+    return response;
   };
   const gone = await silentServer(context);
   gone.server.close();

@@ -189,9 +189,9 @@ test('streams and calls to a closed port are reported as refused', async () => {
 
 test('a call returns its response, and fails on a handler error or a timeout', async () => {
   await withServer({}, async (channel) => {
-    const answer = await channel.call(rpcMethods.controllerPing, { clusterId: 'c' }, 5_000);
-    assert.ok(typeof answer === 'object');
-    assert.deepEqual([answer.clusterId, answer.nodeId, answer.incarnationId], ['c', 7, 'incarnation']);
+    const response = await channel.call(rpcMethods.controllerPing, { clusterId: 'c' }, 5_000);
+    assert.ok(typeof response === 'object');
+    assert.deepEqual([response.clusterId, response.nodeId, response.incarnationId], ['c', 7, 'incarnation']);
   });
   const failing: RpcHandlers['controllerPing'] = () => {
     throw new Error('broken');

@@ -59,12 +59,12 @@ test('F2: a half-open link between brokers ends on both sides within three keepa
   const channel = network.channel(`127.0.0.1:${await freezer.listen()}`, 'control');
   try {
     let onAnswer: () => void = () => undefined;
-    const answer = new Promise<void>((resolve) => (onAnswer = resolve));
+    const response = new Promise<void>((resolve) => (onAnswer = resolve));
     const clientEnd = new Promise<RpcEnd>((resolve) => {
       const stream = channel.open(rpcMethods.raftLink, {}, { onMessage: onAnswer, onEnd: resolve });
       stream.write({ from: 1, to: 2 });
     });
-    await answer;
+    await response;
     const began = performance.now();
     freezer.freeze();
     assert.match((await clientEnd).reason, /./);

@@ -33,9 +33,9 @@ async function serve(context: TestContext): Promise<Served> {
   });
   const answersOthers = async (): Promise<boolean> => {
     const channel = network.channel(`127.0.0.1:${server.port}`, 'control');
-    const answer = await channel.call(rpcMethods.controllerPing, { clusterId: 'c' }, 10_000);
+    const response = await channel.call(rpcMethods.controllerPing, { clusterId: 'c' }, 10_000);
     channel.close();
-    return typeof answer === 'object' && answer.nodeId === 7;
+    return typeof response === 'object' && response.nodeId === 7;
   };
   return { session, answersOthers };
 }

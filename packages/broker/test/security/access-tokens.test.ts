@@ -37,7 +37,7 @@ const signers = {
   p521: ec('p521', 'secp521r1'),
   ed: { kid: 'ed', ...generateKeyPairSync('ed25519') },
 } as const;
-const stranger = rsa('rsa');
+const outsider = rsa('rsa');
 
 interface Header {
   readonly alg?: string;
@@ -175,7 +175,7 @@ test('a token must be signed by a provider key with a matching algorithm', async
     return `${text}.${createHmac('sha256', key).update(text).digest('base64url')}`;
   };
   const invalidTokens: readonly (readonly [string, string])[] = [
-    ['another key of the same name', tokenOf(good, stranger)],
+    ['another key of the same name', tokenOf(good, outsider)],
     ['other claims', `${header}.${encoded({ ...good, sub: 'admin' })}.${signature}`],
     ['a weak key', tokenOf(good, signers.weak)],
     ['an algorithm of another curve', tokenOf(good, signers.p384, { alg: 'ES256' })],
@@ -192,7 +192,7 @@ test('a token must be signed by a provider key with a matching algorithm', async
   for (const [what, token] of invalidTokens) {
     const reason = await check(token);
     assert.doesNotMatch(reason, /^(alice|admin)/, what);
-    assert.ok(!reason.includes('geheim') && reason.length < 200, 'the token is not told');
+    assert.ok(!reason.includes('geheim') && reason.length < 200, 'the token is not revealed');
   }
 });
 
@@ -206,7 +206,7 @@ test('rotated keys apply immediately, and cached keys are used while the provide
 
   // Made-up key ids cause at most one request to the provider every ten seconds.
   for (let i = 0; i < 20; i++)
-    assert.match(await check(tokenOf(good, { ...stranger, kid: `k${i}` })), /does not match any of the provider's keys/);
+    assert.match(await check(tokenOf(good, { ...outsider, kid: `k${i}` })), /does not match any of the provider's keys/);
   assert.equal(idp.asked, 1);
   clock.nowMs += 10_000;
   idp.keys = [published(next), published(signers.rsa, { use: 'enc' })];
@@ -227,7 +227,7 @@ test('rotated keys apply immediately, and cached keys are used while the provide
 });
 
 test('keys without a key id are tried in turn', async (context) => {
-  const keys = [stranger, signers.p256, signers.rsa].map((signer) =>
+  const keys = [outsider, signers.p256, signers.rsa].map((signer) =>
     published({ ...signer, kid: undefined } as unknown as Signer),
   );
   const { url } = await provider(context, keys);

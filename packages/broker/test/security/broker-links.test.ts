@@ -63,15 +63,15 @@ test('three brokers form a cluster with mutual TLS, and other clients are reject
   const started = await startThree(context, () => ({ ...mutual, ...tlsSettings() }));
   await replicate(started);
   const [port = 0] = started.controllerPorts;
-  const refusals = (text: string): number => started.nodes.flatMap(({ lines }) => lines(text)).length;
+  const rejections = (text: string): number => started.nodes.flatMap(({ lines }) => lines(text)).length;
 
   // A missing, expired or untrusted certificate is rejected before gRPC starts.
-  const stranger = issueCertificate({ commonName: 'authority', usage: 'authority', ...days(0, 10) });
+  const outsider = issueCertificate({ commonName: 'authority', usage: 'authority', ...days(0, 10) });
   const expired = issueCertificate({ commonName: 'b', hosts: loopback, usage: 'both', ...days(-9, -2) }, authority);
   const old: ConnectionOptions = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1', ciphers: 'DEFAULT:@SECLEVEL=0' };
-  const bad: ConnectionOptions[] = [{}, shown(certificateOf('b', loopback, stranger)), shown(expired), old];
+  const bad: ConnectionOptions[] = [{}, shown(certificateOf('b', loopback, outsider)), shown(expired), old];
   for (const options of bad) assert.equal(await staysOpen(port, options), false, JSON.stringify(Object.keys(options)));
-  assert.ok(refusals('has expired') > 0);
+  assert.ok(rejections('has expired') > 0);
 
   // The same CA also signs client certificates, but those do not match any broker's address.
   for (const own of [certificateOf('alice'), certificateOf('elsewhere', ['elsewhere.example'])]) {
@@ -85,7 +85,7 @@ test('three brokers form a cluster with mutual TLS, and other clients are reject
     ];
     for (const end of await Promise.all(opened)) assert.match(end, /not valid for any address of this broker/);
   }
-  assert.ok(refusals('inter-broker link rejected: the certificate does not match any address of broker 2') > 0);
+  assert.ok(rejections('inter-broker link rejected: the certificate does not match any address of broker 2') > 0);
 });
 
 test('brokers trust an intermediate CA, and reject a broker from another cluster', async (context) => {

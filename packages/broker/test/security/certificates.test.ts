@@ -80,10 +80,10 @@ test('a certificate is replaced under load by file or config, and an invalid one
     { operation: 'set', key: `${prefix}.certificate.chain`, value: late.certificate },
   ]);
   assert.match(String(expired.error), /certificate of CN=broker expired on/);
-  const refused = await alterConfigs(cluster, { type: 'broker', name }, [
+  const rejected = await alterConfigs(cluster, { type: 'broker', name }, [
     { operation: 'set', key: `${prefix}.location`, value: '/etc/passwd' },
   ]);
-  assert.match(String(refused.error), /static configuration/);
+  assert.match(String(rejected.error), /static configuration/);
 
   isLoaded = false;
   assert.ok((await load) > 0);

@@ -20,8 +20,8 @@ const hellos: ReadonlyMap<string, Buffer> = new Map([
 ]);
 
 /** Whether the response is just a 7-byte TLS alert. */
-function isAlert(answer: Buffer): boolean {
-  return answer.length === 7 && answer[0] === 0x15;
+function isAlert(response: Buffer): boolean {
+  return response.length === 7 && response[0] === 0x15;
 }
 
 test('client and inter-broker TLS listeners reveal nothing to plaintext clients', async (context) => {
@@ -39,8 +39,8 @@ test('client and inter-broker TLS listeners reveal nothing to plaintext clients'
     for (const [who, hello] of hellos) {
       const client = await RawClient.open(port);
       client.sendBytes(hello);
-      const answer = await client.rest();
-      assert.ok(answer.length === 0 || isAlert(answer), `${who} on port ${port} gets ${answer.toString('hex')}`);
+      const response = await client.rest();
+      assert.ok(response.length === 0 || isAlert(response), `${who} on port ${port} gets ${response.toString('hex')}`);
     }
   }
   assert.ok(lines('authentication failed for').length > 0);

@@ -108,8 +108,12 @@ class Trio {
 
 async function consoleStatus(port: number, login: object): Promise<number> {
   const headers = { 'content-type': 'application/json', 'x-jackdaw-console': '1' };
-  const answer = await fetch(`http://127.0.0.1:${port}/api/v1/session`, { method: 'POST', headers, body: JSON.stringify(login) });
-  return answer.status;
+  const response = await fetch(`http://127.0.0.1:${port}/api/v1/session`, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(login),
+  });
+  return response.status;
 }
 
 async function expectUser(cluster: Cluster, name: string): Promise<User> {

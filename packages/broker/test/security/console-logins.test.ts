@@ -29,13 +29,13 @@ async function session({ port, own, login }: Request): Promise<Answer> {
     headers: { 'x-jackdaw-console': '1' },
     ...(own !== undefined && { key: own.key, cert: own.certificate }),
   };
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
     request(options, resolve).on('error', reject).end(text);
   });
   const chunks: Buffer[] = [];
-  for await (const chunk of answer as AsyncIterable<Buffer>) chunks.push(chunk);
+  for await (const chunk of response as AsyncIterable<Buffer>) chunks.push(chunk);
   const body = JSON.parse(Buffer.concat(chunks).toString()) as Answer['body'];
-  return { status: answer.statusCode, cookie: answer.headers['set-cookie']?.[0] ?? '', body };
+  return { status: response.statusCode, cookie: response.headers['set-cookie']?.[0] ?? '', body };
 }
 
 const admin = { 'admin.port': '0', 'admin.security.protocol': 'SSL' };

@@ -51,10 +51,10 @@ test('no client-supplied config makes the broker open a file or URL', async (con
   await createTopics(cluster, [{ name: 'orders', partitions: 1, replicationFactor: 1 }]);
   const topic = { type: 'topic', name: 'orders' } as const;
   const text = `\${env:HOME}:0,\${file:/etc/hostname:x}:0`;
-  const refused = await alterConfigs(cluster, topic, [
+  const rejected = await alterConfigs(cluster, topic, [
     { operation: 'set', key: 'leader.replication.throttled.replicas', value: text },
   ]);
   const described = JSON.stringify(await describeConfigs(cluster, [topic]));
-  assert.ok(refused.error !== undefined || described.includes('${env:HOME}'), described);
+  assert.ok(rejected.error !== undefined || described.includes('${env:HOME}'), described);
   assert.equal(visits, 0);
 });

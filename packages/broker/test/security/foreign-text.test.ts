@@ -77,9 +77,9 @@ async function startWithLogins(context: TestContext): Promise<Secured> {
 test('user, mechanism and resource names cannot forge a log line', async (context) => {
   const secured = await startWithLogins(context);
   const { port } = secured.broker;
-  const stranger = await RawClient.open(port);
-  stranger.send({ schema: saslHandshakeRequest, version: 1, body: { mechanism: foreign }, clientId: foreign });
-  await stranger.rest();
+  const outsider = await RawClient.open(port);
+  outsider.send({ schema: saslHandshakeRequest, version: 1, body: { mechanism: foreign }, clientId: foreign });
+  await outsider.rest();
   const liar = await RawClient.open(port);
   liar.send({ schema: saslHandshakeRequest, version: 1, body: { mechanism: 'PLAIN' } });
   await liar.next(saslHandshakeResponse, 1);
@@ -120,17 +120,17 @@ test('group, member and transactional ids cannot forge a log line', async (conte
     protocols: [{ name: foreign, metadata: Buffer.alloc(0) }],
   };
   for (const keyType of [0, 1]) {
-    await untilAnswered(async () => {
+    await untilResponse(async () => {
       client.send({ schema: findCoordinatorRequest, version: 4, body: { keyType, coordinatorKeys: [foreign] } });
       return (await client.next(findCoordinatorResponse, 4))?.coordinators[0]?.errorCode ?? -1;
     });
   }
-  await untilAnswered(async () => {
+  await untilResponse(async () => {
     client.send({ schema: joinGroupRequest, version: 5, body: group, clientId: foreign });
     return (await client.next(joinGroupResponse, 5))?.errorCode ?? -1;
   });
   const producer = { transactionalId: foreign, transactionTimeoutMs: 10_000 };
-  await untilAnswered(async () => {
+  await untilResponse(async () => {
     client.send({ schema: initProducerIdRequest, version: 2, body: producer, clientId: foreign });
     return (await client.next(initProducerIdResponse, 2))?.errorCode ?? -1;
   });
@@ -153,7 +153,7 @@ test('a certificate subject cannot forge a log line', async (context) => {
 });
 
 /** Retries while the coordinator's topic is being created. */
-async function untilAnswered(ask: () => Promise<number>): Promise<void> {
+async function untilResponse(ask: () => Promise<number>): Promise<void> {
   const retriable = [14, 15, 16, 51];
   for (const endMs = performance.now() + 20_000; performance.now() < endMs;) {
     const code = await ask();

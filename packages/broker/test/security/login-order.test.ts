@@ -141,9 +141,9 @@ test('frames are limited to 64 KiB before authentication, but not after', async 
   const { broker } = await startSecured(context, settings);
   const large = 'x'.repeat(30_000);
   const topics = Array.from({ length: 3 }, (_, i) => ({ name: `${i}${large}` }));
-  const stranger = await RawClient.open(broker.port);
-  stranger.sendBytes(Buffer.of(0, 1, 0, 1));
-  assert.equal((await stranger.rest()).length, 0);
+  const outsider = await RawClient.open(broker.port);
+  outsider.sendBytes(Buffer.of(0, 1, 0, 1));
+  assert.equal((await outsider.rest()).length, 0);
   const client = await RawClient.open(broker.port);
   for (const step of ['handshake', 'good token'] as const) {
     send(client, step, new Prng(0));

@@ -39,7 +39,7 @@ test('each SASL mechanism works over TLS, and failures get the same delayed erro
   assert.equal(await topicsOf({ bootstrapServers, tls, sasl: { mechanism: 'PLAIN', username: 'alice', password: 'wonder' } }), 0);
 
   for (const mechanism of ['PLAIN', 'SCRAM-SHA-256'] as const) {
-    const told = new Set<string>();
+    const reported = new Set<string>();
     for (const username of ['alice', 'admin', 'nobody']) {
       const startedMs = performance.now();
       const failure = await topicsOf({ bootstrapServers, tls, sasl: { mechanism, username, password: 'guess-me' } }).catch(
@@ -47,10 +47,10 @@ test('each SASL mechanism works over TLS, and failures get the same delayed erro
       );
       assert.ok(failure instanceof KafkaError, String(failure));
       assert.equal(failure.codeName, 'SASL_AUTHENTICATION_FAILED');
-      assert.ok(performance.now() - startedMs >= 115, 'the answer waits');
-      told.add(failure.message);
+      assert.ok(performance.now() - startedMs >= 115, 'the response waits');
+      reported.add(failure.message);
     }
-    assert.equal(told.size, 1, [...told].join('\n'));
+    assert.equal(reported.size, 1, [...reported].join('\n'));
   }
   const [line = ''] = lines('authentication failed for nobody');
   assert.match(line, /"client":"127\.0\.0\.1".*unknown user/);
@@ -83,9 +83,9 @@ test('an SSL client certificate is mapped to a principal, and invalid ones are r
   };
   assert.equal(await topicsOf(shown(certificateOf('Alice'))), 0);
   assert.ok(lines('"user":"alice"').length > 0);
-  const stranger = issueCertificate({ commonName: 'authority', usage: 'authority', ...days(0, 10) });
+  const outsider = issueCertificate({ commonName: 'authority', usage: 'authority', ...days(0, 10) });
   const expired = issueCertificate({ commonName: 'late', usage: 'client', ...days(-20, -10) }, authority);
-  await assert.rejects(topicsOf(shown(certificateOf('Mallory', [], stranger))));
+  await assert.rejects(topicsOf(shown(certificateOf('Mallory', [], outsider))));
   await assert.rejects(topicsOf(shown(expired)));
   await assert.rejects(topicsOf({ bootstrapServers, tls: { ca }, deadlineMs: 500 }));
   const reasons = ['not in the trust store', 'it or a CA in its chain has expired', 'presented no certificate'];
@@ -102,8 +102,8 @@ test('Kafka 0.10 clients can send raw SASL tokens without request headers', asyn
   const speak = async (token: string): Promise<Buffer> => {
     const socket = connect(broker.port, '127.0.0.1');
     const frame = (body: Buffer): Buffer => Buffer.concat([Buffer.of(0, 0, 0, body.length), body]);
-    const answers: Buffer[] = [];
-    socket.on('data', (chunk: Buffer) => answers.push(chunk));
+    const responses: Buffer[] = [];
+    socket.on('data', (chunk: Buffer) => responses.push(chunk));
     // SaslHandshake v0, correlation id 7, client id "c", mechanism PLAIN.
     socket.write(frame(Buffer.concat([Buffer.from('001100000000000700016300', 'hex'), Buffer.from('\x05PLAIN')])));
     await once(socket, 'data');
@@ -114,16 +114,16 @@ test('Kafka 0.10 clients can send raw SASL tokens without request headers', asyn
     // together.
     let isOver = false;
     socket.once('close', () => (isOver = true));
-    while (!isOver && Buffer.concat(answers).length < 200) await Promise.race([once(socket, 'data'), once(socket, 'close')]);
+    while (!isOver && Buffer.concat(responses).length < 200) await Promise.race([once(socket, 'data'), once(socket, 'close')]);
     socket.destroy();
-    return Buffer.concat(answers);
+    return Buffer.concat(responses);
   };
   const accepted = await speak('\0al\0x');
   const handshakeBytes = 4 + accepted.readInt32BE(0);
   assert.equal(accepted.readInt32BE(handshakeBytes), 0, 'an empty token answers PLAIN');
   assert.equal(accepted.readInt32BE(handshakeBytes + 8), 8, 'and requests are served');
-  const refused = await speak('\0al\0y');
-  assert.equal(refused.length, 4 + refused.readInt32BE(0), 'nothing follows the handshake');
+  const rejected = await speak('\0al\0y');
+  assert.equal(rejected.length, 4 + rejected.readInt32BE(0), 'nothing follows the handshake');
 });
 
 test('clients re-authenticate before their session expires, or are disconnected', async (context) => {

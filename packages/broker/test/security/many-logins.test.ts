@@ -72,7 +72,7 @@ test('hundreds of mostly invalid logins do not stall a producer', { timeout: 60_
   // All logins may have happened within one second. The count of omitted lines appears in the next second's first line.
   const logged = (): string[] => lines('"msg":"authentication failed for').filter((line) => !line.includes('"level":"debug"'));
   while (!logged().some((line) => line.includes('the-last-guess'))) await logIn(broker.port, 'the-last-guess', 'wonder');
-  const refusals = logged();
-  assert.ok(refusals.length >= 20 && refusals.length < 360, `${refusals.length} lines about refused logins`);
-  assert.ok(refusals.some((line) => line.includes('"leftOut":')));
+  const rejections = logged();
+  assert.ok(rejections.length >= 20 && rejections.length < 360, `${rejections.length} lines about rejected logins`);
+  assert.ok(rejections.some((line) => line.includes('"leftOut":')));
 });

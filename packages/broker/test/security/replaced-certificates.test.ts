@@ -69,7 +69,12 @@ const rejections: readonly (readonly [what: string, before: string, after: strin
     textOf(brokers({ hosts: ['localhost'] })),
     /lacks IP Address:127\.0\.0\.1; set ssl\.allow\.san\.changes/,
   ],
-  ['is for somebody else', good, textOf(brokers({ commonName: 'admin' })), /is CN=admin, but that of the old one is CN=broker/],
+  [
+    'is for another principal',
+    good,
+    textOf(brokers({ commonName: 'admin' })),
+    /is CN=admin, but that of the old one is CN=broker/,
+  ],
   ['is for clients only', good, textOf(brokers({ usage: 'client' })), /extendedKeyUsage lacks serverAuth/],
   ['is one of two, and the other one is lost', good + textOf(certificateOf('b', ['b.example'])), good, /lacks DNS:b\.example/],
 ];
@@ -81,7 +86,7 @@ for (const [what, before, after, expected] of rejections) {
     install(after);
     assert.throws(() => contexts.refresh(Date.now()), expected);
     assert.equal(shown(), first);
-    assert.equal(contexts.refresh(Date.now()), false, 'it is told once');
+    assert.equal(contexts.refresh(Date.now()), false, 'it is reported once');
     install(`${before}\n`);
     assert.equal(contexts.refresh(Date.now()), true);
   });

@@ -25,7 +25,7 @@ interface Shown {
 const issuedBy = (signer: IssuedCertificate, commonName: string, dates = days(0, 10)): IssuedCertificate =>
   issueCertificate({ commonName, usage: 'authority', ...dates }, signer);
 const below = issuedBy(root, 'below');
-const stranger = issueCertificate({ commonName: 'below', usage: 'authority', ...days(0, 10) });
+const outsider = issueCertificate({ commonName: 'below', usage: 'authority', ...days(0, 10) });
 const expired = issuedBy(root, 'expired', days(-9, -2));
 const young = issuedBy(root, 'young', days(2, 9));
 const own = certificateOf('own', loopback, below);
@@ -53,7 +53,7 @@ const cases: readonly (readonly [string, trusted: string, Shown, isTaken: boolea
   ['the certificate itself', own.certificate, shown(own, below), true],
   ['the certificate itself, shown alone', own.certificate, shown(own), true],
   ['another certificate of its authority', certificateOf('other', loopback, below).certificate, shown(own, below), false],
-  ['an authority of the same name', stranger.certificate, shown(own, below), false],
+  ['an authority of the same name', outsider.certificate, shown(own, below), false],
   ['the root, with an authority missing between them', root.certificate, shown(own), false],
   ['an expired authority', expired.certificate, shown(certificateOf('own', loopback, expired)), false],
   ['an authority that is not valid yet', young.certificate, shown(certificateOf('own', loopback, young)), false],
@@ -130,6 +130,6 @@ for (const [what, trusted, chain, isAccepted] of cases) {
       [isAccepted, isAccepted, isAccepted],
       problems.join('; '),
     );
-    if (!isAccepted) assert.doesNotMatch(String(problems[0]), /[A-Z]{4,}_|UNSPECIFIED/, 'it is told in words');
+    if (!isAccepted) assert.doesNotMatch(String(problems[0]), /[A-Z]{4,}_|UNSPECIFIED/, 'the reason is in plain text');
   });
 }

@@ -96,7 +96,7 @@ test('the first request creates the share state topic', async () => {
   assert.deepEqual(await client.initialize('g', states), [ErrorCode.NONE, ErrorCode.NONE, ErrorCode.NONE]);
 });
 
-test('while no coordinator answers, only a sample of a bulk request is retried', async () => {
+test('while no coordinator responds, only a sample of a bulk request is retried', async () => {
   const many = Array.from({ length: 300 }, (_, partition) => ({ topicId, partition }));
   const { client, asked } = worldOf([ErrorCode.NETWORK_EXCEPTION, ErrorCode.NETWORK_EXCEPTION]);
   assert.deepEqual(new Set(await client.delete('g', many)), new Set([ErrorCode.NONE]));

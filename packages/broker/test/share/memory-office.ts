@@ -33,7 +33,7 @@ export class MemoryOffice {
   readonly settings = new Map<string, string>();
   maxMessageBytes = 1 << 20;
   /** Handles a share coordinator's reminder to a partition leader. */
-  onReminder: (request: ShareAcknowledgeRequest) => object = () => assert.fail('nobody is reminded');
+  onReminder: (request: ShareAcknowledgeRequest) => object = () => assert.fail('no leader is notified');
   #nextProducerId = 100;
 
   get office(): DeadLetterContext {

@@ -26,11 +26,11 @@ describe('ShareFetch', () => {
 
   it('does not let another user continue or close a session', async () => {
     const { broker, one } = await twoMembers();
-    const stranger = broker.member('one');
-    stranger.connection.owner = 'bob';
+    const outsider = broker.member('one');
+    outsider.connection.owner = 'bob';
     for (const shareSessionEpoch of [one.epoch, -1]) {
-      assert.equal((await stranger.sendFetch({ shareSessionEpoch })).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
-      assert.equal((await stranger.acknowledge([], shareSessionEpoch)).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
+      assert.equal((await outsider.sendFetch({ shareSessionEpoch })).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
+      assert.equal((await outsider.acknowledge([], shareSessionEpoch)).errorCode, ErrorCode.SHARE_SESSION_NOT_FOUND);
     }
     assert.deepEqual(await one.take({ maxRecords: 4 }), [[0, 3]]);
   });
@@ -38,9 +38,9 @@ describe('ShareFetch', () => {
   it('releases the acquired records when another user reuses a member id', async () => {
     const { broker, one, other } = await twoMembers();
     assert.deepEqual(await one.take(), [[0, 9]]);
-    const stranger = broker.member('one');
-    stranger.connection.owner = 'bob';
-    await stranger.sendFetch({ topics: [] });
+    const outsider = broker.member('one');
+    outsider.connection.owner = 'bob';
+    await outsider.sendFetch({ topics: [] });
     assert.deepEqual(await other.take(), [[0, 9]]);
   });
 

@@ -16,7 +16,7 @@ function drainError(situation: BalanceState, ids: readonly number[], minIsr = 1)
     if (error instanceof CommandError) return `${error.code}: ${error.message}; ${error.hint ?? ''}`;
     throw error;
   }
-  return 'nothing is refused';
+  return 'nothing is rejected';
 }
 
 test('a drain either moves every replica off the drained brokers or is rejected', () => {

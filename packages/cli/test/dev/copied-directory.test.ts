@@ -84,8 +84,8 @@ test('a copy of a running cluster starts on its own data once the original stops
   assert.match((await dev('kill', copy, '1')).stderr, /NOT_RUNNING/);
   assert.match((await dev('down', copy)).stderr, new RegExp(`a copy of ${original}, whose brokers are not affected`));
   const otherPorts = ['--port', otherKafka, '--grpc-port', otherGrpc, '--admin-port', otherAdmin] as string[];
-  const refused = await dev('up', copy, '--detach', ...otherPorts);
-  assert.match(refused.stderr, new RegExp(`SAME_CLUSTER: 127.0.0.1:${kafka} serves .* of which .* is a copy`));
+  const rejected = await dev('up', copy, '--detach', ...otherPorts);
+  assert.match(rejected.stderr, new RegExp(`SAME_CLUSTER: 127.0.0.1:${kafka} serves .* of which .* is a copy`));
 
   assert.match((await dev('down', original)).stderr, /^1 broker\(s\) stopped$/m);
   const copied = await dev('up', copy, '--detach', ...otherPorts);

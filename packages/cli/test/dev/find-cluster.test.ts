@@ -44,9 +44,9 @@ test('without a default cluster, commands use ./data and include it in their hin
 test('the default cluster takes precedence, and --clean requires --data-dir for any other', async (context) => {
   const { usual, ofStart, dev } = createDirectories(context);
   makeCluster(ofStart, 'of-start');
-  const refused = await dev('down', '--clean');
-  assert.match(refused.stderr, /NO_CLUSTER: .* but there is one in .*data\nhint: .*dev down --clean --data-dir data`/);
-  assert.equal(refused.code, 1);
+  const rejected = await dev('down', '--clean');
+  assert.match(rejected.stderr, /NO_CLUSTER: .* but there is one in .*data\nhint: .*dev down --clean --data-dir data`/);
+  assert.equal(rejected.code, 1);
   assert.ok(existsSync(join(ofStart, 'dev.json')));
   makeCluster(usual, 'usual');
   assert.match((await dev('status', '-o', 'json')).stdout, /"clusterId": "usual"/);

@@ -26,15 +26,15 @@ function surroundings(typed: PassThrough, given: Surroundings): { context: Conte
 const question = { warning: 'topic "t" holds 3 records', answer: 't', withoutTerminal: 'refuse' } as const;
 
 test('on a terminal only the expected text confirms; other text, end of input and Ctrl-C cancel', async () => {
-  const answered = async (text: string): Promise<void> => {
+  const responded = async (text: string): Promise<void> => {
     const typed = new PassThrough();
     const asking = confirm(surroundings(typed, { isTerminal: true }).context, question);
     typed.end(text);
     return asking;
   };
-  await answered(' t \n');
-  await assert.rejects(answered('yes\n'), (error) => error instanceof CommandError && error.exitCode === 1);
-  await assert.rejects(answered(''), (error) => error instanceof CommandError && error.exitCode === 130);
+  await responded(' t \n');
+  await assert.rejects(responded('yes\n'), (error) => error instanceof CommandError && error.exitCode === 1);
+  await assert.rejects(responded(''), (error) => error instanceof CommandError && error.exitCode === 130);
   const interrupted = surroundings(new PassThrough(), { isTerminal: true, signal: AbortSignal.abort() });
   await assert.rejects(confirm(interrupted.context, question), /nothing was changed/);
 });

@@ -51,7 +51,7 @@ function errorOf(work: () => unknown): string {
     if (error instanceof UsageError) return `USAGE: ${error.message}; ${error.hint ?? ''}`;
     throw error;
   }
-  return 'nothing is refused';
+  return 'nothing is rejected';
 }
 
 test('a single partition keeps the given broker order, and several partitions rotate it', () => {
@@ -80,7 +80,7 @@ test('--from replaces replicas in place, alternating between targets, and keeps 
 test('invalid reassignments are rejected with the value, the limit and a remedy', () => {
   const check = (word: string, to: readonly number[]): string =>
     errorOf(() => checkMoves(moveTo(select([parseSelection(word)], situation), to), situation, { mayReplace: false }));
-  assert.equal(check('orders', [4, 5]), 'nothing is refused');
+  assert.equal(check('orders', [4, 5]), 'nothing is rejected');
   assert.equal(
     check('orders:0', [9]),
     'BROKER_ID_NOT_REGISTERED: broker 9 is not registered; the brokers are 1, 2, 3, 4, 5, 6; see `jackdaw broker list`',

@@ -41,13 +41,13 @@ function commit(world: World, committedOffset: number): void {
 
 function fetched(world: World, shard: GroupShard, requireStable = true): readonly [errorCode: number, offset: number] {
   const topics = [{ name: 'orders', topicId: zeroUuid, partitionIndexes: [0] }];
-  const answers: (readonly [number, number])[] = [];
+  const responses: (readonly [number, number])[] = [];
   const group = { groupId: 'g', memberId: null, memberEpoch: -1, topics };
   shard.offsetFetch({ group, requireStable }, world.context('copier', 9), (response) => {
     const { errorCode = -1, committedOffset = -1 } = response.topics[0]?.partitions[0] ?? {};
-    answers.push([errorCode, committedOffset]);
+    responses.push([errorCode, committedOffset]);
   });
-  return answers[0] ?? [-1, -1];
+  return responses[0] ?? [-1, -1];
 }
 
 test('C12: a stable offset fetch fails while a transaction has a pending offset', () => {

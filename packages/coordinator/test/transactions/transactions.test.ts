@@ -26,21 +26,21 @@ test('the older protocol keeps the epoch when a transaction ends', () => {
   world.add('id', identity);
   assert.deepEqual(identityOf(world.end('id', identity, { isCommit: true })), identity);
   world.writeMarkers();
-  assert.equal(world.end('id', identity, { isCommit: true }).answer?.error, 'NONE');
-  assert.equal(world.end('id', identity, { isCommit: false }).answer?.error, 'INVALID_TXN_STATE');
+  assert.equal(world.end('id', identity, { isCommit: true }).response?.error, 'NONE');
+  assert.equal(world.end('id', identity, { isCommit: false }).response?.error, 'INVALID_TXN_STATE');
   assert.equal(identityOf(world.init('id')).producerEpoch, 1);
 });
 
 test('invalid requests get the same errors as in Kafka', () => {
   const world = new TransactionWorld();
   const identity = identityOf(world.init('id'));
-  assert.equal(world.end('id', identity, { isCommit: true }).answer?.error, 'INVALID_TXN_STATE', 'a commit without a begin');
-  assert.equal(world.end('unknown', identity, { isCommit: true }).answer?.error, 'INVALID_PRODUCER_ID_MAPPING');
+  assert.equal(world.end('id', identity, { isCommit: true }).response?.error, 'INVALID_TXN_STATE', 'a commit without a begin');
+  assert.equal(world.end('unknown', identity, { isCommit: true }).response?.error, 'INVALID_PRODUCER_ID_MAPPING');
   assert.equal(world.add('unknown', identity), 'INVALID_PRODUCER_ID_MAPPING');
   assert.equal(world.add('id', identity, { topic: 'gone' }), 'UNKNOWN_TOPIC_OR_PARTITION');
   assert.equal(world.add('id', identity, { isVerifyOnly: true }), 'TRANSACTION_ABORTABLE');
-  assert.equal(world.init('id', { timeoutMs: 900_001 }).answer?.error, 'INVALID_TRANSACTION_TIMEOUT');
-  assert.equal(world.init('id', { timeoutMs: 0 }).answer?.error, 'INVALID_TRANSACTION_TIMEOUT');
+  assert.equal(world.init('id', { timeoutMs: 900_001 }).response?.error, 'INVALID_TRANSACTION_TIMEOUT');
+  assert.equal(world.init('id', { timeoutMs: 0 }).response?.error, 'INVALID_TRANSACTION_TIMEOUT');
 });
 
 test('C3: a fenced producer can neither add partitions nor end a transaction', () => {
@@ -49,8 +49,8 @@ test('C3: a fenced producer can neither add partitions nor end a transaction', (
   const owner = identityOf(world.init('id'));
   assert.equal(world.add('id', zombie), 'PRODUCER_FENCED');
   assert.equal(world.add('id', owner), 'NONE');
-  assert.equal(world.end('id', zombie, { isCommit: true }).answer?.error, 'PRODUCER_FENCED');
-  assert.equal(world.init('id', { expected: zombie }).answer?.error, 'PRODUCER_FENCED', 'and may not abort the other one');
+  assert.equal(world.end('id', zombie, { isCommit: true }).response?.error, 'PRODUCER_FENCED');
+  assert.equal(world.init('id', { expected: zombie }).response?.error, 'PRODUCER_FENCED', 'and may not abort the other one');
   assert.equal(world.stateOf('id'), 'Ongoing');
 });
 
@@ -61,9 +61,9 @@ test('C6: a delayed request from the previous transaction does not affect the cu
   const second = identityOf(world.end('id', first, { isCommit: false }));
   world.writeMarkers();
   world.add('id', second);
-  assert.equal(world.end('id', first, { isCommit: true }).answer?.error, 'PRODUCER_FENCED');
+  assert.equal(world.end('id', first, { isCommit: true }).response?.error, 'PRODUCER_FENCED');
   assert.equal(world.add('id', first, { topic: 'other' }), 'PRODUCER_FENCED');
-  assert.equal(world.init('id', { expected: first }).answer?.error, 'PRODUCER_FENCED');
+  assert.equal(world.init('id', { expected: first }).response?.error, 'PRODUCER_FENCED');
   assert.equal(world.stateOf('id'), 'Ongoing');
   assert.equal(world.shard.describe('id', world.now).topics.length, 1);
 });
@@ -78,7 +78,7 @@ test('C10: after a failover at any step, the new coordinator completes the same 
     undecided.isCommitting = false;
     const ended = undecided.end('id', identity, { isCommit });
     undecided.failOver();
-    assert.equal(ended.answer?.error, 'NOT_COORDINATOR');
+    assert.equal(ended.response?.error, 'NOT_COORDINATOR');
     assert.equal(undecided.stateOf('id'), 'Ongoing');
     assert.equal(undecided.markers.length, 0);
 
@@ -131,7 +131,7 @@ test('C11: a timed-out transaction is aborted on time, even after a failover, an
     assert.equal(world.markers[0]?.producerEpoch, identity.producerEpoch + 1);
     world.writeMarkers();
     assert.equal(world.add('id', identity), 'PRODUCER_FENCED');
-    assert.equal(world.end('id', identity, { isCommit: true }).answer?.error, 'INVALID_TXN_STATE', 'it cannot commit any more');
+    assert.equal(world.end('id', identity, { isCommit: true }).response?.error, 'INVALID_TXN_STATE', 'it cannot commit any more');
     const recovered = identityOf(world.end('id', identity, { isCommit: false }));
     assert.equal(world.add('id', recovered), 'NONE', 'after an abort it goes on');
   }
@@ -159,7 +159,7 @@ test('C13: a retried EndTxn has the same outcome, and the opposite outcome is re
       if (step.startsWith('loaded')) world.failOver();
       if (step === 'completed') world.writeMarkers();
       assert.deepEqual(identityOf(world.end('id', identity, { isCommit })), next, step);
-      assert.equal(world.end('id', identity, { isCommit: !isCommit }).answer?.error, 'INVALID_TXN_STATE', step);
+      assert.equal(world.end('id', identity, { isCommit: !isCommit }).response?.error, 'INVALID_TXN_STATE', step);
     }
   }
 });
@@ -172,7 +172,7 @@ test('C14: the old epoch stays valid if the new one cannot be written', () => {
   for (const attempt of [() => world.init('id'), () => world.end('id', identity, { isCommit: true })]) {
     const call = attempt();
     world.reject();
-    assert.equal(call.answer?.error, 'COORDINATOR_NOT_AVAILABLE');
+    assert.equal(call.response?.error, 'COORDINATOR_NOT_AVAILABLE');
     assert.equal(world.stateOf('id'), 'Ongoing');
   }
   world.isCommitting = true;
@@ -185,8 +185,8 @@ test('C15: of several producers that initialize one id at once, exactly one surv
   world.isCommitting = false;
   const call = [1, 2, 3, 4].map(() => world.init('id'));
   assert.ok(
-    call.every(({ answer }) => answer === null),
-    'nobody is told before it is committed',
+    call.every(({ response }) => response === null),
+    'no response is sent before it is committed',
   );
   for (let i = 0; i < call.length; i++) world.commit();
   world.isCommitting = true;
@@ -199,7 +199,7 @@ test('C15: InitProducerId aborts an open transaction and returns an unused epoch
   const before = identityOf(world.init('id'));
   world.add('id', before);
   const after = world.init('id');
-  assert.equal(after.answer, null);
+  assert.equal(after.response, null);
   assert.equal(world.stateOf('id'), 'PrepareAbort');
   world.writeMarkers();
   assert.deepEqual(identityOf(after), { producerId: before.producerId, producerEpoch: 2 });
@@ -207,7 +207,7 @@ test('C15: InitProducerId aborts an open transaction and returns an unused epoch
   world.add('id', identityOf(after));
   const patient = world.init('id');
   world.pass(300);
-  assert.equal(patient.answer?.error, 'CONCURRENT_TRANSACTIONS');
+  assert.equal(patient.response?.error, 'CONCURRENT_TRANSACTIONS');
 });
 
 test('C4: a producer id with exhausted epochs is replaced, and a retry of the last request is recognized', () => {
@@ -234,18 +234,18 @@ test('a producer that starts its next transaction before the markers are written
     const next = identityOf(world.end('id', identity, { isCommit: true }));
     assert.equal(next.producerId !== identity.producerId, isReplaced);
     // The producer's batches are still in flight, so it will retry the commit after them.
-    assert.equal(world.end('id', next, { isCommit: true }).answer?.error, 'CONCURRENT_TRANSACTIONS');
+    assert.equal(world.end('id', next, { isCommit: true }).response?.error, 'CONCURRENT_TRANSACTIONS');
     const added = world.addLater('id', next);
-    assert.equal(added.answer, null);
+    assert.equal(added.response, null);
     world.writeMarkers();
-    assert.equal(added.answer, 'NONE');
+    assert.equal(added.response, 'NONE');
     const afterwards = identityOf(world.end('id', next, { isCommit: true }));
     const aborted = world.end('id', afterwards, { isCommit: false });
-    assert.equal(aborted.answer, null);
+    assert.equal(aborted.response, null);
     world.writeMarkers();
     // The markers are written once for the commit, and once for the empty abort.
     world.writeMarkers();
-    assert.equal(world.init('id', { expected: identityOf(aborted) }).answer?.error, 'NONE');
+    assert.equal(world.init('id', { expected: identityOf(aborted) }).response?.error, 'NONE');
   }
 });
 
@@ -256,8 +256,8 @@ test('KIP-360: a producer can recover with its current id and epoch, even if the
   assert.equal(next.producerEpoch, identity.producerEpoch + 1);
   assert.deepEqual(identityOf(world.init('id', { expected: identity })), next);
   world.init('id');
-  assert.equal(world.init('id', { expected: identity }).answer?.error, 'PRODUCER_FENCED');
-  assert.equal(world.init('id', { expected: next }).answer?.error, 'PRODUCER_FENCED');
+  assert.equal(world.init('id', { expected: identity }).response?.error, 'PRODUCER_FENCED');
+  assert.equal(world.init('id', { expected: next }).response?.error, 'PRODUCER_FENCED');
 });
 
 test('an idle transactional id expires, unless it has an open transaction', () => {

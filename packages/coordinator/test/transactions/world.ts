@@ -118,11 +118,11 @@ export class TransactionWorld {
   init(
     transactionalId: string,
     options: { timeoutMs?: number; expected?: ProducerIdentity } = {},
-  ): { answer: TestResponse | null } {
-    const call: { answer: TestResponse | null } = { answer: null };
+  ): { response: TestResponse | null } {
+    const call: { response: TestResponse | null } = { response: null };
     const { timeoutMs = 60_000, expected = null } = options;
     this.shard.initProducerId({ transactionalId, timeoutMs, expected }, this.now, ({ errorCode, producerId, producerEpoch }) => {
-      call.answer = errorCode === 0 ? { error: 'NONE', producerId, producerEpoch } : { error: errorName(errorCode) };
+      call.response = errorCode === 0 ? { error: 'NONE', producerId, producerEpoch } : { error: errorName(errorCode) };
     });
     return call;
   }
@@ -132,18 +132,18 @@ export class TransactionWorld {
     identity: ProducerIdentity,
     options: { topic?: string; isVerifyOnly?: boolean } = {},
   ): string | null {
-    return this.addLater(transactionalId, identity, options).answer;
+    return this.addLater(transactionalId, identity, options).response;
   }
 
   addLater(
     transactionalId: string,
     identity: ProducerIdentity,
     { topic = 't', isVerifyOnly = false }: { topic?: string; isVerifyOnly?: boolean } = {},
-  ): { readonly answer: string | null } {
-    const call: { answer: string | null } = { answer: null };
+  ): { readonly response: string | null } {
+    const call: { response: string | null } = { response: null };
     const partitions = [{ topic, partition: 0 }];
     this.shard.addPartitions({ transactionalId, ...identity, partitions, isVerifyOnly }, this.now, ([errorCode = -1]) => {
-      call.answer = errorName(errorCode);
+      call.response = errorName(errorCode);
     });
     return call;
   }
@@ -152,12 +152,12 @@ export class TransactionWorld {
     transactionalId: string,
     identity: ProducerIdentity,
     how: { isCommit: boolean; version?: number },
-  ): { answer: TestResponse | null } {
-    const call: { answer: TestResponse | null } = { answer: null };
+  ): { response: TestResponse | null } {
+    const call: { response: TestResponse | null } = { response: null };
     const { isCommit, version = this.transactionVersion } = how;
     this.shard.endTransaction({ transactionalId, ...identity, isCommit, version }, this.now, (ended) => {
       const { errorCode, producerId, producerEpoch } = ended;
-      call.answer = errorCode === 0 ? { error: 'NONE', producerId, producerEpoch } : { error: errorName(errorCode) };
+      call.response = errorCode === 0 ? { error: 'NONE', producerId, producerEpoch } : { error: errorName(errorCode) };
     });
     return call;
   }
@@ -168,7 +168,8 @@ export class TransactionWorld {
 }
 
 /** Returns the producer id and epoch from a response. Throws if it is an error. */
-export function identityOf({ answer }: { answer: TestResponse | null }): ProducerIdentity {
-  if (answer?.producerId === undefined || answer.producerEpoch === undefined) throw new Error(`no identity: ${answer?.error}`);
-  return { producerId: answer.producerId, producerEpoch: answer.producerEpoch };
+export function identityOf({ response }: { response: TestResponse | null }): ProducerIdentity {
+  if (response?.producerId === undefined || response.producerEpoch === undefined)
+    throw new Error(`no identity: ${response?.error}`);
+  return { producerId: response.producerId, producerEpoch: response.producerEpoch };
 }

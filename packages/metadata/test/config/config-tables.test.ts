@@ -196,8 +196,9 @@ test('the effective topic config has typed values', () => {
 
 test('the maximum message size is capped at what inter-broker links can carry', () => {
   const view = new ConfigView(new Map([['message.max.bytes', '300000000']]));
-  const wanted = new Map([['max.message.bytes', '200000000']]);
-  for (const overrides of [none, wanted]) assert.equal(effectiveTopicConfig(overrides, view).maxMessageBytes, largestBatchBytes);
+  const expected = new Map([['max.message.bytes', '200000000']]);
+  for (const overrides of [none, expected])
+    assert.equal(effectiveTopicConfig(overrides, view).maxMessageBytes, largestBatchBytes);
   assert.equal(effectiveTopicConfig(new Map([['max.message.bytes', '1000']]), view).maxMessageBytes, 1_000);
 });
 

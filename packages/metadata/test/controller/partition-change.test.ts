@@ -30,9 +30,9 @@ function registration(fields: Partial<PartitionRegistration> = {}): PartitionReg
 /** Returns the registration after the change, or null. By default all brokers are alive, min ISR is 2 and ELR is enabled. */
 function changed(
   before: PartitionRegistration,
-  wanted: Partial<PartitionChangeInput> & { alive?: readonly number[] } = {},
+  expected: Partial<PartitionChangeInput> & { alive?: readonly number[] } = {},
 ): (PartitionRegistration & { unclean: boolean }) | null {
-  const { alive = [1, 2, 3, 4], ...input } = wanted;
+  const { alive = [1, 2, 3, 4], ...input } = expected;
   const change = buildPartitionChange({
     topicId,
     partitionId: 0,

@@ -126,7 +126,7 @@ function expectInvariants(image: MetadataImage): void {
     for (const registration of topic.partitions.values()) {
       const { replicas, isr, elr, leader, lastKnownElr, directories, addingReplicas, removingReplicas } = registration;
       for (const id of [...addingReplicas, ...removingReplicas]) assert.ok(replicas.includes(id));
-      assert.ok(removingReplicas.length < replicas.length, 'a move leaves somebody');
+      assert.ok(removingReplicas.length < replicas.length, 'a reassignment keeps a replica');
       assert.equal(new Set([...isr, ...elr]).size, isr.length + elr.length);
       for (const id of [...isr, ...elr]) assert.ok(replicas.includes(id));
       assert.ok(leader === -1 || isr.includes(leader));

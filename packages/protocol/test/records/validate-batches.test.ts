@@ -331,7 +331,7 @@ function setProducer(bytes: Uint8Array, producer: { id?: number; epoch: number; 
 }
 
 function expectValid(result: ValidBatches | RejectedBatches): ValidBatches {
-  if (result.error !== null) assert.fail(`refused with ${result.error}: ${result.message}`);
+  if (result.error !== null) assert.fail(`rejected with ${result.error}: ${result.message}`);
   return result;
 }
 

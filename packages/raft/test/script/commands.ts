@@ -169,8 +169,8 @@ function status(environment: Environment, command: Command): void {
     const leader = now.leaderId === null ? `no leader (${now.noLeaderReason})` : `leader ${now.leaderId}`;
     const range = `log=${now.firstIndex}..${now.lastIndex} commit=${now.commitIndex} applied=${now.appliedIndex}`;
     const voters = now.voters.map((voter) => {
-      const stranger = voter.mismatchedDirectoryId === null ? '' : `(heard ${voter.mismatchedDirectoryId})`;
-      return `${voter.id}=${voter.directoryId ?? '?'}${stranger}`;
+      const outsider = voter.mismatchedDirectoryId === null ? '' : `(heard ${voter.mismatchedDirectoryId})`;
+      return `${voter.id}=${voter.directoryId ?? '?'}${outsider}`;
     });
     environment.print(`${id} ${now.role} t${now.term} ${leader} ${range} voters ${voters.join(' ')}`);
   }

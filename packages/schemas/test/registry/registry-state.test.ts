@@ -159,10 +159,10 @@ test('after random operations, replaying the compacted topic gives the same stat
         operation();
       } catch (error) {
         errorCodesSeen.add((error as { readonly code: number }).code);
-        assert.deepEqual([changes(), JSON.stringify(snapshotOf(ledger.state))], before, 'a refusal changes nothing');
+        assert.deepEqual([changes(), JSON.stringify(snapshotOf(ledger.state))], before, 'a rejection changes nothing');
       }
       assert.deepEqual(snapshotOf(ledger.compacted()), snapshotOf(ledger.state), `seed ${seed}, step ${step}`);
     }
-    assert.ok(!errorCodesSeen.has(undefined as never), `seed ${seed}: a refusal without a code`);
+    assert.ok(!errorCodesSeen.has(undefined as never), `seed ${seed}: a rejection without a code`);
   }
 });

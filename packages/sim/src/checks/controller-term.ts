@@ -25,6 +25,6 @@ export const controllerTerm: Family = {
     // The cluster's first proposal is made as soon as there is a leader, even during a transfer.
     if (role === 'leader' && (transferringTo === null || services.image().clusterId === null)) return;
     const state = role === 'leader' ? `it hands the quorum over to ${transferringTo}` : `it is ${role}`;
-    fail('DecisionsAreTaken', `${label}: a decision of its controller was refused in term ${term}, in which ${state}`);
+    fail('DecisionsAreTaken', `${label}: a decision of its controller was rejected in term ${term}, in which ${state}`);
   },
 };

@@ -134,7 +134,7 @@ class Admin {
       const [created] = await createTopics(cluster, [{ name, partitions, replicationFactor }], {
         timeoutMs: withRetries.requestTimeoutMs,
       });
-      if (created === undefined) throw new RangeError(`the answer leaves out ${name}`);
+      if (created === undefined) throw new RangeError(`the response leaves out ${name}`);
       return { name, error: created.error, value: created.topicId };
     }).catch((error: unknown) => {
       this.#recordValue(`partitions of ${name}`, String(partitions), 'invoke');
@@ -200,6 +200,6 @@ type ChangeOutcome = Outcome & { readonly value?: string };
 
 async function first(name: string, outcomes: Promise<readonly Outcome[]>): Promise<Outcome> {
   const [outcome] = await outcomes;
-  if (outcome === undefined) throw new RangeError(`the answer leaves out ${name}`);
+  if (outcome === undefined) throw new RangeError(`the response leaves out ${name}`);
   return outcome;
 }

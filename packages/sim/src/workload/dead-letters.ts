@@ -55,7 +55,7 @@ function problemOf(
   context: WorkloadContext,
   { record, count, book }: { readonly record: string; readonly count: number; readonly book: ShareBook },
 ): string | null {
-  if (!book.mayHaveDeadLetter(record)) return `${record} has a dead letter, and nobody has given it up`;
+  if (!book.mayHaveDeadLetter(record)) return `${record} has a dead letter, but it was never rejected or archived`;
   const about = context.partitions.find(({ key }) => record.startsWith(`${key} `));
   const epoch = about === undefined ? -1 : (leadershipOf(context.cluster, about.topic, about.partition)?.epoch ?? -1);
   return count > 1 && epoch === 0 ? `${record} has ${count} dead letters, and always the same leader` : null;

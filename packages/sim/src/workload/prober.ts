@@ -62,7 +62,7 @@ async function epochEnds({ cluster, about }: ProbeTarget, queriesOf: (known: num
   const partitions = queriesOf(known).map((target) => ({ partition, ...target }));
   const body = await cluster.callNode(leader, offsetForLeaderEpoch, { topics: [{ topic, partitions }] });
   const results = body.topics.flatMap((one) => one.partitions);
-  if (results.length !== partitions.length) throw new RangeError(`the answer about ${key} has ${results.length} partitions`);
+  if (results.length !== partitions.length) throw new RangeError(`the response about ${key} has ${results.length} partitions`);
   if (results.some(({ errorCode }) => errorCode !== 0)) cluster.forgetTopic(topic);
   return { known, answers: results };
 }

@@ -140,7 +140,7 @@ class Repeater {
       const leader = await cluster.leaderOf(topic, index);
       const body = await cluster.callNode(leader, apis.produce, draft, { maxVersion });
       const response = body.responses[0]?.partitionResponses[0];
-      if (response === undefined) throw new RangeError(`the answer about ${topic} has no partition`);
+      if (response === undefined) throw new RangeError(`the response about ${topic} has no partition`);
       if (response.errorCode !== 0) cluster.forgetTopic(topic);
       return { errorCode: response.errorCode, baseOffset: response.baseOffset };
     } catch (error) {
@@ -153,7 +153,7 @@ class Repeater {
 
   #expectExplained(errorCode: number, what: string): void {
     if (errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
-      this.#reportUnexpected(`${what} was refused: ${new KafkaError(errorCode).message}`);
+      this.#reportUnexpected(`${what} was rejected: ${new KafkaError(errorCode).message}`);
     }
   }
 

@@ -291,7 +291,7 @@ export class ShareWorker {
     const { about, errorCode, acknowledgements, isSafe } = options;
     const acknowledged = offsetsOf(acknowledgements, about);
     if (isSafe && errorCode === ErrorCode.INVALID_RECORD_STATE) {
-      const error = `${about.key}: ${acknowledged.map(({ offset }) => offset).join()} are refused, which it has`;
+      const error = `${about.key}: ${acknowledged.map(({ offset }) => offset).join()} are rejected, which it has`;
       this.#context.recorder.add({ op: 'unexpected', process: session.worker, error });
     }
     if (errorCode !== ErrorCode.NONE) return;

@@ -120,7 +120,7 @@ class Tenant {
       const draft = { acks: -1, timeoutMs: withRetries.requestTimeoutMs, topicData };
       const body = await cluster.callNode(await cluster.leaderOf(topic, partition), apis.produce, draft);
       const response = body.responses[0]?.partitionResponses[0];
-      if (response === undefined) throw new RangeError(`the answer about ${key} has no partition`);
+      if (response === undefined) throw new RangeError(`the response about ${key} has no partition`);
       if (response.errorCode !== 0) throw new KafkaError(response.errorCode);
       values.forEach((value, i) => recorder.add({ op: 'send', type: 'ok', value, offset: response.baseOffset + i }));
     } catch (error) {

@@ -277,7 +277,7 @@ export class Wires {
     if (this.loop.nowMs >= untilMs) {
       this.#ends.delete(end);
       end.isEnded = true;
-      options.onFailed('no answer', false);
+      options.onFailed('no response', false);
       return;
     }
     if (this.#poweredOff.has(host) || this.network.isSilent(process.host, host)) {

@@ -218,8 +218,8 @@ test('A21: a send that starts after another was acknowledged must not get a lowe
 
 test('reading a value that was never sent is a phantom read, and reading a rejected one is an aborted read', () => {
   assert.deepEqual(kindsOf([poll('r', [[0, 'x-0']])]), ['phantom-read']);
-  const refused = [invoke('p', 'p-0'), { op: 'send', type: 'fail', value: 'p-0', error: 'too large' } as const];
-  assert.deepEqual(kindsOf([...refused, poll('r', [[0, 'p-0']])]), ['aborted-read']);
+  const rejected = [invoke('p', 'p-0'), { op: 'send', type: 'fail', value: 'p-0', error: 'too large' } as const];
+  assert.deepEqual(kindsOf([...rejected, poll('r', [[0, 'p-0']])]), ['aborted-read']);
 });
 
 test('A20: a consumer that skips, rewinds or repeats a record is detected, within a poll and across polls', () => {

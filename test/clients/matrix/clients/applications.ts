@@ -4,12 +4,12 @@ import type { Client, Command } from '../client.ts';
 import { javaDriver, javaRuntime, mavenLibraries } from './java.ts';
 
 /** A long timeout, because these drivers start one or more JVMs before their first feature completes. */
-const patienceMs = 240_000;
+const timeoutMs = 240_000;
 
 export const streams: Client = {
   name: 'streams',
   title: 'Kafka Streams',
-  silenceTimeoutMs: patienceMs,
+  silenceTimeoutMs: timeoutMs,
   features: [
     { name: 'count', title: 'word count', meaning: 'counts words at least once, in a store with a changelog' },
     { name: 'restart', title: 'restart', meaning: 'continues with its counts after a restart without its local files' },
@@ -29,7 +29,7 @@ export const connect: Client = {
   name: 'connect',
   title: 'Kafka Connect',
   // The exactly-once source test starts a worker three times.
-  silenceTimeoutMs: 2 * patienceMs,
+  silenceTimeoutMs: 2 * timeoutMs,
   features: [
     { name: 'source', title: 'file source', meaning: 'a distributed worker starts, and a file source is created over REST' },
     { name: 'sink', title: 'file sink', meaning: 'a file sink writes the lines' },
@@ -54,7 +54,7 @@ export const connect: Client = {
 export const mirrorMaker: Client = {
   name: 'mirror-maker',
   title: 'MirrorMaker 2',
-  silenceTimeoutMs: patienceMs,
+  silenceTimeoutMs: timeoutMs,
   features: [
     { name: 'mirror', title: 'records', meaning: 'a topic is copied to a second cluster' },
     { name: 'group-offsets', title: 'offsets of groups', meaning: 'what a group committed is committed there as well' },
@@ -70,7 +70,7 @@ export const mirrorMaker: Client = {
 export const spring: Client = {
   name: 'spring',
   title: 'Spring Kafka',
-  silenceTimeoutMs: patienceMs,
+  silenceTimeoutMs: timeoutMs,
   features: [
     {
       name: 'listener',
@@ -99,7 +99,7 @@ const opened = ['lang', 'lang.invoke', 'lang.reflect', 'io', 'net', 'nio', 'util
 export const spark: Client = {
   name: 'spark',
   title: 'Spark Structured Streaming',
-  silenceTimeoutMs: patienceMs,
+  silenceTimeoutMs: timeoutMs,
   features: [
     { name: 'copy', title: 'stream', meaning: 'a query copies one topic into another' },
     { name: 'restart', title: 'restart', meaning: 'continues from its checkpoint' },
@@ -125,7 +125,7 @@ const flinkConnectors = new Map([
 export const flink: Client = {
   name: 'flink',
   title: 'Flink: KafkaSource and KafkaSink',
-  silenceTimeoutMs: patienceMs,
+  silenceTimeoutMs: timeoutMs,
   features: [
     { name: 'copy', title: 'job', meaning: 'a job copies one topic into another, at least once' },
     { name: 'restart', title: 'restart', meaning: 'a new job continues from the offsets committed by checkpoints' },

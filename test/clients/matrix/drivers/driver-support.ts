@@ -49,10 +49,10 @@ async function outcomeOf(run: () => Promise<void>): Promise<Outcome> {
   }
 }
 
-export async function until(what: string, isDone: () => boolean | Promise<boolean>, patienceMs = 30_000): Promise<void> {
-  const deadline = Date.now() + patienceMs;
+export async function until(what: string, isDone: () => boolean | Promise<boolean>, timeoutMs = 30_000): Promise<void> {
+  const deadline = Date.now() + timeoutMs;
   while (!(await isDone())) {
-    if (Date.now() > deadline) throw new Error(`waited ${patienceMs / 1000} s for ${what}`);
+    if (Date.now() > deadline) throw new Error(`waited ${timeoutMs / 1000} s for ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 }

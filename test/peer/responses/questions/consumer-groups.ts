@@ -163,8 +163,8 @@ const classicJoin = (protocolType: string, protocols: readonly { name: string; m
   protocolType,
   protocols: [...protocols],
 });
-const nobody = { groupId: 'sharing', generationId: 3, memberId: 'nobody' };
-const consumerNamed = { ...nobody, protocolType: 'consumer', protocolName: 'range', assignments: [] };
+const unknownMember = { groupId: 'sharing', generationId: 3, memberId: 'nobody' };
+const consumerNamed = { ...unknownMember, protocolType: 'consumer', protocolName: 'range', assignments: [] };
 
 /** Classic protocol requests sent to a KIP-848 group. */
 const classicQuestions = [
@@ -193,9 +193,13 @@ const classicQuestions = [
   ),
   question(joinGroupRequest, ['a new group, without protocols', classicJoin('consumer', [])], atCoordinator),
   question(syncGroupRequest, ['a new group', consumerNamed], atCoordinator),
-  question(heartbeatRequest, ['a new group', nobody], atCoordinator),
-  question(heartbeatRequest, ['a new group, by a member of the new protocol', { ...nobody, memberId: 'two' }], atCoordinator),
-  question(leaveGroupRequest, ['a new group', { ...nobody, members: [{ memberId: 'nobody' }] }], atCoordinator),
+  question(heartbeatRequest, ['a new group', unknownMember], atCoordinator),
+  question(
+    heartbeatRequest,
+    ['a new group, by a member of the new protocol', { ...unknownMember, memberId: 'two' }],
+    atCoordinator,
+  ),
+  question(leaveGroupRequest, ['a new group', { ...unknownMember, members: [{ memberId: 'nobody' }] }], atCoordinator),
   question(describeGroupsRequest, ['new groups', { groups: ['sharing', 'static', 'by pattern'] }], atCoordinator),
   question(deleteGroupsRequest, ['a new group with members', { groupsNames: ['sharing'] }], atCoordinator),
 ];

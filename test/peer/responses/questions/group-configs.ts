@@ -49,8 +49,8 @@ const tried: readonly Change[] = [
 ];
 
 const whenSet = (value: string): QuestionOptions => ({
-  until: (answer) => {
-    const [result] = (answer as Body<typeof describeConfigsResponse>).results;
+  until: (response) => {
+    const [result] = (response as Body<typeof describeConfigsResponse>).results;
     return result?.errorCode !== ErrorCode.NONE || result.configs[0]?.value === value;
   },
 });

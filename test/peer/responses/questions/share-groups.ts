@@ -35,7 +35,7 @@ function beat(label: string, fields: Partial<ShareGroupHeartbeatRequestDraft>, o
 
 const untilAssigned: QuestionOptions = {
   ...atCoordinator,
-  until: (answer) => ((answer as Body<typeof shareGroupHeartbeatResponse>).assignment?.topicPartitions.length ?? 0) > 0,
+  until: (response) => ((response as Body<typeof shareGroupHeartbeatResponse>).assignment?.topicPartitions.length ?? 0) > 0,
   // Kafka bumps the group epoch for each partition whose state it initializes.
   without: ['memberEpoch'],
 };
@@ -84,8 +84,8 @@ function places(
 const newest: QuestionOptions = { versions: [2, 99] };
 const untilAcquired: QuestionOptions = {
   ...newest,
-  until: (answer) => {
-    const { responses } = answer as Body<typeof shareFetchResponse>;
+  until: (response) => {
+    const { responses } = response as Body<typeof shareFetchResponse>;
     return responses.some(({ partitions }) => partitions.some(({ acquiredRecords }) => acquiredRecords.length > 0));
   },
 };
@@ -191,18 +191,18 @@ const recordQuestions = [
 ];
 
 type PartitionsByTopic = Readonly<Record<string, number[]>>;
-const topicsOf = (wanted: PartitionsByTopic): { topicName: string; partitions: number[] }[] =>
-  Object.entries(wanted).map(([topicName, partitions]) => ({ topicName, partitions }));
+const topicsOf = (expected: PartitionsByTopic): { topicName: string; partitions: number[] }[] =>
+  Object.entries(expected).map(([topicName, partitions]) => ({ topicName, partitions }));
 
-const offsetsOf = (label: string, groupId: string, wanted: PartitionsByTopic | null): Question => {
-  const topics = wanted === null ? null : topicsOf(wanted);
+const offsetsOf = (label: string, groupId: string, expected: PartitionsByTopic | null): Question => {
+  const topics = expected === null ? null : topicsOf(expected);
   return question(describeShareGroupOffsetsRequest, [label, { groups: [{ groupId, topics }] }], {
     ...atCoordinator,
     without: ['leaderEpoch'],
   });
 };
-const moved = (label: string, groupId: string, wanted: PartitionsByTopic): Question => {
-  const topics = topicsOf(wanted).map(({ topicName, partitions }) => {
+const moved = (label: string, groupId: string, expected: PartitionsByTopic): Question => {
+  const topics = topicsOf(expected).map(({ topicName, partitions }) => {
     return { topicName, partitions: partitions.map((partitionIndex) => ({ partitionIndex, startOffset: 1 })) };
   });
   return question(alterShareGroupOffsetsRequest, [label, { groupId, topics }], atCoordinator);

@@ -14,17 +14,17 @@ import { unknownId } from '../side.ts';
 
 const nothing = { groupId: 'queue', topics: [] };
 const partition = { partition: 0, startOffset: 0, stateEpoch: 0, leaderEpoch: 0, stateBatches: [] };
-const nobody = { groupId: '', topics: [{ topicId: unknownId, partitions: [partition] }] };
+const unknownMember = { groupId: '', topics: [{ topicId: unknownId, partitions: [partition] }] };
 
 export const shareStateQuestions: readonly Question[] = [
   question(initializeShareGroupStateRequest, ['of nothing', nothing]),
-  question(initializeShareGroupStateRequest, ['without a group', nobody]),
+  question(initializeShareGroupStateRequest, ['without a group', unknownMember]),
   question(readShareGroupStateRequest, ['of nothing', nothing]),
-  question(readShareGroupStateRequest, ['without a group', nobody]),
+  question(readShareGroupStateRequest, ['without a group', unknownMember]),
   question(writeShareGroupStateRequest, ['of nothing', nothing]),
-  question(writeShareGroupStateRequest, ['without a group', nobody]),
+  question(writeShareGroupStateRequest, ['without a group', unknownMember]),
   question(readShareGroupStateSummaryRequest, ['of nothing', nothing]),
-  question(readShareGroupStateSummaryRequest, ['without a group', nobody]),
+  question(readShareGroupStateSummaryRequest, ['without a group', unknownMember]),
   question(deleteShareGroupStateRequest, ['of nothing', nothing]),
-  question(deleteShareGroupStateRequest, ['without a group', nobody]),
+  question(deleteShareGroupStateRequest, ['without a group', unknownMember]),
 ];
