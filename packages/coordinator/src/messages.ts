@@ -13,7 +13,6 @@ import type {
   LeaveGroupResponse,
   ListGroupsResponse,
   OffsetCommitRequest,
-  OffsetCommitResponse,
   OffsetFetchRequest,
   OffsetFetchResponse,
   ShareGroupDescribeResponse,
@@ -52,7 +51,6 @@ export type JoinGroupResponseMember = JoinGroupResponse['members'][number];
 export type LeaveGroupMember = LeaveGroupRequest['members'][number];
 export type LeaveGroupMemberResponse = LeaveGroupResponse['members'][number];
 export type OffsetCommitRequestTopic = OffsetCommitRequest['topics'][number];
-export type OffsetCommitResponseTopic = OffsetCommitResponse['topics'][number];
 export type OffsetFetchRequestGroup = OffsetFetchRequest['groups'][number];
 export type OffsetFetchResponseGroup = OffsetFetchResponse['groups'][number];
 export type OffsetFetchResponseTopic = OffsetFetchResponseGroup['topics'][number];

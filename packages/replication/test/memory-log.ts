@@ -81,12 +81,6 @@ export class MemoryLog implements ReplicaLog {
     for (const { epoch, offset } of this.#records) this.assignEpochStartOffset(epoch, offset);
   }
 
-  /** Simulates corruption or a disk that ignores fsync: durable records from `offset` on are lost too. */
-  loseDurableFrom(offset: number): void {
-    this.durableOffset = Math.min(this.durableOffset, Math.max(offset, this.logStartOffset));
-    this.crash();
-  }
-
   /** Advances the log start offset, as retention or DeleteRecords does. */
   deleteBelow(offset: number): void {
     assert.ok(offset <= this.logEndOffset);

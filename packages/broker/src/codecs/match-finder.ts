@@ -5,9 +5,6 @@
  * does not need that, but loses almost nothing by it.
  */
 
-/** The maximum block size, chosen so that offsets fit in 16 bits. */
-export const maxSearchBytes = 65_536;
-
 const maxHashBits = 14;
 const minHashBits = 8;
 const minMatchBytes = 4;

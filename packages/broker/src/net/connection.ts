@@ -196,11 +196,6 @@ export class Connection {
     return this.#isReading && this.#frames.bufferedBytes > 0 && nowMs - this.#lastActivityMs >= stalledRequestMs;
   }
 
-  /** Whether the client has authenticated. Always true on listeners without SASL. */
-  get isAuthenticated(): boolean {
-    return this.#isAuthenticated;
-  }
-
   /** Called when the connection first authenticates successfully. */
   markAuthenticated(principal: Principal): void {
     this.principal = principal;

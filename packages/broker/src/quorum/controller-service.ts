@@ -137,11 +137,6 @@ export class ControllerService {
     await Promise.all(unconnected.map((id) => this.#checkBroker(id)));
   }
 
-  /** Executes an encoded request on this node. Rejects with {@link ControllerError}. */
-  async handleLocal(apiKey: number, apiVersion: number, payload: Uint8Array): Promise<Uint8Array> {
-    return await this.handleCall({ apiKey, apiVersion, payload, principal: '' });
-  }
-
   /** Executes an encoded request on behalf of the given principal. Rejects with {@link ControllerError}. */
   async handleCall({ apiKey, apiVersion, payload, principal }: ControllerCall): Promise<Uint8Array> {
     const schemas = controllerSchemas.get(apiKey);

@@ -54,16 +54,10 @@ export class MarkerSender {
   readonly #options: MarkerSenderOptions;
   readonly #destinations = new Map<NodeId, Destination>();
   #isClosed = false;
-  #openOrders = 0;
   #withoutLeader = 0;
 
   constructor(options: MarkerSenderOptions) {
     this.#options = options;
-  }
-
-  /** The number of transactions whose markers are not all written yet. */
-  get openOrders(): number {
-    return this.#openOrders;
   }
 
   /** The number of markers that are waiting for their partition to have a leader. */
@@ -72,7 +66,6 @@ export class MarkerSender {
   }
 
   send(order: MarkerRequest): void {
-    this.#openOrders++;
     const delivery: Delivery = { order, missing: order.partitions.length, isOver: false };
     // Start asynchronously, so that the calling coordinator is not re-entered.
     const begin = (): void => {
@@ -89,7 +82,6 @@ export class MarkerSender {
   #end(delivery: Delivery, isWritten: boolean): void {
     if (delivery.isOver) return;
     delivery.isOver = true;
-    this.#openOrders--;
     if (isWritten && !this.#isClosed) delivery.order.onWritten();
   }
 

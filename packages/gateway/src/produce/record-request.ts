@@ -4,7 +4,7 @@
 import type { Slices } from '@jackdaw/base';
 import type { RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import { JsonCursor, textIn } from '../json/json-cursor.ts';
+import { JsonCursor } from '../json/json-cursor.ts';
 import { sendCostOf } from './producers.ts';
 
 export interface RecordRequest {
@@ -76,10 +76,6 @@ export function wholeIn(value: Buffer, name: string): number {
   const number = Number(value.toString('latin1', 0, 20));
   if (value.length <= 16 && /^\d+$/.test(value.toString('latin1')) && Number.isSafeInteger(number)) return number;
   throw new RestError(restCodes.badRequest, `${name} is ${value.toString('utf8', 0, 40)}; it must be a non-negative integer`);
-}
-
-export function textOrNullIn(value: Buffer): string | null {
-  return value.toString('latin1') === 'null' ? null : textIn(value);
 }
 
 export function shownName(name: string): string {

@@ -29,7 +29,6 @@ export const listOffsetsRequest = message(
   },
 );
 export type ListOffsetsRequest = Body<typeof listOffsetsRequest>;
-export type ListOffsetsRequestDraft = Draft<typeof listOffsetsRequest>;
 
 export const listOffsetsResponse = message(
   { name: 'ListOffsetsResponse', key: 2, versions: [0, 11], flexibleFrom: 6 },

@@ -25,7 +25,6 @@ export const metadataRequest = message(
   },
 );
 export type MetadataRequest = Body<typeof metadataRequest>;
-export type MetadataRequestDraft = Draft<typeof metadataRequest>;
 
 export const metadataResponse = message(
   { name: 'MetadataResponse', key: 3, versions: [0, 13], flexibleFrom: 9 },

@@ -33,7 +33,6 @@ export const offsetCommitRequest = message(
   },
 );
 export type OffsetCommitRequest = Body<typeof offsetCommitRequest>;
-export type OffsetCommitRequestDraft = Draft<typeof offsetCommitRequest>;
 
 export const offsetCommitResponse = message(
   { name: 'OffsetCommitResponse', key: 8, versions: [0, 10], flexibleFrom: 8 },

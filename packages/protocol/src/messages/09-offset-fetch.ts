@@ -6,7 +6,7 @@
  * id. Kafka removed v0 in 4.0.
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import {
   array,
   between,
@@ -56,7 +56,6 @@ export const offsetFetchRequest = message(
   },
 );
 export type OffsetFetchRequest = Body<typeof offsetFetchRequest>;
-export type OffsetFetchRequestDraft = Draft<typeof offsetFetchRequest>;
 
 export const offsetFetchResponse = message(
   { name: 'OffsetFetchResponse', key: 9, versions: [0, 10], flexibleFrom: 6 },
@@ -97,6 +96,5 @@ export const offsetFetchResponse = message(
   },
 );
 export type OffsetFetchResponse = Body<typeof offsetFetchResponse>;
-export type OffsetFetchResponseDraft = Draft<typeof offsetFetchResponse>;
 
 export const offsetFetchApi = api({ name: 'OffsetFetch', key: 9 }, [offsetFetchRequest, offsetFetchResponse]);

@@ -18,7 +18,6 @@ export const findCoordinatorRequest = message(
   },
 );
 export type FindCoordinatorRequest = Body<typeof findCoordinatorRequest>;
-export type FindCoordinatorRequestDraft = Draft<typeof findCoordinatorRequest>;
 
 export const findCoordinatorResponse = message(
   { name: 'FindCoordinatorResponse', key: 10, versions: [0, 6], flexibleFrom: 3 },

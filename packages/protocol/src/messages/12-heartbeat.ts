@@ -18,7 +18,6 @@ export const heartbeatRequest = message(
   },
 );
 export type HeartbeatRequest = Body<typeof heartbeatRequest>;
-export type HeartbeatRequestDraft = Draft<typeof heartbeatRequest>;
 
 export const heartbeatResponse = message(
   { name: 'HeartbeatResponse', key: 12, versions: [0, 4], flexibleFrom: 4 },

@@ -23,7 +23,6 @@ export const leaveGroupRequest = message(
   },
 );
 export type LeaveGroupRequest = Body<typeof leaveGroupRequest>;
-export type LeaveGroupRequestDraft = Draft<typeof leaveGroupRequest>;
 
 export const leaveGroupResponse = message(
   { name: 'LeaveGroupResponse', key: 13, versions: [0, 5], flexibleFrom: 4 },

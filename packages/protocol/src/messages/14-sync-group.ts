@@ -24,7 +24,6 @@ export const syncGroupRequest = message(
   },
 );
 export type SyncGroupRequest = Body<typeof syncGroupRequest>;
-export type SyncGroupRequestDraft = Draft<typeof syncGroupRequest>;
 
 export const syncGroupResponse = message(
   { name: 'SyncGroupResponse', key: 14, versions: [0, 5], flexibleFrom: 4 },

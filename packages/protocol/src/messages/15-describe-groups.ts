@@ -16,7 +16,6 @@ export const describeGroupsRequest = message(
   },
 );
 export type DescribeGroupsRequest = Body<typeof describeGroupsRequest>;
-export type DescribeGroupsRequestDraft = Draft<typeof describeGroupsRequest>;
 
 export const describeGroupsResponse = message(
   { name: 'DescribeGroupsResponse', key: 15, versions: [0, 6], flexibleFrom: 5 },

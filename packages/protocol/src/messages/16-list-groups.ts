@@ -15,7 +15,6 @@ export const listGroupsRequest = message(
   },
 );
 export type ListGroupsRequest = Body<typeof listGroupsRequest>;
-export type ListGroupsRequestDraft = Draft<typeof listGroupsRequest>;
 
 export const listGroupsResponse = message(
   { name: 'ListGroupsResponse', key: 16, versions: [0, 5], flexibleFrom: 3 },

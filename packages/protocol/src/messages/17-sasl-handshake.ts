@@ -15,7 +15,6 @@ export const saslHandshakeRequest = message(
   },
 );
 export type SaslHandshakeRequest = Body<typeof saslHandshakeRequest>;
-export type SaslHandshakeRequestDraft = Draft<typeof saslHandshakeRequest>;
 
 export const saslHandshakeResponse = message(
   { name: 'SaslHandshakeResponse', key: 17, versions: [0, 1], flexibleFrom: null },

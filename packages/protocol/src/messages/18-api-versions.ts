@@ -20,7 +20,6 @@ export const apiVersionsRequest = message(
   },
 );
 export type ApiVersionsRequest = Body<typeof apiVersionsRequest>;
-export type ApiVersionsRequestDraft = Draft<typeof apiVersionsRequest>;
 
 export const apiVersionsResponse = message(
   { name: 'ApiVersionsResponse', key: 18, versions: [0, 5], flexibleFrom: 3 },

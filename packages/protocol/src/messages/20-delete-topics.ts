@@ -22,7 +22,6 @@ export const deleteTopicsRequest = message(
   },
 );
 export type DeleteTopicsRequest = Body<typeof deleteTopicsRequest>;
-export type DeleteTopicsRequestDraft = Draft<typeof deleteTopicsRequest>;
 
 export const deleteTopicsResponse = message(
   { name: 'DeleteTopicsResponse', key: 20, versions: [1, 6], flexibleFrom: 4 },

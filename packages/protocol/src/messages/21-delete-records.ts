@@ -21,7 +21,6 @@ export const deleteRecordsRequest = message(
   },
 );
 export type DeleteRecordsRequest = Body<typeof deleteRecordsRequest>;
-export type DeleteRecordsRequestDraft = Draft<typeof deleteRecordsRequest>;
 
 export const deleteRecordsResponse = message(
   { name: 'DeleteRecordsResponse', key: 21, versions: [0, 2], flexibleFrom: 2 },

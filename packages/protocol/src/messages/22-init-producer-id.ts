@@ -20,7 +20,6 @@ export const initProducerIdRequest = message(
   },
 );
 export type InitProducerIdRequest = Body<typeof initProducerIdRequest>;
-export type InitProducerIdRequestDraft = Draft<typeof initProducerIdRequest>;
 
 export const initProducerIdResponse = message(
   { name: 'InitProducerIdResponse', key: 22, versions: [0, 6], flexibleFrom: 2 },

@@ -23,7 +23,6 @@ export const offsetForLeaderEpochRequest = message(
   },
 );
 export type OffsetForLeaderEpochRequest = Body<typeof offsetForLeaderEpochRequest>;
-export type OffsetForLeaderEpochRequestDraft = Draft<typeof offsetForLeaderEpochRequest>;
 
 export const offsetForLeaderEpochResponse = message(
   { name: 'OffsetForLeaderEpochResponse', key: 23, versions: [2, 4], flexibleFrom: 4 },

@@ -17,7 +17,6 @@ export const addOffsetsToTxnRequest = message(
   },
 );
 export type AddOffsetsToTxnRequest = Body<typeof addOffsetsToTxnRequest>;
-export type AddOffsetsToTxnRequestDraft = Draft<typeof addOffsetsToTxnRequest>;
 
 export const addOffsetsToTxnResponse = message(
   { name: 'AddOffsetsToTxnResponse', key: 25, versions: [0, 4], flexibleFrom: 3 },

@@ -19,7 +19,6 @@ export const endTxnRequest = message(
   },
 );
 export type EndTxnRequest = Body<typeof endTxnRequest>;
-export type EndTxnRequestDraft = Draft<typeof endTxnRequest>;
 
 export const endTxnResponse = message(
   { name: 'EndTxnResponse', key: 26, versions: [0, 5], flexibleFrom: 3 },

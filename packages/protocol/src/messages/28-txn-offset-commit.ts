@@ -31,7 +31,6 @@ export const txnOffsetCommitRequest = message(
   },
 );
 export type TxnOffsetCommitRequest = Body<typeof txnOffsetCommitRequest>;
-export type TxnOffsetCommitRequestDraft = Draft<typeof txnOffsetCommitRequest>;
 
 export const txnOffsetCommitResponse = message(
   { name: 'TxnOffsetCommitResponse', key: 28, versions: [0, 6], flexibleFrom: 3 },

@@ -22,7 +22,6 @@ export const describeAclsRequest = message(
   },
 );
 export type DescribeAclsRequest = Body<typeof describeAclsRequest>;
-export type DescribeAclsRequestDraft = Draft<typeof describeAclsRequest>;
 
 export const describeAclsResponse = message(
   { name: 'DescribeAclsResponse', key: 29, versions: [1, 3], flexibleFrom: 2 },

@@ -24,7 +24,6 @@ export const createAclsRequest = message(
   },
 );
 export type CreateAclsRequest = Body<typeof createAclsRequest>;
-export type CreateAclsRequestDraft = Draft<typeof createAclsRequest>;
 
 export const createAclsResponse = message(
   { name: 'CreateAclsResponse', key: 30, versions: [1, 3], flexibleFrom: 2 },

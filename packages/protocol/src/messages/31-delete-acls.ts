@@ -24,7 +24,6 @@ export const deleteAclsRequest = message(
   },
 );
 export type DeleteAclsRequest = Body<typeof deleteAclsRequest>;
-export type DeleteAclsRequestDraft = Draft<typeof deleteAclsRequest>;
 
 export const deleteAclsResponse = message(
   { name: 'DeleteAclsResponse', key: 31, versions: [1, 3], flexibleFrom: 2 },

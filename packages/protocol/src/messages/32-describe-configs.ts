@@ -20,7 +20,6 @@ export const describeConfigsRequest = message(
   },
 );
 export type DescribeConfigsRequest = Body<typeof describeConfigsRequest>;
-export type DescribeConfigsRequestDraft = Draft<typeof describeConfigsRequest>;
 
 export const describeConfigsResponse = message(
   { name: 'DescribeConfigsResponse', key: 32, versions: [1, 4], flexibleFrom: 4 },

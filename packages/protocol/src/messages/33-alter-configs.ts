@@ -22,7 +22,6 @@ export const alterConfigsRequest = message(
   },
 );
 export type AlterConfigsRequest = Body<typeof alterConfigsRequest>;
-export type AlterConfigsRequestDraft = Draft<typeof alterConfigsRequest>;
 
 export const alterConfigsResponse = message(
   { name: 'AlterConfigsResponse', key: 33, versions: [0, 2], flexibleFrom: 2 },

@@ -4,7 +4,7 @@
  * The broker responds immediately. DescribeLogDirs shows the progress.
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, message, string } from '../schema.ts';
 
 export const alterReplicaLogDirsRequest = message(
@@ -20,7 +20,6 @@ export const alterReplicaLogDirsRequest = message(
   },
 );
 export type AlterReplicaLogDirsRequest = Body<typeof alterReplicaLogDirsRequest>;
-export type AlterReplicaLogDirsRequestDraft = Draft<typeof alterReplicaLogDirsRequest>;
 
 export const alterReplicaLogDirsResponse = message(
   { name: 'AlterReplicaLogDirsResponse', key: 34, versions: [1, 2], flexibleFrom: 2 },
@@ -36,7 +35,6 @@ export const alterReplicaLogDirsResponse = message(
   },
 );
 export type AlterReplicaLogDirsResponse = Body<typeof alterReplicaLogDirsResponse>;
-export type AlterReplicaLogDirsResponseDraft = Draft<typeof alterReplicaLogDirsResponse>;
 
 export const alterReplicaLogDirsApi = api({ name: 'AlterReplicaLogDirs', key: 34 }, [
   alterReplicaLogDirsRequest,

@@ -37,7 +37,6 @@ export const describeLogDirsRequest = message(
   },
 );
 export type DescribeLogDirsRequest = Body<typeof describeLogDirsRequest>;
-export type DescribeLogDirsRequestDraft = Draft<typeof describeLogDirsRequest>;
 
 export const describeLogDirsResponse = message(
   { name: 'DescribeLogDirsResponse', key: 35, versions: [1, 5], flexibleFrom: 2 },

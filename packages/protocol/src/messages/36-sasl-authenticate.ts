@@ -14,7 +14,6 @@ export const saslAuthenticateRequest = message(
   },
 );
 export type SaslAuthenticateRequest = Body<typeof saslAuthenticateRequest>;
-export type SaslAuthenticateRequestDraft = Draft<typeof saslAuthenticateRequest>;
 
 export const saslAuthenticateResponse = message(
   { name: 'SaslAuthenticateResponse', key: 36, versions: [0, 2], flexibleFrom: 2 },

@@ -24,7 +24,6 @@ export const createPartitionsRequest = message(
   },
 );
 export type CreatePartitionsRequest = Body<typeof createPartitionsRequest>;
-export type CreatePartitionsRequestDraft = Draft<typeof createPartitionsRequest>;
 
 export const createPartitionsResponse = message(
   { name: 'CreatePartitionsResponse', key: 37, versions: [0, 3], flexibleFrom: 2 },

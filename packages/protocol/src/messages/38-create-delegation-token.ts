@@ -20,7 +20,6 @@ export const createDelegationTokenRequest = message(
   },
 );
 export type CreateDelegationTokenRequest = Body<typeof createDelegationTokenRequest>;
-export type CreateDelegationTokenRequestDraft = Draft<typeof createDelegationTokenRequest>;
 
 export const createDelegationTokenResponse = message(
   { name: 'CreateDelegationTokenResponse', key: 38, versions: [1, 3], flexibleFrom: 2 },

@@ -15,7 +15,6 @@ export const renewDelegationTokenRequest = message(
   },
 );
 export type RenewDelegationTokenRequest = Body<typeof renewDelegationTokenRequest>;
-export type RenewDelegationTokenRequestDraft = Draft<typeof renewDelegationTokenRequest>;
 
 export const renewDelegationTokenResponse = message(
   { name: 'RenewDelegationTokenResponse', key: 39, versions: [1, 2], flexibleFrom: 2 },

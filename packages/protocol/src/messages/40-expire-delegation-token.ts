@@ -15,7 +15,6 @@ export const expireDelegationTokenRequest = message(
   },
 );
 export type ExpireDelegationTokenRequest = Body<typeof expireDelegationTokenRequest>;
-export type ExpireDelegationTokenRequestDraft = Draft<typeof expireDelegationTokenRequest>;
 
 export const expireDelegationTokenResponse = message(
   { name: 'ExpireDelegationTokenResponse', key: 40, versions: [1, 2], flexibleFrom: 2 },

@@ -19,7 +19,6 @@ export const describeDelegationTokenRequest = message(
   },
 );
 export type DescribeDelegationTokenRequest = Body<typeof describeDelegationTokenRequest>;
-export type DescribeDelegationTokenRequestDraft = Draft<typeof describeDelegationTokenRequest>;
 
 export const describeDelegationTokenResponse = message(
   { name: 'DescribeDelegationTokenResponse', key: 41, versions: [1, 3], flexibleFrom: 2 },

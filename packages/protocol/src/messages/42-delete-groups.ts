@@ -14,7 +14,6 @@ export const deleteGroupsRequest = message(
   },
 );
 export type DeleteGroupsRequest = Body<typeof deleteGroupsRequest>;
-export type DeleteGroupsRequestDraft = Draft<typeof deleteGroupsRequest>;
 
 export const deleteGroupsResponse = message(
   { name: 'DeleteGroupsResponse', key: 42, versions: [0, 3], flexibleFrom: 2 },

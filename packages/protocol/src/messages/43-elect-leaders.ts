@@ -22,7 +22,6 @@ export const electLeadersRequest = message(
   },
 );
 export type ElectLeadersRequest = Body<typeof electLeadersRequest>;
-export type ElectLeadersRequestDraft = Draft<typeof electLeadersRequest>;
 
 export const electLeadersResponse = message(
   { name: 'ElectLeadersResponse', key: 43, versions: [0, 2], flexibleFrom: 2 },

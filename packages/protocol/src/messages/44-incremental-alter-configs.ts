@@ -24,7 +24,6 @@ export const incrementalAlterConfigsRequest = message(
   },
 );
 export type IncrementalAlterConfigsRequest = Body<typeof incrementalAlterConfigsRequest>;
-export type IncrementalAlterConfigsRequestDraft = Draft<typeof incrementalAlterConfigsRequest>;
 
 export const incrementalAlterConfigsResponse = message(
   { name: 'IncrementalAlterConfigsResponse', key: 44, versions: [0, 1], flexibleFrom: 1 },

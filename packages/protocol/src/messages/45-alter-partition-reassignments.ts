@@ -22,7 +22,6 @@ export const alterPartitionReassignmentsRequest = message(
   },
 );
 export type AlterPartitionReassignmentsRequest = Body<typeof alterPartitionReassignmentsRequest>;
-export type AlterPartitionReassignmentsRequestDraft = Draft<typeof alterPartitionReassignmentsRequest>;
 
 export const alterPartitionReassignmentsResponse = message(
   { name: 'AlterPartitionReassignmentsResponse', key: 45, versions: [0, 1], flexibleFrom: 0 },

@@ -5,7 +5,7 @@
  * reassignments.
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, boolean, float64, int16, int32, message, nullable, ownTag, string, tagged, withDefault } from '../schema.ts';
 
 export const listPartitionReassignmentsRequest = message(
@@ -25,7 +25,6 @@ export const listPartitionReassignmentsRequest = message(
   },
 );
 export type ListPartitionReassignmentsRequest = Body<typeof listPartitionReassignmentsRequest>;
-export type ListPartitionReassignmentsRequestDraft = Draft<typeof listPartitionReassignmentsRequest>;
 
 export const listPartitionReassignmentsResponse = message(
   { name: 'ListPartitionReassignmentsResponse', key: 46, versions: [0, 0], flexibleFrom: 0 },
@@ -50,7 +49,6 @@ export const listPartitionReassignmentsResponse = message(
   },
 );
 export type ListPartitionReassignmentsResponse = Body<typeof listPartitionReassignmentsResponse>;
-export type ListPartitionReassignmentsResponseDraft = Draft<typeof listPartitionReassignmentsResponse>;
 
 export const listPartitionReassignmentsApi = api({ name: 'ListPartitionReassignments', key: 46 }, [
   listPartitionReassignmentsRequest,

@@ -20,7 +20,6 @@ export const offsetDeleteRequest = message(
   },
 );
 export type OffsetDeleteRequest = Body<typeof offsetDeleteRequest>;
-export type OffsetDeleteRequestDraft = Draft<typeof offsetDeleteRequest>;
 
 export const offsetDeleteResponse = message(
   { name: 'OffsetDeleteResponse', key: 47, versions: [0, 0], flexibleFrom: null },

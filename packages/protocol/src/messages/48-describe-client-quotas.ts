@@ -4,7 +4,7 @@
  * Each filter component matches an exact name (0), the default entity (1), or any name (2).
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, boolean, float64, int16, int32, int8, message, nullable, string } from '../schema.ts';
 
 export const describeClientQuotasRequest = message(
@@ -19,7 +19,6 @@ export const describeClientQuotasRequest = message(
   },
 );
 export type DescribeClientQuotasRequest = Body<typeof describeClientQuotasRequest>;
-export type DescribeClientQuotasRequestDraft = Draft<typeof describeClientQuotasRequest>;
 
 export const describeClientQuotasResponse = message(
   { name: 'DescribeClientQuotasResponse', key: 48, versions: [0, 1], flexibleFrom: 1 },
@@ -42,7 +41,6 @@ export const describeClientQuotasResponse = message(
   },
 );
 export type DescribeClientQuotasResponse = Body<typeof describeClientQuotasResponse>;
-export type DescribeClientQuotasResponseDraft = Draft<typeof describeClientQuotasResponse>;
 
 export const describeClientQuotasApi = api({ name: 'DescribeClientQuotas', key: 48 }, [
   describeClientQuotasRequest,

@@ -25,7 +25,6 @@ export const alterClientQuotasRequest = message(
   },
 );
 export type AlterClientQuotasRequest = Body<typeof alterClientQuotasRequest>;
-export type AlterClientQuotasRequestDraft = Draft<typeof alterClientQuotasRequest>;
 
 export const alterClientQuotasResponse = message(
   { name: 'AlterClientQuotasResponse', key: 49, versions: [0, 1], flexibleFrom: 1 },

@@ -18,7 +18,6 @@ export const describeUserScramCredentialsRequest = message(
   },
 );
 export type DescribeUserScramCredentialsRequest = Body<typeof describeUserScramCredentialsRequest>;
-export type DescribeUserScramCredentialsRequestDraft = Draft<typeof describeUserScramCredentialsRequest>;
 
 export const describeUserScramCredentialsResponse = message(
   { name: 'DescribeUserScramCredentialsResponse', key: 50, versions: [0, 0], flexibleFrom: 0 },

@@ -24,7 +24,6 @@ export const alterUserScramCredentialsRequest = message(
   },
 );
 export type AlterUserScramCredentialsRequest = Body<typeof alterUserScramCredentialsRequest>;
-export type AlterUserScramCredentialsRequestDraft = Draft<typeof alterUserScramCredentialsRequest>;
 
 export const alterUserScramCredentialsResponse = message(
   { name: 'AlterUserScramCredentialsResponse', key: 51, versions: [0, 0], flexibleFrom: 0 },

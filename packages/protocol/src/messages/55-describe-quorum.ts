@@ -20,7 +20,6 @@ export const describeQuorumRequest = message(
   },
 );
 export type DescribeQuorumRequest = Body<typeof describeQuorumRequest>;
-export type DescribeQuorumRequestDraft = Draft<typeof describeQuorumRequest>;
 
 const replicaState = {
   replicaId: int32,

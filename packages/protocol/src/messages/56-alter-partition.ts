@@ -33,7 +33,6 @@ export const alterPartitionRequest = message(
   },
 );
 export type AlterPartitionRequest = Body<typeof alterPartitionRequest>;
-export type AlterPartitionRequestDraft = Draft<typeof alterPartitionRequest>;
 
 export const alterPartitionResponse = message(
   { name: 'AlterPartitionResponse', key: 56, versions: [2, 3], flexibleFrom: 2 },

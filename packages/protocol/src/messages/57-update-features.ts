@@ -23,7 +23,6 @@ export const updateFeaturesRequest = message(
   },
 );
 export type UpdateFeaturesRequest = Body<typeof updateFeaturesRequest>;
-export type UpdateFeaturesRequestDraft = Draft<typeof updateFeaturesRequest>;
 
 export const updateFeaturesResponse = message(
   { name: 'UpdateFeaturesResponse', key: 57, versions: [0, 2], flexibleFrom: 0 },

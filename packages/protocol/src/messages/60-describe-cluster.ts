@@ -16,7 +16,6 @@ export const describeClusterRequest = message(
   },
 );
 export type DescribeClusterRequest = Body<typeof describeClusterRequest>;
-export type DescribeClusterRequestDraft = Draft<typeof describeClusterRequest>;
 
 export const describeClusterResponse = message(
   { name: 'DescribeClusterResponse', key: 60, versions: [0, 2], flexibleFrom: 0 },

@@ -17,7 +17,6 @@ export const describeProducersRequest = message(
   },
 );
 export type DescribeProducersRequest = Body<typeof describeProducersRequest>;
-export type DescribeProducersRequestDraft = Draft<typeof describeProducersRequest>;
 
 export const describeProducersResponse = message(
   { name: 'DescribeProducersResponse', key: 61, versions: [0, 0], flexibleFrom: 0 },

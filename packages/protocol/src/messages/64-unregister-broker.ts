@@ -14,7 +14,6 @@ export const unregisterBrokerRequest = message(
   },
 );
 export type UnregisterBrokerRequest = Body<typeof unregisterBrokerRequest>;
-export type UnregisterBrokerRequestDraft = Draft<typeof unregisterBrokerRequest>;
 
 export const unregisterBrokerResponse = message(
   { name: 'UnregisterBrokerResponse', key: 64, versions: [0, 0], flexibleFrom: 0 },

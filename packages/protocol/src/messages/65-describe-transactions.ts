@@ -4,7 +4,7 @@
  * A broker describes only the ids that it coordinates (KIP-664).
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, int64, message, string } from '../schema.ts';
 
 export const describeTransactionsRequest = message(
@@ -14,7 +14,6 @@ export const describeTransactionsRequest = message(
   },
 );
 export type DescribeTransactionsRequest = Body<typeof describeTransactionsRequest>;
-export type DescribeTransactionsRequestDraft = Draft<typeof describeTransactionsRequest>;
 
 export const describeTransactionsResponse = message(
   { name: 'DescribeTransactionsResponse', key: 65, versions: [0, 0], flexibleFrom: 0 },
@@ -36,7 +35,6 @@ export const describeTransactionsResponse = message(
   },
 );
 export type DescribeTransactionsResponse = Body<typeof describeTransactionsResponse>;
-export type DescribeTransactionsResponseDraft = Draft<typeof describeTransactionsResponse>;
 
 export const describeTransactionsApi = api({ name: 'DescribeTransactions', key: 65 }, [
   describeTransactionsRequest,

@@ -17,7 +17,6 @@ export const listTransactionsRequest = message(
   },
 );
 export type ListTransactionsRequest = Body<typeof listTransactionsRequest>;
-export type ListTransactionsRequestDraft = Draft<typeof listTransactionsRequest>;
 
 export const listTransactionsResponse = message(
   { name: 'ListTransactionsResponse', key: 66, versions: [0, 2], flexibleFrom: 0 },

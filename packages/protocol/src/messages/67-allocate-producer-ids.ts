@@ -15,7 +15,6 @@ export const allocateProducerIdsRequest = message(
   },
 );
 export type AllocateProducerIdsRequest = Body<typeof allocateProducerIdsRequest>;
-export type AllocateProducerIdsRequestDraft = Draft<typeof allocateProducerIdsRequest>;
 
 export const allocateProducerIdsResponse = message(
   { name: 'AllocateProducerIdsResponse', key: 67, versions: [0, 0], flexibleFrom: 0 },

@@ -16,7 +16,6 @@ export const consumerGroupDescribeRequest = message(
   },
 );
 export type ConsumerGroupDescribeRequest = Body<typeof consumerGroupDescribeRequest>;
-export type ConsumerGroupDescribeRequestDraft = Draft<typeof consumerGroupDescribeRequest>;
 
 const assignment = struct({
   topicPartitions: array({

@@ -23,7 +23,6 @@ export const assignReplicasToDirsRequest = message(
   },
 );
 export type AssignReplicasToDirsRequest = Body<typeof assignReplicasToDirsRequest>;
-export type AssignReplicasToDirsRequestDraft = Draft<typeof assignReplicasToDirsRequest>;
 
 export const assignReplicasToDirsResponse = message(
   { name: 'AssignReplicasToDirsResponse', key: 73, versions: [0, 0], flexibleFrom: 0 },

@@ -4,7 +4,7 @@
  * v0, formerly ListClientMetricsResources, lists only client metrics. v1 adds a resource type filter (KIP-1142).
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, int8, message, since, string } from '../schema.ts';
 
 export const listConfigResourcesRequest = message(
@@ -14,7 +14,6 @@ export const listConfigResourcesRequest = message(
   },
 );
 export type ListConfigResourcesRequest = Body<typeof listConfigResourcesRequest>;
-export type ListConfigResourcesRequestDraft = Draft<typeof listConfigResourcesRequest>;
 
 export const listConfigResourcesResponse = message(
   { name: 'ListConfigResourcesResponse', key: 74, versions: [0, 1], flexibleFrom: 0 },
@@ -28,7 +27,6 @@ export const listConfigResourcesResponse = message(
   },
 );
 export type ListConfigResourcesResponse = Body<typeof listConfigResourcesResponse>;
-export type ListConfigResourcesResponseDraft = Draft<typeof listConfigResourcesResponse>;
 
 export const listConfigResourcesApi = api({ name: 'ListConfigResources', key: 74 }, [
   listConfigResourcesRequest,

@@ -26,7 +26,6 @@ export const describeTopicPartitionsRequest = message(
   },
 );
 export type DescribeTopicPartitionsRequest = Body<typeof describeTopicPartitionsRequest>;
-export type DescribeTopicPartitionsRequestDraft = Draft<typeof describeTopicPartitionsRequest>;
 
 export const describeTopicPartitionsResponse = message(
   { name: 'DescribeTopicPartitionsResponse', key: 75, versions: [0, 0], flexibleFrom: 0 },

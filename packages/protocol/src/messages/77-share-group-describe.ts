@@ -14,7 +14,6 @@ export const shareGroupDescribeRequest = message(
   },
 );
 export type ShareGroupDescribeRequest = Body<typeof shareGroupDescribeRequest>;
-export type ShareGroupDescribeRequestDraft = Draft<typeof shareGroupDescribeRequest>;
 
 export const shareGroupDescribeResponse = message(
   { name: 'ShareGroupDescribeResponse', key: 77, versions: [1, 1], flexibleFrom: 1 },

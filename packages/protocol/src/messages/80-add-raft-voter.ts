@@ -23,7 +23,6 @@ export const addRaftVoterRequest = message(
   },
 );
 export type AddRaftVoterRequest = Body<typeof addRaftVoterRequest>;
-export type AddRaftVoterRequestDraft = Draft<typeof addRaftVoterRequest>;
 
 export const addRaftVoterResponse = message(
   { name: 'AddRaftVoterResponse', key: 80, versions: [0, 1], flexibleFrom: 0 },

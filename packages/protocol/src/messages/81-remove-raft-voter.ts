@@ -14,7 +14,6 @@ export const removeRaftVoterRequest = message(
   },
 );
 export type RemoveRaftVoterRequest = Body<typeof removeRaftVoterRequest>;
-export type RemoveRaftVoterRequestDraft = Draft<typeof removeRaftVoterRequest>;
 
 export const removeRaftVoterResponse = message(
   { name: 'RemoveRaftVoterResponse', key: 81, versions: [0, 0], flexibleFrom: 0 },

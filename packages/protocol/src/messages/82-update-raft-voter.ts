@@ -25,7 +25,6 @@ export const updateRaftVoterRequest = message(
   },
 );
 export type UpdateRaftVoterRequest = Body<typeof updateRaftVoterRequest>;
-export type UpdateRaftVoterRequestDraft = Draft<typeof updateRaftVoterRequest>;
 
 export const updateRaftVoterResponse = message(
   { name: 'UpdateRaftVoterResponse', key: 82, versions: [0, 0], flexibleFrom: 0 },

@@ -3,7 +3,7 @@
  * Version 0, flexible.
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, int64, message, nullable, string, uuid, withDefault } from '../schema.ts';
 
 export const initializeShareGroupStateRequest = message(
@@ -22,7 +22,6 @@ export const initializeShareGroupStateRequest = message(
   },
 );
 export type InitializeShareGroupStateRequest = Body<typeof initializeShareGroupStateRequest>;
-export type InitializeShareGroupStateRequestDraft = Draft<typeof initializeShareGroupStateRequest>;
 
 export const initializeShareGroupStateResponse = message(
   { name: 'InitializeShareGroupStateResponse', key: 83, versions: [0, 0], flexibleFrom: 0 },
@@ -38,7 +37,6 @@ export const initializeShareGroupStateResponse = message(
   },
 );
 export type InitializeShareGroupStateResponse = Body<typeof initializeShareGroupStateResponse>;
-export type InitializeShareGroupStateResponseDraft = Draft<typeof initializeShareGroupStateResponse>;
 
 export const initializeShareGroupStateApi = api({ name: 'InitializeShareGroupState', key: 83 }, [
   initializeShareGroupStateRequest,

@@ -3,7 +3,7 @@
  * Version 0, flexible.
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, int64, int8, message, nullable, string, uuid, withDefault } from '../schema.ts';
 
 export const readShareGroupStateRequest = message(
@@ -20,7 +20,6 @@ export const readShareGroupStateRequest = message(
   },
 );
 export type ReadShareGroupStateRequest = Body<typeof readShareGroupStateRequest>;
-export type ReadShareGroupStateRequestDraft = Draft<typeof readShareGroupStateRequest>;
 
 export const readShareGroupStateResponse = message(
   { name: 'ReadShareGroupStateResponse', key: 84, versions: [0, 0], flexibleFrom: 0 },
@@ -46,7 +45,6 @@ export const readShareGroupStateResponse = message(
   },
 );
 export type ReadShareGroupStateResponse = Body<typeof readShareGroupStateResponse>;
-export type ReadShareGroupStateResponseDraft = Draft<typeof readShareGroupStateResponse>;
 
 export const readShareGroupStateApi = api({ name: 'ReadShareGroupState', key: 84 }, [
   readShareGroupStateRequest,

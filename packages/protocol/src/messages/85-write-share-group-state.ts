@@ -3,7 +3,7 @@
  * Versions 0-1, flexible. v1 adds the delivery-complete count, from which lag is computed (KIP-1226).
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, int64, int8, message, nullable, since, string, uuid, withDefault } from '../schema.ts';
 
 export const writeShareGroupStateRequest = message(
@@ -32,7 +32,6 @@ export const writeShareGroupStateRequest = message(
   },
 );
 export type WriteShareGroupStateRequest = Body<typeof writeShareGroupStateRequest>;
-export type WriteShareGroupStateRequestDraft = Draft<typeof writeShareGroupStateRequest>;
 
 export const writeShareGroupStateResponse = message(
   { name: 'WriteShareGroupStateResponse', key: 85, versions: [0, 1], flexibleFrom: 0 },
@@ -48,7 +47,6 @@ export const writeShareGroupStateResponse = message(
   },
 );
 export type WriteShareGroupStateResponse = Body<typeof writeShareGroupStateResponse>;
-export type WriteShareGroupStateResponseDraft = Draft<typeof writeShareGroupStateResponse>;
 
 export const writeShareGroupStateApi = api({ name: 'WriteShareGroupState', key: 85 }, [
   writeShareGroupStateRequest,

@@ -2,7 +2,7 @@
  * DeleteShareGroupState (api key 86): a group coordinator's request to delete share partition state. Version 0, flexible.
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, message, nullable, string, uuid, withDefault } from '../schema.ts';
 
 export const deleteShareGroupStateRequest = message(
@@ -18,7 +18,6 @@ export const deleteShareGroupStateRequest = message(
   },
 );
 export type DeleteShareGroupStateRequest = Body<typeof deleteShareGroupStateRequest>;
-export type DeleteShareGroupStateRequestDraft = Draft<typeof deleteShareGroupStateRequest>;
 
 export const deleteShareGroupStateResponse = message(
   { name: 'DeleteShareGroupStateResponse', key: 86, versions: [0, 0], flexibleFrom: 0 },
@@ -34,7 +33,6 @@ export const deleteShareGroupStateResponse = message(
   },
 );
 export type DeleteShareGroupStateResponse = Body<typeof deleteShareGroupStateResponse>;
-export type DeleteShareGroupStateResponseDraft = Draft<typeof deleteShareGroupStateResponse>;
 
 export const deleteShareGroupStateApi = api({ name: 'DeleteShareGroupState', key: 86 }, [
   deleteShareGroupStateRequest,

@@ -3,7 +3,7 @@
  * flexible. v1 adds the delivery-complete count, from which lag is computed (KIP-1226).
  */
 import { api } from '../api.ts';
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, int64, message, nullable, since, string, uuid, withDefault } from '../schema.ts';
 
 export const readShareGroupStateSummaryRequest = message(
@@ -20,7 +20,6 @@ export const readShareGroupStateSummaryRequest = message(
   },
 );
 export type ReadShareGroupStateSummaryRequest = Body<typeof readShareGroupStateSummaryRequest>;
-export type ReadShareGroupStateSummaryRequestDraft = Draft<typeof readShareGroupStateSummaryRequest>;
 
 export const readShareGroupStateSummaryResponse = message(
   { name: 'ReadShareGroupStateSummaryResponse', key: 87, versions: [0, 1], flexibleFrom: 0 },
@@ -41,7 +40,6 @@ export const readShareGroupStateSummaryResponse = message(
   },
 );
 export type ReadShareGroupStateSummaryResponse = Body<typeof readShareGroupStateSummaryResponse>;
-export type ReadShareGroupStateSummaryResponseDraft = Draft<typeof readShareGroupStateSummaryResponse>;
 
 export const readShareGroupStateSummaryApi = api({ name: 'ReadShareGroupStateSummary', key: 87 }, [
   readShareGroupStateSummaryRequest,

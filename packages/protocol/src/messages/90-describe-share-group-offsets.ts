@@ -22,7 +22,6 @@ export const describeShareGroupOffsetsRequest = message(
   },
 );
 export type DescribeShareGroupOffsetsRequest = Body<typeof describeShareGroupOffsetsRequest>;
-export type DescribeShareGroupOffsetsRequestDraft = Draft<typeof describeShareGroupOffsetsRequest>;
 
 export const describeShareGroupOffsetsResponse = message(
   { name: 'DescribeShareGroupOffsetsResponse', key: 90, versions: [0, 1], flexibleFrom: 0 },

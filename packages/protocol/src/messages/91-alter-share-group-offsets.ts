@@ -19,7 +19,6 @@ export const alterShareGroupOffsetsRequest = message(
   },
 );
 export type AlterShareGroupOffsetsRequest = Body<typeof alterShareGroupOffsetsRequest>;
-export type AlterShareGroupOffsetsRequestDraft = Draft<typeof alterShareGroupOffsetsRequest>;
 
 export const alterShareGroupOffsetsResponse = message(
   { name: 'AlterShareGroupOffsetsResponse', key: 91, versions: [0, 0], flexibleFrom: 0 },

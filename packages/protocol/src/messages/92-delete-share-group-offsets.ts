@@ -15,7 +15,6 @@ export const deleteShareGroupOffsetsRequest = message(
   },
 );
 export type DeleteShareGroupOffsetsRequest = Body<typeof deleteShareGroupOffsetsRequest>;
-export type DeleteShareGroupOffsetsRequestDraft = Draft<typeof deleteShareGroupOffsetsRequest>;
 
 export const deleteShareGroupOffsetsResponse = message(
   { name: 'DeleteShareGroupOffsetsResponse', key: 92, versions: [0, 0], flexibleFrom: 0 },

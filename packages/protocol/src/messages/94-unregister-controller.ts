@@ -12,7 +12,6 @@ export const unregisterControllerRequest = message(
   },
 );
 export type UnregisterControllerRequest = Body<typeof unregisterControllerRequest>;
-export type UnregisterControllerRequestDraft = Draft<typeof unregisterControllerRequest>;
 
 export const unregisterControllerResponse = message(
   { name: 'UnregisterControllerResponse', key: 94, versions: [0, 0], flexibleFrom: 0 },

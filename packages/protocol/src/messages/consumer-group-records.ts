@@ -6,7 +6,7 @@
  * matched. Type 4 appears only in logs from Kafka 4.0 and older. Keys and values have the int16 prefix described in
  * `coordinator-records.ts`.
  */
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, bytes, int32, int64, int8, message, nullable, string, struct, tagged, uuid, withDefault } from '../schema.ts';
 
 const ownedPartitions = array({
@@ -23,7 +23,6 @@ export const consumerGroupMetadataKey = message(
   },
 );
 export type ConsumerGroupMetadataKey = Body<typeof consumerGroupMetadataKey>;
-export type ConsumerGroupMetadataKeyDraft = Draft<typeof consumerGroupMetadataKey>;
 
 export const consumerGroupMetadataValue = message(
   { name: 'ConsumerGroupMetadataValue', key: 3, versions: [0, 0], flexibleFrom: 0 },
@@ -34,7 +33,6 @@ export const consumerGroupMetadataValue = message(
   },
 );
 export type ConsumerGroupMetadataValue = Body<typeof consumerGroupMetadataValue>;
-export type ConsumerGroupMetadataValueDraft = Draft<typeof consumerGroupMetadataValue>;
 
 export const consumerGroupPartitionMetadataKey = message(
   { name: 'ConsumerGroupPartitionMetadataKey', key: 4, versions: [0, 0], flexibleFrom: null },
@@ -43,7 +41,6 @@ export const consumerGroupPartitionMetadataKey = message(
   },
 );
 export type ConsumerGroupPartitionMetadataKey = Body<typeof consumerGroupPartitionMetadataKey>;
-export type ConsumerGroupPartitionMetadataKeyDraft = Draft<typeof consumerGroupPartitionMetadataKey>;
 
 export const consumerGroupPartitionMetadataValue = message(
   { name: 'ConsumerGroupPartitionMetadataValue', key: 4, versions: [0, 0], flexibleFrom: 0 },
@@ -61,7 +58,6 @@ export const consumerGroupPartitionMetadataValue = message(
   },
 );
 export type ConsumerGroupPartitionMetadataValue = Body<typeof consumerGroupPartitionMetadataValue>;
-export type ConsumerGroupPartitionMetadataValueDraft = Draft<typeof consumerGroupPartitionMetadataValue>;
 
 export const consumerGroupMemberMetadataKey = message(
   { name: 'ConsumerGroupMemberMetadataKey', key: 5, versions: [0, 0], flexibleFrom: null },
@@ -71,7 +67,6 @@ export const consumerGroupMemberMetadataKey = message(
   },
 );
 export type ConsumerGroupMemberMetadataKey = Body<typeof consumerGroupMemberMetadataKey>;
-export type ConsumerGroupMemberMetadataKeyDraft = Draft<typeof consumerGroupMemberMetadataKey>;
 
 export const consumerGroupMemberMetadataValue = message(
   { name: 'ConsumerGroupMemberMetadataValue', key: 5, versions: [0, 0], flexibleFrom: 0 },
@@ -103,7 +98,6 @@ export const consumerGroupMemberMetadataValue = message(
   },
 );
 export type ConsumerGroupMemberMetadataValue = Body<typeof consumerGroupMemberMetadataValue>;
-export type ConsumerGroupMemberMetadataValueDraft = Draft<typeof consumerGroupMemberMetadataValue>;
 
 export const consumerGroupTargetAssignmentMetadataKey = message(
   { name: 'ConsumerGroupTargetAssignmentMetadataKey', key: 6, versions: [0, 0], flexibleFrom: null },
@@ -112,7 +106,6 @@ export const consumerGroupTargetAssignmentMetadataKey = message(
   },
 );
 export type ConsumerGroupTargetAssignmentMetadataKey = Body<typeof consumerGroupTargetAssignmentMetadataKey>;
-export type ConsumerGroupTargetAssignmentMetadataKeyDraft = Draft<typeof consumerGroupTargetAssignmentMetadataKey>;
 
 export const consumerGroupTargetAssignmentMetadataValue = message(
   { name: 'ConsumerGroupTargetAssignmentMetadataValue', key: 6, versions: [0, 0], flexibleFrom: 0 },
@@ -123,7 +116,6 @@ export const consumerGroupTargetAssignmentMetadataValue = message(
   },
 );
 export type ConsumerGroupTargetAssignmentMetadataValue = Body<typeof consumerGroupTargetAssignmentMetadataValue>;
-export type ConsumerGroupTargetAssignmentMetadataValueDraft = Draft<typeof consumerGroupTargetAssignmentMetadataValue>;
 
 export const consumerGroupTargetAssignmentMemberKey = message(
   { name: 'ConsumerGroupTargetAssignmentMemberKey', key: 7, versions: [0, 0], flexibleFrom: null },
@@ -133,7 +125,6 @@ export const consumerGroupTargetAssignmentMemberKey = message(
   },
 );
 export type ConsumerGroupTargetAssignmentMemberKey = Body<typeof consumerGroupTargetAssignmentMemberKey>;
-export type ConsumerGroupTargetAssignmentMemberKeyDraft = Draft<typeof consumerGroupTargetAssignmentMemberKey>;
 
 export const consumerGroupTargetAssignmentMemberValue = message(
   { name: 'ConsumerGroupTargetAssignmentMemberValue', key: 7, versions: [0, 0], flexibleFrom: 0 },
@@ -145,7 +136,6 @@ export const consumerGroupTargetAssignmentMemberValue = message(
   },
 );
 export type ConsumerGroupTargetAssignmentMemberValue = Body<typeof consumerGroupTargetAssignmentMemberValue>;
-export type ConsumerGroupTargetAssignmentMemberValueDraft = Draft<typeof consumerGroupTargetAssignmentMemberValue>;
 
 export const consumerGroupCurrentMemberAssignmentKey = message(
   { name: 'ConsumerGroupCurrentMemberAssignmentKey', key: 8, versions: [0, 0], flexibleFrom: null },
@@ -155,7 +145,6 @@ export const consumerGroupCurrentMemberAssignmentKey = message(
   },
 );
 export type ConsumerGroupCurrentMemberAssignmentKey = Body<typeof consumerGroupCurrentMemberAssignmentKey>;
-export type ConsumerGroupCurrentMemberAssignmentKeyDraft = Draft<typeof consumerGroupCurrentMemberAssignmentKey>;
 
 export const consumerGroupCurrentMemberAssignmentValue = message(
   { name: 'ConsumerGroupCurrentMemberAssignmentValue', key: 8, versions: [0, 0], flexibleFrom: 0 },
@@ -169,7 +158,6 @@ export const consumerGroupCurrentMemberAssignmentValue = message(
   },
 );
 export type ConsumerGroupCurrentMemberAssignmentValue = Body<typeof consumerGroupCurrentMemberAssignmentValue>;
-export type ConsumerGroupCurrentMemberAssignmentValueDraft = Draft<typeof consumerGroupCurrentMemberAssignmentValue>;
 
 export const consumerGroupRegularExpressionKey = message(
   { name: 'ConsumerGroupRegularExpressionKey', key: 16, versions: [0, 0], flexibleFrom: null },
@@ -179,7 +167,6 @@ export const consumerGroupRegularExpressionKey = message(
   },
 );
 export type ConsumerGroupRegularExpressionKey = Body<typeof consumerGroupRegularExpressionKey>;
-export type ConsumerGroupRegularExpressionKeyDraft = Draft<typeof consumerGroupRegularExpressionKey>;
 
 export const consumerGroupRegularExpressionValue = message(
   { name: 'ConsumerGroupRegularExpressionValue', key: 16, versions: [0, 0], flexibleFrom: 0 },
@@ -192,4 +179,3 @@ export const consumerGroupRegularExpressionValue = message(
   },
 );
 export type ConsumerGroupRegularExpressionValue = Body<typeof consumerGroupRegularExpressionValue>;
-export type ConsumerGroupRegularExpressionValueDraft = Draft<typeof consumerGroupRegularExpressionValue>;

@@ -5,7 +5,7 @@
  * as the latest known one, because new versions only append fields. v1 adds owned partitions (KIP-429), v2 the generation, and
  * v3 the rack (KIP-881). They are never flexible.
  */
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, bytes, int32, message, nullable, since, string, withDefault } from '../schema.ts';
 
 export const consumerProtocolSubscription = message(
@@ -25,7 +25,6 @@ export const consumerProtocolSubscription = message(
   },
 );
 export type ConsumerProtocolSubscription = Body<typeof consumerProtocolSubscription>;
-export type ConsumerProtocolSubscriptionDraft = Draft<typeof consumerProtocolSubscription>;
 
 export const consumerProtocolAssignment = message(
   { name: 'ConsumerProtocolAssignment', key: null, versions: [0, 3], flexibleFrom: null },
@@ -38,4 +37,3 @@ export const consumerProtocolAssignment = message(
   },
 );
 export type ConsumerProtocolAssignment = Body<typeof consumerProtocolAssignment>;
-export type ConsumerProtocolAssignmentDraft = Draft<typeof consumerProtocolAssignment>;

@@ -5,7 +5,7 @@
  * can read these topics. Key types 0 and 1 are both offset commits; type 0 is only read, for old logs. Adding anything other
  * than tagged fields would break downgrades (KIP-915).
  */
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, between, bytes, int16, int32, int64, int8, message, nullable, since, string, tagged, uuid } from '../schema.ts';
 
 export const legacyOffsetCommitKey = message(
@@ -17,7 +17,6 @@ export const legacyOffsetCommitKey = message(
   },
 );
 export type LegacyOffsetCommitKey = Body<typeof legacyOffsetCommitKey>;
-export type LegacyOffsetCommitKeyDraft = Draft<typeof legacyOffsetCommitKey>;
 
 export const legacyOffsetCommitValue = message(
   { name: 'LegacyOffsetCommitValue', key: 0, versions: [0, 0], flexibleFrom: null },
@@ -29,7 +28,6 @@ export const legacyOffsetCommitValue = message(
   },
 );
 export type LegacyOffsetCommitValue = Body<typeof legacyOffsetCommitValue>;
-export type LegacyOffsetCommitValueDraft = Draft<typeof legacyOffsetCommitValue>;
 
 export const offsetCommitKey = message(
   { name: 'OffsetCommitKey', key: 1, versions: [0, 0], flexibleFrom: null },
@@ -40,7 +38,6 @@ export const offsetCommitKey = message(
   },
 );
 export type OffsetCommitKey = Body<typeof offsetCommitKey>;
-export type OffsetCommitKeyDraft = Draft<typeof offsetCommitKey>;
 
 export const offsetCommitValue = message(
   { name: 'OffsetCommitValue', key: 1, versions: [0, 4], flexibleFrom: 4 },
@@ -55,7 +52,6 @@ export const offsetCommitValue = message(
   },
 );
 export type OffsetCommitValue = Body<typeof offsetCommitValue>;
-export type OffsetCommitValueDraft = Draft<typeof offsetCommitValue>;
 
 export const groupMetadataKey = message(
   { name: 'GroupMetadataKey', key: 2, versions: [0, 0], flexibleFrom: null },
@@ -64,7 +60,6 @@ export const groupMetadataKey = message(
   },
 );
 export type GroupMetadataKey = Body<typeof groupMetadataKey>;
-export type GroupMetadataKeyDraft = Draft<typeof groupMetadataKey>;
 
 const memberMetadata = {
   memberId: string,
@@ -90,7 +85,6 @@ export const groupMetadataValue = message(
   },
 );
 export type GroupMetadataValue = Body<typeof groupMetadataValue>;
-export type GroupMetadataValueDraft = Draft<typeof groupMetadataValue>;
 
 export const transactionLogKey = message(
   { name: 'TransactionLogKey', key: 0, versions: [0, 0], flexibleFrom: null },
@@ -99,7 +93,6 @@ export const transactionLogKey = message(
   },
 );
 export type TransactionLogKey = Body<typeof transactionLogKey>;
-export type TransactionLogKeyDraft = Draft<typeof transactionLogKey>;
 
 export const transactionLogValue = message(
   { name: 'TransactionLogValue', key: 0, versions: [0, 1], flexibleFrom: 1 },
@@ -123,4 +116,3 @@ export const transactionLogValue = message(
   },
 );
 export type TransactionLogValue = Body<typeof transactionLogValue>;
-export type TransactionLogValueDraft = Draft<typeof transactionLogValue>;

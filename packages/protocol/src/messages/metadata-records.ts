@@ -4,7 +4,7 @@
  * The controller generates records, Raft commits them, and every node replays them. A schema's key is the record's type number
  * in Kafka's metadata log. Directory fields come from KIP-858, and eligible leader replicas from KIP-966.
  */
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import {
   array,
   boolean,
@@ -54,7 +54,6 @@ export const registerBrokerRecord = message(
   },
 );
 export type RegisterBrokerRecord = Body<typeof registerBrokerRecord>;
-export type RegisterBrokerRecordDraft = Draft<typeof registerBrokerRecord>;
 
 export const unregisterBrokerRecord = message(
   { name: 'UnregisterBrokerRecord', key: 1, versions: [0, 0], flexibleFrom: 0 },
@@ -64,7 +63,6 @@ export const unregisterBrokerRecord = message(
   },
 );
 export type UnregisterBrokerRecord = Body<typeof unregisterBrokerRecord>;
-export type UnregisterBrokerRecordDraft = Draft<typeof unregisterBrokerRecord>;
 
 export const topicRecord = message(
   { name: 'TopicRecord', key: 2, versions: [0, 0], flexibleFrom: 0 },
@@ -74,7 +72,6 @@ export const topicRecord = message(
   },
 );
 export type TopicRecord = Body<typeof topicRecord>;
-export type TopicRecordDraft = Draft<typeof topicRecord>;
 
 export const partitionRecord = message(
   { name: 'PartitionRecord', key: 3, versions: [0, 2], flexibleFrom: 0 },
@@ -101,7 +98,6 @@ export const partitionRecord = message(
   },
 );
 export type PartitionRecord = Body<typeof partitionRecord>;
-export type PartitionRecordDraft = Draft<typeof partitionRecord>;
 
 export const configRecord = message(
   { name: 'ConfigRecord', key: 4, versions: [0, 0], flexibleFrom: 0 },
@@ -115,7 +111,6 @@ export const configRecord = message(
   },
 );
 export type ConfigRecord = Body<typeof configRecord>;
-export type ConfigRecordDraft = Draft<typeof configRecord>;
 
 export const partitionChangeRecord = message(
   { name: 'PartitionChangeRecord', key: 5, versions: [0, 2], flexibleFrom: 0 },
@@ -139,7 +134,6 @@ export const partitionChangeRecord = message(
   },
 );
 export type PartitionChangeRecord = Body<typeof partitionChangeRecord>;
-export type PartitionChangeRecordDraft = Draft<typeof partitionChangeRecord>;
 
 export const fenceBrokerRecord = message(
   { name: 'FenceBrokerRecord', key: 7, versions: [0, 0], flexibleFrom: 0 },
@@ -149,7 +143,6 @@ export const fenceBrokerRecord = message(
   },
 );
 export type FenceBrokerRecord = Body<typeof fenceBrokerRecord>;
-export type FenceBrokerRecordDraft = Draft<typeof fenceBrokerRecord>;
 
 export const unfenceBrokerRecord = message(
   { name: 'UnfenceBrokerRecord', key: 8, versions: [0, 0], flexibleFrom: 0 },
@@ -159,7 +152,6 @@ export const unfenceBrokerRecord = message(
   },
 );
 export type UnfenceBrokerRecord = Body<typeof unfenceBrokerRecord>;
-export type UnfenceBrokerRecordDraft = Draft<typeof unfenceBrokerRecord>;
 
 export const removeTopicRecord = message(
   { name: 'RemoveTopicRecord', key: 9, versions: [0, 0], flexibleFrom: 0 },
@@ -168,7 +160,6 @@ export const removeTopicRecord = message(
   },
 );
 export type RemoveTopicRecord = Body<typeof removeTopicRecord>;
-export type RemoveTopicRecordDraft = Draft<typeof removeTopicRecord>;
 
 export const featureLevelRecord = message(
   { name: 'FeatureLevelRecord', key: 12, versions: [0, 0], flexibleFrom: 0 },
@@ -179,7 +170,6 @@ export const featureLevelRecord = message(
   },
 );
 export type FeatureLevelRecord = Body<typeof featureLevelRecord>;
-export type FeatureLevelRecordDraft = Draft<typeof featureLevelRecord>;
 
 export const producerIdsRecord = message(
   { name: 'ProducerIdsRecord', key: 15, versions: [0, 0], flexibleFrom: 0 },
@@ -191,7 +181,6 @@ export const producerIdsRecord = message(
   },
 );
 export type ProducerIdsRecord = Body<typeof producerIdsRecord>;
-export type ProducerIdsRecordDraft = Draft<typeof producerIdsRecord>;
 
 export const brokerRegistrationChangeRecord = message(
   { name: 'BrokerRegistrationChangeRecord', key: 17, versions: [0, 3], flexibleFrom: 0 },
@@ -208,11 +197,9 @@ export const brokerRegistrationChangeRecord = message(
   },
 );
 export type BrokerRegistrationChangeRecord = Body<typeof brokerRegistrationChangeRecord>;
-export type BrokerRegistrationChangeRecordDraft = Draft<typeof brokerRegistrationChangeRecord>;
 
 export const noOpRecord = message({ name: 'NoOpRecord', key: 20, versions: [0, 0], flexibleFrom: 0 }, {});
 export type NoOpRecord = Body<typeof noOpRecord>;
-export type NoOpRecordDraft = Draft<typeof noOpRecord>;
 
 export const clearElrRecord = message(
   { name: 'ClearElrRecord', key: 28, versions: [0, 0], flexibleFrom: 0 },
@@ -222,4 +209,3 @@ export const clearElrRecord = message(
   },
 );
 export type ClearElrRecord = Body<typeof clearElrRecord>;
-export type ClearElrRecordDraft = Draft<typeof clearElrRecord>;

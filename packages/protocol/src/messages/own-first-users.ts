@@ -24,7 +24,6 @@ export const registerFirstUsersRequest = message(
   },
 );
 export type RegisterFirstUsersRequest = Body<typeof registerFirstUsersRequest>;
-export type RegisterFirstUsersRequestDraft = Draft<typeof registerFirstUsersRequest>;
 
 export const registerFirstUsersResponse = message(
   { name: 'RegisterFirstUsersResponse', key: registerFirstUsersKey, versions: [0, 0], flexibleFrom: 0 },

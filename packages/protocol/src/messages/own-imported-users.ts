@@ -35,7 +35,6 @@ export const importUsersRequest = message(
   },
 );
 export type ImportUsersRequest = Body<typeof importUsersRequest>;
-export type ImportUsersRequestDraft = Draft<typeof importUsersRequest>;
 
 export const importUsersResponse = message(
   { name: 'ImportUsersResponse', key, versions: [0, 0], flexibleFrom: 0 },

@@ -15,7 +15,6 @@ export const allocateNodeIdRequest = message(
   },
 );
 export type AllocateNodeIdRequest = Body<typeof allocateNodeIdRequest>;
-export type AllocateNodeIdRequestDraft = Draft<typeof allocateNodeIdRequest>;
 
 export const allocateNodeIdResponse = message(
   { name: 'AllocateNodeIdResponse', key: allocateNodeIdKey, versions: [0, 0], flexibleFrom: 0 },

@@ -20,7 +20,6 @@ export const listScheduledRecordsRequest = message(
   },
 );
 export type ListScheduledRecordsRequest = Body<typeof listScheduledRecordsRequest>;
-export type ListScheduledRecordsRequestDraft = Draft<typeof listScheduledRecordsRequest>;
 
 export const listScheduledRecordsResponse = message(
   { name: 'ListScheduledRecordsResponse', key: listKey, versions: [0, 0], flexibleFrom: 0 },
@@ -75,7 +74,6 @@ export const alterScheduledRecordsRequest = message(
   },
 );
 export type AlterScheduledRecordsRequest = Body<typeof alterScheduledRecordsRequest>;
-export type AlterScheduledRecordsRequestDraft = Draft<typeof alterScheduledRecordsRequest>;
 
 export const alterScheduledRecordsResponse = message(
   { name: 'AlterScheduledRecordsResponse', key: alterKey, versions: [0, 0], flexibleFrom: 0 },

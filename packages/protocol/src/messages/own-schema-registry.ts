@@ -16,7 +16,6 @@ export const readSchemaLogRequest = message(
   },
 );
 export type ReadSchemaLogRequest = Body<typeof readSchemaLogRequest>;
-export type ReadSchemaLogRequestDraft = Draft<typeof readSchemaLogRequest>;
 
 export const readSchemaLogResponse = message(
   { name: 'ReadSchemaLogResponse', key: readSchemaLogKey, versions: [0, 0], flexibleFrom: 0 },
@@ -51,7 +50,6 @@ export const forwardToRegistryRequest = message(
   },
 );
 export type ForwardToRegistryRequest = Body<typeof forwardToRegistryRequest>;
-export type ForwardToRegistryRequestDraft = Draft<typeof forwardToRegistryRequest>;
 
 export const forwardToRegistryResponse = message(
   { name: 'ForwardToRegistryResponse', key: forwardToRegistryKey, versions: [0, 0], flexibleFrom: 0 },

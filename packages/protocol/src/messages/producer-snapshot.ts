@@ -4,7 +4,7 @@
  * A snapshot is written when a segment rolls, so that recovery need not scan the whole log. The format is Kafka's: the file
  * starts with an int16 version, which is always 1, and the crc is the CRC-32C of all bytes after it.
  */
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, int64, message, uint32 } from '../schema.ts';
 
 export const producerSnapshot = message(
@@ -24,4 +24,3 @@ export const producerSnapshot = message(
   },
 );
 export type ProducerSnapshot = Body<typeof producerSnapshot>;
-export type ProducerSnapshotDraft = Draft<typeof producerSnapshot>;

@@ -4,7 +4,7 @@
  * The keys and fields are Kafka's. Operations, resource types, pattern types and permissions use the same codes as the ACL
  * APIs.
  */
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, boolean, bytes, float64, int32, int64, int8, message, nullable, string, uuid } from '../schema.ts';
 
 export const delegationTokenRecord = message(
@@ -20,7 +20,6 @@ export const delegationTokenRecord = message(
   },
 );
 export type DelegationTokenRecord = Body<typeof delegationTokenRecord>;
-export type DelegationTokenRecordDraft = Draft<typeof delegationTokenRecord>;
 
 export const userScramCredentialRecord = message(
   { name: 'UserScramCredentialRecord', key: 11, versions: [0, 0], flexibleFrom: 0 },
@@ -35,7 +34,6 @@ export const userScramCredentialRecord = message(
   },
 );
 export type UserScramCredentialRecord = Body<typeof userScramCredentialRecord>;
-export type UserScramCredentialRecordDraft = Draft<typeof userScramCredentialRecord>;
 
 export const clientQuotaRecord = message(
   { name: 'ClientQuotaRecord', key: 14, versions: [0, 0], flexibleFrom: 0 },
@@ -51,7 +49,6 @@ export const clientQuotaRecord = message(
   },
 );
 export type ClientQuotaRecord = Body<typeof clientQuotaRecord>;
-export type ClientQuotaRecordDraft = Draft<typeof clientQuotaRecord>;
 
 export const accessControlEntryRecord = message(
   { name: 'AccessControlEntryRecord', key: 18, versions: [0, 0], flexibleFrom: 0 },
@@ -67,7 +64,6 @@ export const accessControlEntryRecord = message(
   },
 );
 export type AccessControlEntryRecord = Body<typeof accessControlEntryRecord>;
-export type AccessControlEntryRecordDraft = Draft<typeof accessControlEntryRecord>;
 
 export const removeAccessControlEntryRecord = message(
   { name: 'RemoveAccessControlEntryRecord', key: 19, versions: [0, 0], flexibleFrom: 0 },
@@ -76,7 +72,6 @@ export const removeAccessControlEntryRecord = message(
   },
 );
 export type RemoveAccessControlEntryRecord = Body<typeof removeAccessControlEntryRecord>;
-export type RemoveAccessControlEntryRecordDraft = Draft<typeof removeAccessControlEntryRecord>;
 
 export const removeUserScramCredentialRecord = message(
   { name: 'RemoveUserScramCredentialRecord', key: 22, versions: [0, 0], flexibleFrom: 0 },
@@ -86,7 +81,6 @@ export const removeUserScramCredentialRecord = message(
   },
 );
 export type RemoveUserScramCredentialRecord = Body<typeof removeUserScramCredentialRecord>;
-export type RemoveUserScramCredentialRecordDraft = Draft<typeof removeUserScramCredentialRecord>;
 
 export const removeDelegationTokenRecord = message(
   { name: 'RemoveDelegationTokenRecord', key: 26, versions: [0, 0], flexibleFrom: 0 },
@@ -95,4 +89,3 @@ export const removeDelegationTokenRecord = message(
   },
 );
 export type RemoveDelegationTokenRecord = Body<typeof removeDelegationTokenRecord>;
-export type RemoveDelegationTokenRecordDraft = Draft<typeof removeDelegationTokenRecord>;

@@ -5,7 +5,7 @@
  * assignment). Type 12 holds the group epoch for which the target assignment was computed, and type 15 the partitions for which
  * the share coordinator holds state. Keys and values have the int16 prefix described in `coordinator-records.ts`.
  */
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int32, int64, int8, message, nullable, string, tagged, uuid, withDefault } from '../schema.ts';
 
 export const shareGroupMemberMetadataKey = message(
@@ -16,7 +16,6 @@ export const shareGroupMemberMetadataKey = message(
   },
 );
 export type ShareGroupMemberMetadataKey = Body<typeof shareGroupMemberMetadataKey>;
-export type ShareGroupMemberMetadataKeyDraft = Draft<typeof shareGroupMemberMetadataKey>;
 
 export const shareGroupMemberMetadataValue = message(
   { name: 'ShareGroupMemberMetadataValue', key: 10, versions: [0, 0], flexibleFrom: 0 },
@@ -28,7 +27,6 @@ export const shareGroupMemberMetadataValue = message(
   },
 );
 export type ShareGroupMemberMetadataValue = Body<typeof shareGroupMemberMetadataValue>;
-export type ShareGroupMemberMetadataValueDraft = Draft<typeof shareGroupMemberMetadataValue>;
 
 export const shareGroupMetadataKey = message(
   { name: 'ShareGroupMetadataKey', key: 11, versions: [0, 0], flexibleFrom: null },
@@ -37,7 +35,6 @@ export const shareGroupMetadataKey = message(
   },
 );
 export type ShareGroupMetadataKey = Body<typeof shareGroupMetadataKey>;
-export type ShareGroupMetadataKeyDraft = Draft<typeof shareGroupMetadataKey>;
 
 export const shareGroupMetadataValue = message(
   { name: 'ShareGroupMetadataValue', key: 11, versions: [0, 0], flexibleFrom: 0 },
@@ -48,7 +45,6 @@ export const shareGroupMetadataValue = message(
   },
 );
 export type ShareGroupMetadataValue = Body<typeof shareGroupMetadataValue>;
-export type ShareGroupMetadataValueDraft = Draft<typeof shareGroupMetadataValue>;
 
 export const shareGroupTargetAssignmentMetadataKey = message(
   { name: 'ShareGroupTargetAssignmentMetadataKey', key: 12, versions: [0, 0], flexibleFrom: null },
@@ -57,7 +53,6 @@ export const shareGroupTargetAssignmentMetadataKey = message(
   },
 );
 export type ShareGroupTargetAssignmentMetadataKey = Body<typeof shareGroupTargetAssignmentMetadataKey>;
-export type ShareGroupTargetAssignmentMetadataKeyDraft = Draft<typeof shareGroupTargetAssignmentMetadataKey>;
 
 export const shareGroupTargetAssignmentMetadataValue = message(
   { name: 'ShareGroupTargetAssignmentMetadataValue', key: 12, versions: [0, 0], flexibleFrom: 0 },
@@ -68,7 +63,6 @@ export const shareGroupTargetAssignmentMetadataValue = message(
   },
 );
 export type ShareGroupTargetAssignmentMetadataValue = Body<typeof shareGroupTargetAssignmentMetadataValue>;
-export type ShareGroupTargetAssignmentMetadataValueDraft = Draft<typeof shareGroupTargetAssignmentMetadataValue>;
 
 export const shareGroupTargetAssignmentMemberKey = message(
   { name: 'ShareGroupTargetAssignmentMemberKey', key: 13, versions: [0, 0], flexibleFrom: null },
@@ -78,7 +72,6 @@ export const shareGroupTargetAssignmentMemberKey = message(
   },
 );
 export type ShareGroupTargetAssignmentMemberKey = Body<typeof shareGroupTargetAssignmentMemberKey>;
-export type ShareGroupTargetAssignmentMemberKeyDraft = Draft<typeof shareGroupTargetAssignmentMemberKey>;
 
 export const shareGroupTargetAssignmentMemberValue = message(
   { name: 'ShareGroupTargetAssignmentMemberValue', key: 13, versions: [0, 0], flexibleFrom: 0 },
@@ -90,7 +83,6 @@ export const shareGroupTargetAssignmentMemberValue = message(
   },
 );
 export type ShareGroupTargetAssignmentMemberValue = Body<typeof shareGroupTargetAssignmentMemberValue>;
-export type ShareGroupTargetAssignmentMemberValueDraft = Draft<typeof shareGroupTargetAssignmentMemberValue>;
 
 export const shareGroupCurrentMemberAssignmentKey = message(
   { name: 'ShareGroupCurrentMemberAssignmentKey', key: 14, versions: [0, 0], flexibleFrom: null },
@@ -100,7 +92,6 @@ export const shareGroupCurrentMemberAssignmentKey = message(
   },
 );
 export type ShareGroupCurrentMemberAssignmentKey = Body<typeof shareGroupCurrentMemberAssignmentKey>;
-export type ShareGroupCurrentMemberAssignmentKeyDraft = Draft<typeof shareGroupCurrentMemberAssignmentKey>;
 
 export const shareGroupCurrentMemberAssignmentValue = message(
   { name: 'ShareGroupCurrentMemberAssignmentValue', key: 14, versions: [0, 0], flexibleFrom: 0 },
@@ -115,7 +106,6 @@ export const shareGroupCurrentMemberAssignmentValue = message(
   },
 );
 export type ShareGroupCurrentMemberAssignmentValue = Body<typeof shareGroupCurrentMemberAssignmentValue>;
-export type ShareGroupCurrentMemberAssignmentValueDraft = Draft<typeof shareGroupCurrentMemberAssignmentValue>;
 
 export const shareGroupStatePartitionMetadataKey = message(
   { name: 'ShareGroupStatePartitionMetadataKey', key: 15, versions: [0, 0], flexibleFrom: null },
@@ -124,7 +114,6 @@ export const shareGroupStatePartitionMetadataKey = message(
   },
 );
 export type ShareGroupStatePartitionMetadataKey = Body<typeof shareGroupStatePartitionMetadataKey>;
-export type ShareGroupStatePartitionMetadataKeyDraft = Draft<typeof shareGroupStatePartitionMetadataKey>;
 
 export const shareGroupStatePartitionMetadataValue = message(
   { name: 'ShareGroupStatePartitionMetadataValue', key: 15, versions: [0, 0], flexibleFrom: 0 },
@@ -147,4 +136,3 @@ export const shareGroupStatePartitionMetadataValue = message(
   },
 );
 export type ShareGroupStatePartitionMetadataValue = Body<typeof shareGroupStatePartitionMetadataValue>;
-export type ShareGroupStatePartitionMetadataValueDraft = Draft<typeof shareGroupStatePartitionMetadataValue>;

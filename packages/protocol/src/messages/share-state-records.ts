@@ -4,7 +4,7 @@
  * A snapshot (type 0) holds a share partition's full state, and an update (type 1) holds changes since the snapshot with the
  * same epoch. Keys and values have the int16 prefix described in `coordinator-records.ts`.
  */
-import type { Body, Draft } from '../schema.ts';
+import type { Body } from '../schema.ts';
 import { array, int16, int32, int64, int8, message, string, tagged, uuid, withDefault } from '../schema.ts';
 
 export const shareSnapshotKey = message(
@@ -16,7 +16,6 @@ export const shareSnapshotKey = message(
   },
 );
 export type ShareSnapshotKey = Body<typeof shareSnapshotKey>;
-export type ShareSnapshotKeyDraft = Draft<typeof shareSnapshotKey>;
 
 export const shareSnapshotValue = message(
   { name: 'ShareSnapshotValue', key: 0, versions: [0, 0], flexibleFrom: 0 },
@@ -39,7 +38,6 @@ export const shareSnapshotValue = message(
   },
 );
 export type ShareSnapshotValue = Body<typeof shareSnapshotValue>;
-export type ShareSnapshotValueDraft = Draft<typeof shareSnapshotValue>;
 
 export const shareUpdateKey = message(
   { name: 'ShareUpdateKey', key: 1, versions: [0, 0], flexibleFrom: null },
@@ -50,7 +48,6 @@ export const shareUpdateKey = message(
   },
 );
 export type ShareUpdateKey = Body<typeof shareUpdateKey>;
-export type ShareUpdateKeyDraft = Draft<typeof shareUpdateKey>;
 
 export const shareUpdateValue = message(
   { name: 'ShareUpdateValue', key: 1, versions: [0, 0], flexibleFrom: 0 },
@@ -69,4 +66,3 @@ export const shareUpdateValue = message(
   },
 );
 export type ShareUpdateValue = Body<typeof shareUpdateValue>;
-export type ShareUpdateValueDraft = Draft<typeof shareUpdateValue>;

@@ -83,11 +83,5 @@ export {
 } from './layout.ts';
 export { replaceRecords } from './recompress.ts';
 export { CorruptRecordError, type CorruptReason } from './record-errors.ts';
-export {
-  compressionTypes,
-  validateBatches,
-  type RejectedBatches,
-  type ValidateOptions,
-  type ValidBatches,
-} from './validate-batches.ts';
+export { validateBatches, type RejectedBatches, type ValidateOptions, type ValidBatches } from './validate-batches.ts';
 export { readVarint, readVarlong, sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong, type ByteCursor } from './varint.ts';

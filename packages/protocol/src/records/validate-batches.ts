@@ -12,7 +12,6 @@ import { ErrorCode } from '../error-codes.ts';
 import { endOfBatch } from './batches.ts';
 import {
   codecIdOf,
-  codecNames,
   codecNone,
   codecZstd,
   CorruptCompressedError,
@@ -219,6 +218,3 @@ function rejectTooLarge(sizeInBytes: number, options: ValidateOptions): Rejected
 function reject(error: ErrorCode, message: string): RejectedBatches {
   return { error, message, recordErrors: [] };
 }
-
-/** The valid values of a topic's `compression.type`. */
-export const compressionTypes: readonly string[] = ['producer', 'uncompressed', ...codecNames.slice(1)];

@@ -3,15 +3,7 @@
  *
  * It also acts as the process supervisor of a real deployment, restarting any member node that was killed or has exited.
  */
-import type { MemoryFs } from '@jackdaw/log';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
-import type { DatabaseDisk } from '../world/sim-database.ts';
-
-/** A snapshot of a machine's disks. */
-export interface DiskImage {
-  readonly disk: MemoryFs;
-  readonly database: DatabaseDisk;
-}
 
 /** The supervisor's polling interval, in virtual ms. */
 const supervisorMs = 200;
