@@ -1,6 +1,7 @@
 /**
  * DescribeClientQuotas v0–1: returns the quotas that match a filter, from this broker's metadata (KIP-546).
  */
+import type { ValidationError } from '@jackdaw/base';
 import { apiError, quotaEntityTypes, type ApiError, type EntityQuotas } from '@jackdaw/metadata';
 import { apis, type DescribeClientQuotasRequest, ErrorCode } from '@jackdaw/protocol';
 import { to } from '../security/access-guard.ts';
@@ -56,7 +57,7 @@ function filterError(components: readonly Component[]): ApiError | null {
   return apiError('INVALID_REQUEST', text);
 }
 
-function matchError({ matchType, match }: Component): string | null {
+function matchError({ matchType, match }: Component): ValidationError | null {
   if (matchType === matchTypes.exact)
     return match === null ? 'Request specified MATCH_TYPE_EXACT, but set match string to null.' : null;
   const name = matchType === matchTypes.default ? 'MATCH_TYPE_DEFAULT' : 'MATCH_TYPE_SPECIFIED';

@@ -5,6 +5,7 @@
  * `mirror.*` configs therefore require ALTER_CONFIGS on the cluster, like the mirror itself, and a mirror that copies ACLs
  * requires the same permission as CreateAcls.
  */
+import type { ValidationError } from '@jackdaw/base';
 import { JaasError, parseJaasLine } from '@jackdaw/client/security';
 import { pemProblem } from '@jackdaw/pki';
 import { apiError, configResourceTypes, isMirrorConnectionKey, mirrorTokenUrlKey, type ApiError } from '@jackdaw/metadata';
@@ -60,7 +61,7 @@ export function checkMirrorChange(
 }
 
 /** Validates a JAAS line. The error message does not quote the value, which contains a password. */
-function jaasProblem(text: string): string | null {
+function jaasProblem(text: string): ValidationError | null {
   try {
     if (text.trim() !== '') parseJaasLine(text);
     return null;
@@ -70,7 +71,7 @@ function jaasProblem(text: string): string | null {
   }
 }
 
-function malformedPem(given: ReadonlyMap<string, string | null>): string | null {
+function malformedPem(given: ReadonlyMap<string, string | null>): ValidationError | null {
   for (const [key, expected] of pemKeys) {
     const text = given.get(key) ?? '';
     const problem = text.trim() === '' ? null : pemProblem(text, expected);

@@ -3,6 +3,7 @@
  * replicas are served as before. The controller assigns no replicas to a broker whose directories are all cordoned.
  */
 import { resolve } from 'node:path';
+import type { ValidationError } from '@jackdaw/base';
 import type { ConfigView } from '@jackdaw/metadata';
 
 export const cordonedKey = 'cordoned.log.dirs';
@@ -17,7 +18,7 @@ export function cordonedPaths(view: ConfigView, logDirs: readonly string[]): rea
 }
 
 /** Validates the entries against the broker's log directories. Returns the problem, or null. */
-export function validateCordon(entries: readonly string[], logDirs: readonly string[]): string | null {
+export function validateCordon(entries: readonly string[], logDirs: readonly string[]): ValidationError | null {
   if (entries.includes(all)) return entries.length === 1 ? null : `${all} cordons all log directories and must be the only entry`;
   const unknown = entries.filter((path) => !logDirs.includes(resolve(path)));
   return unknown.length === 0 ? null : `these entries are not in log.dirs: ${unknown.join(', ')}`;

@@ -4,12 +4,13 @@
  * Clients set a mirror's configs, and the broker sends whatever it reads from that URL or file to the mirror's source. So the URL
  * must be in the broker's static config, as with Kafka's `org.apache.kafka.sasl.oauthbearer.allowed.urls`.
  */
+import type { ValidationError } from '@jackdaw/base';
 import { mirrorTokenUrlKey, type ConfigView } from '@jackdaw/metadata';
 
 const allowListKey = 'jackdaw.mirror.allowed.urls';
 
 /** Returns the reason why the URL is not allowed, or null if it is allowed or empty. */
-export function disallowedUrl(url: string, view: ConfigView): string | null {
+export function disallowedUrl(url: string, view: ConfigView): ValidationError | null {
   const trimmed = url.trim();
   if (trimmed === '' || view.list(allowListKey).includes(trimmed)) return null;
   // The user information and the query can hold credentials.
@@ -22,7 +23,7 @@ export function disallowedUrl(url: string, view: ConfigView): string | null {
 }
 
 /** Checks a stored mirror, which may predate the allow-list. Its token URL is ignored unless the mirror uses OAuth. */
-export function disallowedUrlOf(properties: ReadonlyMap<string, string>, view: ConfigView): string | null {
+export function disallowedUrlOf(properties: ReadonlyMap<string, string>, view: ConfigView): ValidationError | null {
   const usesSasl = properties.get('security.protocol')?.toUpperCase().includes('SASL') === true;
   const usesTokens = usesSasl && properties.get('sasl.mechanism')?.toUpperCase().includes('OAUTHBEARER') === true;
   return usesTokens ? disallowedUrl(properties.get(mirrorTokenUrlKey) ?? '', view) : null;

@@ -9,7 +9,7 @@
  * messages (node-streams.ts). If one runs on a clone of the other's directory, Raft cannot tell them apart and its guarantees
  * would break, so the first one is kept and the other is rejected.
  */
-import { sometimes, type NodeId, type Timers } from '@jackdaw/base';
+import { sometimes, type NodeId, type Timers, type ValidationError } from '@jackdaw/base';
 import type { RaftMessage } from '@jackdaw/raft';
 import { noStreamEvents, type RpcHeaders, type RpcNetwork, type RpcStream, type RpcStreamEvents } from '../rpc/rpc-network.ts';
 import { frameOf, messageOf, type RaftFrame } from '../rpc/raft-codec.ts';
@@ -227,7 +227,7 @@ const clusterIdHeader = 'jackdaw-cluster-id';
 const addressHeader = 'jackdaw-address';
 
 /** Returns an error if the stream is from another cluster, or null. An unknown cluster id on either side matches anything. */
-function clusterMismatch(headers: RpcHeaders, own: string): string | null {
+function clusterMismatch(headers: RpcHeaders, own: string): ValidationError | null {
   const theirs = headers[clusterIdHeader] ?? '';
   return own !== '' && theirs !== '' && own !== theirs ? `cluster id ${theirs} does not match ${own}` : null;
 }

@@ -36,6 +36,9 @@ interface Producer {
   readonly nextSequences: Map<number, number>;
 }
 
+type SendOutcome = { readonly kind: 'delivered' } | { readonly kind: 'rejected'; readonly rejection: Rejection };
+type SendResult = SendOutcome | { readonly kind: 'retry'; readonly reason: string };
+
 /** The backoff for a retriable error, after which the same batch is sent again. */
 const retryBackoffMs = 200;
 /** The backoff when delivery is blocked until an operator acts. */
@@ -56,8 +59,8 @@ export class DeliveryRounds {
   readonly #records: PendingRecords;
   /** The producer for each route and target topic, least recently used first. */
   readonly #producers = new Map<string, Producer>();
-  /** The outcomes of shipments in unfinished rounds: the rejection, or null if the shipment was delivered. */
-  readonly #outcomes = new Map<string, Rejection | null>();
+  /** The outcomes of shipments in unfinished rounds. */
+  readonly #outcomes = new Map<string, SendOutcome>();
   #nextPartition = 0;
 
   constructor(options: ScheduleLeaderOptions) {
@@ -155,39 +158,43 @@ export class DeliveryRounds {
         const key = keys[index] ?? '';
         if (this.#outcomes.has(key)) return;
         const outcome = await this.#sendBatch(round, shipment);
-        if (typeof outcome === 'string') broker.onBlocked(replica.topicName, outcome);
+        if (outcome.kind === 'retry') broker.onBlocked(replica.topicName, outcome.reason);
         else this.#outcomes.set(key, outcome);
       }),
     );
     if (keys.some((key) => !this.#outcomes.has(key))) return retryBackoffMs;
-    const rejections = keys.flatMap((key) => this.#outcomes.get(key) ?? []);
+    const rejections = keys.flatMap((key) => {
+      const outcome = this.#outcomes.get(key);
+      return outcome?.kind === 'rejected' ? [outcome.rejection] : [];
+    });
     for (const key of keys) this.#outcomes.delete(key);
     // The rejected batch's sequence numbers were not used, so the route needs a new producer.
     if (rejections.length > 0) this.#producers.delete(JSON.stringify([name, round.topicId]));
     return this.#appendControlRecord({ kind: 'settled', route: name, atMs: broker.clock.wallMs(), refusals: rejections });
   }
 
-  /** Sends one batch. Returns null if it was delivered, a rejection, or a string with the reason to retry. */
-  async #sendBatch(round: RoundNote, shipment: Shipment): Promise<Rejection | string | null> {
+  async #sendBatch(round: RoundNote, shipment: Shipment): Promise<SendResult> {
     const { broker } = this.#options;
     const { offsets, partition } = shipment;
     const { topic, topicId } = round;
     const target = broker.image().topicsById.get(topicId);
-    if (target === undefined) return { offsets, reason: `The topic ${topic} no longer exists.`, isFinal: true };
+    if (target === undefined) return rejected({ offsets, reason: `The topic ${topic} no longer exists.`, isFinal: true });
     const leader = target.partitions.get(partition)?.leader ?? -1;
-    if (leader < 0) return `${topic}-${partition} has no leader`;
+    if (leader < 0) return { kind: 'retry', reason: `${topic}-${partition} has no leader` };
     const { maxMessageBytes } = broker.topicConfigs.of(topic);
     const outcome = await broker.copier.copy(
       this.#copyTask(round.route, maxMessageBytes),
       () => this.#buildBatch(round, shipment, maxMessageBytes),
       (bytes) => this.#produce(leader, { topicId, partition, bytes }),
     );
-    if ('reason' in outcome) return outcome;
+    if ('reason' in outcome) return rejected(outcome);
     const { errorCode, errorMessage = null } = outcome;
-    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) return null;
-    if (retriableProduceErrors.has(errorCode)) return `${topic}-${partition} is not accepting writes: ${errorName(errorCode)}`;
+    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) return { kind: 'delivered' };
+    if (retriableProduceErrors.has(errorCode)) {
+      return { kind: 'retry', reason: `${topic}-${partition} is not accepting writes: ${errorName(errorCode)}` };
+    }
     const detail = errorMessage === null ? errorName(errorCode) : `${errorName(errorCode)}, ${errorMessage}`;
-    return { offsets, reason: `${topic} rejected the record: ${detail}`, isFinal: !sequenceErrors.has(errorCode) };
+    return rejected({ offsets, reason: `${topic} rejected the record: ${detail}`, isFinal: !sequenceErrors.has(errorCode) });
   }
 
   #copyTask({ writer }: Route['name'], maxRecordBytes: number): CopyTask {
@@ -261,4 +268,8 @@ function firstTooLarge(records: ReadonlyMap<Offset, StoredRecord>, topic: string
     if (omitted !== undefined) return { offsets: [offset], reason: `Delivery to ${topic} failed: ${omitted.reason}.` };
   }
   return null;
+}
+
+function rejected(rejection: Rejection): SendOutcome {
+  return { kind: 'rejected', rejection };
 }

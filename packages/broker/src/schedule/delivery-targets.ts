@@ -67,10 +67,11 @@ async function findDeadLetterTarget(name: string, ownPartition: number, broker: 
   if (name === '')
     return { kind: 'later', reason: 'some records are undeliverable, and the topic has no dead-letter topic configured' };
   const { image, view, topicConfigs, createTopic } = broker;
-  if (resolveDeadLetterPartition(name, ownPartition, { image: image(), view }) === null) await createTopic(name);
+  if (resolveDeadLetterPartition(name, ownPartition, { image: image(), view }).kind === 'mustBeCreated') await createTopic(name);
   const target = resolveDeadLetterPartition(name, ownPartition, { image: image(), view });
-  if (target === null) return { kind: 'later', reason: `the dead-letter topic ${name} is being created` };
-  if (typeof target === 'string') return { kind: 'later', reason: `cannot write to the dead-letter topic ${name}: ${target}` };
+  if (target.kind === 'mustBeCreated') return { kind: 'later', reason: `the dead-letter topic ${name} is being created` };
+  if (target.kind === 'unusable')
+    return { kind: 'later', reason: `cannot write to the dead-letter topic ${name}: ${target.reason}` };
   const { topicId, partition } = target;
   const { maxMessageBytes } = topicConfigs.of(name);
   return { kind: 'found', topic: name, topicId, partitions: partition + 1, partition, maxMessageBytes };

@@ -4,6 +4,7 @@
  * are reported before startup.
  */
 import type { X509Certificate } from 'node:crypto';
+import type { ValidationError } from '@jackdaw/base';
 import { issuerOf, subjectOf, type KeyEntry } from '@jackdaw/pki';
 import { isNamedFor } from '../rpc/link-security.ts';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -89,7 +90,10 @@ function namesOf({ chain: [leaf] }: KeyEntry): string[] {
 }
 
 /** Returns a problem of the new certificate that the old one did not have, or null. */
-function qualityProblem({ old, next, nowMs }: Successor & { readonly nowMs: number }, { trusted }: TlsIdentity): string | null {
+function qualityProblem(
+  { old, next, nowMs }: Successor & { readonly nowMs: number },
+  { trusted }: TlsIdentity,
+): ValidationError | null {
   if (next === undefined || chainProblem(old.chain, nowMs) !== null) return null;
   const problem = chainProblem(next.chain, nowMs);
   if (problem !== null || next.chain.length >= old.chain.length) return problem;
@@ -111,7 +115,7 @@ export function chainsToTrustStore({ entries, trusted }: TlsIdentity): boolean {
 }
 
 /** Returns the reason why any client would reject this server certificate chain, or null. */
-function chainProblem(chain: readonly X509Certificate[], nowMs: number): string | null {
+function chainProblem(chain: readonly X509Certificate[], nowMs: number): ValidationError | null {
   const [leaf] = chain;
   if (leaf === undefined || allowsKeyUsage(leaf, serverAuth)) return timeProblem(chain, nowMs);
   return (
@@ -129,7 +133,7 @@ export function allowsKeyUsage(certificate: X509Certificate, usage: string): boo
   return usages === undefined || usages.length === 0 || usages.includes(usage) || usages.includes(anyUsage);
 }
 
-function timeProblem(chain: readonly X509Certificate[], nowMs: number): string | null {
+function timeProblem(chain: readonly X509Certificate[], nowMs: number): ValidationError | null {
   for (const certificate of chain) {
     const { validFrom, validTo, raw } = certificate;
     const what = `the certificate of ${subjectOf(raw)}`;
@@ -147,7 +151,7 @@ function missingIssuer(chain: readonly X509Certificate[]): string | null {
 }
 
 /** Returns a problem if the trust store has no currently valid certificate. */
-function trustProblem({ trusted }: TlsIdentity, nowMs: number): string | null {
+function trustProblem({ trusted }: TlsIdentity, nowMs: number): ValidationError | null {
   if (trusted === null || trusted.some((anchor) => timeProblem([anchor], nowMs) === null)) return null;
   const [first] = trusted;
   const what = first === undefined ? 'it is empty' : (timeProblem([first], nowMs) ?? '');

@@ -40,9 +40,9 @@ async function check(message: string, options: OAuthOptions): Promise<SaslStep> 
     const errorMessage = 'Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER';
     return saslFailure(null, 'malformed OAUTHBEARER message', errorMessage);
   }
-  const accepted = await accessTokenIn(token, options);
-  if (typeof accepted === 'string') return saslFailure(null, `token rejected: ${accepted}`);
-  const { subject, expiresMs } = accepted;
+  const result = await accessTokenIn(token, options);
+  if (result.kind === 'rejected') return saslFailure(null, `token rejected: ${result.reason}`);
+  const { subject, expiresMs } = result.token;
   const authorizationId = authorization[1]?.replaceAll('=2C', ',').replaceAll('=3D', '=') ?? '';
   if (authorizationId !== '' && authorizationId !== subject) {
     const errorMessage = 'Authentication failed: Client requested an authorization id that is different from that of the token';
@@ -51,13 +51,17 @@ async function check(message: string, options: OAuthOptions): Promise<SaslStep> 
   return { kind: 'accepted', authBytes: noAuthBytes, principal: userPrincipal(subject), expiresMs };
 }
 
-/** Returns the verified token, or the reason for rejecting it. */
-async function accessTokenIn(text: string, { keys, rules, wallMs }: OAuthOptions): Promise<AccessToken | string> {
+type TokenResult =
+  | { readonly kind: 'verified'; readonly token: AccessToken }
+  | { readonly kind: 'rejected'; readonly reason: string };
+
+async function accessTokenIn(text: string, { keys, rules, wallMs }: OAuthOptions): Promise<TokenResult> {
   try {
-    const accepted = await verifyToken(text, { keys, rules, nowMs: wallMs() });
-    return accepted.subject.length > maxNameLength ? 'its subject is too long' : accepted;
+    const token = await verifyToken(text, { keys, rules, nowMs: wallMs() });
+    if (token.subject.length > maxNameLength) return { kind: 'rejected', reason: 'its subject is too long' };
+    return { kind: 'verified', token };
   } catch (error) {
-    if (error instanceof TokenError) return error.message;
+    if (error instanceof TokenError) return { kind: 'rejected', reason: error.message };
     throw error;
   }
 }

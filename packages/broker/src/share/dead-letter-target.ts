@@ -15,29 +15,39 @@ export interface DeadLetterPartition {
   readonly leader: NodeId;
 }
 
+export type DeadLetterTarget =
+  | ({ readonly kind: 'found' } & DeadLetterPartition)
+  | { readonly kind: 'mustBeCreated' }
+  | { readonly kind: 'unusable'; readonly reason: string };
+
 /** The topic config that allows a topic to receive dead-letter records. */
 export const deadLetterEnableKey = 'errors.deadletterqueue.group.enable';
 const autoCreateKey = 'errors.deadletterqueue.auto.create.topics.enable';
 const topicPrefix = 'errors.deadletterqueue.topic.name.prefix';
 
-/** Returns the target partition, null if the topic must be created first, or the reason why the topic cannot be used. */
 export function resolveDeadLetterPartition(
   name: string,
   sourcePartition: number,
   { image, view }: { readonly image: MetadataImage; readonly view: ConfigView },
-): DeadLetterPartition | string | null {
+): DeadLetterTarget {
   const prefix = view.text(topicPrefix) ?? '';
-  if (name.startsWith('__')) return 'it is an internal topic';
-  if (!name.startsWith(prefix)) return `its name does not begin with ${prefix} (${topicPrefix})`;
+  if (name.startsWith('__')) return unusable('it is an internal topic');
+  if (!name.startsWith(prefix)) return unusable(`its name does not begin with ${prefix} (${topicPrefix})`);
   const topic = image.topicByName(name);
-  if (topic === null) return view.boolean(autoCreateKey) ? null : `it does not exist, and ${autoCreateKey} is false`;
-  if (!isDeadLetterTopic(name, image)) return `it does not have ${deadLetterEnableKey}=true`;
+  if (topic === null) {
+    return view.boolean(autoCreateKey) ? { kind: 'mustBeCreated' } : unusable(`it does not exist, and ${autoCreateKey} is false`);
+  }
+  if (!isDeadLetterTopic(name, image)) return unusable(`it does not have ${deadLetterEnableKey}=true`);
   const scheduled = scheduledTopicOf(image.overridesOf(configResourceTypes.topic, name));
-  if (scheduled !== null) return `it is a ${scheduled.kind} topic, and a dead-letter topic must be a regular topic`;
+  if (scheduled !== null) return unusable(`it is a ${scheduled.kind} topic, and a dead-letter topic must be a regular topic`);
   const partition = sourcePartition % topic.partitions.size;
-  return { topicId: topic.id, partition, leader: topic.partitions.get(partition)?.leader ?? -1 };
+  return { kind: 'found', topicId: topic.id, partition, leader: topic.partitions.get(partition)?.leader ?? -1 };
 }
 
 export function isDeadLetterTopic(topic: string, image: MetadataImage): boolean {
   return image.overridesOf(configResourceTypes.topic, topic).get(deadLetterEnableKey)?.toLowerCase() === 'true';
+}
+
+function unusable(reason: string): DeadLetterTarget {
+  return { kind: 'unusable', reason };
 }

@@ -56,6 +56,8 @@ export interface DeadLetterWriterOptions extends DeadLetterContext {
 
 type Content = Pick<RecordToWrite, 'key' | 'value'>;
 
+type WriteResult = { readonly kind: 'written'; readonly count: number } | { readonly kind: 'retry'; readonly reason: string };
+
 interface Producer {
   readonly id: number;
   readonly topicId: string;
@@ -110,14 +112,14 @@ export class DeadLetterWriter {
     while (remaining.length > 0 && isActive()) {
       const { deadLetterTopic } = config();
       if (deadLetterTopic === null) break;
-      const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => String(error));
-      if (isError(outcome)) {
-        const { head, tail } = splitAfter(remaining, outcome);
+      const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => retry(String(error)));
+      if (outcome.kind === 'written') {
+        const { head, tail } = splitAfter(remaining, outcome.count);
         await onWritten(head);
         remaining = tail;
         backoffMs = initialBackoffMs;
       } else {
-        if (backoffMs > initialBackoffMs) onBlocked(key.groupId, deadLetterTopic, outcome);
+        if (backoffMs > initialBackoffMs) onBlocked(key.groupId, deadLetterTopic, outcome.reason);
         await sleep(timers, backoffMs);
         backoffMs = Math.min(2 * backoffMs, maxBackoffMs);
       }
@@ -125,16 +127,18 @@ export class DeadLetterWriter {
     this.#openCount = null;
   }
 
-  /** Writes one batch. Returns the number of records written, or the reason for the failure. */
-  async #writeSome(topic: string, deadLetters: readonly DeadLetters[]): Promise<number | string> {
+  /** Writes one batch. */
+  async #writeSome(topic: string, deadLetters: readonly DeadLetters[]): Promise<WriteResult> {
     const { leaderPartition, image, view, createTopic } = this.#options;
     const target = resolveDeadLetterPartition(topic, leaderPartition.replica.partition, { image: image(), view });
-    if (target === null) await createTopic(topic);
-    if (target === null) return 'it is being created';
-    if (typeof target === 'string') return target;
-    if (target.leader < 0) return 'it has no leader';
+    if (target.kind === 'mustBeCreated') {
+      await createTopic(topic);
+      return retry('it is being created');
+    }
+    if (target.kind === 'unusable') return retry(target.reason);
+    if (target.leader < 0) return retry('it has no leader');
     const producer = await this.#producerFor(target);
-    if (producer === null) return 'failed to get a producer id from the controller';
+    if (producer === null) return retry('failed to get a producer id from the controller');
     const { maxMessageBytes } = this.#options.topicConfigs.of(topic);
     const errorCode = await this.#options.copier.copy(
       // A dead letter has no user, and anyone can create many groups, so all groups together count as one user.
@@ -147,10 +151,10 @@ export class DeadLetterWriter {
       this.#openCount = null;
       if (this.#producer !== null) this.#producer.nextSequence += count;
       this.written += count;
-      return count;
+      return { kind: 'written', count };
     }
     if (!retriableProduceErrors.has(errorCode)) this.#producer = null;
-    return errorName(errorCode);
+    return retry(errorName(errorCode));
   }
 
   async #producerFor({ topicId, partition }: DeadLetterPartition): Promise<Producer | null> {
@@ -165,7 +169,7 @@ export class DeadLetterWriter {
     deadLetters: readonly DeadLetters[],
     { id: producerId, nextSequence: baseSequence }: Producer,
     maxBytes: number,
-  ): Promise<Uint8Array | { skipped: number }> {
+  ): Promise<Uint8Array | { skipped: ErrorCode }> {
     const retried = this.#openCount;
     const records = await this.#compose(retried === null ? deadLetters : splitAfter(deadLetters, retried).head, maxBytes);
     // Retention or a config change has altered the batch. Its sequence numbers may be used up, so it needs a new producer id.
@@ -327,4 +331,8 @@ function sizeOf({ key, value, headers = [] }: Omit<RecordToWrite, 'timestamp'>):
   const fixedBytes = 40;
   const ofHeaders = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0) + 10, 0);
   return fixedBytes + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;
+}
+
+function retry(reason: string): WriteResult {
+  return { kind: 'retry', reason };
 }
