@@ -201,7 +201,7 @@ function isReachableOn(image: MetadataImage, brokerId: number, listenerName: str
   return image.brokers.get(brokerId)?.fenced === false && endpointOf(image, brokerId, listenerName) !== null;
 }
 
-export function controllerFor(broker: BrokerServices, aliveIds: readonly number[]): number {
+export function controllerFor(broker: Pick<BrokerServices, 'controllerId'>, aliveIds: readonly number[]): number {
   const controllerId = broker.controllerId();
   return aliveIds.includes(controllerId) ? controllerId : (aliveIds[0] ?? -1);
 }

@@ -7,7 +7,6 @@
 import { setRepeating, type Timer } from '@jackdaw/base';
 import { Console, HistoryRing, historyStepMs } from '@jackdaw/console';
 import { LargeBatches } from '@jackdaw/http';
-import type { BrokerServices } from '../api/broker-services.ts';
 import { addressText } from '../config/endpoints.ts';
 import { rpcAddressOf } from '../quorum/rpc-address.ts';
 import type { ClientListeners } from '../net/client-listeners.ts';
@@ -21,6 +20,7 @@ import { passwordSourcesOf } from '../security/http-login.ts';
 import { ListenerSettings } from '../security/listener-settings.ts';
 import { principalMapping } from '../security/principal-mapping.ts';
 import { ClientLinks } from './client-links.ts';
+import type { ConsoleBroker } from './console-broker.ts';
 import { consoleHostOf, type ShownNode } from './console-host.ts';
 import { ConsoleLogins } from './console-logins.ts';
 import { newConversionThread, type ConversionThread } from './conversion-thread.ts';
@@ -29,7 +29,7 @@ import { countersOf } from './own-stats.ts';
 import { ScanThread } from './scan-thread.ts';
 
 export interface ConsoleCoreOptions {
-  readonly services: BrokerServices;
+  readonly services: ConsoleBroker;
   readonly core: ShownNode;
   readonly platform: Platform;
   readonly listeners: ClientListeners;
@@ -189,7 +189,7 @@ export class ConsoleCore {
   }
 }
 
-function* topicCounters({ traffic }: BrokerServices): Generator<readonly [string, ReturnType<typeof countersIn>]> {
+function* topicCounters({ traffic }: ConsoleBroker): Generator<readonly [string, ReturnType<typeof countersIn>]> {
   for (const counters of traffic.topics()) yield [counters.topic, countersIn(counters)];
 }
 

@@ -7,7 +7,6 @@ import { softwareVersion } from '@jackdaw/client';
 import type { ConsoleHost, ConsoleSettings, MayDo } from '@jackdaw/console';
 import type { LargeBatches } from '@jackdaw/http';
 import { brokerConfigKeys, brokerKeyNamed, brokerOfLink, effectiveTopicConfigText, topicConfigKeys } from '@jackdaw/metadata';
-import type { BrokerServices } from '../api/broker-services.ts';
 import { isLoopbackHost } from '../config/endpoints.ts';
 import type { ListenerConfig } from '../config/network-config.ts';
 import type { MetadataState } from '../quorum/metadata-state.ts';
@@ -16,6 +15,7 @@ import type { QuorumMembers } from '../quorum/quorum-members.ts';
 import type { Platform } from '../platform/platform.ts';
 import { isHttpLoginRequired } from '../security/http-login.ts';
 import type { ClientLinks } from './client-links.ts';
+import type { ConsoleBroker } from './console-broker.ts';
 import type { ConsoleLogins } from './console-logins.ts';
 import { consoleSchemas } from './console-schemas.ts';
 import type { StatsLinks } from './stats-links.ts';
@@ -32,7 +32,7 @@ export interface ShownNode {
 }
 
 export interface ConsoleHostParts {
-  readonly services: BrokerServices;
+  readonly services: ConsoleBroker;
   readonly core: ShownNode;
   readonly platform: Platform;
   readonly clients: ClientLinks;
@@ -105,7 +105,7 @@ export function hostNamesOf(listeners: readonly ListenerConfig[]): string[] {
   return [hostname(), ...listeners.flatMap(({ host, advertised }) => [host, advertised?.host ?? ''])];
 }
 
-function settingsOf({ config }: BrokerServices, hasUsers: boolean): ConsoleSettings {
+function settingsOf({ config }: ConsoleBroker, hasUsers: boolean): ConsoleSettings {
   const { view, admin, listeners } = config;
   const url = view.string('jackdaw.console.url');
   const isOpenToOthers = !isLoopbackHost(admin?.host ?? '') || url !== null;

@@ -5,10 +5,10 @@
 import type { ConsoleUser, SchemaAccess } from '@jackdaw/console';
 import { ApiError, ownerOf } from '@jackdaw/http';
 import type { StoredSchema } from '@jackdaw/schemas';
-import type { BrokerServices } from '../api/broker-services.ts';
+import type { ConsoleBroker } from './console-broker.ts';
 import type { ConversionThread } from './conversion-thread.ts';
 
-type Broker = Pick<BrokerServices, 'features' | 'clock' | 'access'>;
+type Broker = Pick<ConsoleBroker, 'features' | 'clock' | 'access'>;
 
 /** Lookups are repeated after this time, or when an ACL changes. Misses are cached too: numeric keys look like schema ids. */
 const recheckMs = 5_000;

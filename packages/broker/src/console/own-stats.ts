@@ -17,15 +17,15 @@ import type {
 import { softwareVersion } from '@jackdaw/client';
 import type { Fs } from '@jackdaw/log';
 import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
-import type { BrokerServices } from '../api/broker-services.ts';
 import { groupPositions, type GroupPositions } from '../groups/group-positions.ts';
 import type { RecentRequests } from '../observability/recent-requests.ts';
 import { disksOf } from '../storage/load-report.ts';
 import type { Partition } from '../replica/partition.ts';
+import type { ConsoleBroker } from './console-broker.ts';
 import { ShareProgressReporter, sharePartitionsOf } from './share-stats.ts';
 
 export interface StatsSources {
-  readonly broker: BrokerServices;
+  readonly broker: ConsoleBroker;
   readonly fs: Fs;
   readonly requests: RecentRequests;
   readonly history: HistoryRing;
@@ -155,7 +155,7 @@ export class StatsReporter {
 
 /** Returns the cumulative counters since startup. */
 export function countersOf(
-  { traffic }: BrokerServices,
+  { traffic }: ConsoleBroker,
   { completed }: RecentRequests,
 ): Pick<BrokerStats, 'requests' | 'bytesIn' | 'bytesOut' | 'recordsIn'> {
   const { bytesIn, bytesOut, messagesIn } = traffic.total();
@@ -163,7 +163,7 @@ export function countersOf(
 }
 
 /** Returns a fingerprint of a topic's displayed state. Sums suffice, because offsets and counters only grow under one leader. */
-function topicFingerprint({ traffic }: BrokerServices, name: string, partitions: readonly Partition[]): string {
+function topicFingerprint({ traffic }: ConsoleBroker, name: string, partitions: readonly Partition[]): string {
   const { produceRequests, fetchRequests, bytesIn, bytesOut } = traffic.seenOf(name);
   let [ids, starts, ends, sizes] = [0, 0, 0, 0];
   for (const { partition, size, bounds } of partitions) {
@@ -175,7 +175,7 @@ function topicFingerprint({ traffic }: BrokerServices, name: string, partitions:
   return `${partitions.length} ${ids} ${starts} ${ends} ${sizes} ${produceRequests} ${fetchRequests} ${bytesIn} ${bytesOut}`;
 }
 
-function topicStats({ traffic }: BrokerServices, name: string, partitions: readonly Partition[]): TopicStats {
+function topicStats({ traffic }: ConsoleBroker, name: string, partitions: readonly Partition[]): TopicStats {
   const { produceRequests, fetchRequests, bytesIn, bytesOut, messagesIn: recordsIn } = traffic.seenOf(name);
   return {
     name,

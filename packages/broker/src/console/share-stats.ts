@@ -5,7 +5,7 @@
 import type { Slices } from '@jackdaw/base';
 import type { ShareGroupStats, SharePartitionStats } from '@jackdaw/console';
 import { recordState } from '@jackdaw/share';
-import type { BrokerServices } from '../api/broker-services.ts';
+import type { ConsoleBroker } from './console-broker.ts';
 
 /** The maximum number of record ranges per response. The totals still include all ranges. */
 const maxRanges = 500;
@@ -17,7 +17,7 @@ interface TopicProgress {
 
 /** Returns the progress by group and topic. A position is the start offset plus the number of finished records after it. */
 export async function shareProgress(
-  { shareStates, image }: Pick<BrokerServices, 'shareStates' | 'image'>,
+  { shareStates, image }: Pick<ConsoleBroker, 'shareStates' | 'image'>,
   slices: Slices,
 ): Promise<Map<string, Map<string, TopicProgress>>> {
   const groups = new Map<string, Map<string, TopicProgress>>();
@@ -41,7 +41,7 @@ export async function shareProgress(
 export class ShareProgressReporter {
   #reported: ReadonlyMap<string, string> = new Map();
 
-  async changed(broker: BrokerServices, slices: Slices): Promise<ShareGroupStats[]> {
+  async changed(broker: ConsoleBroker, slices: Slices): Promise<ShareGroupStats[]> {
     const seen = new Map<string, string>();
     const changed: ShareGroupStats[] = [];
     for (const [id, topics] of await shareProgress(broker, slices)) {
@@ -66,7 +66,7 @@ function fingerprintOf(topics: ReadonlyMap<string, TopicProgress>): string {
 }
 
 /** Describes the group's loaded share partitions, which are those with current or recent members. */
-export function sharePartitionsOf({ features: { shares }, clock }: BrokerServices, groupId: string): SharePartitionStats[] {
+export function sharePartitionsOf({ features: { shares }, clock }: ConsoleBroker, groupId: string): SharePartitionStats[] {
   const nowMs = clock.monotonicMs();
   let room = maxRanges;
   const found: SharePartitionStats[] = [];

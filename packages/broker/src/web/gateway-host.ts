@@ -6,16 +6,16 @@ import { Gateway, type DecodedPart, type GatewayHost, type LargeBatch, type MayD
 import type { LargeBatches } from '@jackdaw/http';
 import { brokerOfLink, isInternalTopic } from '@jackdaw/metadata';
 import { controllerFor } from '../api/03-metadata.ts';
-import type { BrokerServices } from '../api/broker-services.ts';
 import type { ClientLinks } from '../console/client-links.ts';
 import type { ConversionThread } from '../console/conversion-thread.ts';
 import type { ScanThread } from '../console/scan-thread.ts';
 import type { Platform } from '../platform/platform.ts';
 import { to } from '../security/access-guard.ts';
+import type { WebBroker } from './web-broker.ts';
 import type { WebCallers } from './web-callers.ts';
 
 export interface GatewayParts {
-  readonly services: BrokerServices;
+  readonly services: WebBroker;
   readonly platform: Platform;
   readonly clients: ClientLinks;
   readonly scans: ScanThread;

@@ -4,7 +4,6 @@
  */
 import type { Gateway } from '@jackdaw/gateway';
 import { ownerOf } from '@jackdaw/http';
-import type { BrokerServices } from '../api/broker-services.ts';
 import type { ConsoleCore } from '../console/console-core.ts';
 import { hostNamesOf } from '../console/console-host.ts';
 import { ConsoleLogins } from '../console/console-logins.ts';
@@ -21,11 +20,12 @@ import { principalMapping } from '../security/principal-mapping.ts';
 import { Cors } from './cors.ts';
 import { gatewayApplication } from './gateway-application.ts';
 import { registryApplication } from './registry-application.ts';
+import type { WebBroker } from './web-broker.ts';
 import { WebCallers } from './web-callers.ts';
 import { startWebServer, type WebServer } from './web-server.ts';
 
 export interface WebCoreOptions {
-  readonly services: BrokerServices;
+  readonly services: WebBroker;
   readonly metadata: MetadataState;
   readonly platform: Platform;
   readonly listeners: ClientListeners;
