@@ -4,11 +4,10 @@
  * A failed directory gets its own KAFKA_STORAGE_ERROR. As in Kafka, a replica's lag is the distance from its log end offset to
  * its high watermark, and a future replica's lag is its distance from the current replica.
  */
-import { statfs } from 'node:fs/promises';
 import { Slices } from '@jackdaw/base';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeLogDirsRequest, DescribeLogDirsResponseDraft } from '@jackdaw/protocol';
-import { diskSpaceOf, type LogManager } from '@jackdaw/log';
+import { StorageError, type LogManager } from '@jackdaw/log';
 import type { BrokerServices } from './broker-services.ts';
 import type { Partition } from '../replica/partition.ts';
 import { to } from '../security/access-guard.ts';
@@ -48,7 +47,7 @@ async function describe(broker: BrokerServices, logDir: string, request: Describ
   const directory = broker.logManager.directories.find(({ path }) => path === logDir);
   if (directory === undefined || directory.isOffline) return failed;
   try {
-    const { freeBytes, totalBytes } = diskSpaceOf(await statfs(logDir));
+    const { freeBytes, totalBytes } = broker.fs.space(logDir);
     const cordoned = broker.image().brokers.get(broker.nodeId)?.cordonedLogDirs ?? [];
     return {
       errorCode: ErrorCode.NONE,
@@ -59,13 +58,9 @@ async function describe(broker: BrokerServices, logDir: string, request: Describ
       isCordoned: cordoned.includes(directory.directoryId),
     };
   } catch (error) {
-    if (isSystemError(error)) return failed;
+    if (error instanceof StorageError) return failed;
     throw error;
   }
-}
-
-function isSystemError(error: unknown): boolean {
-  return error instanceof Error && 'syscall' in error;
 }
 
 async function topicsIn(

@@ -2,7 +2,7 @@
  * The broker's components, as request handlers see them. They are assembled in node/parts.ts.
  */
 import type { Clock, EventLoop, NodeId, Timers } from '@jackdaw/base';
-import type { LogManager } from '@jackdaw/log';
+import type { Fs, LogManager } from '@jackdaw/log';
 import type { MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { Appender } from '../append/appender.ts';
@@ -78,6 +78,7 @@ export interface BrokerServices extends EventLoop {
   /** How much reassignments are currently throttled to protect producer latency. */
   readonly reassignmentThrottle: () => ReassignmentThrottle;
   readonly lifecycle: BrokerLifecycle;
+  readonly fs: Pick<Fs, 'space'>;
   readonly logManager: LogManager;
   readonly replicas: ReplicaManager;
   readonly directoryMoves: DirectoryMoves;

@@ -274,6 +274,7 @@ export class NodeParts {
       nodeId: config.nodeId,
       incarnationId,
       controller,
+      fs: platform.fs,
       logManager,
       loggers,
       whenApplied: (index) => core.metadata.whenApplied(index),
