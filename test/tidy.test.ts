@@ -43,7 +43,7 @@ test('every file starts with a header comment', () => expectNone(parsedFiles.fla
 
 test('no file has a generic name such as utils', () => {
   const empty = textFiles.filter(({ path }) => emptyNamePattern.test(path));
-  expectNone(empty.map(({ path }) => ({ path, line: 1, message: 'say what is in it' })));
+  expectNone(empty.map(({ path }) => ({ path, line: 1, message: 'name the file after its contents' })));
 });
 
 test('no object or array literal is spread', () => expectNone(parsedFiles.flatMap(rules.literalSpreads)));
@@ -65,6 +65,8 @@ test('imports between the parts of a package follow its layering', () => {
 test('each package.json declares exactly the dependencies that it uses, with exact versions', () => {
   expectNone(graph.manifestFaults(parsedFiles, textFiles));
 });
+
+test("only the replica and storage folders access a partition's log", () => expectNone(textFiles.flatMap(rules.logAccess)));
 
 test('no file is unused', () => expectNone(graph.deadFiles(parsedFiles, textFiles)));
 

@@ -79,8 +79,15 @@ export function looseNames(file: TextFile): Violation[] {
     const name = /getByRole\([^)]*\{ name: ['`][^/}]*\}/.exec(line)?.[0];
     return name === undefined || name.includes('exact: true')
       ? null
-      : 'a name that also fits longer ones: say exact: true, or use a pattern';
+      : 'this name also matches longer ones: set exact: true, or use a pattern';
   });
+}
+
+/** Keeps a partition's log inside the broker's `replica` and `storage` folders. `node` only passes it between them. */
+export function logAccess(file: TextFile): Violation[] {
+  if (!/^packages\/broker\/src\/(?!replica\/|storage\/|node\/)/.test(file.path)) return [];
+  const access = /\bPartitionLog\b|([rR]eplica|[pP]artition)\??\.log\b|\blog\b[^=(]*\} (=|of) [\w.#]*([rR]eplica|[pP]artition)/;
+  return eachLine(file, (line) => (access.test(line) ? "use the partition's bounds, reader or producers" : null));
 }
 
 function eachLine(file: TextFile, faultOf: (line: string) => string | null): Violation[] {

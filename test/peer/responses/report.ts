@@ -25,7 +25,7 @@ export function report(
   for (const { api, label = 'all questions', path } of unmet) console.log(`no difference any more: ${api}, ${label}: ${path}`);
   const known = found.length - unexpected.length;
   console.log(
-    `${answers} responses of Kafka ${kafkaVersion} and Jackdaw compared: ${unexpected.length} differences, and ${known} known ones`,
+    `${answers} responses compared with Kafka ${kafkaVersion}: ${unexpected.length} differences, and ${known} known ones`,
   );
   return unexpected.length + unmet.length > 0;
 }
