@@ -69,8 +69,7 @@ async function handleMetadata(
   const image = broker.image();
   const operationsOf = (name: string): number =>
     request.includeTopicAuthorizedOperations ? topicOperations(access, name) : noOperations;
-  const describe = (topic: TopicImage): TopicResponse =>
-    topicResponse(image, topic, { context, operations: operationsOf(topic.name) });
+  const describe = (topic: TopicImage): TopicResponse => topicResponse(image, topic, context, operationsOf(topic.name));
   const allowed = (topic: TopicImage): TopicResponse | null =>
     access.wouldAllow(describeTopic, topic.name) ? describe(topic) : null;
   const uncreatable = new Set(missing.filter((name) => !creatable.has(name)));
@@ -157,11 +156,7 @@ function topicError({ name, topicId, errorCode }: { name: string | null; topicId
   return { errorCode, name, topicId, isInternal: name !== null && isInternalTopic(name), partitions: [] };
 }
 
-function topicResponse(
-  image: MetadataImage,
-  topic: TopicImage,
-  { context, operations }: { context: RequestContext; operations: number },
-): TopicResponse {
+function topicResponse(image: MetadataImage, topic: TopicImage, context: RequestContext, operations: number): TopicResponse {
   return {
     errorCode: ErrorCode.NONE,
     name: topic.name,

@@ -69,7 +69,7 @@ export const findCoordinatorHandler = defineHandler({
     const alive = new Map(aliveBrokers(broker.image(), connection.listenerName).map((address) => [address.brokerId, address]));
     // Match the message that Kafka returns on success.
     const errorMessage = version >= firstBatchedVersion ? '' : errorName(ErrorCode.NONE);
-    return toResponse(keys, version, (key) => coordinatorOf(broker, { key, topicName }, { alive, errorMessage }));
+    return toResponse(keys, version, (key) => coordinatorOf(broker, { key, topicName }, alive, errorMessage));
   },
   errorResponse: (request, { errorCode, errorMessage }, { version }) => {
     const keys = version >= firstBatchedVersion ? request.coordinatorKeys : [request.key];
@@ -98,7 +98,8 @@ function errorOf(broker: BrokerServices, keyType: number): Coordinator | null {
 function coordinatorOf(
   broker: BrokerServices,
   { key, topicName }: { key: string; topicName: string },
-  { alive, errorMessage }: { alive: ReadonlyMap<number, BrokerAddress>; errorMessage: string },
+  alive: ReadonlyMap<number, BrokerAddress>,
+  errorMessage: string,
 ): Coordinator {
   const topic = broker.image().topicByName(topicName);
   if (topicName === coordinatorTopics.share.name && !shareKeyPattern.test(key)) return failed(ErrorCode.INVALID_REQUEST);

@@ -44,7 +44,7 @@ export const deleteRecordsHandler = defineHandler({
       name,
       partitions: await Promise.all(
         partitions.map(async (deletion) =>
-          'leaderPartition' in deletion ? whenReplicated(broker, deletion, { deadlineMs, connection }) : deletion,
+          'leaderPartition' in deletion ? whenReplicated(broker, deletion, deadlineMs, connection) : deletion,
         ),
       ),
     }));
@@ -83,7 +83,8 @@ function deleteBefore(broker: BrokerServices, name: string, { partitionIndex, of
 async function whenReplicated(
   broker: BrokerServices,
   { leaderPartition, partitionIndex, startOffset }: Deletion,
-  { deadlineMs, connection }: { readonly deadlineMs: number; readonly connection: RequestContext['connection'] },
+  deadlineMs: number,
+  connection: RequestContext['connection'],
 ): Promise<Result> {
   for (;;) {
     if (leaderPartition.replica.storageFailure !== null) return failed(partitionIndex, ErrorCode.KAFKA_STORAGE_ERROR);

@@ -264,7 +264,7 @@ export class Dispatcher implements ConnectionHandler {
         this.#observer.onResponse({ apiKey, version: context.version, localMs, remoteMs, throttleMs, errorCode, context });
         if (returnedMs !== null) settleWork(apiName(apiKey));
       };
-      const sending = this.#sendResponse(handler, throttled, { context, slot });
+      const sending = this.#sendResponse(handler, throttled, context, slot);
       if (sending === null) onSent();
       else sending.then(onSent).catch(otherwise);
     };
@@ -328,7 +328,8 @@ export class Dispatcher implements ConnectionHandler {
   #sendResponse(
     handler: ApiHandler,
     handlerResponse: HandlerResponse<unknown>,
-    { context, slot }: { context: RequestContext; slot: ResponseSlot },
+    context: RequestContext,
+    slot: ResponseSlot,
   ): Promise<number> | null {
     if (handlerResponse === noResponse) slot.skip();
     else if (handlerResponse === closeConnection) slot.abort(`the ${apiName(handler.apiKey)} handler closed the connection`);

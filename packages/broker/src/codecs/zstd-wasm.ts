@@ -50,7 +50,7 @@ let kept: ZstdExports | undefined;
 export function compressZstdByWasm(bytes: Uint8Array, level: number): Buffer {
   const zstd = instance();
   const capacity = zstd.i(bytes.length);
-  return withMemory(zstd, { bytes, capacity }, (to, from) => {
+  return withMemory(zstd, bytes, capacity, (to, from) => {
     const size = zstd.m(to, capacity, from, bytes.length, level);
     assert(!isError(size), `zstd compression of ${bytes.length} bytes failed with code ${-size}`);
     return size;
@@ -61,7 +61,7 @@ export function compressZstdByWasm(bytes: Uint8Array, level: number): Buffer {
 export function decompressZstdByWasm(bytes: Uint8Array, limits: { maxBytes: number; bound: number }): Buffer {
   const capacity = Math.min(limits.maxBytes, limits.bound);
   const zstd = instance();
-  return withMemory(zstd, { bytes, capacity }, (to, from) => {
+  return withMemory(zstd, bytes, capacity, (to, from) => {
     const size = zstd.r(to, capacity, from, bytes.length);
     if (!isError(size)) return size;
     if (-size === tooSmallCode && limits.bound > limits.maxBytes) throw new DecompressedTooLargeError(codecZstd, limits.maxBytes);
@@ -70,11 +70,7 @@ export function decompressZstdByWasm(bytes: Uint8Array, limits: { maxBytes: numb
 }
 
 /** Copies `bytes` into WebAssembly memory, lets `run` write up to `capacity` bytes, and copies the output back. */
-function withMemory(
-  zstd: ZstdExports,
-  { bytes, capacity }: { bytes: Uint8Array; capacity: number },
-  run: (to: number, from: number) => number,
-): Buffer {
+function withMemory(zstd: ZstdExports, bytes: Uint8Array, capacity: number, run: (to: number, from: number) => number): Buffer {
   const from = allocate(zstd, bytes.length);
   const to = allocate(zstd, capacity);
   try {

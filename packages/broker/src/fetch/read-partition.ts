@@ -62,7 +62,7 @@ export function readPartition(
   if (isError(leaderPartition)) {
     const mayFollow = leaderPartition === ErrorCode.NOT_LEADER_OR_FOLLOWER && consumer !== undefined;
     const followed = mayFollow ? followedPartition(broker, topic, requested) : null;
-    return followed === null ? failed(leaderPartition) : readFrom(broker, followed, { requested, limits });
+    return followed === null ? failed(leaderPartition) : readFrom(broker, followed, requested, limits);
   }
   const { leader, replica } = leaderPartition;
   const nearest =
@@ -70,7 +70,7 @@ export function readPartition(
       ? null
       : nearestReplica(broker, leaderPartition, { ...consumer, fetchOffset: requested.fetchOffset });
   const readable = { replica, role: leader };
-  if (nearest === null) return readFrom(broker, readable, { requested, limits });
+  if (nearest === null) return readFrom(broker, readable, requested, limits);
   const bounds = boundsOf(replica, limits);
   if (bounds === null) return failed(ErrorCode.OFFSET_NOT_AVAILABLE);
   return { ...emptyRead(bounds, null), preferredReadReplica: nearest };
@@ -79,7 +79,8 @@ export function readPartition(
 function readFrom(
   broker: ReadingBroker,
   readable: ReadablePartition,
-  { requested, limits }: { readonly requested: FetchPartition; readonly limits: ReadLimits },
+  requested: FetchPartition,
+  limits: ReadLimits,
 ): PartitionRead | Promise<PartitionRead> {
   const { replica } = readable;
   const error = authorizeDelayedRead(limits.delayedReader ?? null, replica);

@@ -20,7 +20,7 @@ export function newHttpServer(tls: HttpTls | null, options: HttpOptions, handle:
   const pipelined = new FairBudget(maxPipelinedRequests);
   const listener: Listener = (request, response) => {
     toOriginForm(request);
-    if (response.socket === null) handleInTurn(pipelined, { request, response }, handle);
+    if (response.socket === null) handleInTurn(pipelined, request, response, handle);
     else handle(request, response);
   };
   if (tls === null) return createServer(options, listener);
@@ -49,11 +49,7 @@ function toOriginForm(request: IncomingMessage): void {
  * Node starts pipelined requests at once, without a limit, and emits no `close` for their responses if the client disconnects
  * before their turn. Whatever their handlers held would leak, so they start only when the earlier responses are complete.
  */
-function handleInTurn(
-  pipelined: FairBudget,
-  { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
-  handle: Listener,
-): void {
+function handleInTurn(pipelined: FairBudget, request: IncomingMessage, response: ServerResponse, handle: Listener): void {
   const { socket } = request;
   const slot = pipelined.open(addressOf(socket), () => socket.destroy());
   if (socket.destroyed || !slot.tryGrow(1)) {

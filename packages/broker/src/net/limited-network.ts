@@ -114,7 +114,7 @@ class ConnectionLimiter {
     const penaltyMs = this.#penaltyOf(address, nowMs);
     if (penaltyMs > 0) {
       onRejected(address, `connection_creation_rate=${quotas.perSecondOf(address)} exceeded`);
-      return this.#after(penaltyMs, { socket, held }, () => socket.destroy());
+      return this.#after(penaltyMs, socket, held, () => socket.destroy());
     }
     listener.rate.record(1, nowMs);
     const listenerThrottleMs = listener.rate.throttleTimeMs(listener.own.perSecond(), nowMs);
@@ -122,7 +122,7 @@ class ConnectionLimiter {
     const throttleMs = listener.own.isExempt === true ? 0 : this.#all.throttleTimeMs(quotas.perSecond(), nowMs);
     const waitMs = this.#capAtWindow(Math.max(throttleMs, listenerThrottleMs));
     if (waitMs === 0) serve(socket);
-    else this.#after(waitMs, { socket, held }, () => serve(socket));
+    else this.#after(waitMs, socket, held, () => serve(socket));
   }
 
   #rejectionReason(address: string, { open, own }: ListenerState): string | null {
@@ -170,7 +170,7 @@ class ConnectionLimiter {
     return Math.min(throttleMs, this.#options.quotas.windows.lengthMs);
   }
 
-  #after(delayMs: number, { socket, held }: { socket: ClientSocket; held: ListenerState['held'] }, next: () => void): void {
+  #after(delayMs: number, socket: ClientSocket, held: ListenerState['held'], next: () => void): void {
     held.add(socket);
     const timer = this.#options.timers.setTimer(delayMs, () => {
       if (held.delete(socket)) next();

@@ -21,7 +21,7 @@ export function loginGate(next: ConnectionHandler): ConnectionHandler {
     onRequest: (connection, frame, slot) => {
       const { login } = connection;
       if (login === null || passes(login, frame)) next.onRequest(connection, frame, slot);
-      else intercept(connection, login, { frame, slot });
+      else intercept(connection, login, frame, slot);
     },
   };
 }
@@ -31,7 +31,7 @@ function passes(login: SaslLogin, frame: Buffer): boolean {
   return authenticationApis.has(frame.readInt16BE(0)) || (login.isDone && !login.isExpired);
 }
 
-function intercept(connection: Connection, login: SaslLogin, { frame, slot }: { frame: Buffer; slot: ResponseSlot }): void {
+function intercept(connection: Connection, login: SaslLogin, frame: Buffer, slot: ResponseSlot): void {
   if (login.expectsBareToken) {
     const responded = login.onBareToken(frame).then((response) => {
       if (response === null) slot.skip();

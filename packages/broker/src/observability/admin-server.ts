@@ -119,7 +119,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
       const handling =
         target === undefined
           ? during(workOf(request), () => handleRequest(options, request, response))
-          : handOver(target, probes, { request, response });
+          : handOver(target, probes, request, response);
       handling.catch((error: unknown) => {
         options.onError(error);
         response.destroy();
@@ -138,7 +138,8 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
 async function handOver(
   { application, connections }: { readonly application: HttpApplication; readonly connections: HttpConnections },
   probes: HttpConnections,
-  { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
+  request: IncomingMessage,
+  response: ServerResponse,
 ): Promise<void> {
   const { socket } = request;
   if (connections.has(socket) || connections.tryAdd(socket)) {

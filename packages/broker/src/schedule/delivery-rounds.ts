@@ -90,14 +90,16 @@ export class DeliveryRounds {
     const producer = await this.#producerFor(key);
     if (producer === null) return retryBackoffMs;
     return await broker.copier.read(this.#copyTask(route.name, found.maxMessageBytes), () =>
-      this.#beginRound(work, found, { key, producer, atMs }),
+      this.#beginRound(work, found, key, producer, atMs),
     );
   }
 
   async #beginRound(
     { route, offsets, reasons }: Work & { readonly kind: 'begin' },
     found: Target,
-    { key, producer, atMs }: { readonly key: string; readonly producer: Producer; readonly atMs: number },
+    key: string,
+    producer: Producer,
+    atMs: number,
   ): Promise<number | null> {
     const { records, missing } = await this.#records.read(offsets, { maxMessageBytes: found.maxMessageBytes });
     if (missing.length > 0) return this.#appendControlRecord({ kind: 'dropped', route: route.name, offsets: missing });

@@ -114,13 +114,14 @@ function readWithinMemory(broker: FetchingBroker, partitions: SharePartitions, p
   const maxResponseBytes = Math.min(params.maxBytes, broker.config.view.number('fetch.max.bytes'));
   const requestedBytes = Math.min(maxResponseBytes, maxReadBytes * session.partitions.size);
   const planned = { connection, requestedBytes, partitions: session.partitions.values() };
-  return withinMemory(broker, planned, (maxBytes) => readAll(broker, partitions, { params, maxBytes }));
+  return withinMemory(broker, planned, (maxBytes) => readAll(broker, partitions, params, maxBytes));
 }
 
 async function readAll(
   broker: FetchingBroker,
   partitions: SharePartitions,
-  { params, maxBytes }: { readonly params: ShareFetchParams; readonly maxBytes: number },
+  params: ShareFetchParams,
+  maxBytes: number,
 ): Promise<Read[]> {
   const { session, mayRead } = params;
   const isCommittedOnly = partitions.configOf(session.groupId).isolationLevel.toLowerCase() === 'read_committed';
@@ -144,7 +145,7 @@ async function readAll(
         isFirst: leftBytes === maxBytes,
         owner: params.connection.owner,
       };
-      const read = await readOne(broker, { topicPartition, source }, options);
+      const read = await readOne(broker, topicPartition, source, options);
       leftBytes -= read.sizeBytes;
       leftRecords -= countOf(read.batches);
       reads.push(read);
@@ -163,7 +164,8 @@ interface ReadLimits {
 
 async function readOne(
   broker: FetchingBroker,
-  { topicPartition, source }: { readonly topicPartition: TopicPartitionId; readonly source: SharePartitionLeader },
+  topicPartition: TopicPartitionId,
+  source: SharePartitionLeader,
   { leftBytes, leftRecords, isCommittedOnly, isFirst, owner }: ReadLimits,
 ): Promise<Read> {
   const { changes, errorCode } = source;

@@ -58,7 +58,7 @@ export async function writeMarkers(
   const appended = new Map<PartitionLeader, AppendedMarkers>();
   const slicing = { work: 'transaction markers', loop: broker };
   await startInSlices(slicing, writes, async ({ marker, topic, result }) => {
-    const outcome = writeMarker(broker, marker, { topic, partition: result.partitionIndex });
+    const outcome = writeMarker(broker, marker, topic, result.partitionIndex);
     if (isError(outcome)) result.errorCode = outcome;
     else if (outcome instanceof Promise) result.errorCode = await outcome;
     else {
@@ -79,7 +79,8 @@ export async function writeMarkers(
 function writeMarker(
   broker: TransactionalBroker,
   marker: Marker,
-  { topic, partition }: { readonly topic: string; readonly partition: number },
+  topic: string,
+  partition: number,
 ): AppendedMarker | Promise<ErrorCode> | ErrorCode {
   const found = findTopic(broker.image(), { name: topic, id: '' });
   if (isError(found)) return found;

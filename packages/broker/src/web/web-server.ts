@@ -74,7 +74,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
       const path = (request.url ?? '/').split('?', 1)[0] ?? '/';
       const application = options.applications.find((one) => one.takes(path));
       counts.watch(application?.name ?? 'none', response);
-      handleRequest(options, application, { request, response }).catch((error: unknown) => {
+      handleRequest(options, application, request, response).catch((error: unknown) => {
         options.onError(error);
         response.destroy();
       });
@@ -98,7 +98,8 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
 async function handleRequest(
   options: WebServerOptions,
   application: WebApplication | undefined,
-  { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
+  request: IncomingMessage,
+  response: ServerResponse,
 ): Promise<void> {
   const { callers, cors, isOpen } = options;
   response.setHeader('x-content-type-options', 'nosniff');

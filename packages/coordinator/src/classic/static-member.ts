@@ -28,7 +28,7 @@ export function replaceStaticMember(state: ShardState, group: ClassicGroup, repl
   const oldMember = expectDefined(group.members.get(oldMemberId), `static member ${oldMemberId} is a member`);
   const groupInstanceId = expectDefined(oldMember.groupInstanceId, 'a static member has an instance id');
   const oldLeader = group.leaderId;
-  const member = successorOf(state, group, { member: oldMember, memberId: newMemberId });
+  const member = successorOf(state, group, oldMember, newMemberId);
   group.replaceStaticMember(oldMember, member);
   state.onEvent({ kind: 'member-fenced', groupId: group.groupId, memberId: oldMemberId, groupInstanceId });
   restartSession(member);
@@ -50,11 +50,7 @@ export function replaceStaticMember(state: ShardState, group: ClassicGroup, repl
 }
 
 /** Copies a member and its assignment under a new id, without its parked requests. */
-function successorOf(
-  state: ShardState,
-  group: ClassicGroup,
-  { member, memberId }: { readonly member: ClassicMember; readonly memberId: string },
-): ClassicMember {
+function successorOf(state: ShardState, group: ClassicGroup, member: ClassicMember, memberId: string): ClassicMember {
   const { groupInstanceId, clientId, clientHost } = member;
   const identity = { memberId, groupInstanceId, clientId, clientHost };
   return { ...newMember(state, group, { identity, joining: member }), assignment: member.assignment };
@@ -100,7 +96,7 @@ function revert(state: ShardState, group: ClassicGroup, replacement: WrittenRepl
   const { member, oldMember, oldLeader, error } = replacement;
   const response = currentGeneration(group, '', { withMembers: false });
   group.respondToJoin(member, { ...response, leader: oldLeader ?? '', errorCode: error });
-  const restored = successorOf(state, group, { member: oldMember, memberId: oldMember.memberId });
+  const restored = successorOf(state, group, oldMember, oldMember.memberId);
   group.replaceStaticMember(member, restored);
   restartSession(restored);
 }

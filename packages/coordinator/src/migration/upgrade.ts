@@ -58,7 +58,7 @@ export function upgrade(state: ShardState, classic: ClassicGroup): ConsumerChang
   const upgraded: Upgraded[] = [];
   const budget = new ElementBudget(maxEmbeddedElements);
   for (const member of members.values()) {
-    const conversion = upgradeMember(state.topics, member, { group: classic, budget });
+    const conversion = upgradeMember(state.topics, member, classic, budget);
     if (budget.isExceeded) {
       return reject(
         `its subscriptions and assignments have at least ${budget.usedElements} elements, but at most ${maxEmbeddedElements} ` +
@@ -115,7 +115,8 @@ type MemberConversion =
 function upgradeMember(
   topics: TopicResolver,
   member: ClassicMember,
-  { group, budget }: { readonly group: ClassicGroup; readonly budget: ElementBudget },
+  group: ClassicGroup,
+  budget: ElementBudget,
 ): MemberConversion {
   const versioned = subscriptionOf(subscriptionBytesOf(group, member), budget);
   const assignment = assignmentOf(member.assignment, budget);

@@ -33,7 +33,7 @@ interface Accepted {
 export function offsetCommit(state: ShardState, call: CommitCall, shardError: ErrorCode): void {
   const { request, reply } = call;
   const response: OffsetCommitResponse = { throttleTimeMs: 0, topics: [] };
-  const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, { call, response }));
+  const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, call, response));
   if (accepted.length === 0) {
     reply(response);
     return;
@@ -62,7 +62,8 @@ export function offsetCommit(state: ShardState, call: CommitCall, shardError: Er
 function acceptTopic(
   state: ShardState,
   topic: OffsetCommitRequestTopic,
-  { call, response }: { readonly call: CommitCall; readonly response: OffsetCommitResponse },
+  call: CommitCall,
+  response: OffsetCommitResponse,
 ): Accepted[] {
   const byId = call.context.apiVersion >= topicIdVersion;
   const name = byId ? state.topics.topicNameOf(topic.topicId) : topic.name;

@@ -31,7 +31,7 @@ interface Accepted {
 export function transactionalCommit(state: ShardState, call: TransactionalCommitCall, shardError: ErrorCode): void {
   const { request, reply } = call;
   const response: TxnOffsetCommitResponse = { throttleTimeMs: 0, topics: [] };
-  const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, { call, response }));
+  const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, call, response));
   const error = shardError === ErrorCode.NONE ? validate(state, call, accepted) : shardError;
   const writes = error === ErrorCode.NONE ? accepted : [];
   if (writes.length === 0) {
@@ -51,7 +51,8 @@ export function transactionalCommit(state: ShardState, call: TransactionalCommit
 function acceptTopic(
   state: ShardState,
   topic: TxnOffsetCommitRequest['topics'][number],
-  { call, response }: { readonly call: TransactionalCommitCall; readonly response: TxnOffsetCommitResponse },
+  call: TransactionalCommitCall,
+  response: TxnOffsetCommitResponse,
 ): Accepted[] {
   const byId = call.context.apiVersion >= topicIdVersion;
   const name = byId ? state.topics.topicNameOf(topic.topicId) : topic.name;

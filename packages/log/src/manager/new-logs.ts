@@ -81,7 +81,7 @@ export class NewLogs {
       try {
         if (directory === orphan?.directory)
           return await this.#adopt(directory, orphan.path, { name, topicId: key.topicId, config });
-        return await this.#createIn(directory, key, { name, config });
+        return await this.#createIn(directory, key, name, config);
       } catch (error) {
         // If the error took the directory offline, try another directory.
         if (!(error instanceof StorageError) || !directory.isOffline) throw error;
@@ -102,11 +102,7 @@ export class NewLogs {
     return opened;
   }
 
-  async #createIn(
-    directory: LogDirectory,
-    key: PartitionKey,
-    { name, config }: { name: string; config: LogConfig },
-  ): Promise<PartitionLog> {
+  async #createIn(directory: LogDirectory, key: PartitionKey, name: string, config: LogConfig): Promise<PartitionLog> {
     const { fs } = this.#options;
     const path = join(directory.path, name);
     directory.pendingCreations++;

@@ -34,7 +34,7 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
   if (segment === undefined || next === undefined || isInterrupted()) return null;
   const file = new CompactedFile(log, segment.baseOffset);
   try {
-    const { lost, unusable } = await copyIntactBatches(log, segment, { file, endOffset: next.baseOffset });
+    const { lost, unusable } = await copyIntactBatches(log, segment, file, next.baseOffset);
     await file.finish(next.baseOffset);
     if (isInterrupted()) return null;
     const keptBefore = readSmallFile(segment.context.fs, segment.path(damagedSuffix));
@@ -56,7 +56,8 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
 async function copyIntactBatches(
   { epochs, producers }: OpenLog,
   segment: Segment,
-  { file, endOffset }: { readonly file: CompactedFile; readonly endOffset: Offset },
+  file: CompactedFile,
+  endOffset: Offset,
 ): Promise<RepairResult & { readonly unusable: Uint8Array[] }> {
   const lost: OffsetRange[] = [];
   const unusable: Uint8Array[] = [];

@@ -17,7 +17,7 @@ export function* replaceReplicas(layout: WorkingLayout): Steps<boolean> {
     const inTopic = new Uint32Array(layout.brokers.length);
     for (const { replicas } of partitions) for (const broker of replicas) inTopic[broker] = (inTopic[broker] ?? 0) + 1;
     const place = (partition: WorkingPartition, from: number | null): boolean => {
-      const to = bestTarget(layout, partition, { from, inTopic });
+      const to = bestTarget(layout, partition, from, inTopic);
       if (to === null) return false;
       layout.place(partition, to, from);
       inTopic[to] = (inTopic[to] ?? 0) + 1;
@@ -68,7 +68,8 @@ export function* separateRacks(layout: WorkingLayout): Steps<boolean> {
 function bestTarget(
   layout: WorkingLayout,
   partition: WorkingPartition,
-  { from, inTopic }: { from: number | null; inTopic: Uint32Array },
+  from: number | null,
+  inTopic: Uint32Array,
 ): number | null {
   let best: { readonly broker: number; readonly neighbours: number; readonly cost: number } | null = null;
   for (const [broker, { replicaCount, weight }] of layout.brokers.entries()) {

@@ -79,7 +79,7 @@ export class Balancer {
     }
     this.#checkForWork(image, context, { settings, decision });
     if (this.#phase.name === 'asking') this.#awaitSizes(image, context, { settings, decision });
-    else if (this.#phase.name === 'measuring') this.#measure(image, context, { phase: this.#phase, decision });
+    else if (this.#phase.name === 'measuring') this.#measure(image, context, this.#phase, decision);
     else if (this.#phase.name === 'planning') this.#plan(image, decision, this.#phase);
     if (this.#phase.name === 'moving') this.#begin(image, decision, settings);
     if (this.#phase.name !== 'resting') this.#dueMs = nowMs + workIntervalMs;
@@ -146,7 +146,8 @@ export class Balancer {
   #measure(
     image: MetadataImage,
     { nowMs }: ControllerContext,
-    { phase, decision }: { phase: Extract<Phase, { name: 'measuring' }>; decision: Decision },
+    phase: Extract<Phase, { name: 'measuring' }>,
+    decision: Decision,
   ): void {
     const drifted = resultOf(phase.drift);
     if (drifted === null) return;

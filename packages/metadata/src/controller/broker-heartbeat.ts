@@ -43,7 +43,7 @@ export function brokerHeartbeat(
   context.heartbeats.touch(brokerId, brokerEpoch, context.nowMs);
   context.crashElections.onHeartbeat(request);
   const next = nextState(image, request, { context, broker });
-  changeState(image, decision, { broker, next, reason: fencingReason(request, broker) });
+  changeState(image, decision, broker, next, fencingReason(request, broker));
   context.heartbeats.setMetadataIndex(brokerId, request.currentMetadataOffset);
   if (next === 'controlled-shutdown') {
     const isChanging = decision.records.length > 0;
@@ -114,7 +114,9 @@ function nextState(image: MetadataImage, request: BrokerHeartbeatRequest, { cont
 function changeState(
   image: MetadataImage,
   decision: Decision,
-  { broker, next, reason }: { broker: BrokerRegistration; next: BrokerState; reason: FencingReason },
+  broker: BrokerRegistration,
+  next: BrokerState,
+  reason: FencingReason,
 ): void {
   switch (next) {
     case 'fenced':

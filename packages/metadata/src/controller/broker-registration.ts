@@ -84,9 +84,7 @@ function checkRegistration(
   context: ControllerContext,
 ): ApiError | null {
   const existing = image.brokers.get(request.brokerId) ?? null;
-  return (
-    checkIdentity(image, request, { context, existing }) ?? checkDirectories(image, request) ?? checkFeatures(image, request)
-  );
+  return checkIdentity(image, request, context, existing) ?? checkDirectories(image, request) ?? checkFeatures(image, request);
 }
 
 /** Adds a new broker to the balancer's fill list if the cluster already has topics. */
@@ -113,7 +111,8 @@ export function failedBrokerRegistration(error: ApiError): Response {
 function checkIdentity(
   image: MetadataImage,
   request: BrokerRegistrationRequest,
-  { context, existing }: { context: ControllerContext; existing: BrokerRegistration | null },
+  context: ControllerContext,
+  existing: BrokerRegistration | null,
 ): ApiError | null {
   if (request.clusterId !== image.clusterId) {
     return apiError('INCONSISTENT_CLUSTER_ID', `Expected cluster ID ${image.clusterId}, but got cluster ID ${request.clusterId}`);

@@ -43,7 +43,7 @@ export function updateFeatures(
   const levels = finalizedFeatures(image);
   for (const update of request.featureUpdates) {
     const { feature: name, maxVersionLevel: level } = update;
-    const reason = validateUpdate(image, update, { current: levels.get(name) ?? 0, requested });
+    const reason = validateUpdate(image, update, levels.get(name) ?? 0, requested);
     if (reason !== null)
       return { records: [], response: failedUpdateFeatures(invalidUpdate(name, level, reason), request), events: [] };
     if (image.features.get(name) === level) continue;
@@ -90,7 +90,8 @@ function resultsOf({ featureUpdates }: UpdateFeaturesRequest, error: ApiError): 
 function validateUpdate(
   image: MetadataImage,
   { feature: name, maxVersionLevel: level, upgradeType }: FeatureUpdate,
-  { current, requested }: { current: number; requested: ReadonlyMap<string, number> },
+  current: number,
+  requested: ReadonlyMap<string, number>,
 ): ValidationError | null {
   if (![upgrade, safeDowngrade, unsafeDowngrade].includes(upgradeType)) {
     return 'The controller does not support the given upgrade type.';
