@@ -8,6 +8,7 @@
  *
  * Only the first two are retried.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { errorName, isRetriable as isRetriableCode } from '@jackdaw/protocol';
 import { errorText } from './error-texts.ts';
 
@@ -50,7 +51,7 @@ export class UnsupportedError extends Error {
 /** Returns the error's message, preceded by the name of its Kafka error code if it has one. */
 export function describeError(error: unknown): string {
   if (error instanceof KafkaError) return `${error.codeName}: ${error.message}`;
-  return error instanceof Error ? error.message : String(error);
+  return errorMessageOf(error);
 }
 
 /** Throws the code as a {@link KafkaError} unless it is 0. */

@@ -2,7 +2,7 @@
  * Mirrors the partitions that this broker leads for one mirror. It keeps at most one fetch in flight per source broker, and
  * appends the fetched batches.
  */
-import { assert, grouped, Slices, type Timer } from '@jackdaw/base';
+import { assert, errorMessageOf, grouped, Slices, type Timer } from '@jackdaw/base';
 import {
   apis,
   isRetriable,
@@ -122,7 +122,7 @@ export class Copier {
         else waitMs = await this.#fetchFromAll(await this.#connected());
       } catch (error) {
         if (this.#isClosed) break;
-        this.#report(`cannot fetch from the source cluster: ${messageOf(error)}`);
+        this.#report(`cannot fetch from the source cluster: ${errorMessageOf(error)}`);
         await this.#sleep(retryMs);
       }
       if (!this.#isWoken) await this.#whenDue(waitMs);
@@ -284,7 +284,7 @@ export class Copier {
       if (hasNothing && this.#nowMs() - sentMs < waitMs / 2) await this.#sleep(retriableBackoffMs);
     } catch (error) {
       if (!this.#isClosed) {
-        this.#report(`cannot fetch from source broker ${leader}: ${messageOf(error)}`);
+        this.#report(`cannot fetch from source broker ${leader}: ${errorMessageOf(error)}`);
         for (const copy of copies) {
           copy.revalidate();
           cluster.forgetTopic(copy.partition.sourceTopic);
@@ -423,7 +423,7 @@ export class Copier {
       copy.backoffUntilMs = this.#nowMs() + retryMs;
       if (copy.onCorruptResponse()) this.#stop(copy, `the source cluster returned corrupt records: ${error.message}`);
       else this.#report(`${nameOf(copy)}: ${error.message}`);
-    } else this.#stop(copy, `failed to append the records: ${messageOf(error)}`);
+    } else this.#stop(copy, `failed to append the records: ${errorMessageOf(error)}`);
   }
 
   #stop(copy: PartitionCopy, problem: string): void {
@@ -510,8 +510,4 @@ function partitionKey(topic: string, partition: number): string {
 
 function nameOf({ partition: { topic, partition } }: PartitionCopy): string {
   return `${topic}-${partition}`;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -5,6 +5,7 @@
  * One broker does this for each mirror. Every round starts from the current state of both clusters, so another broker can take
  * over at any time.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import {
   describeConfigs,
   listAcls,
@@ -208,7 +209,7 @@ export class MetadataCopier {
     try {
       await work();
     } catch (error) {
-      if (!this.#isClosed) this.#report(error instanceof Error ? error.message : String(error));
+      if (!this.#isClosed) this.#report(errorMessageOf(error));
     }
   }
 

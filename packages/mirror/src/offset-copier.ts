@@ -2,7 +2,7 @@
  * Copies the committed offsets of consumer groups. Rounds run sequentially, so that a slow round cannot overwrite newer
  * offsets.
  */
-import { grouped } from '@jackdaw/base';
+import { errorMessageOf, grouped } from '@jackdaw/base';
 import { fetchOffsets, isRetriable, listGroups, TimeoutError, type Cluster } from '@jackdaw/client';
 import type { MirrorDefinition } from './definition.ts';
 import type { MirrorHost } from './host.ts';
@@ -75,7 +75,7 @@ export class OffsetCopier {
       } catch (error) {
         const mayPass = isRetriable(error) || error instanceof TimeoutError;
         if (mayPass && (isLast || ++failures === maxFailures)) throw error;
-        report(`failed to copy the offsets of group ${groupId}: ${error instanceof Error ? error.message : String(error)}`);
+        report(`failed to copy the offsets of group ${groupId}: ${errorMessageOf(error)}`);
       }
     }
     const known = new Set(selected.map(({ groupId }) => groupId));

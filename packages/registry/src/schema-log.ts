@@ -5,7 +5,7 @@
  * A single loop handles both, so the state cannot change during a decision: catch up with the topic → serve the reads → decide,
  * append and replay each write → wait for the commit → complete the writes.
  */
-import { Slices } from '@jackdaw/base';
+import { errorMessageOf, Slices } from '@jackdaw/base';
 import { errorCodes, RegistryError, registryErrors, type Decision, type RegistryState, type Steps } from '@jackdaw/schemas';
 import type { RegistryHost } from './host.ts';
 
@@ -250,6 +250,6 @@ export class SchemaLog {
 }
 
 function storeError(error: unknown): Error {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessageOf(error);
   return Object.assign(new RegistryError(errorCodes.store, `The topic _schemas is unavailable: ${message}`), { cause: error });
 }

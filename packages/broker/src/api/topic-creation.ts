@@ -5,6 +5,7 @@
  * and expects a retry, which kafkajs consumers do not perform. Here clients wait briefly instead, until the partition leaders
  * have had time to learn of the topic. Responding earlier would send clients to a broker that does not know it.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { configResourceTypes, coordinatorTopicNamed, minCoordinatorSegmentBytes, invalidTopicName } from '@jackdaw/metadata';
 import type { CoordinatorTopic, MetadataImage } from '@jackdaw/metadata';
 import { ErrorCode, errorName, type CreateTopicsRequestDraft } from '@jackdaw/protocol';
@@ -79,7 +80,7 @@ export class TopicCreation {
       );
       return hasLeader ? null : 'it has no leader yet';
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return errorMessageOf(error);
     }
   }
 

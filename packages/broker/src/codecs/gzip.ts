@@ -4,6 +4,7 @@
 import { promisify } from 'node:util';
 import { gunzip, gunzipSync, gzipSync } from 'node:zlib';
 
+import { errorMessageOf } from '@jackdaw/base';
 import { codecGzip, CorruptCompressedError, DecompressedTooLargeError } from '@jackdaw/protocol';
 
 const minChunkBytes = 1024;
@@ -48,7 +49,7 @@ function claimedSize(bytes: Uint8Array): number {
 /** Maps a zlib error to a "too large" or a "corrupt" error. */
 export function inflateError(cause: unknown, codec: 1 | 4, maxBytes: number): Error {
   if (isTooLarge(cause)) return new DecompressedTooLargeError(codec, maxBytes);
-  return new CorruptCompressedError(codec, cause instanceof Error ? cause.message : String(cause), { cause });
+  return new CorruptCompressedError(codec, errorMessageOf(cause), { cause });
 }
 
 function isTooLarge(cause: unknown): boolean {

@@ -2,6 +2,7 @@
  * Merges the settings from flags, the environment and the config file. It reads each source, validates each name and resolves
  * config provider references. This is the first half of the loader; the second checks the settings against each other.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import {
   ConfigProviders,
   expandJavaProperties,
@@ -150,6 +151,6 @@ function readSecretFile(path: string, readFile: ProviderSources['readFile']): Pa
   try {
     return { ok: true, value: readFile(path).replace(/\r?\n$/, '') };
   } catch (cause) {
-    return { ok: false, error: `cannot read ${path} (${cause instanceof Error ? cause.message : String(cause)})` };
+    return { ok: false, error: `cannot read ${path} (${errorMessageOf(cause)})` };
   }
 }

@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { MessageChannel, parentPort } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
+import { errorMessageOf } from '@jackdaw/base';
 import { codecGzip, DecompressedTooLargeError, type Codecs } from '@jackdaw/protocol';
 import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
 import { nodeCodecs } from '../codecs/codecs.ts';
@@ -73,6 +74,6 @@ function runScan(request: ScanRequest): Omit<ScanResult, 'busyMs'> {
       const problem = `a batch of ${request.topic} has more than ${error.maxBytes} bytes after decompression`;
       return { parts: [], error: `${problem}, the limit for HTTP; read it with a Kafka client`, status: 422 };
     }
-    return { parts: [], error: error instanceof Error ? error.message : String(error) };
+    return { parts: [], error: errorMessageOf(error) };
   }
 }

@@ -3,6 +3,7 @@
  * credentials. LevelDB creates its files with the process's umask, so the directory has to protect them.
  */
 import { chmodSync, statSync } from 'node:fs';
+import { errorMessageOf } from '@jackdaw/base';
 
 const groupAndOthers = 0o077;
 
@@ -16,7 +17,7 @@ export function makeDirectoryPrivate(directory: string): void {
     const { mode } = statSync(directory);
     if ((mode & groupAndOthers) !== 0) chmodSync(directory, mode & 0o7700);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessageOf(error);
     process.emitWarning(`${directory} holds secrets, and other users may be able to read it (${reason}); run chmod 700 on it`);
   }
 }

@@ -6,7 +6,7 @@
  * error gives it a short grace period, with the session timeout as the last resort. A new controller has no streams yet, so it
  * pings every broker once. Likewise, a restarted broker need not wait for its previous session to expire.
  */
-import { sometimes } from '@jackdaw/base';
+import { errorMessageOf, sometimes } from '@jackdaw/base';
 import type { NodeId, Timers } from '@jackdaw/base';
 import { supportedFeatures, type BrokerFeature } from '@jackdaw/metadata';
 import { allocateNodeIdKey, ApiKey, decodeBody, encodeBody, ErrorCode } from '@jackdaw/protocol';
@@ -210,7 +210,7 @@ export class ControllerService {
     } catch (error) {
       if (!(error instanceof ControllerError)) this.#options.onError(error, apiKey);
       response.error = error instanceof ControllerError ? error.errorCode : ErrorCode.UNKNOWN_SERVER_ERROR;
-      response.errorMessage = error instanceof Error ? error.message : String(error);
+      response.errorMessage = errorMessageOf(error);
     }
     if (!this.#streams.has(stream)) return;
     if (stream.queuedMessages > maxQueuedResponses) stream.cancel(new Error('the broker is not reading its responses'));

@@ -6,7 +6,7 @@
  * and acknowledgements, so it must not start. Every problem is a `corrupt` StorageError that names the key.
  */
 import type { Buffer } from 'node:buffer';
-import type { RaftIndex, Term } from '@jackdaw/base';
+import { errorMessageOf, type RaftIndex, type Term } from '@jackdaw/base';
 import { StorageError } from '@jackdaw/log';
 import { identitiesOfVoters, type Entry, type HardState, type Snapshot, type SnapshotMetadata } from '@jackdaw/raft';
 import { decodeStoredEntry, storedIdentitiesOf } from '../rpc/raft-codec.ts';
@@ -110,7 +110,7 @@ function reading<T>(key: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw damaged(`${key} cannot be read: ${cause instanceof Error ? cause.message : String(cause)}`, cause);
+    throw damaged(`${key} cannot be read: ${errorMessageOf(cause)}`, cause);
   }
 }
 

@@ -4,7 +4,7 @@
  *
  * The registry may have to read `_schemas` first, so the check is asynchronous.
  */
-import { Slices, utf8Decode, type EventLoop } from '@jackdaw/base';
+import { errorMessageOf, Slices, utf8Decode, type EventLoop } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
 import {
   CorruptCompressedError,
@@ -60,7 +60,7 @@ export async function checkSchemas(
     const [first] = errors;
     return first === undefined ? accepted : rejected(ErrorCode.INVALID_RECORD, first.message, errors.slice(0, maxRecordErrors));
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessageOf(error);
     const message = `failed to validate the records' schemas: ${reason}`;
     // Use an error code that producers retry.
     return rejected(ErrorCode.REQUEST_TIMED_OUT, message);

@@ -3,6 +3,7 @@
  * Nothing is fetched or derived here.
  */
 import { readFileSync } from 'node:fs';
+import { errorMessageOf } from '@jackdaw/base';
 import { isScramMechanism, JaasError, parseJaasFile, parseJaasLine, type LoginModule } from '@jackdaw/client/security';
 import type { StringKey } from '@jackdaw/metadata';
 import type { ScramMechanism } from './credentials.ts';
@@ -146,7 +147,7 @@ function parsed<T>(key: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessageOf(error);
     throw new SaslSettingError(
       key,
       error instanceof JaasError ? `invalid JAAS syntax: ${reason}` : `it cannot be read (${reason})`,

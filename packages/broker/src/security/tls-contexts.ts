@@ -6,6 +6,7 @@
  */
 import { constants } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureContextOptions, type Server, type TlsOptions } from 'node:tls';
+import { errorMessageOf } from '@jackdaw/base';
 import { openSslCipher, protocolRange, trustOptions } from '@jackdaw/client/security';
 import { expectReplacement, nextRevalidationMs } from './certificate-rules.ts';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -129,7 +130,7 @@ function load(settings: ListenerSettings): Loaded {
     });
     return { identity, options, contexts: options.map((one) => createSecureContext(one)), fingerprint };
   } catch (cause) {
-    const problem = `it cannot be used for TLS (${cause instanceof Error ? cause.message : String(cause)})`;
+    const problem = `it cannot be used for TLS (${errorMessageOf(cause)})`;
     throw new TlsSettingError(settings.nameOf('ssl.keystore.location'), problem, { cause });
   }
 }

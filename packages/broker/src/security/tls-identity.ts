@@ -6,6 +6,7 @@ import { Buffer } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { X509Certificate } from 'node:crypto';
+import { errorMessageOf } from '@jackdaw/base';
 import type { BrokerKey } from '@jackdaw/metadata';
 import { KeyStoreError, readKeyStore, readPem, type KeyEntry, type KeyStore } from '@jackdaw/pki';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -122,7 +123,7 @@ function explained(key: string, read: () => KeyStore): KeyStore {
     return read();
   } catch (cause) {
     if (cause instanceof KeyStoreError) throw new TlsSettingError(key, cause.message, { cause });
-    throw new TlsSettingError(key, `it cannot be read (${cause instanceof Error ? cause.message : String(cause)})`, { cause });
+    throw new TlsSettingError(key, `it cannot be read (${errorMessageOf(cause)})`, { cause });
   }
 }
 

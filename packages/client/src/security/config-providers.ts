@@ -6,6 +6,7 @@
  * becomes the password.
  */
 import { isAbsolute, normalize, sep } from 'node:path';
+import { errorMessageOf } from '@jackdaw/base';
 import { javaProperties } from './java-properties.ts';
 import { parsePropertiesFile } from './properties-file.ts';
 import type { Resolved } from './resolved.ts';
@@ -220,7 +221,7 @@ function readSecret({ what, path }: { what: string; path: string }, { readFile }
   try {
     return { ok: true, value: readFile(path).replace(/\r?\n$/, '') };
   } catch (cause) {
-    return failure(`${what}: cannot read ${path} (${cause instanceof Error ? cause.message : String(cause)})`);
+    return failure(`${what}: cannot read ${path} (${errorMessageOf(cause)})`);
   }
 }
 

@@ -9,6 +9,7 @@
 
 import * as nodeFs from 'node:fs';
 import { dirname } from 'node:path';
+import { errorMessageOf } from '@jackdaw/base';
 import { diskSpaceOf } from './disk-space.ts';
 import {
   StorageError,
@@ -185,7 +186,12 @@ function heldOr(path: string, error: unknown): StorageError {
   // On Windows, a deleted file stays in its directory until it is closed.
   const isHeld = isAccessDenied(error) || codeOf(error) === 'ENOTEMPTY';
   if (!isHeld) return toStorageError(path, error);
-  return new StorageError('held', path, `${messageOf(error)}: the file is in use by another program or is not writable`, error);
+  return new StorageError(
+    'held',
+    path,
+    `${errorMessageOf(error)}: the file is in use by another program or is not writable`,
+    error,
+  );
 }
 
 /**
@@ -215,13 +221,9 @@ const kindOfCode = new Map<string, StorageErrorKind>([
 ]);
 
 function toStorageError(path: string, cause: unknown): StorageError {
-  return new StorageError(kindOfCode.get(codeOf(cause)) ?? 'io', path, messageOf(cause), cause);
+  return new StorageError(kindOfCode.get(codeOf(cause)) ?? 'io', path, errorMessageOf(cause), cause);
 }
 
 function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : '';
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -4,6 +4,7 @@
  */
 import { Ajv2019 } from 'ajv/dist/2019.js';
 import { RE2JS, RE2JSSyntaxException } from 're2js';
+import { errorMessageOf } from '@jackdaw/base';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { textOf, type Json } from '../json-schema/json-value.ts';
@@ -123,9 +124,7 @@ function compile(steps: Steps, schema: object): ReturnType<Ajv2019['compile']> {
   try {
     return ajv.compile(schema);
   } catch (error) {
-    throw new InvalidSchemaError(
-      `the schema cannot be used to validate data: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw new InvalidSchemaError(`the schema cannot be used to validate data: ${errorMessageOf(error)}`);
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import protobuf from 'protobufjs';
 import protojson from 'protobufjs/ext/protojson.js';
+import { errorMessageOf } from '@jackdaw/base';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { importedFiles } from '../protobuf/imported-files.ts';
@@ -110,7 +111,7 @@ class Messages {
       this.mostDefaultsLength = types.reduce((most, type) => Math.max(most, defaultsLengthOf(type)), 0);
       this.hasPackedFields = types.some(({ fieldsArray }) => fieldsArray.some(mayBePacked));
     } catch (error) {
-      throw new InvalidSchemaError(`the schema cannot be used to read data: ${textOf(error)}`);
+      throw new InvalidSchemaError(`the schema cannot be used to read data: ${errorMessageOf(error)}`);
     }
   }
 
@@ -168,12 +169,8 @@ function asInvalidData<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw new InvalidDataError(textOf(error).replace(/^\./, '').slice(0, 300));
+    throw new InvalidDataError(errorMessageOf(error).replace(/^\./, '').slice(0, 300));
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function messageOf(type: protobuf.Type, json: unknown): protobuf.Message<object> {

@@ -2,6 +2,7 @@
  * JSON values and helpers for reading schema keywords. Only own properties are read, never inherited ones. Equality of values
  * ignores property order.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
@@ -30,7 +31,7 @@ function parsed(name: string, text: string): Json {
   try {
     return JSON.parse(text) as Json;
   } catch (error) {
-    throw new InvalidSchemaError(`${name} is not valid JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new InvalidSchemaError(`${name} is not valid JSON: ${errorMessageOf(error)}`);
   }
 }
 

@@ -1,6 +1,7 @@
 /**
  * Collects a .proto file's transitive imports, from its registered references and from the files built into every client.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { knownFiles } from './known-files.ts';
@@ -31,9 +32,7 @@ function readImport(name: string, text: string): ProtoFile {
   try {
     return readText(text);
   } catch (error) {
-    throw new InvalidSchemaError(
-      `the reference ${name} cannot be used: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw new InvalidSchemaError(`the reference ${name} cannot be used: ${errorMessageOf(error)}`);
   }
 }
 

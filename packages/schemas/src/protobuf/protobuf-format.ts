@@ -3,6 +3,7 @@
  * the folder's entry point.
  */
 import protobuf from 'protobufjs';
+import { errorMessageOf } from '@jackdaw/base';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { compareFiles } from './compare-files.ts';
@@ -93,7 +94,7 @@ function checkOptions(file: ProtoFile, types: OptionTypes): void {
   try {
     types.encode(file);
   } catch (error) {
-    throw new InvalidSchemaError(`the schema has an invalid option: ${error instanceof Error ? error.message : String(error)}`);
+    throw new InvalidSchemaError(`the schema has an invalid option: ${errorMessageOf(error)}`);
   }
 }
 
@@ -138,7 +139,7 @@ function optionTypesOf(own: ImportedFile, imported: readonly ImportedFile[], { i
     return new OptionTypes(all.map(({ text }) => text));
   } catch (error) {
     if (isStored === true) return builtInOptions();
-    throw new InvalidSchemaError(`the schema is not valid: ${error instanceof Error ? error.message : String(error)}`);
+    throw new InvalidSchemaError(`the schema is not valid: ${errorMessageOf(error)}`);
   }
 }
 

@@ -3,6 +3,7 @@
  * are available.
  */
 import protobuf from 'protobufjs';
+import { errorMessageOf } from '@jackdaw/base';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { readSourceOrder, type SourceOrder } from './source-order.ts';
 import type {
@@ -31,7 +32,7 @@ export function readText(text: string): ProtoFile {
     return { ...head, package: name, ...declarations(space, { nested, within: '' }), options: optionsOf(space) };
   } catch (error) {
     if (error instanceof InvalidSchemaError) throw error;
-    throw new InvalidSchemaError(`the schema is not valid: ${error instanceof Error ? error.message : String(error)}`);
+    throw new InvalidSchemaError(`the schema is not valid: ${errorMessageOf(error)}`);
   }
 }
 

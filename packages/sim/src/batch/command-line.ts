@@ -4,6 +4,7 @@
  * Invalid arguments are returned as a value rather than thrown. The program prints the message and exits with code 2.
  */
 import { parseArgs } from 'node:util';
+import { errorMessageOf } from '@jackdaw/base';
 
 /** The source of the plan that a simulation run executes. */
 export type PlanSource = { readonly seed: number } | { readonly file: string };
@@ -90,7 +91,7 @@ export function readCommand(args: readonly string[], cores: number): Command {
   try {
     return commandOf(args, cores);
   } catch (error) {
-    return { kind: 'wrong', message: error instanceof Error ? error.message : String(error) };
+    return { kind: 'wrong', message: errorMessageOf(error) };
   }
 }
 

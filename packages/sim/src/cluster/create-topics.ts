@@ -1,6 +1,7 @@
 /**
  * Sets up a run with a client that creates the planned topics, retrying until they all exist.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { createTopics, describeTopics, updateFeatures } from '@jackdaw/client';
 import { SimClient } from '../node/sim-client.ts';
 import type { SimCluster } from './sim-cluster.ts';
@@ -57,7 +58,7 @@ export function createPlannedTopics(cluster: SimCluster): TopicSetup {
         else client.process.after(retryMs, 'retry', attempt);
       },
       (error) => {
-        setup.pending = error instanceof Error ? error.message : String(error);
+        setup.pending = errorMessageOf(error);
         client.process.after(retryMs, 'retry', attempt);
       },
     );

@@ -6,6 +6,7 @@
  * killed. With one replica, only the records in the corrupt batch may be missing, and in that case the broker must have logged
  * and counted the corruption.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { Consumer, fetchOffsets, KafkaError, listOffsets, Producer, type Cluster } from '@jackdaw/client';
 import { batchBaseOffset, batchLastOffset, ErrorCode } from '@jackdaw/protocol';
 import { basename, dirname } from 'node:path';
@@ -38,7 +39,7 @@ export function runTrial(stopped: StoppedCluster, flip: Flip): TrialResult {
   try {
     return { outcome: damageAndVerify(sweep, stopped, flip), lines: sweep.lines };
   } catch (error) {
-    return { outcome: 'FAILED', failure: error instanceof Error ? error.message : String(error), lines: sweep.lines };
+    return { outcome: 'FAILED', failure: errorMessageOf(error), lines: sweep.lines };
   } finally {
     sweep.close();
   }

@@ -168,10 +168,6 @@ function isExplained(error: unknown): boolean {
   return error instanceof ConnectionError || error instanceof TimeoutError;
 }
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 /** Returns an exponentially distributed delay with the given mean, in virtual ms. */
 export function pauseOf(prng: Prng, meanMs: number): number {
   return Math.min(10, -Math.log(1 - prng.float())) * meanMs;

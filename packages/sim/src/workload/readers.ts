@@ -1,12 +1,13 @@
 /**
  * Consumers that read every partition from the beginning, and helpers for recording polls.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { Consumer, listOffsets, partitionKey, TimeoutError } from '@jackdaw/client';
 import type { Cluster, ConsumedRecord, ConsumerOptions } from '@jackdaw/client';
 import type { HistoryEvent, Key } from '../history/history.ts';
 import type { SimClient } from '../node/sim-client.ts';
 import { rackOf } from '../node/sim-node.ts';
-import { messageOf, pick, type LogBounds, type WorkloadContext } from './context.ts';
+import { pick, type LogBounds, type WorkloadContext } from './context.ts';
 import { recordCopied } from './copier.ts';
 import { hasTransactions } from './plan.ts';
 import { nameOf } from './values.ts';
@@ -124,7 +125,7 @@ class Reader {
     } catch (error) {
       // A timeout only means that a partition has no leader yet. The next poll retries.
       if (error instanceof TimeoutError) return;
-      const text = messageOf(error);
+      const text = errorMessageOf(error);
       recorder.add({ op: 'read-error', process: this.#name, error: text, ...positionIn(text) });
       this.#assign();
     }

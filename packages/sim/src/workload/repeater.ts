@@ -5,11 +5,12 @@
  * Resending any of the last five batches must return the batch's original offset, a gap must be rejected, and sequence number 0
  * must follow 2147483647 (C1, C2). Other errors are tolerated, because leaders may be changing.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { apis, KafkaError, type Cluster } from '@jackdaw/client';
 import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { mayLose } from '../cluster/plan.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { messageOf, withRetries, pauseOf, pick, singleAttempt, type WatchedPartition, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, pick, singleAttempt, type WatchedPartition, type WorkloadContext } from './context.ts';
 import { toValue } from './values.ts';
 
 const meanPauseMs = 60;
@@ -145,7 +146,7 @@ class Repeater {
       return { errorCode: response.errorCode, baseOffset: response.baseOffset };
     } catch (error) {
       this.#context.recordError(this.#client.name, error, 'produce');
-      this.#context.cluster.note(this.#client.name, messageOf(error));
+      this.#context.cluster.note(this.#client.name, errorMessageOf(error));
       cluster.forgetTopic(topic);
       return null;
     }

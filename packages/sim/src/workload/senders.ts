@@ -3,10 +3,11 @@
  * Other producers use acks=1 or acks=0. All of them send in bursts. Some records are partitioned by key and others have an
  * explicit partition, and some batches are compressed.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { KafkaError, partitionForKey, partitionKey, Producer, type CompressionName, type ProducerRecord } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { SimClient } from '../node/sim-client.ts';
-import { messageOf, withRetries, pauseOf, pick, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, pick, type WorkloadContext } from './context.ts';
 import { toValue } from './values.ts';
 
 interface SenderPlan {
@@ -112,7 +113,7 @@ class Sender {
       recorder.add({ op: 'send', type: 'ok', value, offset });
     } catch (error) {
       const type = error instanceof KafkaError && definiteErrors.has(error.code) ? 'fail' : 'info';
-      recorder.add({ op: 'send', type, value, error: messageOf(error) });
+      recorder.add({ op: 'send', type, value, error: errorMessageOf(error) });
       this.#context.recordError(process, error, `send ${value}`);
     }
   }

@@ -4,12 +4,13 @@
  * The history treats each incarnation as a separate topic, and requests address it by topic id. The checker therefore detects a
  * record that is sent to one incarnation and read from another. Some requests deliberately target a deleted incarnation.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import { apis, createTopics, deleteTopics, KafkaError, type Cluster } from '@jackdaw/client';
 import { decodeRecords, eachBatch, encodeBatch, isValidCrc, readBatchHeader } from '@jackdaw/protocol';
 import { nodeCodecs } from '@jackdaw/broker';
 import type { Key } from '../history/history.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { messageOf, withRetries, pauseOf, singleAttempt, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, singleAttempt, type WorkloadContext } from './context.ts';
 import { tenantTopic } from './plan.ts';
 import { nameOf, toValue } from './values.ts';
 
@@ -124,7 +125,7 @@ class Tenant {
       if (response.errorCode !== 0) throw new KafkaError(response.errorCode);
       values.forEach((value, i) => recorder.add({ op: 'send', type: 'ok', value, offset: response.baseOffset + i }));
     } catch (error) {
-      for (const value of values) recorder.add({ op: 'send', type: 'info', value, error: messageOf(error) });
+      for (const value of values) recorder.add({ op: 'send', type: 'info', value, error: errorMessageOf(error) });
       throw error;
     }
   }

@@ -4,6 +4,7 @@
  * They commit, abort, leave transactions to time out, and take over each other's transactional ids, which leaves zombies that
  * keep writing. history/checker-transactions.ts checks what consumers see.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import {
   KafkaError,
   partitionKey,
@@ -15,7 +16,7 @@ import {
 } from '@jackdaw/client';
 import { transactionNotAtRest } from '../cluster/at-rest.ts';
 import type { SimClient } from '../node/sim-client.ts';
-import { messageOf, withRetries, pauseOf, pick, type WorkloadContext } from './context.ts';
+import { withRetries, pauseOf, pick, type WorkloadContext } from './context.ts';
 import { hasOwnEpochs, lateRequestsOf } from './plan.ts';
 import { senderPrefix } from './senders.ts';
 import { toValue } from './values.ts';
@@ -206,7 +207,7 @@ class RecordedTransaction {
       const { offset } = await producer.send({ topic, partition, value: toValue(value, plan.workload.recordBytes) });
       recorder.add({ op: 'send', type: 'ok', value, offset });
     } catch (error) {
-      recorder.add({ op: 'send', type: 'info', value, error: messageOf(error) });
+      recorder.add({ op: 'send', type: 'info', value, error: errorMessageOf(error) });
       context.recordError(client.name, error, `send ${value}`);
     }
   }
@@ -250,6 +251,6 @@ class RecordedTransaction {
   #recordError(error: unknown, what: string): void {
     const { context, client, name } = this.#options;
     context.recordError(client.name, error, `${what} ${name}`);
-    context.cluster.note(client.name, `${what} ${name}: ${messageOf(error)}`);
+    context.cluster.note(client.name, `${what} ${name}: ${errorMessageOf(error)}`);
   }
 }

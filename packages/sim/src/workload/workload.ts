@@ -4,12 +4,13 @@
  * At the end, clients stop starting new work and finish their requests. The final end offsets are then fetched, and the
  * workload is quiet once all consumers have reached them.
  */
+import { errorMessageOf } from '@jackdaw/base';
 import type { Check } from '../checks/check.ts';
 import { mayLose } from '../cluster/plan.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { startAdmin } from './admin.ts';
 import { startAssignedGroup } from './assigned-group.ts';
-import { messageOf, WorkloadContext } from './context.ts';
+import { WorkloadContext } from './context.ts';
 import { startDiskOperator } from './disk-operator.ts';
 import { startGroup } from './group.ts';
 import { startGuests } from './guests.ts';
@@ -132,7 +133,7 @@ export class SimWorkload {
           context.setEnds(await fetchLogBounds(context, cluster));
         } catch (error) {
           context.recordError(client.name, error, 'ask for ends');
-          context.cluster.note(client.name, messageOf(error));
+          context.cluster.note(client.name, errorMessageOf(error));
         }
       }
       await cluster.close();
