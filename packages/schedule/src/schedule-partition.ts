@@ -12,6 +12,7 @@ import {
   batchBaseOffset,
   batchCrc,
   batchProducerId,
+  batchRecordsCount,
   batchSizeInBytes,
   eachBatch,
   isControlBatch,
@@ -20,6 +21,7 @@ import {
 } from '@jackdaw/protocol';
 import { idBytes, offsetEntryBytes, recordBytes, recordsBytes, routeBytes } from './memory-estimate.ts';
 import {
+  notesBefore,
   readNote,
   type CancelledNote,
   type DroppedNote,
@@ -265,12 +267,17 @@ export class SchedulePartition {
   // Log replay ----------------------------------------------------------------------------------------------------
 
   #onData(batch: Uint8Array): void {
-    const { notes, endOffset } = this.#written;
+    const { endOffset } = this.#written;
+    const noteCount = notesBefore(batchRecordsCount(batch, 0));
+    // Any earlier notes belong to a rejected attempt to write the same batch.
+    const notes = this.#written.notes.slice(-noteCount);
     this.#written = { notes: [], endOffset: -1 };
     const baseOffset = batchBaseOffset(batch, 0);
     const [note] = notes;
     // A batch without a matching note was written before scheduling was enabled for the topic.
     if (note === undefined || endOffset !== baseOffset || note.crc !== batchCrc(batch, 0)) return;
+    // If a corrupt note was dropped, the remaining ones would be applied to the wrong records.
+    if (notes.length < noteCount) return;
     const staged = isTransactionalBatch(batch, 0) ? (this.#staged.get(batchProducerId(batch, 0)) ?? []) : null;
     if (staged !== null) {
       const producerId = batchProducerId(batch, 0);

@@ -144,6 +144,23 @@ test('the note of a rejected batch is not applied to the next batch', () => {
   assert.equal(new Leader(log).state.waiting, 0);
 });
 
+test('a batch that is written again after a rejection is scheduled once', () => {
+  const log = new Log();
+  log.schedule([plan(1)]);
+  log.batches.pop();
+  log.endOffset--;
+  log.schedule([plan(1)]);
+  assert.equal(new Leader(log).state.waiting, 1);
+});
+
+test('B3: if one of the notes of a large batch is lost, the others are not applied to the wrong records', () => {
+  const log = new Log();
+  log.schedule(Array.from({ length: 501 }, (_, index) => plan(index)));
+  assert.equal(new Leader(log).state.waiting, 501);
+  log.batches.shift();
+  assert.equal(new Leader(log).state.waiting, 0);
+});
+
 test('a rejected batch is split in half until the failing record becomes a dead letter', () => {
   const log = new Log();
   const first = log.schedule([plan(1), plan(1)]);

@@ -153,7 +153,6 @@ async function lead(input: Uint8Array): Promise<Outcome> {
     find: (id, partition) => (id === topicId && partition === 0 ? replica : undefined),
     onPosition: () => undefined,
     onBytesSent: () => undefined,
-    onCorrupt: () => undefined,
     throttle: { allowedBytes: () => Number.POSITIVE_INFINITY, pauseMs: () => 0, record: () => undefined },
   });
   let outcome: Outcome = 'refused';

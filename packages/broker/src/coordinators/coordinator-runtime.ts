@@ -58,7 +58,6 @@ export interface CoordinatorRuntimeOptions<Shard extends CoordinatorShard> {
   /** The log size at which a partition's state is snapshotted. */
   readonly maxLogBytes: () => number;
   /** Called when a batch fails its CRC check. */
-  readonly onCorrupt: (partition: Partition, offset: Offset) => void;
   readonly onLoaded: (partition: number, records: number, durationMs: number) => void;
   /** Called when loading a partition fails. The load is retried. */
   readonly onFailure: (partition: number, error: unknown) => void;
@@ -200,7 +199,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
 
   /** Replays the log, then waits until all of it is committed. Only then may responses depend on it (A10, D2). */
   async #load(loading: ActiveShard<Shard>): Promise<void> {
-    const { clock, scheduler, codecs, loadReadBytes: maxBytes, onCorrupt, onLoaded } = this.#options;
+    const { clock, scheduler, codecs, loadReadBytes: maxBytes, onLoaded } = this.#options;
     const startedMs = clock.monotonicMs();
     const { replica, leader, shard } = loading;
     const records = await replayLog(replica, leader, {
@@ -210,7 +209,6 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
       replay: (key, value, transaction) => shard.replay(key, value, transaction),
       replayMarker: (producerId, isCommit) => shard.replayMarker?.(producerId, isCommit),
       shouldContinue: () => this.#isCurrent(loading),
-      onCorrupt: (offset) => onCorrupt(replica, offset),
       pause: () => new Promise<void>((resolve) => scheduler.defer(resolve)),
     });
     if (records === null) return;

@@ -39,7 +39,6 @@ export interface ReplayOptions {
   readonly replayMarker: (producerId: number, isCommit: boolean) => void;
   /** Checked after each await. Returning false cancels the replay. */
   readonly shouldContinue: () => boolean;
-  readonly onCorrupt: (offset: Offset) => void;
   /** Yields to the event loop between reads. */
   readonly pause: () => Promise<void>;
 }
@@ -60,10 +59,7 @@ export async function replayLog(
       offset = bounds.logStartOffset;
       continue;
     }
-    if (read.kind === 'corrupt') {
-      options.onCorrupt(Math.min(read.baseOffset, offset));
-      throw new Error(`corrupt batch at offset ${read.baseOffset}`);
-    }
+    if (read.kind === 'corrupt') throw new Error(`corrupt batch at offset ${read.baseOffset}`);
     if (read.sizeBytes === 0) break;
     for (const chunk of read.chunks) records += replayChunk(chunk, offset, options);
     offset = read.nextOffset;

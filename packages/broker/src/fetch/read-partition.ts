@@ -114,8 +114,6 @@ function readFrom(
     if (read.kind === 'outOfRange') return failed(ErrorCode.OFFSET_OUT_OF_RANGE);
     if (read.kind === 'corrupt') {
       sometimes('broker: damaged batch found for a consumer');
-      // The offset in a corrupt header may be wrong, but the fetch offset is known to be in the batch.
-      broker.replicas.onCorrupt(replica, Math.min(read.baseOffset, requested.fetchOffset));
       return failed(ErrorCode.KAFKA_STORAGE_ERROR);
     }
     const firstBytes = read.unreadBatchBytes ?? read.sizeBytes;

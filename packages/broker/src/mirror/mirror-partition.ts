@@ -100,6 +100,7 @@ export class MirrorPartition implements CopiedPartition {
     if (maxOffset === this.logStartOffset) return null;
     const result = await replica.reader.read(leader, { fetchOffset: maxOffset - 1, maxOffset, maxBytes: 1, minOneBatch: true });
     if (isError(result)) throw new Error(`failed to read the last batch of ${replica.name}: ${errorName(result)}`);
+    if (result.kind === 'corrupt') throw new Error(`the last batch of ${replica.name} is corrupt`);
     const bytes = result.kind === 'data' ? (result.chunks.at(-1) ?? null) : null;
     if (bytes === null) return null;
     const last = bytes.subarray([...eachBatch(bytes)].at(-1) ?? 0);

@@ -3,7 +3,6 @@
  * its service, and a line in the metadata package's `coordinatorTopics`.
  */
 import { coordinatorTopics, type CoordinatorTopic, type MetadataImage } from '@jackdaw/metadata';
-import type { Offset } from '@jackdaw/base';
 import type { TransactionEvent } from '@jackdaw/coordinator';
 import type { LogManager } from '@jackdaw/log';
 import type { Codecs } from '@jackdaw/protocol';
@@ -36,7 +35,6 @@ export interface CoordinatorsOptions {
   /** Creates an internal topic. Resolves when it is usable, or after a short timeout. */
   readonly createTopic: (name: string) => Promise<void>;
   /** Called when a batch fails its CRC check. */
-  readonly onCorrupt: (partition: Partition, offset: Offset) => void;
 }
 
 export class Coordinators implements Coordinator {
@@ -114,7 +112,7 @@ export class Coordinators implements Coordinator {
     what: keyof Coordinators['loadTimes'],
     { settings }: CoordinatorTopic,
   ): Omit<CoordinatorRuntimeOptions<CoordinatorShard>, 'topicName' | 'createShard'> {
-    const { config, platform, codecs, log, logManager, onCorrupt } = this.#options;
+    const { config, platform, codecs, log, logManager } = this.#options;
     return {
       clock: platform.clock,
       trustedWallMs: () => logManager.trustedWallMs(),
@@ -122,7 +120,6 @@ export class Coordinators implements Coordinator {
       codecs,
       loadReadBytes: config.view.number(settings.loadBufferBytes),
       maxLogBytes: () => config.view.number(settings.segmentBytes),
-      onCorrupt,
       onLoaded: (partition, records, durationMs) => {
         this.loadTimes[what].add(platform.clock.monotonicMs(), durationMs);
         log.info({ partition, records, durationMs: Math.round(durationMs) }, `${what} loaded`);

@@ -84,10 +84,7 @@ export class ReplicaCore {
     this.replicas = this.#newReplicaManager();
     this.directories = this.#newReplicaDirectories();
     this.directoryMoves = this.#newDirectoryMoves();
-    this.coordinators = new Coordinators({
-      ...options,
-      onCorrupt: (partition, offset) => this.replicas.onCorrupt(partition, offset),
-    });
+    this.coordinators = new Coordinators(options);
   }
 
   /** Called by the log flusher when a log's durable offset advances. */
@@ -161,7 +158,6 @@ export class ReplicaCore {
           counts.replicationBytesOut += bytes;
           if (partition.desired.state.adding?.includes(to) === true) counts.reassignmentBytesOut += bytes;
         },
-        onCorrupt: (partition, offset) => this.replicas.onCorrupt(partition, offset),
         throttle: this.pace,
       },
       follower: {

@@ -196,14 +196,14 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .of('replicas')
       .error(
         { ...idsOf(partition), offset },
-        'corrupt batch on disk: it will not be served, and leadership will move to another replica',
+        'corrupt batch on disk: it will not be served. Another replica will take over if one has it; otherwise it is dropped',
       );
   }
 
   onLastCopy(partition: Partition): void {
     const what =
       partition.role.kind === 'leader'
-        ? 'it remains the leader, without the corrupt batch'
+        ? 'it remains the leader, and reads stop at the corrupt batch until a replica that has it is in sync or it is dropped'
         : 'the partition is waiting for another replica that was in sync';
     this.#loggers
       .of('replicas')
@@ -218,7 +218,7 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
     const outcome =
       lost.length === 0
         ? 'every intact batch was recovered'
-        : partition.desired.state.replicas.length > 1
+        : partition.damagedFrom !== null
           ? `consumers skip offsets ${ranges} until a replica that has them takes over; if none has them, they are lost`
           : `the records at offsets ${ranges} are lost, and consumers skip them`;
     this.#loggers.of('replicas').error({ ...idsOf(partition), lost }, `the only copy of a log was corrupted on disk: ${outcome}`);

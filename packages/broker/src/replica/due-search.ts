@@ -3,12 +3,12 @@
  * high watermark advances, or at the time when the previous search found that the next record is due.
  */
 import { sometimes, type Clock, type Offset, type Timer, type Timers } from '@jackdaw/base';
-import type { PartitionLog } from '@jackdaw/log';
-import { batchBaseOffset, batchMaxTimestamp, eachBatch } from '@jackdaw/protocol';
+import { batchBaseOffset, batchMaxTimestamp, eachBatch, isError } from '@jackdaw/protocol';
 import type { DelayedEnd, PartitionLeader } from '@jackdaw/replication';
+import type { Partition } from './partition.ts';
 
 export interface DueSearchOptions {
-  readonly partition: { readonly log: PartitionLog | null; readonly leader: PartitionLeader | null };
+  readonly partition: Pick<Partition, 'leader' | 'reader' | 'bounds'>;
   readonly end: Pick<DelayedEnd, 'dueOffset' | 'needsSearch'>;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -22,7 +22,7 @@ interface DueRecords {
   readonly nextAtMs: number | null;
 }
 
-/** The backoff after a failed search. The log may be offline or about to close. */
+/** The backoff after a failed search. The log may be offline, about to close, or waiting for a repair. */
 const retryMs = 1_000;
 /** Timers do not react to wall-clock changes, so long waits are split up. */
 const maxTimerMs = 1_000;
@@ -47,11 +47,11 @@ export class DueSearch {
 
   /** Starts a search, unless none is needed or a search or a timer is already pending. */
   maybeStart(): void {
-    const { leader, log } = this.#options.partition;
-    if (leader === null || log === null || this.#isClosed || this.#isSearching || this.#timer !== null) return;
+    const { leader } = this.#options.partition;
+    if (leader === null || this.#isClosed || this.#isSearching || this.#timer !== null) return;
     if (!this.#options.end.needsSearch) return;
     this.#isSearching = true;
-    void this.#search(leader, log);
+    void this.#search(leader);
   }
 
   /** Searches now instead of waiting for the timer. */
@@ -66,11 +66,10 @@ export class DueSearch {
     this.#timer?.cancel();
   }
 
-  async #search(leader: PartitionLeader, log: PartitionLog): Promise<void> {
+  async #search(leader: PartitionLeader): Promise<void> {
     const { partition, timers, onFound } = this.#options;
     const delayMs = this.#delayMs;
-    // Ignore read errors here. Regular reads of the log will report them.
-    const found = await this.#find(log, leader.highWatermark).catch(() => null);
+    const found = await this.#find(leader);
     if (this.#isClosed) return;
     const isCurrent = partition.leader === leader && this.#delayMs === delayMs;
     if (isCurrent && found !== null) onFound(leader, found.offset);
@@ -80,19 +79,23 @@ export class DueSearch {
     else this.#searchAt(found.nextAtMs);
   }
 
-  async #find(log: PartitionLog, highWatermark: Offset): Promise<DueRecords | null> {
-    const { clock, end } = this.#options;
+  /** Returns null if a read fails. */
+  async #find(leader: PartitionLeader): Promise<DueRecords | null> {
+    const { clock, end, partition } = this.#options;
+    const { reader, bounds } = partition;
+    const { highWatermark } = leader;
     const delayMs = this.#delayMs;
     const notDueFromMs = clock.wallMs() - delayMs + 1;
-    const firstNotDue = await log.offsetForTimestamp(notDueFromMs, highWatermark);
+    const firstNotDue = await reader.offsetForTimestamp(leader, notDueFromMs, highWatermark);
+    if (isError(firstNotDue)) return null;
     if (firstNotDue === null) return { offset: highWatermark, nextAtMs: null };
     if (firstNotDue.offset >= end.dueOffset) return { offset: firstNotDue.offset, nextAtMs: firstNotDue.timestamp + delayMs };
     // A faster clock made this record due. The time index cannot find lower timestamps after it, so scan the batches.
     sometimes('broker: record that is due is too young for this clock');
-    const fetchOffset = Math.max(end.dueOffset, log.logStartOffset);
+    const fetchOffset = Math.max(end.dueOffset, bounds.logStartOffset);
     if (fetchOffset >= highWatermark) return { offset: highWatermark, nextAtMs: null };
-    const read = await log.read({ fetchOffset, maxOffset: highWatermark, maxBytes: maxReadBytes, minOneBatch: true });
-    if (read.kind !== 'data' || read.nextOffset <= fetchOffset) return null;
+    const read = await reader.read(leader, { fetchOffset, maxOffset: highWatermark, maxBytes: maxReadBytes, minOneBatch: true });
+    if (isError(read) || read.kind !== 'data' || read.nextOffset <= fetchOffset) return null;
     for (const chunk of read.chunks) {
       for (const position of eachBatch(chunk)) {
         const timestamp = batchMaxTimestamp(chunk, position);

@@ -11,7 +11,7 @@
  * throttled by an operator's limit or when they affect producers (`paced-throttle.ts`).
  */
 import { buggify, Slices, sometimes } from '@jackdaw/base';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, isError } from '@jackdaw/protocol';
 import type { Clock, NodeId, Offset, Scheduler, Timer } from '@jackdaw/base';
 import { StorageError, type ReadResult } from '@jackdaw/log';
 import type { DeliveryEnds, PartitionLeader } from '@jackdaw/replication';
@@ -48,7 +48,6 @@ export interface FollowerStreamOptions {
   /** Called when an out-of-sync follower reports progress, so the ISR may need to expand. */
   readonly onPosition: (partition: Partition, leader: PartitionLeader) => void;
   readonly onBytesSent: (partition: Partition, bytes: number, to: NodeId) => void;
-  readonly onCorrupt: (partition: Partition, baseOffset: Offset) => void;
   readonly throttle: Pick<PacedThrottle, 'allowedBytes' | 'pauseMs' | 'record'>;
 }
 
@@ -391,7 +390,7 @@ export class FollowerStream {
   #read(fetch: Fetch, { maxBytes, isCatchUp }: { maxBytes: number; isCatchUp: boolean }): void {
     const log = fetch.partition.log;
     if (fetch.isReading || fetch.isClosed || log === null || fetch.nextOffset >= log.logEndOffset) return;
-    const result = log.read({
+    const result = fetch.partition.reader.read(fetch.leader, {
       fetchOffset: fetch.nextOffset,
       maxOffset: log.logEndOffset,
       maxBytes: buggify('broker: one batch in a push') ? 1 : maxBytes,
@@ -428,16 +427,15 @@ export class FollowerStream {
     );
   }
 
-  #onRead(fetch: Fetch, result: ReadResult, isCatchUp: boolean): void {
+  #onRead(fetch: Fetch, result: ReadResult | ErrorCode, isCatchUp: boolean): void {
+    if (isError(result)) return this.#fail(fetch, result);
     if (result.kind === 'outOfRange') {
       this.#closeFetch(fetch);
       void this.#sendOutOfRange(fetch.handle, fetch.partition);
       return;
     }
     if (result.kind === 'corrupt') {
-      // The offset in a corrupt header may be wrong, but the fetch offset is known to be in the batch.
       sometimes('broker: damaged batch found for a follower');
-      this.#options.onCorrupt(fetch.partition, Math.min(result.baseOffset, fetch.nextOffset));
       return this.#fail(fetch, ErrorCode.KAFKA_STORAGE_ERROR);
     }
     if (result.sizeBytes === 0) return;

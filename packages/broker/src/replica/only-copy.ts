@@ -4,9 +4,9 @@
  * If another replica can lead, this one drops them and refetches everything from the corrupt batch on. If this is the only
  * copy, it keeps them, and only the corrupt batches are lost (B3).
  */
-import type { NodeId } from '@jackdaw/base';
+import type { NodeId, Offset } from '@jackdaw/base';
 import { StorageError, type PartitionLog, type RepairResult } from '@jackdaw/log';
-import type { BrokerState } from '@jackdaw/replication';
+import type { BrokerState, PartitionLeader } from '@jackdaw/replication';
 import { GapGuard } from './gap-guard.ts';
 import type { Partition } from './partition.ts';
 
@@ -34,10 +34,22 @@ export function canSettleSalvage({ desired: { state } }: Partition): boolean {
 export async function settleSalvage(replica: Partition, log: PartitionLog, context: GapContext): Promise<void> {
   const { state, isOnlyCandidate } = replica.desired;
   const isReplicated = state.replicas.length > 1;
-  if (isReplicated && !isOnlyCandidate) return log.upkeep.discardSalvage();
+  if (isReplicated && !isOnlyCandidate) {
+    if (!state.isr.includes(context.nodeId)) truncateIfCompacted(log);
+    return log.upkeep.discardSalvage();
+  }
   const skipped = state.replicas.filter((id) => context.broker(id, replica)?.isFenced === true);
-  context.events.onSalvaged(replica, await log.upkeep.salvage(state.leaderEpoch, { isReplicated }));
+  const result = await log.upkeep.salvage(state.leaderEpoch, { isReplicated });
   guardGap(replica, log, { ...context, skipped });
+  context.events.onSalvaged(replica, result);
+}
+
+/**
+ * Empties a compacted log that has lost its end and is about to be refetched. The lost part may have held tombstones and
+ * transaction markers that the leader has since removed, so the records that they cancel must go too. Throws StorageError.
+ */
+export function truncateIfCompacted(log: PartitionLog): void {
+  if (log.config.isCompact && log.logEndOffset > log.logStartOffset) log.truncateFullyAndStartAt(log.logStartOffset);
 }
 
 /**
@@ -66,17 +78,35 @@ export function forgetGap(replica: Partition, log: PartitionLog): void {
 
 /** Handles corruption found by a read. The caller retries for as long as the replica is marked as corrupt. */
 export async function repairOnlyCopy(replica: Partition, events: OnlyCopyEvents): Promise<void> {
-  const { log, damagedFrom, desired } = replica;
-  // Another replica, even one that is out of sync or down, may still have an intact copy of the batch.
-  if (log === null || damagedFrom === null || replica.leader === null || desired.state.replicas.length > 1) return;
+  const { log, damagedFrom, leader } = replica;
+  if (log === null || damagedFrom === null || leader === null || mayHaveOtherCopy(replica, leader, damagedFrom)) return;
   try {
     const result = await log.upkeep.repair(damagedFrom);
     if (result === null) return;
     forgetGap(replica, log);
     replica.clearCorrupt(damagedFrom);
+    // The repair covers the whole segment. A follower that has any of the dropped batches takes over once it has caught up.
+    const firstLost = result.lost[0]?.firstOffset ?? damagedFrom;
+    if (firstLost < damagedFrom && mayHaveOtherCopy(replica, leader, firstLost)) replica.markCorrupt(firstLost);
     events.onSalvaged(replica, result);
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     events.onFailure(replica, error);
   }
+}
+
+/**
+ * Whether the leader should wait for another replica to take over, rather than drop the batch at `offset`. A replica that is down
+ * may have the batch. One that is being added, or whose log ends before the batch, can never catch up while the batch is there.
+ */
+function mayHaveOtherCopy({ desired, gapGuard }: Partition, leader: PartitionLeader, offset: Offset): boolean {
+  const { replicas, adding = [], leader: leaderId } = desired.state;
+  const others = replicas.filter((id) => id !== leaderId && (!adding.includes(id) || leader.maximalIsr.has(id)));
+  if (others.length === 0) return false;
+  // A gap does not block followers. An uncommitted batch must stay, or its producer would get an acknowledgement for it.
+  if (gapGuard !== null || offset >= leader.highWatermark) return true;
+  return others.some((id) => {
+    const follower = leader.follower(id);
+    return follower?.hasReported !== true || follower.fetchOffset > offset;
+  });
 }

@@ -3,10 +3,18 @@
  *
  * Callers pass the role under which they read. If that role ends during a disk read, the data must not be served (A20), so the
  * result is NOT_LEADER_OR_FOLLOWER. A disk failure is reported to the replica's owner, and becomes KAFKA_STORAGE_ERROR.
+ * Every corrupt batch is reported too, which starts its repair (B3). Callers only need to retry.
  */
 import { sometimes, type LeaderEpoch, type Offset } from '@jackdaw/base';
-import { StorageError, type PartitionLog, type ReadOptions, type ReadResult, type TimestampOffset } from '@jackdaw/log';
-import { batchMaxTimestamp, ErrorCode } from '@jackdaw/protocol';
+import {
+  CorruptBatchError,
+  StorageError,
+  type PartitionLog,
+  type ReadOptions,
+  type ReadResult,
+  type TimestampOffset,
+} from '@jackdaw/log';
+import { batchMaxTimestamp, ErrorCode, isError } from '@jackdaw/protocol';
 import type { EpochEndOffset, PartitionFollower, PartitionLeader } from '@jackdaw/replication';
 import type { ReadAhead } from './read-ahead.ts';
 
@@ -15,6 +23,8 @@ export type ReaderRole = PartitionLeader | PartitionFollower;
 export interface ReadReplica {
   readonly log: PartitionLog | null;
   hasRole(role: ReaderRole): boolean;
+  /** Called when a read has found a corrupt batch at or after the offset. */
+  onCorrupt(offset: Offset): void;
   /** Called when a read under the current role has failed. */
   onReadFailure(error: StorageError): void;
 }
@@ -28,7 +38,8 @@ export class PartitionReader {
 
   /** Reads batches. Returns synchronously if they are in memory. */
   read(role: ReaderRole, options: ReadOptions, readAhead?: ReadAhead): ReadResult | ErrorCode | Promise<ReadResult | ErrorCode> {
-    return this.#underRole(role, (log) => (readAhead === undefined ? log.read(options) : readAhead.read(log, options)));
+    const read = this.#underRole(role, (log) => (readAhead === undefined ? log.read(options) : readAhead.read(log, options)));
+    return read instanceof Promise ? read.then((late) => this.#reportCorruption(late)) : this.#reportCorruption(read);
   }
 
   /** Finds the first record below `endOffset` with a timestamp of at least `timestampMs`. Resolves to null if there is none. */
@@ -47,12 +58,12 @@ export class PartitionReader {
 
   /** Finds the record with the largest timestamp below `endOffset`. The topic must use LogAppendTime. */
   async lastAppendTimeOffset(role: ReaderRole, endOffset: Offset): Promise<TimestampOffset | null | ErrorCode> {
-    return await this.#underRole(role, async (log) => {
-      if (endOffset <= log.logStartOffset) return null;
-      const read = await log.read({ fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });
-      const [batch] = read.kind === 'data' ? read.chunks : [];
-      return batch === undefined ? null : await log.offsetForTimestamp(batchMaxTimestamp(batch, 0), endOffset);
-    });
+    if (endOffset <= (this.#replica.log?.logStartOffset ?? 0)) return null;
+    const read = await this.read(role, { fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });
+    if (isError(read)) return read;
+    if (read.kind === 'corrupt') return ErrorCode.KAFKA_STORAGE_ERROR;
+    const [batch] = read.kind === 'data' ? read.chunks : [];
+    return batch === undefined ? null : await this.offsetForTimestamp(role, batchMaxTimestamp(batch, 0), endOffset);
   }
 
   /** Returns where the leader epoch ends in this log. Both values are −1 if the epoch is unknown (KIP-320). */
@@ -62,6 +73,11 @@ export class PartitionReader {
 
   epochForOffset(offset: Offset): LeaderEpoch | null {
     return this.#replica.log?.epochForOffset(offset) ?? null;
+  }
+
+  #reportCorruption(read: ReadResult | ErrorCode): ReadResult | ErrorCode {
+    if (!isError(read) && read.kind === 'corrupt') this.#replica.onCorrupt(read.baseOffset);
+    return read;
   }
 
   #underRole<T>(role: ReaderRole, read: (log: PartitionLog) => T | Promise<T>): T | ErrorCode | Promise<T | ErrorCode> {
@@ -86,7 +102,8 @@ export class PartitionReader {
   #errorCodeOf(role: ReaderRole, error: unknown): ErrorCode {
     if (!(error instanceof StorageError)) throw error;
     if (!this.#replica.hasRole(role)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    this.#replica.onReadFailure(error);
+    if (error instanceof CorruptBatchError) this.#replica.onCorrupt(error.offset);
+    else this.#replica.onReadFailure(error);
     return ErrorCode.KAFKA_STORAGE_ERROR;
   }
 }

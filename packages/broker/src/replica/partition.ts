@@ -218,9 +218,14 @@ export class Partition {
     return this.leader === role || this.follower === role;
   }
 
+  /** Reports a corrupt batch at or after the offset, so that it is repaired (B3). */
+  onCorrupt(offset: Offset): void {
+    this.#host.onCorrupt(this, offset);
+  }
+
   /** Reports a failed read. Anything but corruption takes the partition offline, as a failed append does (B9). */
   onReadFailure(error: StorageError): void {
-    // Corruption is repaired from another replica. A search does not report its offset, so the whole log is refetched (B3).
+    // Without an offset, the whole log is refetched (B3).
     if (error.kind === 'corrupt') this.#host.onCorrupt(this, this.bounds.logStartOffset);
     else this.#host.onStorageFailure(this, error);
   }

@@ -17,7 +17,7 @@ import type { Clock, NodeId, Scheduler, Timer } from '@jackdaw/base';
 import { StorageError, type LogManager, type PartitionLog } from '@jackdaw/log';
 import { directoryIds, isReservedDirectory } from '@jackdaw/metadata';
 import { ErrorCode, type AssignReplicasToDirsRequest, type AssignReplicasToDirsResponse } from '@jackdaw/protocol';
-import { forgetGap } from './only-copy.ts';
+import { forgetGap, truncateIfCompacted } from './only-copy.ts';
 import type { Partition } from './partition.ts';
 
 export interface ReplicaDirectoriesOptions {
@@ -202,6 +202,7 @@ export function failureOfDisk({ name, desired }: Partition, { failed, directoryI
  */
 export function truncateCorruptLog(replica: Partition, log: PartitionLog): void {
   const from = replica.damagedFrom ?? log.logStartOffset;
+  truncateIfCompacted(log);
   if (from > log.logStartOffset) log.truncateTo(from);
   if (from <= log.logStartOffset || log.logEndOffset > from) log.truncateFullyAndStartAt(log.logStartOffset);
   forgetGap(replica, log);

@@ -243,7 +243,7 @@ export class ReplicaManager implements PartitionHost {
 
   /**
    * Handles a corrupt replica that the controller cannot replace as leader. If it is the only possible leader and only leader
-   * epochs are corrupt, they are repaired. A partition with a single replica drops its corrupt batches. Any other corruption
+   * epochs are corrupt, they are repaired. Corrupt batches that no other replica has are dropped. Any other corruption
    * stays in place, and is logged once.
    */
   onLastCopy(localReplica: Partition, isNew: boolean): void {

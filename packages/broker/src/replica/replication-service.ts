@@ -21,10 +21,7 @@ export interface ReplicationServiceOptions {
   readonly clock: Clock;
   /** Returns a broker's gRPC `host:port`, or undefined if it is not registered. */
   readonly addressOf: (brokerId: NodeId) => string | undefined;
-  readonly leader: Pick<
-    FollowerStreamOptions,
-    'readBytes' | 'pushBytes' | 'find' | 'onPosition' | 'onBytesSent' | 'onCorrupt' | 'throttle'
-  >;
+  readonly leader: Pick<FollowerStreamOptions, 'readBytes' | 'pushBytes' | 'find' | 'onPosition' | 'onBytesSent' | 'throttle'>;
   readonly follower: Pick<
     LeaderLinkOptions,
     'maxRetryMs' | 'append' | 'onTruncated' | 'mayTruncate' | 'onFailure' | 'onStreamEnd' | 'pauseAfter'

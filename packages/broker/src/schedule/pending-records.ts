@@ -26,7 +26,7 @@ const nearOffsets = 32;
 
 export interface ReadRecords {
   readonly records: ReadonlyMap<Offset, StoredRecord>;
-  /** The offsets that have been deleted from the log. A partial read then returns no records. */
+  /** The offsets that were deleted from the log, or lost when a corrupt batch was dropped. If there are any, ignore `records`. */
   readonly missing: readonly Offset[];
 }
 
@@ -75,8 +75,11 @@ export class PendingRecords {
         await this.#scanFrom(offset, scan);
         record = takeNearby(scan, offset);
       }
-      if (record === undefined) throw new Error(`${replica.name} has no record at offset ${offset}`);
       scan.remaining.delete(offset);
+      if (record === undefined) {
+        missing.push(offset);
+        continue;
+      }
       sizeBytes += sizeOf(record);
       memoryBytes += memoryOf(record);
       if (mayStop && (sizeBytes > maxRoundBytes || memoryBytes > maxRoundMemoryBytes)) break;
@@ -85,7 +88,7 @@ export class PendingRecords {
     return { records: found, missing };
   }
 
-  /** Decodes the record at `offset`, and other wanted records from the same read while there is room for them. */
+  /** Decodes the record at `offset`, and other wanted ones from the same read while there is room. Rejects if the read fails. */
   async #scanFrom(offset: Offset, scan: Scan): Promise<void> {
     const { replica, leader, broker } = this.#options;
     let maxBytes = 1;
@@ -96,7 +99,9 @@ export class PendingRecords {
       maxBytes,
       minOneBatch: true,
     });
-    if (isError(read) || read.kind !== 'data') return;
+    if (isError(read) || read.kind !== 'data' || read.nextOffset <= offset) {
+      throw new Error(`failed to read ${replica.name} at offset ${offset}`);
+    }
     const maxDecompressedBytes = broker.topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;
     const ascending = [...scan.remaining].toSorted((one, other) => one - other);
     for (const chunk of read.chunks) {

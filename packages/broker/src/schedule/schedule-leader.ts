@@ -235,15 +235,17 @@ export class ScheduleLeader implements LeaderTask {
     if (retentionMs < 0) return;
     const needed = Math.min(this.#state.firstNeeded(), this.#position);
     const start = await this.#startOfBatch(needed);
+    if (start === null) return;
     const before = broker.clock.wallMs() - retentionMs;
     const young = await replica.reader.offsetForTimestamp(leader, before, start);
     if (this.#isOver || isError(young)) return;
     const offset = young?.offset ?? start;
-    if (offset > replica.bounds.logStartOffset) replica.deleteBefore(leader, await this.#startOfBatch(offset));
+    const newStart = offset > replica.bounds.logStartOffset ? await this.#startOfBatch(offset) : null;
+    if (newStart !== null) replica.deleteBefore(leader, newStart);
   }
 
-  /** Returns the offset of the first control record that describes the batch containing `offset`. */
-  async #startOfBatch(offset: Offset): Promise<Offset> {
+  /** Returns the offset of the first control record that describes the batch containing `offset`, or null if the read fails. */
+  async #startOfBatch(offset: Offset): Promise<Offset | null> {
     const { replica, leader } = this.#options;
     const read = await replica.reader.read(leader, {
       fetchOffset: offset,
@@ -251,7 +253,8 @@ export class ScheduleLeader implements LeaderTask {
       maxBytes: 1,
       minOneBatch: true,
     });
-    const [first] = typeof read === 'object' && read.kind === 'data' ? read.chunks : [];
+    if (isError(read) || read.kind === 'corrupt') return null;
+    const [first] = read.kind === 'data' ? read.chunks : [];
     if (first === undefined) return offset;
     return Math.max(0, batchBaseOffset(first, 0) - notesBefore(batchRecordsCount(first, 0)));
   }

@@ -72,7 +72,6 @@ class World {
       loadReadBytes: 1 << 20,
       maxLogBytes: () => settings.maxLogBytes ?? 1 << 30,
       onEvent: () => undefined,
-      onCorrupt: () => undefined,
       onLoaded: () => undefined,
       onFailure: (partition) => void this.failures.push(partition),
     });

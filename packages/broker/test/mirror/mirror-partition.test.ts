@@ -59,6 +59,12 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
 
 const data = encodeBatch({ records: [{ key: null, value: Buffer.from('x') }], baseOffset: 0, lastOffset: 0, leaderEpoch: 1 });
 
+test('B3: a corrupt last batch is not mistaken for an empty log', async () => {
+  const { copy, log } = copyOf([data]);
+  log.read = () => Promise.resolve({ kind: 'corrupt', chunks: [] });
+  await assert.rejects(copy.lastBatch(), /corrupt/);
+});
+
 test('a new leader completes a promotion that the previous leader started', async () => {
   const first = copyOf([data]);
   first.copy.finish();

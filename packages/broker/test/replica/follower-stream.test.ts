@@ -26,7 +26,9 @@ class FakePartition {
   readonly log = {
     logStartOffset: 0,
     logEndOffset: 1e6,
-    read: ({ fetchOffset, maxBytes }: { fetchOffset: number; maxBytes: number }) => {
+  };
+  readonly reader = {
+    read: (_role: unknown, { fetchOffset, maxBytes }: { fetchOffset: number; maxBytes: number }) => {
       const records = Math.min(Math.max(1, Math.floor(maxBytes / recordBytes)), this.log.logEndOffset - fetchOffset);
       const sizeBytes = records * recordBytes;
       return { kind: 'records', chunks: [new Uint8Array(sizeBytes)], sizeBytes, nextOffset: fetchOffset + records };
@@ -111,7 +113,6 @@ function newStream(partitions: number, { limit = Number.POSITIVE_INFINITY, msPer
     },
     onPosition: () => undefined,
     onBytesSent: () => undefined,
-    onCorrupt: () => undefined,
     throttle: {
       allowedBytes: () => throttle.left,
       pauseMs: () => 100,

@@ -86,6 +86,20 @@ describe('dead-letter records', () => {
     assert.deepEqual(broker.deadLetters.requests, ['100:0', '100:0', '100:0']);
   });
 
+  it('wait for the repair of a corrupt batch, so that they keep their values', async (t) => {
+    const { broker, member } = await opened();
+    const { reader } = broker.services.replicas.getById('', 0) ?? assert.fail();
+    const read = t.mock.method(reader, 'read', () => ({ kind: 'corrupt', baseOffset: 0 }) as const);
+    await member.acknowledge([{ firstOffset: 3, lastOffset: 3, acknowledgeTypes: reject }]);
+    while (read.mock.callCount() === 0) await settled();
+    read.mock.restore();
+    while (broker.deadLetters.letters.length === 0) {
+      await settled();
+      broker.timers.advance(100);
+    }
+    assert.equal(broker.deadLetters.letters[0]?.value?.length, 10);
+  });
+
   it('wait until the topic is enabled for dead letters', async () => {
     const { broker, member } = await opened({ isOpen: false });
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: reject }]);

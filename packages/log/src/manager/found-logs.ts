@@ -8,6 +8,7 @@ import { restoreLogs } from '../directories/restore-logs.ts';
 import { StorageError } from '../disk/fs.ts';
 import { logSuffix, parsePartitionDirectory, partitionDirectoryName } from '../files/file-names.ts';
 import { loadTopicId } from '../files/partition-metadata.ts';
+import { saveSyncedOffset } from '../files/salvage-files.ts';
 import { visitAll } from '../parallel.ts';
 import type { LogManagerOptions, UnreadablePartition } from './log-manager-options.ts';
 import { defaultConcurrency, type ManagerParts } from './log-opener.ts';
@@ -97,7 +98,7 @@ export class FoundLogs {
       if (directory.hasLostState) this.#options.onDamage?.();
       if (directory.damagedCheckpoints.size > 0) await directory.resetDamagedCheckpoints();
       await restoreLogs(directory, this.#options);
-      this.#checkHighWatermarks(directory);
+      this.#checkLogEnds(directory);
       if (!directory.isOffline) directory.beginJournal();
     } catch (error) {
       if (!(error instanceof StorageError) || error.kind === 'noSpace') throw error;
@@ -106,15 +107,19 @@ export class FoundLogs {
   }
 
   /**
-   * Reports logs that end below their checkpointed high watermark, which a crash alone cannot cause. The high watermark is
-   * saved more often than the recovery point, so it reveals more losses. It may cover journaled records, so the journal must be
-   * replayed first.
+   * Finds logs that end below their checkpointed high watermark or recovery point, which a crash alone cannot cause. The high
+   * watermark is saved more often, so it reveals more losses. It may cover journaled records, so the journal must be replayed
+   * first.
    */
-  #checkHighWatermarks({ logs, highWatermarks }: LogDirectory): void {
+  #checkLogEnds({ logs, highWatermarks }: LogDirectory): void {
     for (const { name, current, recovery, logEndOffset } of logs.values()) {
       const { active } = current.segments;
-      const highWatermark = highWatermarks.get(name) ?? 0;
-      if (current.config.flushMode !== 'durable' || logEndOffset >= highWatermark) continue;
+      const highWatermark = current.config.flushMode === 'durable' ? (highWatermarks.get(name) ?? 0) : 0;
+      const syncedOffset = Math.max(highWatermark, current.recoveryPointAtOpen);
+      if (logEndOffset >= syncedOffset) continue;
+      // Even with nothing to salvage, a sole replica must skip the lost offsets. The next checkpoints will no longer show them.
+      saveSyncedOffset(this.#options.fs, active.context.directory.path, syncedOffset);
+      current.hasSalvage = true;
       if (recovery.lostDurableRecords || recovery.wasCutInTheMiddle) continue;
       recovery.lostDurableRecords = true;
       this.#options.onDamage?.();

@@ -39,7 +39,7 @@ export type MoveOutcome =
   /** The move completed. `formerPath` is the old directory, which awaits deletion. */
   | { readonly kind: 'moved'; readonly formerPath: string }
   | { readonly kind: 'interrupted' }
-  /** The source log has a corrupt batch, which must first be repaired from another replica. */
+  /** The source log has a corrupt batch, which must be repaired first. */
   | { readonly kind: 'corrupt'; readonly baseOffset: Offset };
 
 /** The size of one copied chunk, small enough not to stall the event loop. */
@@ -59,8 +59,20 @@ export class LogMove {
 
   /** Runs the move. Rejects with StorageError if either disk fails. */
   async run(): Promise<MoveOutcome> {
+    const { current, upkeep } = this.#options.log;
+    current.isMoving = true;
+    // Interrupting the repair that this move needs could keep both from ever finishing.
+    await upkeep.settled();
+    current.isCopying = true;
+    try {
+      return await this.#copyAndSwitch();
+    } finally {
+      current.isCopying = false;
+    }
+  }
+
+  async #copyAndSwitch(): Promise<MoveOutcome> {
     const { log, copy } = this.#options;
-    log.current.isMoving = true;
     while (this.#shouldContinue()) {
       const damage = await this.#catchUp();
       if (damage !== null) return { kind: 'corrupt', baseOffset: damage };

@@ -22,6 +22,7 @@ import { journalSalvageFile } from '../files/file-names.ts';
 import { markGap } from '../files/gap-markers.ts';
 import { listSalvagedSegments, readSyncedOffset, removeSalvage, salvagePath } from '../files/salvage-files.ts';
 import { isPlausible } from '../segment/batch-scanner.ts';
+import { offsetCountOf } from '../segment/damage-search.ts';
 import { readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
 import { maxRelativeOffset } from '../segment/offset-index.ts';
 import { readSavedTransactions } from '../segment/saved-transactions.ts';
@@ -40,7 +41,7 @@ const headerBytes = 61;
 export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, isReplicated: boolean): Promise<RepairResult> {
   const { fs, directory } = log.current.segments.context;
   const lost: OffsetRange[] = [];
-  const unusable: Uint8Array[] = [];
+  const unusable: FilePart[] = [];
   const aborted = readSavedTransactions(fs, directory.path);
   for await (const [batch, next] of withNext(recoverableBatches(log, unusable))) {
     if (log.current.status.isClosed) throw log.current.status.offlineError();
@@ -56,9 +57,11 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
     appendReplicated(log, batch);
   }
   // Reusing the lost offsets would hide new records from consumers that have already passed them.
-  skipTo(log, log.current.recoveryPointAtOpen, { lost, aborted, isReplicated });
+  const endOffset = Math.max(syncedOffsetOf(log), endOfDamagedTail(log.logEndOffset, unusable));
+  skipTo(log, endOffset, { lost, aborted, isReplicated });
   await log.flush();
-  if (lost.length > 0) keepDamagedBytes(log.current.segments.active, unusable);
+  const unusableBytes = unusable.map(({ bytes }) => bytes);
+  if (lost.length > 0) keepDamagedBytes(log.current.segments.active, unusableBytes);
   await removeSalvage(fs, directory.path);
   return { lost };
 }
@@ -70,23 +73,34 @@ export async function salvageableEndOffset(log: MaintainedLog): Promise<Offset> 
   return endOffset;
 }
 
+/** The checkpoints show that every record below this offset was synced. */
+function syncedOffsetOf({ current }: MaintainedLog): Offset {
+  const { fs, directory } = current.segments.context;
+  return Math.max(current.recoveryPointAtOpen, readSyncedOffset(fs, directory.path));
+}
+
+/** The offset after the damaged batches that start at `logEndOffset`. They may be newer than the checkpoints. */
+function endOfDamagedTail(logEndOffset: Offset, unusable: readonly FilePart[]): Offset {
+  let endOffset = logEndOffset;
+  for (const { kind, bytes } of unusable) {
+    if (kind === 'damaged' && batchBaseOffset(bytes, 0) === endOffset) endOffset += offsetCountOf(bytes);
+  }
+  return endOffset;
+}
+
 /** Merges the batches of the salvaged segments with the journal's, in offset order. Duplicates are possible. */
-async function* recoverableBatches(log: MaintainedLog, unusable: Uint8Array[]): AsyncGenerator<Uint8Array, void> {
+async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): AsyncGenerator<Uint8Array, void> {
   const { fs, directory } = log.current.segments.context;
   const journaled = readJournalBatches(fs, directory.path);
   const lastJournaled = journaled.at(-1);
   // Everything below this offset was synced, so a gap there is corruption even if it looks like a torn write.
-  const syncedOffset = Math.max(
-    log.current.recoveryPointAtOpen,
-    readSyncedOffset(fs, directory.path),
-    lastJournaled === undefined ? 0 : batchBaseOffset(lastJournaled, 0),
-  );
+  const syncedOffset = Math.max(syncedOffsetOf(log), lastJournaled === undefined ? 0 : batchBaseOffset(lastJournaled, 0));
   let nextOffset = log.logEndOffset;
   let nextJournaled = 0;
   let followsDamage = false;
   for await (const { kind, bytes } of salvagedParts(fs, directory.path)) {
     if (kind !== 'batch') {
-      unusable.push(bytes);
+      unusable.push({ kind, bytes });
       followsDamage = kind === 'damaged';
       continue;
     }

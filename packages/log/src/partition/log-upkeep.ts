@@ -134,7 +134,7 @@ export class LogUpkeep {
   async repair(offset: Offset): Promise<RepairResult | null> {
     const { current } = this.#log;
     const { status, segments } = current;
-    if (this.#repairing !== null || this.#compacting !== null || status.isOver || status.isClosing || current.isMoving)
+    if (this.#repairing !== null || this.#compacting !== null || status.isOver || status.isClosing || current.isCopying)
       return null;
     if (offset >= segments.active.baseOffset) this.#log.roll(current.clock.wallMs());
     const repairing = this.#log.flush().then(() => repairSegment(current, offset));

@@ -66,6 +66,8 @@ export class OpenLog {
   copy: LockstepCopy | null = null;
   /** True during a move. Compaction is paused, because it could remove a tombstone that the copy has not received. */
   isMoving = false;
+  /** True while a move is copying. Repairs wait until it has finished, or has stopped at the corrupt batch. */
+  isCopying = false;
 
   constructor(options: PartitionLogOptions, loaded: LoadedLog) {
     const { segments, epochs, producers, report } = loaded;

@@ -1,5 +1,5 @@
 /**
- * Rewrites a segment in which a read has found damage, so that consumers can get past it. Only a partition without other replicas
+ * Rewrites a segment in which a read has found damage, so that consumers can get past it. Only the last copy of a batch
  * needs this: any other replica truncates its log and fetches the records again.
  *
  * Intact batches keep their offsets, and an empty batch covers those that are lost. The new file replaces the old one by the same
@@ -28,7 +28,7 @@ export interface RepairResult {
 export async function repairSegment(log: OpenLog, offset: Offset): Promise<RepairResult | null> {
   const { segments, status } = log;
   const { truncations } = segments;
-  const isInterrupted = (): boolean => status.isOver || status.isClosing || log.isMoving || segments.truncations !== truncations;
+  const isInterrupted = (): boolean => status.isOver || status.isClosing || log.isCopying || segments.truncations !== truncations;
   const index = segments.indexFor(offset);
   const [segment, next] = [segments.at(index), segments.at(index + 1)];
   if (segment === undefined || next === undefined || isInterrupted()) return null;

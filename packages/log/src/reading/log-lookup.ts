@@ -35,6 +35,16 @@ export interface TimestampOffset {
   leaderEpoch: LeaderEpoch;
 }
 
+/** A lookup has reached a corrupt batch, which is at or after `offset` in the same segment. */
+export class CorruptBatchError extends StorageError {
+  readonly offset: Offset;
+
+  constructor(path: string, offset: Offset) {
+    super('corrupt', path, `a batch at or after offset ${offset} is damaged`);
+    this.offset = offset;
+  }
+}
+
 /** The parts of a log that a timestamp lookup uses. */
 export interface SearchedLog extends WalkedLog {
   readonly codecs: Codecs | null;
@@ -118,7 +128,8 @@ async function readBatch(segment: Segment, batch: FoundBatch): Promise<Uint8Arra
   const bytes = Buffer.allocUnsafeSlow(batch.isDamaged ? 0 : batch.sizeBytes);
   const count = await readFully(segment.context.fs, segment.file(), bytes, batch.position);
   if (batch.isDamaged || count < bytes.length || !isValidCrc(bytes, 0)) {
-    throw new StorageError('corrupt', segment.path('.log'), `the batch at offset ${batch.baseOffset} is damaged`);
+    // The offset in a corrupt header may be wrong.
+    throw new CorruptBatchError(segment.path('.log'), batch.isDamaged ? segment.baseOffset : batch.baseOffset);
   }
   return bytes;
 }

@@ -199,7 +199,10 @@ export async function readSegments(log: ReadableLog, options: ReadOptions): Prom
     const segment = segments.at(index);
     if (segment === undefined) return emptyAt(options.fetchOffset);
     const result = await readSegment(log, segment, options);
-    if (result !== null) return result;
+    if (result === null) continue;
+    if (result.kind !== 'corrupt') return result;
+    // The offset in a corrupt header may be wrong. A repair needs one that is in this segment and not beyond the damage.
+    return { kind: 'corrupt', baseOffset: Math.max(segment.baseOffset, Math.min(result.baseOffset, options.fetchOffset)) };
   }
 }
 

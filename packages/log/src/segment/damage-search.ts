@@ -12,6 +12,7 @@ import {
   batchCrc,
   batchLastOffsetDelta,
   batchMagic,
+  batchRecordsCount,
   batchSizeInBytes,
   crc32c,
   encodeEndTxnMarker,
@@ -75,6 +76,19 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
   const endsEarly = !isComplete && nextPosition === source.sizeBytes;
   const isTorn = !isOneBit && (endsEarly || hasUnwrittenSector(batch, (source.originalPosition ?? 0) + position));
   return { kind: isTorn ? 'torn' : 'damaged', bytes: unusable, nextPosition };
+}
+
+/**
+ * The number of offsets in a damaged batch, or 0 if that is unknown. The header has the number twice, and the CRC reveals a
+ * flipped bit in either field.
+ */
+export function offsetCountOf(damaged: Uint8Array): number {
+  const batch = Uint8Array.from(damaged);
+  const covered = batch.subarray(crcEnd);
+  const bit = findFlippedBit(covered, batchCrc(batch, 0));
+  if (typeof bit === 'number') flipBit(covered, bit);
+  const count = batchLastOffsetDelta(batch, 0) + 1;
+  return bit !== null || count === batchRecordsCount(batch, 0) ? Math.max(0, count) : 0;
 }
 
 /** Returns the batch with its length and magic byte corrected, if its CRC matches for one of `sizes`. Otherwise returns null. */

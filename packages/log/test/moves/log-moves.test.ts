@@ -11,7 +11,7 @@ import type { MoveOutcome } from '../../src/moves/log-move.ts';
 import { MemoryFs, type CrashMode } from '../../src/disk/memory-fs.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
 import { dying, keyOf, nextTurn, openSeveral, unthrottled } from '../directory-support.ts';
-import { append, batchOf, batchOfSize, logOf, readAll, startMs } from '../support.ts';
+import { append, batchOf, batchOfSize, flipByte, logOf, readAll, startMs } from '../support.ts';
 
 /** Small segments, so that there are several. */
 const config: LogConfig = { ...defaultLogConfig, segmentBytes: 4_000, fileDeleteDelayMs: 1_000 };
@@ -64,6 +64,19 @@ test('KIP-113: a log moves while it is being written, and references to it stay 
   const again = logOf(await openSeveral(fs, {}, config), 'orders');
   assert.deepEqual([again.directory, again.recovery.wasUnclean], ['/two/orders-0', false]);
   assert.ok(bytes.equals(await readAll(again)));
+});
+
+test('B3: a move that has stopped at a corrupt batch continues after the repair', async () => {
+  const fs = new MemoryFs();
+  await (await withLog(fs)).manager.shutdown({ brokerEpoch: 1 });
+  flipByte(fs, `/one/orders-0/${'0'.repeat(20)}.log`, 700);
+  const manager = await openSeveral(fs, {}, config);
+  const log = logOf(manager, 'orders');
+  assert.deepEqual(await move(manager, log), { kind: 'corrupt', baseOffset: 1 });
+  const repair = log.upkeep.repair(1);
+  assert.equal((await manager.moves.run(log, unthrottled)).kind, 'moved');
+  assert.deepEqual(await repair, { lost: [{ firstOffset: 1, lastOffset: 1 }] });
+  assert.deepEqual([log.directory, log.logEndOffset], ['/two/orders-0', 20]);
 });
 
 test('a moved log keeps its epochs, producer state and log start offset', async () => {

@@ -135,6 +135,45 @@ test('salvage recovers the later segments, even if the broker crashes before it'
   assert.ok(!log.upkeep.hasSalvage && !disk.list('/data/t0-0').some((name) => name.endsWith('.salvage')));
 });
 
+/** Crashes with three durable batches of three records each. Returns the position of the last batch. */
+async function crashWithThreeBatches(disk: MemoryFs, savedHighWatermark: number): Promise<number> {
+  const { manager } = await open(disk);
+  const log = await manager.getOrCreate(keyOf('t0'), defaultLogConfig);
+  for (let i = 0; i < 3; i++) append(log, batchOf(['a', 'b', 'c'].map((text) => text.repeat(100))));
+  await log.flush();
+  await manager.checkpointHighWatermarks(() => savedHighWatermark);
+  manager.abandon();
+  for (const name of disk.list('/data')) if (name.startsWith('.jackdaw-journal')) disk.unlink(`/data/${name}`);
+  return positionsIn(disk, firstSegment)[2] ?? assert.fail();
+}
+
+test('B3: after a crash, the offsets of a damaged last batch are reported as lost and not reused', async () => {
+  const positions = { 'last offset delta': 24, 'record count': 58, records: 100 };
+  for (const savedHighWatermark of [0, 9]) {
+    for (const [field, position] of Object.entries(positions)) {
+      const disk = new MemoryFs();
+      disk.flipBit(firstSegment, ((await crashWithThreeBatches(disk, savedHighWatermark)) + position) * 8);
+      const log = logOf((await open(disk)).manager, 't0');
+      assert.deepEqual(await log.upkeep.salvage(1), { lost: [{ firstOffset: 6, lastOffset: 8 }] }, field);
+      assert.equal(log.logEndOffset, 9);
+    }
+  }
+});
+
+test('B3: a log that was cut below its saved high watermark skips the lost offsets, even after another restart', async () => {
+  const disk = new MemoryFs();
+  const position = await crashWithThreeBatches(disk, 9);
+  const file = disk.open(firstSegment, 'write');
+  disk.truncate(file, position);
+  disk.close(file);
+  const { manager } = await open(disk);
+  await manager.checkpointHighWatermarks((log) => log.logEndOffset);
+  await manager.shutdown({ brokerEpoch: 1 });
+  const log = logOf((await open(disk)).manager, 't0');
+  assert.ok(log.upkeep.hasSalvage);
+  assert.deepEqual(await log.upkeep.salvage(1), { lost: [{ firstOffset: 6, lastOffset: 8 }] });
+});
+
 test('B2: salvage stops at a torn write', async () => {
   const { disk, config } = await withSegments({ segmentBytes: 10_000 });
   disk.crash('loseUnsynced', new Prng(1));
