@@ -196,9 +196,10 @@ export class Copier {
     }
     await this.#fetchMissingMetadata(cluster, ready);
     const byLeader = new Map<number, Map<string, PartitionCopy>>();
+    const staleTopics = new Set<string>();
     for (const copy of ready) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      const leader = this.#leaderOf(cluster, copy);
+      const leader = this.#leaderOf(cluster, copy, staleTopics);
       if (leader === null || this.#busyNodes.has(leader)) continue;
       const ofLeader = byLeader.get(leader) ?? new Map<string, PartitionCopy>();
       byLeader.set(leader, ofLeader);
@@ -210,6 +211,8 @@ export class Copier {
       const waitMs = Math.max(minWaitMs, maxWaitMs / Math.ceil(copies.size / maxPartitions));
       void this.#fetch(cluster, { leader, copies: [...copies.values()].slice(0, maxPartitions), waitMs });
     }
+    // Forgetting a topic earlier would hide the leaders of its remaining partitions.
+    for (const topic of staleTopics) cluster.forgetTopic(topic);
     return nextMs;
   }
 
@@ -233,19 +236,31 @@ export class Copier {
     }
   }
 
-  #leaderOf(cluster: Cluster, copy: PartitionCopy): number | null {
+  /** Returns the partition's leader at the source. If there is none, adds the topic to `staleTopics` and returns null. */
+  #leaderOf(cluster: Cluster, copy: PartitionCopy, staleTopics: Set<string>): number | null {
     const { sourceTopic, sourceTopicId, partition } = copy.partition;
     if (copy.progress.problem !== null) return null;
-    const topicId = cluster.cachedTopic(sourceTopic)?.topicId ?? zeroUuid;
+    const topic = cluster.cachedTopic(sourceTopic);
+    const topicId = topic?.topicId ?? zeroUuid;
     if (topicId !== zeroUuid && sourceTopicId !== '' && topicId !== sourceTopicId) {
       this.#stop(copy, 'the topic was deleted and recreated in the source cluster');
       return null;
     }
     const leader = cluster.cachedLeaderOf(sourceTopic, partition) ?? -1;
+    const isListed = leader >= 0 || (topic?.partitions.some((one) => one.partition === partition) ?? true);
+    if (copy.onSourceMetadata(isListed)) this.#onAbsent(copy);
     if (leader >= 0) return leader;
-    cluster.forgetTopic(sourceTopic);
+    staleTopics.add(sourceTopic);
     copy.backoffUntilMs = this.#nowMs() + retryMs;
     return null;
+  }
+
+  /** Handles a partition that exists only in this cluster. It has nothing to copy, so a promotion need not wait for it. */
+  #onAbsent(copy: PartitionCopy): void {
+    const { partition } = copy;
+    if (!this.#has(copy) || partition.isEnding) return;
+    if (partition.logEndOffset > 0) this.#stop(copy, `the source topic no longer has partition ${partition.partition}`);
+    else if (partition.end !== null) this.#finish(copy);
   }
 
   async #fetch(cluster: Cluster, { leader, copies, waitMs }: FetchPlan): Promise<void> {

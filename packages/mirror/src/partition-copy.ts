@@ -55,6 +55,8 @@ const maxEmptyEnds = 2;
  * coordinator, which then writes the markers.
  */
 const markerTimeoutMs = 15_000;
+/** One Metadata response does not prove that the source lacks a partition, because the source broker may lag behind. */
+const absencesToConfirm = 5;
 
 export class PartitionCopy {
   readonly partition: CopiedPartition;
@@ -86,6 +88,8 @@ export class PartitionCopy {
    */
   seemsComplete = false;
   #hasOpenTransaction = false;
+  /** The number of consecutive Metadata responses in which the source topic lacked this partition. */
+  #absences = 0;
   /** When a promotion started to wait for an open transaction. */
   #awaitedSinceMs: number | null = null;
   readonly #onRoom: () => void;
@@ -124,6 +128,15 @@ export class PartitionCopy {
   /** Forces the last batch to be compared again, because the source's log may have changed. */
   revalidate(): void {
     this.#ready = null;
+    this.#absences = 0;
+  }
+
+  /** Records whether the source topic has this partition. Returns true once it is certain that it does not. */
+  onSourceMetadata(hasPartition: boolean): boolean {
+    this.#absences = hasPartition ? 0 : this.#absences + 1;
+    if (this.#absences < absencesToConfirm) return false;
+    this.#sourceEnd = 0;
+    return true;
   }
 
   /**
