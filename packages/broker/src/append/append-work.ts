@@ -4,7 +4,7 @@
  * A typical request is appended in the turn in which it arrives. One with many bytes, many partitions or highly compressed
  * batches continues in later turns, and later requests on its connection queue behind it.
  */
-import { Slices, type EventLoop } from '@jackdaw/base';
+import { Slices } from '@jackdaw/base';
 import {
   batchHeaderBytes,
   codecGzip,
@@ -13,15 +13,17 @@ import {
   type CodecId,
   type Codecs,
 } from '@jackdaw/protocol';
+import { compressionEffort } from '../codecs/compression-effort.ts';
 import type { Platform } from '../platform/platform.ts';
-import { FairTaskQueue, TaskQueue } from '../time/task-queue.ts';
+import { PacedQueue } from '../time/paced-queue.ts';
+import { TaskQueue } from '../time/task-queue.ts';
 
 /** The bytes that one request may validate or decompress per turn. A batch that decompresses to more counts as large. */
 const maxBytesPerTurn = 4 * 1024 * 1024;
 /** The fixed cost of one partition, expressed as the number of bytes that take as long to validate. */
 const partitionBytes = 2048;
-/** Compressing takes about this many times as long as decompressing. */
-const compressionFactor = 8;
+/** Converts the worst-case time of a compression to the number of bytes that take as long to validate. */
+const validationNsPerByte = 4;
 /** A request may decompress to this many bytes, plus `maxCompressionRatio` times its own size. */
 const maxDecompressedRequestBytes = 256 * 1024 * 1024;
 const maxCompressionRatio = 32;
@@ -37,6 +39,11 @@ export class LargeBatchError extends Error {
   }
 }
 
+/** Interrupts the validation of a batch whose recompression must wait until it is the user's turn. */
+export class SlowCompressionError extends Error {
+  override readonly name = 'SlowCompressionError';
+}
+
 interface CompressedBatch {
   readonly codec: CodecId;
   readonly bytes: Uint8Array;
@@ -45,13 +52,14 @@ interface CompressedBatch {
 
 /** The queues that all Produce requests on a broker share. */
 export class AppendQueues {
-  readonly platform: EventLoop & Pick<Platform, 'decompressGzip'>;
+  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'decompressGzip'>;
   /** Only one large batch is in memory at a time. */
-  readonly largeBatches = new FairTaskQueue();
+  readonly largeBatches: PacedQueue;
   readonly #byConnection = new WeakMap<object, TaskQueue>();
 
   constructor(platform: AppendQueues['platform']) {
     this.platform = platform;
+    this.largeBatches = new PacedQueue(platform.clock, platform.scheduler);
   }
 
   /** Whether an earlier request of the connection is still appending. */
@@ -66,12 +74,16 @@ export class AppendQueues {
   }
 }
 
-/** The codecs for one request. They count its work, and throw {@link LargeBatchError} instead of blocking the event loop. */
+/**
+ * The codecs for one request. They count its work, and throw {@link LargeBatchError} or {@link SlowCompressionError} instead of
+ * blocking the event loop.
+ */
 export class AppendWork implements Codecs {
   readonly #codecs: Codecs;
   readonly #queues: AppendQueues;
   readonly #owner: string;
   #slices: Slices | null = null;
+  #isDeferred = false;
   #turnBytes = 0;
   #decompressedBytes = 0;
   #maxDecompressedBytes = maxDecompressedRequestBytes;
@@ -103,6 +115,15 @@ export class AppendWork implements Codecs {
   /** Charges the work of an append check, expressed as the number of bytes that take as long to validate. */
   addCost(bytes: number): void {
     this.#turnBytes += bytes;
+  }
+
+  /**
+   * Waits until the next deferred batch may be appended. A request that may compress takes at least one turn, because turns are
+   * shared by user: otherwise many connections could each compress a batch in the same turn.
+   */
+  async beginDeferredBatch(mayCompress: boolean): Promise<void> {
+    this.#isDeferred = true;
+    if (this.isTurnOver || (mayCompress && this.#slices === null)) await this.nextTurn();
   }
 
   async nextTurn(): Promise<void> {
@@ -173,7 +194,9 @@ export class AppendWork implements Codecs {
   }
 
   compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array {
-    this.#turnBytes += compressionFactor * bytes.length;
+    const costBytes = compressionEffort(codec, bytes.length, level).worstCaseNs / validationNsPerByte;
+    this.#turnBytes += costBytes;
+    if (costBytes > maxBytesPerTurn && !this.#isDeferred) throw new SlowCompressionError();
     return this.#codecs.compress(codec, bytes, level);
   }
 

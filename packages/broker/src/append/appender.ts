@@ -14,7 +14,7 @@ import { appendBatch } from './append-batch.ts';
 import type { AppendOrigin, CheckResult } from './append-check.ts';
 import type { AppendingBroker, AppendRequest, PartitionBatch } from './append-request.ts';
 import { hasError, PartitionResult, type TopicResult } from './append-result.ts';
-import { AppendWork, LargeBatchError, type AppendQueues } from './append-work.ts';
+import { AppendWork, LargeBatchError, SlowCompressionError, type AppendQueues } from './append-work.ts';
 import { appendFirstBatches } from './transactional-batch.ts';
 import { whenAllReplicated } from './when-replicated.ts';
 
@@ -91,7 +91,7 @@ function tryAppendNow(request: AppendRequest, batch: PartitionBatch): boolean {
     appendBatch(request, batch, noResults);
     return true;
   } catch (error) {
-    if (error instanceof LargeBatchError) return false;
+    if (error instanceof LargeBatchError || error instanceof SlowCompressionError) return false;
     throw error;
   } finally {
     work.endBatch();
@@ -102,7 +102,7 @@ async function appendDeferred(request: AppendRequest, batch: PartitionBatch): Pr
   const { broker, body, origin, work } = request;
   const { records, result } = batch;
   const topicName = batch.topic.name;
-  if (work.isTurnOver) await work.nextTurn();
+  await work.beginDeferredBatch(broker.topicConfigs.of(topicName).compressionType !== 'producer');
   // A disconnected producer will resend the request, unless it uses acks=0.
   const isAbandoned = origin.kind === 'client' && origin.connection.isClosed && body.acks !== 0;
   const message = isAbandoned ? 'the connection was closed' : work.limitMessage;

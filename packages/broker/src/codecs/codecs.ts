@@ -16,12 +16,13 @@ import {
   type Codecs,
 } from '@jackdaw/protocol';
 
+import { compressionEffort } from './compression-effort.ts';
 import { compressGzip, decompressGzip } from './gzip.ts';
 import { compressLz4, decompressLz4, hasDependentBlocks } from './lz4-frame.ts';
 import { compressSnappy, decompressSnappy } from './snappy.ts';
 import { compressZstd, decompressZstd } from './zstd.ts';
 
-/** Synchronous, stateless codecs. LZ4 has a single compression level, so its level argument is ignored. */
+/** Synchronous, stateless codecs. The compression level is lowered for large inputs, and ignored for Snappy and LZ4. */
 export const nodeCodecs: Codecs = { compress, decompress, isReadableByAll };
 
 function compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array {
@@ -29,13 +30,13 @@ function compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array
     case codecNone:
       return bytes;
     case codecGzip:
-      return compressGzip(bytes, level);
+      return compressGzip(bytes, compressionEffort(codec, bytes.length, level).level);
     case codecSnappy:
       return compressSnappy(bytes);
     case codecLz4:
       return compressLz4(bytes);
     case codecZstd:
-      return compressZstd(bytes, level);
+      return compressZstd(bytes, compressionEffort(codec, bytes.length, level).level);
   }
 }
 

@@ -16,7 +16,7 @@ import { to } from '../security/access-guard.ts';
 import { deadLetterEnableKey } from '../share/dead-letter-target.ts';
 import { RecordCopier } from '../share/record-copier.ts';
 import { ShareService } from '../share/share-service.ts';
-import type { FairTaskQueue } from '../time/task-queue.ts';
+import type { PacedQueue } from '../time/paced-queue.ts';
 import { shareStateBudgetOf } from './client-limits.ts';
 import type { Coordinators } from './coordinators.ts';
 import type { NodeEnvironment } from './environment.ts';
@@ -28,7 +28,7 @@ export interface FeatureDependencies extends Pick<
   readonly environment: NodeEnvironment;
   readonly coordinators: Coordinators;
   /** The queue that lets only one large batch be decompressed at a time. */
-  readonly largeBatches: FairTaskQueue;
+  readonly largeBatches: PacedQueue;
 }
 
 const deadLetterTopicConfigs = [
