@@ -132,3 +132,37 @@ test('a topic that cannot be created does not block others, and groups get their
     [['orders', 3]],
   );
 });
+
+test('a client cannot add partitions to a mirrored topic until it is promoted', async (context) => {
+  const { source, from, to } = await twoClusters(context);
+  await createTopics(from, [{ name: 'orders', partitions: 1 }]);
+  await createTopics(to, [{ name: 'local', partitions: 1 }]);
+  await source.produce('orders', ['one']);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await until('the copy', isCopied(from, to, 'orders'));
+  const topics = ['orders', 'local'].map((name) => ({ name, partitions: 3 }));
+  const failures = async (validateOnly: boolean): Promise<string[]> =>
+    (await createPartitions(to, topics, { validateOnly })).flatMap(({ error }) => error?.message ?? []);
+  // The broker that handles the request may learn of the topic later than its leader.
+  await until('the topic', async () => (await failures(true)).length > 0);
+  for (const validateOnly of [true, false]) {
+    const messages = await failures(validateOnly);
+    assert.equal(messages.length, 1);
+    assert.match(messages[0] ?? '', /cannot add partitions to topic orders while mirror old copies it/);
+  }
+  await promote(to, 'orders', 'finishing');
+  await until('new partitions', async () => (await createPartitions(to, topics.slice(0, 1)))[0]?.error === undefined);
+});
+
+test('a promotion completes although the source lacks some partitions', async (context) => {
+  const { source, from, to } = await twoClusters(context);
+  await createTopics(from, [{ name: 'orders', partitions: 1 }]);
+  await source.produce('orders', ['one']);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, topics: 'nothing' });
+  // A 0.3.0 broker lets clients add such partitions.
+  const configs = { 'mirror.name': 'old', 'mirror.source.topic': 'orders' };
+  const [created] = await createTopics(to, [{ name: 'orders', partitions: 6, configs }]);
+  assert.equal(created?.error, undefined);
+  await promote(to, 'orders', 'finishing');
+  assert.deepEqual(await recordsOf(to, 'orders'), await recordsOf(from, 'orders'));
+});

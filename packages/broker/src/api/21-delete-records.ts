@@ -7,8 +7,10 @@
  * member that is elected before it learns of the deletion still has the records. Followers report their log start offset along
  * with their position, which this handler polls.
  *
- * Internal topics are rejected. So are compact-only topics and mirrored topics (POLICY_VIOLATION).
+ * Internal topics are rejected, and so are compact-only topics (POLICY_VIOLATION). A feature may reject a deletion or lower its
+ * offset, in which case the response's low watermark is below the requested offset.
  */
+import { Slices } from '@jackdaw/base';
 import { isInternalTopic } from '@jackdaw/metadata';
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { DeleteRecordsRequest, DeleteRecordsResponseDraft } from '@jackdaw/protocol';
@@ -36,10 +38,16 @@ export const deleteRecordsHandler = defineHandler({
   handle: async (broker, request, { connection }) => {
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
     // Advance all log start offsets before waiting for any of them.
-    const topics = request.topics.map(({ name, partitions }) => ({
-      name,
-      partitions: partitions.map((requested) => deleteBefore(broker, name, requested)),
-    }));
+    const slices = new Slices('DeleteRecords', broker, { owner: connection.owner });
+    const topics: { name: string; partitions: (Deletion | Result)[] }[] = [];
+    for (const { name, partitions } of request.topics) {
+      const deletions: (Deletion | Result)[] = [];
+      topics.push({ name, partitions: deletions });
+      for (const requested of partitions) {
+        if (slices.isOver) await new Promise<void>(slices.next);
+        deletions.push(await deleteBefore(broker, name, requested, deadlineMs));
+      }
+    }
     const results = topics.map(async ({ name, partitions }) => ({
       name,
       partitions: await Promise.all(
@@ -65,18 +73,30 @@ interface Deletion {
   readonly startOffset: number;
 }
 
-function deleteBefore(broker: BrokerServices, name: string, { partitionIndex, offset }: RequestedPartition): Deletion | Result {
+async function deleteBefore(
+  broker: BrokerServices,
+  name: string,
+  { partitionIndex, offset }: RequestedPartition,
+  deadlineMs: number,
+): Promise<Deletion | Result> {
   const topic = findTopic(broker.image(), { name, id: '' });
   if (isError(topic)) return failed(partitionIndex, topic);
   if (!topic.partitions.has(partitionIndex)) return failed(partitionIndex, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   if (isInternalTopic(name)) return failed(partitionIndex, ErrorCode.INVALID_TOPIC_EXCEPTION);
   const leaderPartition = findLeaderPartition(broker, topic, partitionIndex);
   if (isError(leaderPartition)) return failed(partitionIndex, leaderPartition);
-  const { isDeleting, isCompacting, mirrored } = broker.topicConfigs.of(name);
-  if ((isCompacting && !isDeleting) || mirrored !== null) return failed(partitionIndex, ErrorCode.POLICY_VIOLATION);
-  const startOffset = offset === highWatermarkOffset ? (leaderPartition.replica.bounds.visibleEndOffset ?? -1) : offset;
-  if (startOffset < 0) return failed(partitionIndex, ErrorCode.OFFSET_OUT_OF_RANGE);
-  const error = leaderPartition.replica.deleteBefore(leaderPartition.leader, startOffset);
+  const { isDeleting, isCompacting } = broker.topicConfigs.of(name);
+  if (isCompacting && !isDeleting) return failed(partitionIndex, ErrorCode.POLICY_VIOLATION);
+  const { replica, leader } = leaderPartition;
+  const isExplicit = offset !== highWatermarkOffset;
+  const requestedOffset = isExplicit ? offset : (replica.bounds.visibleEndOffset ?? -1);
+  if (requestedOffset < 0 || requestedOffset > replica.bounds.cleanupLimit) {
+    return failed(partitionIndex, ErrorCode.OFFSET_OUT_OF_RANGE);
+  }
+  const limit = await broker.restrictions.limitDeletion({ replica, leader, offset: requestedOffset, isExplicit, deadlineMs });
+  if (limit.kind === 'rejected') return failed(partitionIndex, limit.errorCode);
+  const startOffset = limit.offset;
+  const error = replica.deleteBefore(leader, startOffset);
   return error === ErrorCode.NONE ? { leaderPartition, partitionIndex, startOffset } : failed(partitionIndex, error);
 }
 

@@ -1,16 +1,22 @@
 /**
  * CreatePartitions v0–3: increases the partition count of topics. Forwarded to the controller.
  *
+ * A feature may forbid new partitions (POLICY_VIOLATION). That is checked here and not by the controller, which cannot
+ * distinguish a client's request from the feature's own.
+ *
  * The response waits, up to the client's timeout, until this broker's metadata image contains the partitions.
  */
-import { apis, ErrorCode } from '@jackdaw/protocol';
+import { apis, ErrorCode, type CreatePartitionsRequest } from '@jackdaw/protocol';
 import type { MetadataImage } from '@jackdaw/metadata';
 import { controllerApis } from '../quorum/controller-apis.ts';
 import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
-import { defineHandler } from './handler.ts';
+import type { BrokerServices } from './broker-services.ts';
+import { defineHandler, type RequestError } from './handler.ts';
 import { boundedTimeoutMs, waitForImageWhileConnected } from './image-waits.ts';
 import { refundMutationQuota, quotaExceeded, chargeMutationQuota } from './mutation-quota.ts';
+
+type RequestedTopic = CreatePartitionsRequest['topics'][number];
 
 export const createPartitionsHandler = defineHandler({
   api: apis.createPartitions,
@@ -23,12 +29,21 @@ export const createPartitionsHandler = defineHandler({
   handle: async (broker, request, context) => {
     const timeoutMs = boundedTimeoutMs(request.timeoutMs);
     const deadlineMs = broker.clock.monotonicMs() + timeoutMs;
-    if (request.validateOnly) return await broker.controller.call(controllerApis.createPartitions, request, timeoutMs);
+    const { permitted, forbidden } = splitForbidden(broker, request.topics);
+    if (permitted.length === 0 && forbidden.length > 0) return { throttleTimeMs: 0, results: forbidden };
+    if (request.validateOnly) {
+      const validated = await broker.controller.call(
+        controllerApis.createPartitions,
+        { ...request, topics: permitted },
+        timeoutMs,
+      );
+      return { ...validated, results: [...validated.results, ...forbidden] };
+    }
     const addedTo = ({ name, count }: { name: string; count: number }): number =>
       Math.max(0, count - (broker.image().topicByName(name)?.partitions.size ?? count));
-    const split = chargeMutationQuota(context, { changes: request.topics, partitionsOf: addedTo, strictSince: 3 });
+    const split = chargeMutationQuota(context, { changes: permitted, partitionsOf: addedTo, strictSince: 3 });
     const { allowed, rejected, throttleTimeMs } = split;
-    const rejections = rejected.map(({ name }) => ({ name, ...quotaExceeded }));
+    const rejections = [...rejected.map(({ name }) => ({ name, ...quotaExceeded })), ...forbidden];
     if (allowed.length === 0 && rejected.length > 0) return { throttleTimeMs: throttleTimeMs(), results: rejections };
     const left = { ...request, topics: [...allowed] };
     const response = await broker.controller.call(controllerApis.createPartitions, left, timeoutMs);
@@ -51,3 +66,15 @@ export const createPartitionsHandler = defineHandler({
     results: request.topics.map(({ name }) => ({ name, ...error })),
   }),
 });
+
+function splitForbidden(broker: BrokerServices, topics: readonly RequestedTopic[]) {
+  const permitted: RequestedTopic[] = [];
+  const forbidden: ({ name: string } & RequestError)[] = [];
+  for (const topic of topics) {
+    const { name } = topic;
+    const errorMessage = broker.image().topicByName(name) === null ? null : broker.restrictions.checkNewPartitions(name);
+    if (errorMessage === null) permitted.push(topic);
+    else forbidden.push({ name, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage });
+  }
+  return { permitted, forbidden };
+}

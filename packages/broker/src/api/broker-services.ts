@@ -7,6 +7,7 @@ import type { MetadataImage } from '@jackdaw/metadata';
 import type { Codecs } from '@jackdaw/protocol';
 import type { Appender } from '../append/appender.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
+import type { TopicRestrictions } from '../features/feature-host.ts';
 import type { ResponseMemory } from '../net/response-memory.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
 import type { ReadAhead } from '../replica/read-ahead.ts';
@@ -87,6 +88,7 @@ export interface BrokerServices extends EventLoop {
   readonly transactions: TransactionService;
   readonly appender: Appender;
   readonly features: BrokerFeatures;
+  readonly restrictions: TopicRestrictions;
   /** The share coordinator shards on this broker. `shareStateClient` reaches those on any broker. */
   readonly shareStates: ShareStateService;
   readonly shareStateClient: ShareStateClient;

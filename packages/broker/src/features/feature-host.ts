@@ -4,7 +4,10 @@ import type { ChooseChecks } from '../append/topic-checks.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import type { BrokerFeature } from './broker-feature.ts';
+import type { BrokerFeature, DeletionLimit, RequestedDeletion } from './broker-feature.ts';
+
+/** The restrictions that features place on clients' changes to a topic. */
+export type TopicRestrictions = Pick<FeatureHost, 'limitDeletion' | 'checkNewPartitions'>;
 
 export class FeatureHost {
   readonly #features: readonly BrokerFeature[];
@@ -18,6 +21,20 @@ export class FeatureHost {
 
   readonly appendChecks: ChooseChecks = (topicName, config, origin) =>
     this.#features.flatMap((feature) => feature.appendCheck?.(topicName, config, origin) ?? []);
+
+  async limitDeletion(deletion: RequestedDeletion): Promise<DeletionLimit> {
+    let { offset } = deletion;
+    for (const feature of this.#features) {
+      const limit = (await feature.limitDeletion?.({ ...deletion, offset })) ?? null;
+      if (limit?.kind === 'rejected') return limit;
+      offset = limit?.offset ?? offset;
+    }
+    return { kind: 'allowed', offset };
+  }
+
+  checkNewPartitions(topicName: string): string | null {
+    return this.#features.flatMap((feature) => feature.checkNewPartitions?.(topicName) ?? [])[0] ?? null;
+  }
 
   onRole(replica: Partition): void {
     this.#refreshTasks(replica);

@@ -18,8 +18,9 @@ import {
   type MirrorDefinition,
   type MirrorHost,
 } from '@jackdaw/mirror';
+import { ErrorCode } from '@jackdaw/protocol';
 import type { AppendCheck } from '../append/append-check.ts';
-import type { BrokerFeature } from '../features/broker-feature.ts';
+import type { BrokerFeature, DeletionLimit, RequestedDeletion } from '../features/broker-feature.ts';
 import { LeaderTasks, type Leadership, type LeaderTask } from '../features/leader-tasks.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
 import type { Partition } from '../replica/partition.ts';
@@ -67,6 +68,20 @@ export class MirrorService implements BrokerFeature {
 
   appendCheck(_topicName: string, { mirrored }: TopicConfig): AppendCheck | null {
     return mirrored === null ? null : { kind: 'readOnly', messageFor: (topicName) => readOnlyText(topicName, mirrored) };
+  }
+
+  limitDeletion({ replica }: RequestedDeletion): DeletionLimit | null {
+    const { mirrored } = this.#broker.topicConfigs.of(replica.topicName);
+    return mirrored === null ? null : { kind: 'rejected', errorCode: ErrorCode.POLICY_VIOLATION };
+  }
+
+  checkNewPartitions(topicName: string): string | null {
+    const { mirrored } = this.#broker.topicConfigs.of(topicName);
+    if (mirrored === null) return null;
+    return (
+      `cannot add partitions to topic ${topicName} while mirror ${mirrored.mirror} copies it; ` +
+      'add them in the source cluster, or run jackdaw mirror promote first'
+    );
   }
 
   /** Returns null if the partition is not mirrored or is led by another broker. */

@@ -288,6 +288,10 @@ export class NodeParts {
       shareStateClient: coordinators.shareStateClient,
       appender: new Appender({ ...shared, checks, firstBatches: new FirstBatches() }, appendQueues),
       features,
+      restrictions: {
+        limitDeletion: (deletion) => this.features.limitDeletion(deletion),
+        checkNewPartitions: (topicName) => this.features.checkNewPartitions(topicName),
+      },
       ...clientLimits(environment, { image, features, groups, transactions }),
       readAhead: new ReadAhead(timers),
       recentlyFenced: new RecentlyFencedBrokers(clock, () => config.view.number('jackdaw.fenced.broker.listing.ms')),

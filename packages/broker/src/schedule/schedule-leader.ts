@@ -3,13 +3,15 @@
  * and starts the deliveries that are due.
  */
 import { Slices, type Offset, type Timer } from '@jackdaw/base';
-import { batchBaseOffset, batchRecordsCount, ErrorCode, isError } from '@jackdaw/protocol';
-import { notesBefore, SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
+import { ErrorCode, isError } from '@jackdaw/protocol';
+import { SchedulePartition, type Work, type Writer } from '@jackdaw/schedule';
 import type { AppendProgress } from '../append/append-result.ts';
 import { whenCommitted } from '../coordinators/state-log.ts';
+import type { DeletionLimit, RequestedDeletion } from '../features/broker-feature.ts';
 import type { LeaderTask } from '../features/leader-tasks.ts';
 import { sleep } from '../time/sleep.ts';
 import { DeliveryRounds } from './delivery-rounds.ts';
+import { alignLogStart } from './log-start.ts';
 import type { ScheduleBudget } from './schedule-budget.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { WaitingRecords } from './waiting-records.ts';
@@ -82,6 +84,15 @@ export class ScheduleLeader implements LeaderTask {
   /** Whether this leader has read the batch, or never will. */
   hasRead({ lastOffset, errorCode }: AppendProgress): boolean {
     return this.#isOver || (lastOffset >= 0 ? this.#position > lastOffset : errorCode !== ErrorCode.NONE);
+  }
+
+  /** Keeps DeleteRecords from removing a pending record or the control batches that describe it. */
+  async limitDeletion({ offset, isExplicit, deadlineMs }: RequestedDeletion): Promise<DeletionLimit> {
+    const errorCode = await this.waiting.untilKnown(deadlineMs);
+    if (errorCode !== ErrorCode.NONE) return { kind: 'rejected', errorCode };
+    const needed = this.#firstNeeded();
+    if (isExplicit && offset > needed) return { kind: 'rejected', errorCode: ErrorCode.POLICY_VIOLATION };
+    return await alignLogStart(this.#options, Math.min(offset, needed));
   }
 
   onHighWatermark(): void {
@@ -233,29 +244,16 @@ export class ScheduleLeader implements LeaderTask {
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
     const { retentionMs } = broker.topicConfigs.of(replica.topicName);
     if (retentionMs < 0) return;
-    const needed = Math.min(this.#state.firstNeeded(), this.#position);
-    const start = await this.#startOfBatch(needed);
-    if (start === null) return;
-    const before = broker.clock.wallMs() - retentionMs;
-    const young = await replica.reader.offsetForTimestamp(leader, before, start);
-    if (this.#isOver || isError(young)) return;
-    const offset = young?.offset ?? start;
-    const newStart = offset > replica.bounds.logStartOffset ? await this.#startOfBatch(offset) : null;
-    if (newStart !== null) replica.deleteBefore(leader, newStart);
+    const needed = this.#firstNeeded();
+    const young = await replica.reader.offsetForTimestamp(leader, broker.clock.wallMs() - retentionMs, needed);
+    if (isError(young)) return;
+    const start = await alignLogStart(this.#options, young?.offset ?? needed);
+    if (this.#isOver || start.kind === 'rejected') return;
+    if (start.offset > replica.bounds.logStartOffset) replica.deleteBefore(leader, start.offset);
   }
 
-  /** Returns the offset of the first control record that describes the batch containing `offset`, or null if the read fails. */
-  async #startOfBatch(offset: Offset): Promise<Offset | null> {
-    const { replica, leader } = this.#options;
-    const read = await replica.reader.read(leader, {
-      fetchOffset: offset,
-      maxOffset: leader.highWatermark,
-      maxBytes: 1,
-      minOneBatch: true,
-    });
-    if (isError(read) || read.kind === 'corrupt') return null;
-    const [first] = read.kind === 'data' ? read.chunks : [];
-    if (first === undefined) return offset;
-    return Math.max(0, batchBaseOffset(first, 0) - notesBefore(batchRecordsCount(first, 0)));
+  /** Returns the offset of the oldest record that is pending or has not been replayed yet. */
+  #firstNeeded(): Offset {
+    return Math.min(this.#state.firstNeeded(), this.#position);
   }
 }

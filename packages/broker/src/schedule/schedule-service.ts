@@ -4,7 +4,7 @@
  */
 import type { Writer } from '@jackdaw/schedule';
 import type { AppendCheck, ValidatedBatch } from '../append/append-check.ts';
-import type { BrokerFeature } from '../features/broker-feature.ts';
+import type { BrokerFeature, DeletionLimit, RequestedDeletion } from '../features/broker-feature.ts';
 import { LeaderTasks } from '../features/leader-tasks.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
 import type { Partition } from '../replica/partition.ts';
@@ -39,6 +39,10 @@ export class ScheduleService implements BrokerFeature {
     if (settings === null) return null;
     const tryReserve = this.#tryReserve.bind(this);
     return { kind: 'sync', run: (batch) => planSchedules(batch, { broker, settings, tryReserve }) };
+  }
+
+  limitDeletion(deletion: RequestedDeletion): Promise<DeletionLimit> | null {
+    return this.leaderTasks.get(deletion.replica)?.limitDeletion(deletion) ?? null;
   }
 
   metrics(): FeatureMetrics {

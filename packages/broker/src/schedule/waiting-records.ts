@@ -49,7 +49,7 @@ export class WaitingRecords {
 
   /** Returns up to `limit` pending records, earliest due time first. */
   async list(limit: number, deadlineMs: number): Promise<readonly ListedRecord[] | ErrorCode> {
-    const error = await this.#untilKnown(deadlineMs);
+    const error = await this.untilKnown(deadlineMs);
     if (error !== ErrorCode.NONE) return error;
     const { state, replica, broker } = this.#options;
     const isRetry = broker.topicConfigs.scheduledOf(replica.topicName)?.kind === 'retry';
@@ -73,7 +73,7 @@ export class WaitingRecords {
 
   /** Appends a control record that delivers or cancels those of the given records that are still pending. */
   async decide(kind: 'hastened' | 'cancelled', offsets: readonly Offset[], deadlineMs: number): Promise<Decision | ErrorCode> {
-    const error = await this.#untilKnown(deadlineMs);
+    const error = await this.untilKnown(deadlineMs);
     if (error !== ErrorCode.NONE) return error;
     // No awaits from here on, so that no record is delivered between the check and the append.
     const { state, replica, leader, broker } = this.#options;
@@ -113,7 +113,7 @@ export class WaitingRecords {
   }
 
   /** Waits until a new leader has replayed the partition. */
-  async #untilKnown(deadlineMs: number): Promise<ErrorCode> {
+  async untilKnown(deadlineMs: number): Promise<ErrorCode> {
     const { replica, leader, broker, isKnown } = this.#options;
     for (;;) {
       if (replica.leader !== leader) return ErrorCode.NOT_LEADER_OR_FOLLOWER;

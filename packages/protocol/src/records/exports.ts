@@ -3,7 +3,7 @@
  */
 export { crc32c, installNativeCrc32c, nativeCrc32cThresholdBytes, type NativeCrc32c } from '../crc32c.ts';
 export { eachBatch, endOfBatch, expectCurrentBatch } from './batches.ts';
-export { maxRecordErrors, type RecordError } from './check-records.ts';
+export { maxRecordErrors, maxRecordsAndHeaders, type RecordError } from './check-records.ts';
 export {
   codecGzip,
   codecIdOf,
