@@ -26,6 +26,8 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^records and headers in one batch/, 'protocol/maxRecordsAndHeaders'],
   [/^decompressed bytes of one produce request/, 'broker/maxDecompressedRequestBytes'],
   [/^bytes that a produce request checks/, 'broker/maxBytesPerTurn'],
+  [/^timestamp searches of one user/, 'broker/maxSearchesPerUser'],
+  [/^decompressed size of a batch that is searched/, 'log/maxLookupInflateBytes'],
   [/^record errors in one/, 'broker/maxRecordErrorsPerResponse'],
   [/^member ids of a classic group/, 'coordinator/maxPendingMembersPerGroup'],
   [/^elements in the subscriptions/, 'coordinator/maxEmbeddedElements'],

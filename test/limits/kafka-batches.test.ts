@@ -2,6 +2,7 @@
  * Tests a broker with 1 GiB against compressed batches that are small on the wire but huge once decompressed.
  */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeCodecs } from '@jackdaw/broker';
@@ -69,6 +70,69 @@ test('ten times the batches take about ten times the CPU time, in short turns', 
   const ratio = (cpuMs[1] ?? 0) / (cpuMs[0] ?? 0);
   t.diagnostic(`CPU ratio ${ratio.toFixed(1)}`);
   assert.ok(ratio < 30);
+});
+
+/** Returns a batch of random text with two letters, which is the slowest input for high compression levels. */
+function slowToCompress(codec: CodecId, bytes: number): Uint8Array {
+  const value = Buffer.alloc(
+    bytes,
+    randomBytes(Math.min(bytes, 200_000)).map((byte) => byte & 1),
+  );
+  return encodeBatch({ records: [{ key: null, value, timestamp: Date.now() }], codec }, nodeCodecs);
+}
+
+for (const [codec, level, sentCodec] of [
+  ['gzip', 9, 4],
+  ['zstd', 22, 1],
+] as const) {
+  test(`recompression with ${codec} level ${level} takes bounded time and memory`, options, async (t) => {
+    const topic = `${codec}-${level}`;
+    const configs = {
+      'compression.type': codec,
+      [`compression.${codec}.level`]: String(level),
+      'max.message.bytes': String(32 * mebibyte),
+    };
+    await broker.createTopic(topic, { configs });
+    for (const [bytes, connectionCount, maxStallMs] of [
+      [64 * 1024, 20, 1_000],
+      [40 * mebibyte, 1, 3_000],
+    ] as const) {
+      const records = slowToCompress(sentCodec, bytes);
+      const connections = await Promise.all(Array.from({ length: connectionCount }, () => broker.open()));
+      broker.resetPeakRss();
+      const beforeBytes = broker.peakRssBytes;
+      const stallMs = await broker.longestStallMs(async () => {
+        const results = await Promise.all(connections.map((connection) => produce(connection, { topic, records })));
+        assert.deepEqual(new Set(results.map(({ errorCode }) => errorCode)), new Set([ErrorCode.NONE]));
+      });
+      const addedMebibytes = Math.round((broker.peakRssBytes - beforeBytes) / mebibyte);
+      t.diagnostic(`${connectionCount} × ${bytes} bytes: ${addedMebibytes} MiB more, longest stall ${Math.round(stallMs)} ms`);
+      assert.ok(stallMs < maxStallMs, `${stallMs} ms of CPU time`);
+      assert.ok(addedMebibytes < 350, `${addedMebibytes} MiB`);
+    }
+  });
+}
+
+test('timestamp searches in a large batch from many connections take turns, and find the exact record', options, async (t) => {
+  const topic = 'contended';
+  await broker.createTopic(topic);
+  const timestamp = Date.now();
+  const values = [new Uint8Array(40 * mebibyte), null].map((value, i) => ({ key: null, value, timestamp: timestamp + i }));
+  const records = encodeBatch({ records: values, codec: 1 }, nodeCodecs);
+  assert.equal((await produce(await broker.open(), { topic, records })).errorCode, ErrorCode.NONE);
+  const connections = await Promise.all(Array.from({ length: 30 }, () => broker.open()));
+  const stallMs = await broker.longestStallMs(async () => {
+    const searches = connections.map(async (connection, i) => {
+      // Timestamp -3 finds the record with the largest timestamp.
+      const partitions = [{ partitionIndex: 0, timestamp: i % 2 === 0 ? timestamp + 1 : -3 }];
+      const body = { replicaId: -1, topics: [{ name: topic, partitions }] };
+      const { topics } = await connection.request({ ...apis.listOffsets, version: 7, body, timeoutMs: 300_000 });
+      return topics[0]?.partitions[0]?.offset;
+    });
+    assert.deepEqual(new Set(await Promise.all(searches)), new Set([1]));
+  });
+  t.diagnostic(`longest stall ${Math.round(stallMs)} ms`);
+  assert.ok(stallMs < 700, `${stallMs} ms of CPU time`);
 });
 
 test('a small request does not overtake a large one on its connection', options, async () => {

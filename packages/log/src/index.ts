@@ -41,7 +41,7 @@ export type { EpochEndOffset } from './epochs/leader-epoch-cache.ts';
 export type { ReadOptions, ReadResult } from './reading/log-read.ts';
 export type { RecoveryReport } from './recovery/recovery-report.ts';
 export type { SegmentTime } from './segment/segment-list.ts';
-export { CorruptBatchError, type TimestampOffset } from './reading/log-lookup.ts';
+export { CorruptBatchError, maxLookupInflateBytes, type TimestampOffset } from './reading/log-lookup.ts';
 export { MemoryFs, type CrashMode, type DiskOperation, type MemoryFsOptions } from './disk/memory-fs.ts';
 export { readMetaProperties, type MetaProperties } from './files/meta-properties.ts';
 export { NodeFs } from './disk/node-fs.ts';

@@ -12,9 +12,9 @@
 import { Slices, sometimes } from '@jackdaw/base';
 import { apis, ErrorCode, isError } from '@jackdaw/protocol';
 import type { ListOffsetsRequest, ListOffsetsResponseDraft } from '@jackdaw/protocol';
-import type { TimestampOffset } from '@jackdaw/log';
 import type { BrokerServices } from './broker-services.ts';
 import { authorizeDelayedRead, type DelayedReader } from '../fetch/delayed-records.ts';
+import { maxSearchesPerUser, type SearchClient, type SearchResult } from '../fetch/timestamp-searches.ts';
 import { findLeaderPartitionInEpoch } from '../replica/epoch-lookup.ts';
 import { naming } from './access-rules.ts';
 import { to } from '../security/access-guard.ts';
@@ -41,8 +41,8 @@ const firstVersions: ReadonlyMap<number, number> = new Map<number, number>([
   [timestamps.earliestPendingUpload, 11],
 ]);
 const offsetNotAvailableVersion = 5;
-/** Each search by timestamp reads and decompresses a batch. */
-const maxConcurrentSearches = 4;
+/** Stands for the client in requests from other brokers. */
+const anyBroker: SearchClient = { owner: 'brokers', isClosed: false };
 
 type RequestedPartition = ListOffsetsRequest['topics'][number]['partitions'][number];
 type Result = ListOffsetsResponseDraft['topics'][number]['partitions'][number];
@@ -55,10 +55,10 @@ export const listOffsetsHandler = defineHandler({
       'topics',
       naming(to('DESCRIBE', 'TOPIC'), ({ name }) => name),
     ),
-  handle: (broker, request, { version, access, connection: { owner } }) =>
+  handle: (broker, request, { version, access, connection }) =>
     request.replicaId >= 0
       ? closeConnection
-      : listOffsets(broker, request, { version, owner, delayedReader: request.withDelayed ? access : null }),
+      : listOffsets(broker, request, { version, client: connection, delayedReader: request.withDelayed ? access : null }),
   errorResponse: (request, { errorCode }) => ({
     topics: request.topics.map(({ name, partitions }) => ({
       name,
@@ -71,15 +71,20 @@ export const listOffsetsHandler = defineHandler({
 export async function listOffsets(
   broker: BrokerServices,
   request: ListOffsetsRequest,
-  { version, delayedReader, owner }: Pick<LookupParams, 'version' | 'delayedReader'> & { readonly owner?: string },
+  {
+    version,
+    delayedReader,
+    client = anyBroker,
+  }: Pick<LookupParams, 'version' | 'delayedReader'> & { readonly client?: SearchClient },
 ): Promise<ListOffsetsResponseDraft> {
   const params = {
     version,
     delayedReader,
+    client,
     isDuplicate: duplicatesOf(request),
     isCommittedOnly: request.isolationLevel === readCommitted,
   };
-  const slices = new Slices('ListOffsets', broker, { owner });
+  const slices = new Slices('ListOffsets', broker, { owner: client.owner });
   const searches: Promise<unknown>[] = [];
   const topics: { name: string; partitions: Result[] }[] = [];
   for (const { name, partitions } of request.topics) {
@@ -87,7 +92,7 @@ export async function listOffsets(
     const ofTopic = { topic: name, ...params };
     topics.push({ name, partitions: results });
     for (const [i, requested] of partitions.entries()) {
-      if (searches.length === maxConcurrentSearches) await Promise.all(searches.splice(0));
+      if (searches.length === maxSearchesPerUser) await Promise.all(searches.splice(0));
       if (slices.isOver) await new Promise<void>(slices.next);
       const result = offsetOf(broker, requested, ofTopic);
       if (!(result instanceof Promise)) {
@@ -122,12 +127,13 @@ interface LookupParams {
   readonly isDuplicate: ReturnType<typeof duplicatesOf>;
   readonly isCommittedOnly: boolean;
   readonly delayedReader: DelayedReader;
+  readonly client: SearchClient;
 }
 
 function offsetOf(
   broker: BrokerServices,
   requested: RequestedPartition,
-  { topic: name, version, isDuplicate, isCommittedOnly, delayedReader }: LookupParams,
+  { topic: name, version, isDuplicate, isCommittedOnly, delayedReader, client }: LookupParams,
 ): Result | Promise<Result> {
   const { partitionIndex, currentLeaderEpoch, timestamp } = requested;
   if (isDuplicate(name, partitionIndex)) return failed(partitionIndex, ErrorCode.INVALID_REQUEST);
@@ -146,7 +152,8 @@ function offsetOf(
       ? failed(partitionIndex, notReady)
       : { partitionIndex, errorCode: ErrorCode.NONE, oldStyleOffsets };
   }
-  return lookUp(leaderPartition, requested, { isCommittedOnly, includesHidden: delayedReader !== null }, notReady);
+  const isolation = { isCommittedOnly, includesHidden: delayedReader !== null };
+  return lookUp(leaderPartition, requested, isolation, notReady, (search) => broker.timestampSearches.run(client, search));
 }
 
 function lookUp(
@@ -154,6 +161,7 @@ function lookUp(
   { partitionIndex, timestamp }: RequestedPartition,
   isolation: ReadIsolation,
   notReady: ErrorCode,
+  runSearch: (search: (maxBytes: number) => Promise<SearchResult>) => Promise<SearchResult>,
 ): Result | Promise<Result> {
   const endOffset = (): number => bounds.endOffsetFor(isolation) ?? 0;
   const isReady = leader.isHighWatermarkReady && bounds.endOffsetFor(isolation) !== null;
@@ -174,15 +182,17 @@ function lookUp(
     case timestamps.earliestPendingUpload:
       return found(-1, -1);
   }
-  const resultOf = (match: TimestampOffset | null | ErrorCode): Result => {
+  const resultOf = (match: SearchResult): Result => {
     if (isError(match)) return failed(partitionIndex, match);
     if (match !== null && match.offset < endOffset()) return found(match.offset, match.leaderEpoch, match.timestamp);
     return isReady ? found(-1, -1) : failed(partitionIndex, notReady);
   };
-  if (timestamp !== timestamps.max) return reader.offsetForTimestamp(leader, timestamp, endOffset()).then(resultOf);
-  // The largest timestamp in the log may belong to a hidden record. Topics that hide records use LogAppendTime.
-  const hasHidden = bounds.canHideRecords && (bounds.visibleEndOffset ?? 0) < bounds.logEndOffset;
-  return (hasHidden ? reader.lastAppendTimeOffset(leader, endOffset()) : reader.maxTimestampOffset(leader)).then(resultOf);
+  return runSearch((maxBytes) => {
+    if (timestamp !== timestamps.max) return reader.offsetForTimestamp(leader, timestamp, endOffset(), maxBytes);
+    // The largest timestamp in the log may belong to a hidden record. Topics that hide records use LogAppendTime.
+    const hasHidden = bounds.canHideRecords && (bounds.visibleEndOffset ?? 0) < bounds.logEndOffset;
+    return hasHidden ? reader.lastAppendTimeOffset(leader, endOffset(), maxBytes) : reader.maxTimestampOffset(leader, maxBytes);
+  }).then(resultOf);
 }
 
 function failed(partitionIndex: number, errorCode: ErrorCode): Result {

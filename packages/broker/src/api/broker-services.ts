@@ -10,6 +10,7 @@ import type { BrokerConfig } from '../config/broker-config.ts';
 import type { TopicRestrictions } from '../features/feature-host.ts';
 import type { ResponseMemory } from '../net/response-memory.ts';
 import type { FetchSessions } from '../fetch/fetch-sessions.ts';
+import type { TimestampSearches } from '../fetch/timestamp-searches.ts';
 import type { ReadAhead } from '../replica/read-ahead.ts';
 import type { GroupService } from '../groups/group-service.ts';
 import type { BrokerLifecycle } from '../quorum/broker-lifecycle.ts';
@@ -99,6 +100,7 @@ export interface BrokerServices extends EventLoop {
   readonly admission: RequestAdmission;
   readonly stateBudget: StateBudget;
   readonly readAhead: ReadAhead;
+  readonly timestampSearches: TimestampSearches;
   readonly recentlyFenced: RecentlyFencedBrokers;
   readonly producerIds: ProducerIds;
   readonly topicCreation: TopicCreation;

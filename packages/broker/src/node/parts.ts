@@ -17,6 +17,7 @@ import type { BrokerServices } from '../api/broker-services.ts';
 import { AppendQueues } from '../append/append-work.ts';
 import { Appender } from '../append/appender.ts';
 import { TopicChecks } from '../append/topic-checks.ts';
+import { TimestampSearches } from '../fetch/timestamp-searches.ts';
 import { FeatureHost } from '../features/feature-host.ts';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { ConsoleCore } from '../console/console-core.ts';
@@ -294,6 +295,7 @@ export class NodeParts {
       },
       ...clientLimits(environment, { image, features, groups, transactions }),
       readAhead: new ReadAhead(timers),
+      timestampSearches: new TimestampSearches(platform, appendQueues.largeBatches),
       recentlyFenced: new RecentlyFencedBrokers(clock, () => config.view.number('jackdaw.fenced.broker.listing.ms')),
       producerIds,
       topicCreation,

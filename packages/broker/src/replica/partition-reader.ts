@@ -20,6 +20,12 @@ import type { ReadAhead } from './read-ahead.ts';
 
 export type ReaderRole = PartitionLeader | PartitionFollower;
 
+/**
+ * The decompression limit of a timestamp search that does not wait in the queue for large batches. In a larger batch, such a
+ * search finds the batch's first offset.
+ */
+export const maxQuickSearchBytes = 4 * 1024 * 1024;
+
 export interface ReadReplica {
   readonly log: PartitionLog | null;
   hasRole(role: ReaderRole): boolean;
@@ -47,23 +53,24 @@ export class PartitionReader {
     role: ReaderRole,
     timestampMs: number,
     endOffset: Offset,
+    maxBytes = maxQuickSearchBytes,
   ): Promise<TimestampOffset | null | ErrorCode> {
-    return await this.#underRole(role, (log) => log.offsetForTimestamp(timestampMs, endOffset));
+    return await this.#underRole(role, (log) => log.offsetForTimestamp(timestampMs, endOffset, maxBytes));
   }
 
   /** Finds the record with the largest timestamp in the whole log. */
-  async maxTimestampOffset(role: ReaderRole): Promise<TimestampOffset | null | ErrorCode> {
-    return await this.#underRole(role, (log) => log.maxTimestampOffset());
+  async maxTimestampOffset(role: ReaderRole, maxBytes: number): Promise<TimestampOffset | null | ErrorCode> {
+    return await this.#underRole(role, (log) => log.maxTimestampOffset(maxBytes));
   }
 
   /** Finds the record with the largest timestamp below `endOffset`. The topic must use LogAppendTime. */
-  async lastAppendTimeOffset(role: ReaderRole, endOffset: Offset): Promise<TimestampOffset | null | ErrorCode> {
+  async lastAppendTimeOffset(role: ReaderRole, endOffset: Offset, maxBytes: number): Promise<TimestampOffset | null | ErrorCode> {
     if (endOffset <= (this.#replica.log?.logStartOffset ?? 0)) return null;
     const read = await this.read(role, { fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });
     if (isError(read)) return read;
     if (read.kind === 'corrupt') return ErrorCode.KAFKA_STORAGE_ERROR;
     const [batch] = read.kind === 'data' ? read.chunks : [];
-    return batch === undefined ? null : await this.offsetForTimestamp(role, batchMaxTimestamp(batch, 0), endOffset);
+    return batch === undefined ? null : await this.offsetForTimestamp(role, batchMaxTimestamp(batch, 0), endOffset, maxBytes);
   }
 
   /** Returns where the leader epoch ends in this log. Both values are −1 if the epoch is unknown (KIP-320). */

@@ -17,7 +17,7 @@ import type { LogConfig } from '../log-config.ts';
 import { producersAtStart, type ProducersAtStart } from '../producers/producer-handover.ts';
 import type { ActiveProducer } from '../producers/producer-state.ts';
 import type { Verification, VerificationAttempt } from '../producers/verification.ts';
-import { findByTimestamp, findMaxTimestamp, type TimestampOffset } from '../reading/log-lookup.ts';
+import { findByTimestamp, findMaxTimestamp, maxLookupInflateBytes, type TimestampOffset } from '../reading/log-lookup.ts';
 import { abortedTransactions, readDisk, readMemory, type ReadOptions, type ReadResult } from '../reading/log-read.ts';
 import type { RecoveryReport } from '../recovery/recovery-report.ts';
 import type { SegmentTime } from '../segment/segment-list.ts';
@@ -228,13 +228,17 @@ export class PartitionLog implements Flushable {
   }
 
   /** The first record with a timestamp ≥ `timestampMs`, if it lies below `maxOffsetExclusive`. */
-  offsetForTimestamp(timestampMs: number, maxOffsetExclusive: Offset): Promise<TimestampOffset | null> {
-    return this.#retryIfMoved((log) => findByTimestamp(log, { timestampMs, maxOffsetExclusive }));
+  offsetForTimestamp(
+    timestampMs: number,
+    maxOffsetExclusive: Offset,
+    maxDecompressedBytes = maxLookupInflateBytes,
+  ): Promise<TimestampOffset | null> {
+    return this.#retryIfMoved((log) => findByTimestamp(log, { timestampMs, maxOffsetExclusive, maxDecompressedBytes }));
   }
 
   /** The record with the largest timestamp. */
-  maxTimestampOffset(): Promise<TimestampOffset | null> {
-    return this.#retryIfMoved(findMaxTimestamp);
+  maxTimestampOffset(maxDecompressedBytes = maxLookupInflateBytes): Promise<TimestampOffset | null> {
+    return this.#retryIfMoved((log) => findMaxTimestamp(log, maxDecompressedBytes));
   }
 
   // Leader epochs -----------------------------------------------------------------------------------------------

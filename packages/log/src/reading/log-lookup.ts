@@ -26,13 +26,15 @@ import { findBatchFrom, viewOf, type FoundBatch, type WalkedLog } from './header
 import { isConfirmedByBatch } from '../segment/segment-indexes.ts';
 import type { Segment } from '../segment/segment.ts';
 
-/** The decompression limit per batch in a lookup. For a larger batch, the lookup returns its base offset. */
-export const maxLookupInflateBytes = 64 << 20;
+/** The default decompression limit per batch in a lookup. */
+export const maxLookupInflateBytes = 64 * 1024 * 1024;
 
 export interface TimestampOffset {
   offset: Offset;
   timestamp: number;
   leaderEpoch: LeaderEpoch;
+  /** Set if the batch decompresses to more than the lookup's limit. The result is then its first offset and largest timestamp. */
+  isBatchTooLarge?: true;
 }
 
 /** A lookup has reached a corrupt batch, which is at or after `offset` in the same segment. */
@@ -53,6 +55,7 @@ export interface SearchedLog extends WalkedLog {
 export interface TimestampQuery {
   timestampMs: number;
   maxOffsetExclusive: Offset;
+  maxDecompressedBytes: number;
 }
 
 /** The first record at or after the log start whose timestamp is ≥ `timestampMs`, or null. */
@@ -91,7 +94,7 @@ async function searchSegment(log: SearchedLog, segment: Segment, query: Timestam
       const isCandidate = (batch: FoundBatch): boolean => batch.lastOffset >= from && batch.maxTimestamp >= query.timestampMs;
       const batch = await findBatchFrom(view, position, isCandidate);
       if (batch === null) return null;
-      const found = recordIn(await readBatch(segment, batch), log.codecs, (timestamp, offset) => {
+      const found = recordIn(log, await readBatch(segment, batch), query.maxDecompressedBytes, (timestamp, offset) => {
         return timestamp >= query.timestampMs && offset >= log.segments.startOffset;
       });
       if (found !== null) return found;
@@ -103,7 +106,7 @@ async function searchSegment(log: SearchedLog, segment: Segment, query: Timestam
 }
 
 /** Returns the first record with the log's largest timestamp, or null if no record has a timestamp. */
-export async function findMaxTimestamp(log: SearchedLog): Promise<TimestampOffset | null> {
+export async function findMaxTimestamp(log: SearchedLog, maxDecompressedBytes: number): Promise<TimestampOffset | null> {
   let best: Segment | null = null;
   for (const segment of log.segments.all) {
     if (segment.maxTimestamp.timestamp > (best?.maxTimestamp.timestamp ?? -1)) best = segment;
@@ -116,7 +119,7 @@ export async function findMaxTimestamp(log: SearchedLog): Promise<TimestampOffse
     const batch = await findBatchFrom(view, indexes.positionBefore(offset), (found) => found.maxTimestamp === timestamp);
     if (batch === null) return null;
     const bytes = await readBatch(best, batch);
-    const found = recordIn(bytes, log.codecs, (time) => time === timestamp);
+    const found = recordIn(log, bytes, maxDecompressedBytes, (time) => time === timestamp);
     // Compaction may have removed the record while the batch kept its timestamp.
     return found ?? { offset: batch.lastOffset, timestamp, leaderEpoch: batchLeaderEpoch(bytes, 0) };
   } finally {
@@ -135,13 +138,14 @@ async function readBatch(segment: Segment, batch: FoundBatch): Promise<Uint8Arra
 }
 
 function recordIn(
+  { codecs, segments }: SearchedLog,
   batch: Uint8Array,
-  codecs: Codecs | null,
+  maxDecompressedBytes: number,
   matches: (timestamp: number, offset: Offset) => boolean,
 ): TimestampOffset | null {
   const leaderEpoch = batchLeaderEpoch(batch, 0);
   try {
-    const records = uncompressedRecords(batch, codecs ?? noCodecs, { maxDecompressedBytes: maxLookupInflateBytes });
+    const records = uncompressedRecords(batch, codecs ?? noCodecs, { maxDecompressedBytes });
     const appendTime = batchTimestampType(batch, 0) === 'LogAppendTime' ? batchMaxTimestamp(batch, 0) : null;
     for (const cursor = new RecordCursor(records); !cursor.isAtEnd();) {
       cursor.advance();
@@ -153,8 +157,10 @@ function recordIn(
   } catch (error) {
     const isUnreadable = error instanceof CorruptCompressedError || error instanceof CorruptRecordError;
     if (!isUnreadable && !(error instanceof DecompressedTooLargeError)) throw error;
-    // Fall back to the batch's base offset. A consumer that starts there misses nothing.
-    return { offset: batchBaseOffset(batch, 0), timestamp: batchMaxTimestamp(batch, 0), leaderEpoch };
+    // Fall back to the batch's first offset. A consumer that starts there misses nothing.
+    const offset = Math.max(batchBaseOffset(batch, 0), segments.startOffset);
+    const first = { offset, timestamp: batchMaxTimestamp(batch, 0), leaderEpoch };
+    return isUnreadable ? first : { ...first, isBatchTooLarge: true };
   }
 }
 
