@@ -9,8 +9,8 @@
  * truncates its log before the corruption and refetches the rest. Once the new leader knows its shorter log, the real directory
  * is reported again, and the usual rule for joining the ISR applies.
  *
- * If no other replica can lead, the controller rejects the report. The replica then keeps leading without the corrupt batch,
- * and retries periodically. If only the batches' leader epochs are corrupt, it repairs them and keeps all batches.
+ * If no other replica can lead, the controller rejects the report. The replica then keeps leading and retries periodically, until
+ * another one can take over or the batch is dropped (`only-copy.ts`). If only leader epochs are corrupt, it repairs them.
  */
 import { Slices, sometimes } from '@jackdaw/base';
 import type { Clock, NodeId, Scheduler, Timer } from '@jackdaw/base';

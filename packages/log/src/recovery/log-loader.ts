@@ -134,7 +134,11 @@ class Loader {
       // After a crash the file may simply be older than a truncation.
       const isDamaged = epochsInFile === null ? fs.stat(path) !== null : !isEpochFileValid || (hasEpochs && hadCleanShutdown);
       const consequence = 'the leader epochs are read from the batches';
-      if (isDamaged) context.onDamagedFile?.({ path, problem: "it does not match the log's batches", consequence });
+      if (isDamaged) {
+        context.onDamagedFile?.({ path, problem: "it does not match the log's batches", consequence });
+        // The file is rewritten only by a later sync. After another crash, it would be reported again.
+        fs.unlink(path);
+      }
       await rebuildEpochs(this.#epochs, this.#segments.all.slice(0, firstWalked));
     }
     if (this.#segments.count > 0) {

@@ -174,6 +174,17 @@ test('B3: a log that was cut below its saved high watermark skips the lost offse
   assert.deepEqual(await log.upkeep.salvage(1), { lost: [{ firstOffset: 6, lastOffset: 8 }] });
 });
 
+test('a damaged leader epoch checkpoint is reported once, even if the broker crashes again', async () => {
+  const { disk, manager, config } = await withSegments();
+  await manager.shutdown({ brokerEpoch: 1 });
+  flipByte(disk, '/data/t0-0/leader-epoch-checkpoint', 0);
+  const first = await open(disk, config);
+  first.manager.abandon();
+  const second = await open(disk, config);
+  assert.deepEqual([first.reported, second.reported], [['leader-epoch-checkpoint'], []]);
+  assert.equal(logOf(second.manager, 't0').latestEpoch(), 0);
+});
+
 test('B2: salvage stops at a torn write', async () => {
   const { disk, config } = await withSegments({ segmentBytes: 10_000 });
   disk.crash('loseUnsynced', new Prng(1));
