@@ -42,7 +42,7 @@ class Fixture {
 
   readonly #led = {
     replica: { topicName: 't', partition: 0, name: 't-0' },
-    log: {
+    producers: {
       hasOpenTransaction: () => this.isOpen,
       beginVerification: ({ producerEpoch, baseSequence }: { producerEpoch: number; baseSequence: number }) => {
         const verification = { producerEpoch, lowestSequence: baseSequence, supportsEpochBump: true, isOver: false };
