@@ -27,6 +27,7 @@ export class FakeNode {
     const owner = this as FakeNode;
     const quorum = {
       storage: this.storage,
+      divergence: null,
       status: { directoryId: `directory-${id}` },
       get softState() {
         return owner.softState;

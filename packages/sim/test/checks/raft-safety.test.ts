@@ -38,6 +38,12 @@ test('a correct quorum passes, and a second leader in the same term is detected 
   assertCheckFails('ElectionSafety', runChecks);
 });
 
+test('a node that reports committed entries which the leader lacks is detected (LeaderCompleteness)', () => {
+  const { nodes, runChecks } = quorum();
+  Object.assign(nodes[1].live.services.quorum, { divergence: { leaderId: 1 } });
+  assertCheckFails('LeaderCompleteness', runChecks);
+});
+
 test('a leader without durable votes from a majority is detected (ElectionSafety, E2)', () => {
   const { nodes, runChecks } = quorum();
   nodes[1].vote(2, 2);
