@@ -2,8 +2,7 @@
  * Tracks the offset at which crash recovery would start, and its checkpointed value.
  *
  * A truncation can leave the checkpoint too high: it claims that everything below R is synced, although the log was truncated
- * below R and appended to again. Recovery scans the whole segment that contains R, so this matters only once R is no longer in
- * the truncated segment. The checkpoint is therefore lowered before a roll, and before whole segments are truncated (B7).
+ * below R and appended to again. The checkpoint is therefore lowered before a truncation and before a roll (B7).
  */
 import { sometimes, type Offset } from '@jackdaw/base';
 import type { LeaderEpochCache } from '../epochs/leader-epoch-cache.ts';

@@ -57,6 +57,8 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   const last = segments.indexFor(offset);
   // Lower the recovery point so that recovery scans this segment if a crash undoes the truncation.
   if (last + 1 < segments.count) log.recoveryPoint.lower(segments.at(last)?.baseOffset);
+  // After a crash, a log that ends below its recovery point would be reported as damaged.
+  else log.recoveryPoint.lower(offset);
   log.startCheckpoint.lower(offset);
   log.lowerHighWatermark(offset);
   beginTruncation(log, offset);
@@ -69,6 +71,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   }
   const endOffset = truncateSegment(log, segments.active, offset);
   finishTruncation(log, endOffset);
+  if (endOffset < offset) log.recoveryPoint.lower(endOffset);
   log.copy?.onTruncated(endOffset);
 }
 

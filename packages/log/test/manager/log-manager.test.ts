@@ -317,6 +317,15 @@ test('a truncation across segments lowers the checkpointed recovery point first'
   assert.equal(onDisk(), 4);
 });
 
+test('a truncation within the active segment lowers the recovery point, so that a crash does not look like damage', async () => {
+  const { fs, log } = await openWithSegments();
+  const { segmentCount } = log;
+  log.truncateTo(19);
+  assert.equal(log.segmentCount, segmentCount);
+  const saved = readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0') ?? Infinity;
+  assert.ok(saved <= log.logEndOffset, `the log ends at ${log.logEndOffset}, but its recovery point is ${saved}`);
+});
+
 test('B10: a truncation that cannot lower the checkpoint on a full disk changes nothing (seed 110884)', async () => {
   const { fs, log } = await openWithSegments();
   const bytes = await readAll(log);
