@@ -14,6 +14,8 @@ export interface LogConfig {
   retentionMs: number;
   /** −1 disables size-based retention. */
   retentionBytes: number;
+  /** True if consumers do not see committed records immediately, so that the cleanup limit can be far below the log end. */
+  hidesRecords?: boolean;
   isDelete: boolean;
   isCompact: boolean;
   /** How long a tombstone is retained after the first compaction that sees it. */

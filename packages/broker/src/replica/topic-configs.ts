@@ -92,6 +92,7 @@ export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogCo
     indexIntervalBytes: config.indexIntervalBytes,
     retentionMs: effectiveRetentionMs(config),
     retentionBytes: config.retentionBytes,
+    hidesRecords: config.deliveryDelayMs > 0,
     isDelete: config.isDeleting,
     isCompact: config.isCompacting,
     deleteRetentionMs: config.deleteRetentionMs,

@@ -67,8 +67,10 @@ function firstUnconfirmed({ segments, config }: RetainedLog, { nowMs }: Retentio
 function deleteOldSegments(log: RetainedLog, { nowMs, cleanupLimit }: RetentionLimits): Retained {
   const { segments, config } = log;
   const { retentionBytes, retentionMs } = config;
+  // Hidden segments do not count toward the size. They would push out every record as soon as it becomes visible.
+  const countedEnd = config.hidesRecords === true ? cleanupLimit : Infinity;
   const rules = [(_segment: Segment, next: Segment | undefined) => next !== undefined && next.baseOffset <= segments.startOffset];
-  if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(segments, retentionBytes, cleanupLimit));
+  if (config.isDelete && retentionBytes >= 0) rules.push(isExcess(segments, retentionBytes, countedEnd));
   if (config.isDelete && retentionMs >= 0) rules.push((segment) => segmentAge(segment, nowMs, retentionMs) === 'expired');
   let deletedSegments = 0;
   for (const isDeletable of rules) {
@@ -79,12 +81,11 @@ function deleteOldSegments(log: RetainedLog, { nowMs, cleanupLimit }: RetentionL
   return { deletedSegments, awaitedStart: null };
 }
 
-/** Segments that consumers cannot see yet do not count. They would push out every record as soon as it becomes visible. */
-function isExcess(segments: SegmentList, retentionBytes: number, cleanupLimit: Offset): (segment: Segment) => boolean {
+function isExcess(segments: SegmentList, retentionBytes: number, countedEnd: Offset): (segment: Segment) => boolean {
   let excessBytes: number | null = null;
   return (segment) => {
     // Computed on first use, after the earlier rules have deleted their segments.
-    excessBytes ??= segments.all.reduce((sum, one) => sum + (one.baseOffset < cleanupLimit ? one.sizeBytes : 0), -retentionBytes);
+    excessBytes ??= segments.all.reduce((sum, one) => sum + (one.baseOffset < countedEnd ? one.sizeBytes : 0), -retentionBytes);
     if (excessBytes < segment.sizeBytes) return false;
     excessBytes -= segment.sizeBytes;
     return true;
