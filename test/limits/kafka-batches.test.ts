@@ -51,7 +51,7 @@ for (const codec of [1, 2, 3, 4] as const) {
 }
 
 test('batches beyond the work limit of a request get a retriable error', options, async () => {
-  const errors = await errorsOf(zeros(1, 90 * mebibyte), 100);
+  const errors = await errorsOf(zeros(4, 90 * mebibyte), 100);
   assert.deepEqual(errors.slice(0, 3), [0, 0, 0]);
   assert.deepEqual(new Set(errors.slice(3)), new Set([ErrorCode.REQUEST_TIMED_OUT]));
 });

@@ -70,7 +70,7 @@ test('a schedule topic rejects oversized headers and ids with a short message', 
     [
       zstdBatch(value, [...due, header('deliver-to', Buffer.alloc(99 * mebibyte, 0xff))]),
       ErrorCode.INVALID_RECORD,
-      /at most 1024$/,
+      /the limit is 1024$/,
     ],
     [zstdBatch(new Uint8Array(0), [header('deliver-id', '\x01'.repeat(200))], 30_000), ErrorCode.MESSAGE_TOO_LARGE, /smaller/],
   ] as const;
