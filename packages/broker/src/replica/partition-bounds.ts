@@ -61,7 +61,7 @@ export class PartitionBounds {
   }
 
   /**
-   * The end of the records that consumers may read, which they are told is the high watermark. Null while it is unknown, shortly
+   * The end of the records that consumers may read. Responses report it as the high watermark. Null while it is unknown, shortly
    * after startup or an election.
    */
   get visibleEndOffset(): Offset | null {

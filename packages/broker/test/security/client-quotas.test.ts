@@ -10,30 +10,30 @@ import { contextOf } from '../api/test-context.ts';
 const windows = { count: 11, lengthMs: 1_000 };
 
 /** Creates a quota manager with a single quota, at the start of a window. */
-function budgetWith(key: string, value: number): { budget: ClientQuota; budgets: ClientQuotaManager; clock: ManualClock } {
+function quotaWith(key: string, value: number): { quota: ClientQuota; quotas: ClientQuotaManager; clock: ManualClock } {
   const image = new MetadataImage();
   image.replay({ type: 'clientQuota', entity: [{ entityType: 'user', entityName: 'alice' }], key, value, remove: false });
   const clock = new ManualClock(1_000_000);
-  const budgets = new ClientQuotaManager({ clock, image: () => image, windows, controllerWindows: windows });
-  const quota = budgets.of('alice', 'app');
+  const quotas = new ClientQuotaManager({ clock, image: () => image, windows, controllerWindows: windows });
+  const quota = quotas.of('alice', 'app');
   assert.ok(quota !== null);
-  return { budget: quota, budgets, clock };
+  return { quota, quotas, clock };
 }
 
 test('request_percentage is a share of one thread, and throttle time is capped at one window', () => {
-  const { budget: quota, budgets, clock } = budgetWith('request_percentage', 10);
+  const { quota, quotas, clock } = quotaWith('request_percentage', 10);
   // 10% of ten windows is 1,000 ms.
   assert.equal(quota.recordRequestTime(1_000), 0);
   assert.equal(quota.recordRequestTime(50), 500);
   assert.equal(quota.recordRequestTime(1_000), 1_000);
-  assert.deepEqual(budgets.pauses.request, { count: 2, ms: 1_500 });
+  assert.deepEqual(quotas.pauses.request, { count: 2, ms: 1_500 });
   clock.advance(11_000);
   quota.recordExtraRequestTime(1_000);
   assert.equal(quota.recordRequestTime(20), 200);
 });
 
 test('a fetch above its quota is not counted, and fetches without a quota are not measured', () => {
-  const { budget: quota, clock } = budgetWith('consumer_byte_rate', 1_000);
+  const { quota, clock } = quotaWith('consumer_byte_rate', 1_000);
   assert.equal(quota.maxFetchBytes, 10_000);
   assert.equal(
     quota.recordFetch(() => 10_000),
@@ -48,7 +48,7 @@ test('a fetch above its quota is not counted, and fetches without a quota are no
     quota.recordFetch(() => 500),
     0,
   );
-  const { budget: other } = budgetWith('producer_byte_rate', 1_000);
+  const { quota: other } = quotaWith('producer_byte_rate', 1_000);
   assert.equal(
     other.recordFetch(() => assert.fail('nobody asks for its size')),
     0,
@@ -56,7 +56,7 @@ test('a fetch above its quota is not counted, and fetches without a quota are no
 });
 
 test('a mutation that exceeds the quota succeeds, and the next is rejected until the debt is repaid', () => {
-  const { budget: quota, clock } = budgetWith('controller_mutation_rate', 2);
+  const { quota, clock } = quotaWith('controller_mutation_rate', 2);
   const create = (version: number, ...sizes: number[]) => {
     const context = contextOf(version, { quota });
     const { rejected, throttleTimeMs } = chargeMutationQuota(context, {

@@ -173,7 +173,7 @@ type Acknowledgements = ShareFetchRequest['topics'][number]['partitions'][number
 export class TestMember {
   connection = new TestConnection();
   /** The member's client quota. */
-  budget: ClientQuota | null = null;
+  quota: ClientQuota | null = null;
   epoch = 0;
   readonly #services: BrokerServices;
   readonly #names: { readonly groupId: string; readonly memberId: string };
@@ -203,7 +203,7 @@ export class TestMember {
       ...change,
     };
     this.epoch++;
-    const { connection, budget: quota } = this;
+    const { connection, quota } = this;
     const context = contextOf(apis.shareFetch.request.versions[1], { connection: connection as never, quota });
     return (await shareFetchHandler.handle(this.#services, request, context)) as ShareFetchResponseDraft;
   }

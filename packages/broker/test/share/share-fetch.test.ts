@@ -101,7 +101,7 @@ describe('ShareFetch', () => {
     broker.produce(10);
     let bytes = 0;
     let pauseMs = 700;
-    one.budget = {
+    one.quota = {
       maxFetchBytes: Infinity,
       recordFetch: (bytesOf: () => number) => {
         if (pauseMs === 0) bytes += bytesOf();
