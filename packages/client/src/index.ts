@@ -192,6 +192,7 @@ export {
   type TransactionFilter,
 } from './admin/transactions.ts';
 export { Producer } from './producer.ts';
+export { queueNames, type QueueNames } from './queue-names.ts';
 export { TransactionalProducer } from './transactional-producer.ts';
 export { Consumer } from './consumer.ts';
 export { maxAssignmentElements, readAssignment } from './group-protocol.ts';
