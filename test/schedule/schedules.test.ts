@@ -66,7 +66,7 @@ test('a record with missing or invalid delivery headers is rejected with a helpf
   const produce = (values: Record<string, string>) => jackdaw.produce('later', [{ value: 'v', headers: headers(values) }]);
   await assert.rejects(produce({}), /neither a deliver-at nor a deliver-after header/);
   await assert.rejects(produce({ 'deliver-after': '10s' }), /no deliver-to header/);
-  await assert.rejects(produce({ 'deliver-after': '10 parsecs', 'deliver-to': 'orders' }), /not a duration like 500, 30s/);
+  await assert.rejects(produce({ 'deliver-after': '10 parsecs', 'deliver-to': 'orders' }), /'10 parsecs' is not a duration/);
   await assert.rejects(produce({ 'deliver-at': '1893456000', 'deliver-to': 'orders' }), /milliseconds since 1970, not seconds/);
   await assert.rejects(
     produce({ 'deliver-after': '1s', 'deliver-to': 'nowhere' }),

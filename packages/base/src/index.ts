@@ -4,7 +4,7 @@
  */
 export { assert, expectDefined, InvariantError, unreachable } from './assert.ts';
 export { ManualClock, setRepeating, type Clock, type Scheduler, type Timer, type Timers } from './clock.ts';
-export { durationMs } from './duration.ts';
+export { durationMs, parseDuration } from './duration.ts';
 export { errorMessageOf } from './error-message.ts';
 export {
   maxSafeOffset,

@@ -1,7 +1,7 @@
 /**
  * Determines a record's due time and target: from its headers in a schedule topic, and from the topic config in a retry topic.
  */
-import { durationMs, utf8Decode, type ValidationError, expectDefined } from '@jackdaw/base';
+import { parseDuration, utf8Decode, type ValidationError, expectDefined } from '@jackdaw/base';
 import type { DecodedRecord, RecordHeader } from '@jackdaw/protocol';
 import type { PlannedRecord } from './notes.ts';
 import { parseTimestamp } from './timestamp.ts';
@@ -69,8 +69,8 @@ function planDelivery({ value, headers }: GivenRecord, nowMs: number): ScheduleP
 }
 
 function dueAfter(text: string, nowMs: number): number | ValidationError {
-  const delayMs = durationMs(text);
-  return delayMs === null ? `deliver-after is '${shown(text)}', not a duration like 500, 30s, 10m, 2h or 7d` : nowMs + delayMs;
+  const delayMs = parseDuration(text);
+  return typeof delayMs === 'string' ? `deliver-after: ${delayMs}` : nowMs + delayMs;
 }
 
 function dueAt(text: string): number | ValidationError {

@@ -3,28 +3,14 @@
  *
  * Every parser throws a UsageError that names the option, so that the user knows what to correct.
  */
+import { parseDuration as parseDurationText } from '@jackdaw/base';
 import { UsageError } from '../failure.ts';
 
-const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-/** Parses a duration such as "30s", "500ms", "1h30m" or "2d", or a plain number of milliseconds. */
+/** Parses a duration such as "30s", "1h30m" or "PT5M". A plain number is milliseconds, and may have a fraction. */
 export function parseDuration(text: string, option: string): number {
-  if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h|d)/g)];
-  if (parts.length === 0 || parts.map((part) => part[0]).join('') !== text) {
-    throw new UsageError(`${option}: "${text}" is not a duration`, 'for example 30s, 500ms or 1h30m');
-  }
-  return parts.reduce((sum, part) => sum + Number(part[1]) * (unitMs[part[2] as string] as number), 0);
-}
-
-/** Parses an ISO-8601 duration such as PT1H30M, as kafka-consumer-groups does, or any format of {@link parseDuration}. */
-export function parseIsoDuration(text: string, option: string): number {
-  if (!/^p/i.test(text)) return parseDuration(text, option);
-  const match = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i.exec(text);
-  if (match === null || /T$|^P$/i.test(text))
-    throw new UsageError(`${option}: "${text}" is not an ISO-8601 duration`, 'for example PT1H30M');
-  const [days, hours, minutes, seconds] = match.slice(1).map((part) => Number(part ?? 0)) as [number, number, number, number];
-  return days * 86_400_000 + hours * 3_600_000 + minutes * 60_000 + Math.round(seconds * 1000);
+  const durationMs = /^\d+\.\d+$/.test(text) ? Number(text) : parseDurationText(text);
+  if (typeof durationMs === 'string') throw new UsageError(`${option}: ${durationMs}`);
+  return durationMs;
 }
 
 /** Parses epoch milliseconds or an ISO-8601 time. A time without a zone is UTC, as in Kafka's tools. */

@@ -9,7 +9,6 @@ import {
   formatDuration,
   parseDuration,
   parseInteger,
-  parseIsoDuration,
   parsePairs,
   parseTimestamp,
 } from '../../src/input/quantities.ts';
@@ -19,15 +18,15 @@ test('durations are parsed with units or as plain milliseconds', () => {
     ['30s', '500ms', '1h30m', '2d', '250'].map((text) => parseDuration(text, '--x')),
     [30_000, 500, 5_400_000, 172_800_000, 250],
   );
-  for (const text of ['', '5x', 's', '1h 30m', '-5s']) assert.throws(() => parseDuration(text, '--x'), UsageError, text);
+  for (const text of ['', '5x', 's', '1h30', '-5s']) assert.throws(() => parseDuration(text, '--x'), UsageError, text);
 });
 
 test('ISO-8601 durations are parsed as in kafka-consumer-groups', () => {
   assert.deepEqual(
-    ['PT1H30M', 'P2DT3H', 'PT0.5S', '90m'].map((text) => parseIsoDuration(text, '--x')),
+    ['PT1H30M', 'P2DT3H', 'PT0.5S', '90m'].map((text) => parseDuration(text, '--x')),
     [5_400_000, 183_600_000, 500, 5_400_000],
   );
-  for (const text of ['P', 'PT', 'P1Y']) assert.throws(() => parseIsoDuration(text, '--x'), UsageError, text);
+  for (const text of ['P', 'PT', 'P1Y']) assert.throws(() => parseDuration(text, '--x'), UsageError, text);
 });
 
 test('a time without a zone is UTC', () => {

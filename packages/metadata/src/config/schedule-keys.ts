@@ -2,7 +2,7 @@
  * Configs for topics whose records are delivered to another topic when they are due. In a schedule topic, each record specifies
  * the time and destination. In a retry topic, the topic config does.
  */
-import { durationMs, type ValidationError } from '@jackdaw/base';
+import { durationMs, parseDuration, type ValidationError } from '@jackdaw/base';
 import type { ConfigValue } from './config-key.ts';
 import { readKeyTable, type CustomRule } from './key-table.ts';
 
@@ -13,7 +13,7 @@ const rules: ReadonlyMap<string, CustomRule> = new Map([
   [
     'delays',
     {
-      text: `be up to ${maxDelays} durations like 500, 30s, 10m, 2h or 7d, of up to 366d`,
+      text: `be up to ${maxDelays} durations like 500, 30s, 1h30m, 7d or PT5M, of up to 366d`,
       check: (value: ConfigValue) => delaysProblem(value),
     },
   ],
@@ -81,10 +81,37 @@ export function scheduleProblem(overrides: ReadonlyMap<string, string | null>): 
   return null;
 }
 
+/**
+ * Returns the value to store for a topic config. Release 0.3.0 reads a retry delay only as a whole number with one unit, and
+ * skips any other, so `PT5M` is stored as `5m`. Invalid values are left for validation to report.
+ */
+export function storedTopicConfigValue(name: string, value: string): string {
+  if (name !== 'jackdaw.retry.delays') return value;
+  const texts = value.split(',');
+  return delaysProblem(texts.map((text) => text.trim())) === null ? texts.map(storedDelay).join(',') : value;
+}
+
+const storedUnitsMs = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
+
+function storedDelay(text: string): string {
+  const delayMs = durationMs(text);
+  if (delayMs === null || /^\d{1,13}(?:ms|s|m|h|d)?$/.test(text.trim())) return text;
+  const [unit, unitMs] = Object.entries(storedUnitsMs).find(([, ms]) => delayMs >= ms && delayMs % ms === 0) ?? ['ms', 1];
+  return `${delayMs / unitMs}${unit}`;
+}
+
 function delaysProblem(value: ConfigValue): ValidationError | null {
   const texts: readonly string[] = Array.isArray(value) ? value : [];
-  const wrong = texts.find((text) => text !== '' && !((durationMs(text) ?? Infinity) <= maxDelayMs));
-  if (wrong !== undefined)
-    return `'${wrong.slice(0, 50)}' is not a valid duration (for example 500, 30s, 10m, 2h or 7d; at most 366d)`;
-  return texts.length > maxDelays ? `too many delays: ${texts.length} (the maximum is ${maxDelays})` : null;
+  if (texts.length > maxDelays) return `too many delays: ${texts.length} (the maximum is ${maxDelays})`;
+  for (const [index, text] of texts.entries()) {
+    const delayMs = text === '' ? 0 : parseDuration(text);
+    if (typeof delayMs === 'string') return delayMs;
+    if (delayMs > maxDelayMs) return `'${text}' is too long; the limit is 366d`;
+    // Python prints a comma after the days, which also separates the delays.
+    const next = texts[index + 1] ?? '';
+    if (/ days?$/.test(text) && next.includes(':')) {
+      return `'${text}, ${next.slice(0, 50)}' is ambiguous: it can be one delay or two; write the days as in 1d2h`;
+    }
+  }
+  return null;
 }

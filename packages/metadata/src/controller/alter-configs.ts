@@ -11,6 +11,7 @@ import type {
   IncrementalAlterConfigsRequest,
   IncrementalAlterConfigsResponseDraft,
 } from '@jackdaw/protocol';
+import { storedTopicConfigValue } from '../config/schedule-keys.ts';
 import type { MetadataImage } from '../image.ts';
 import { configKey, type ConfigResource } from '../image-parts.ts';
 import { configResourceTypes, type ConfigRecord } from '../records.ts';
@@ -120,7 +121,7 @@ function replacingChanges(image: MetadataImage, resource: ReplacedResource): Cha
   const nulls = resource.configs.filter(({ value }) => value === null).map(({ name }) => name);
   if (nulls.length > 0) return apiError('INVALID_REQUEST', `Null value not supported for : ${nulls.join(', ')}`);
   const changes = new Map<string, string | null>();
-  for (const { name, value } of resource.configs) changes.set(name, value);
+  for (const { name, value } of resource.configs) changes.set(name, storedValue(resource.resourceType, name, value));
   for (const name of image.overridesOf(resource.resourceType, resource.resourceName).keys()) {
     if (!changes.has(name)) changes.set(name, null);
   }
@@ -144,7 +145,8 @@ function incrementalChanges(image: MetadataImage, resource: IncrementalResource)
 
 /** Returns the value after the operation, null if it is deleted, or an error. */
 function alteredValue(resourceType: number, alteration: Alteration, before: string | null): string | null | ApiError {
-  const { name, value, configOperation } = alteration;
+  const { name, configOperation } = alteration;
+  const value = storedValue(resourceType, name, alteration.value);
   switch (configOperation) {
     case operations.set:
       return value;
@@ -163,6 +165,10 @@ function alteredValue(resourceType: number, alteration: Alteration, before: stri
     default:
       return apiError('INVALID_REQUEST', `Unknown operations type ${configOperation}`);
   }
+}
+
+function storedValue(resourceType: number, name: string, value: string | null): string | null {
+  return resourceType === configResourceTypes.topic && value !== null ? storedTopicConfigValue(name, value) : value;
 }
 
 function alteredList(items: readonly string[], given: readonly string[], isAppending: boolean): readonly string[] {

@@ -18,7 +18,7 @@ import { CommandError, exitCodes, MissingName, UsageError } from '../../failure.
 import { flag, integer, repeated, text } from '../../input/options.ts';
 import { reportFailures } from '../../outcomes.ts';
 import { planOffsets, readPlanFile, type ResetTarget } from '../../offset-plan.ts';
-import { parseIsoDuration, parseTimestamp } from '../../input/quantities.ts';
+import { parseDuration, parseTimestamp } from '../../input/quantities.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -109,7 +109,7 @@ function targetOf(args: TargetArgs): ResetTarget {
   if (args['to-datetime'] !== undefined)
     targets.push({ kind: 'timestamp', timestamp: parseTimestamp(args['to-datetime'], '--to-datetime') });
   if (args['by-duration'] !== undefined)
-    targets.push({ kind: 'timestamp', timestamp: Date.now() - parseIsoDuration(args['by-duration'], '--by-duration') });
+    targets.push({ kind: 'timestamp', timestamp: Date.now() - parseDuration(args['by-duration'], '--by-duration') });
   if (args['from-file'] !== undefined) targets.push({ kind: 'file', offsets: readPlanFile(args['from-file']) });
   if (args['to-group'] !== undefined) targets.push({ kind: 'group', groupId: args['to-group'] });
   const target = targets[0];
