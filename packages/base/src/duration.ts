@@ -83,7 +83,9 @@ function plainTerms(text: string): Term[] | ValidationError {
     if (match === null) break;
     const [matched, amount = '', unit = ''] = match;
     if (unit === 'M') return `is ambiguous: M can mean minutes or months; write ${amount}m for minutes, or use days`;
-    terms.push([amount, unit.toLowerCase()]);
+    const name = unit.toLowerCase();
+    if (!nanosPerUnit.has(name) && !calendarUnit.test(name)) return notADuration;
+    terms.push([amount, name]);
     rest = rest.slice(matched.length);
   }
   if (rest === '') return terms.length > 0 ? terms : notADuration;
@@ -103,8 +105,6 @@ function sumMs(terms: readonly Term[]): number | ValidationError {
     if (nanos !== undefined) {
       const [whole = '', fraction = ''] = amount.split('.');
       totalNanos += (BigInt(whole + fraction) * BigInt(nanos)) / 10n ** BigInt(fraction.length);
-    } else if (!calendarUnit.test(unit)) {
-      return notADuration;
     } else if (Number(amount) !== 0) {
       // Some libraries print every field, as in P0Y0M1DT0H0M0S, so zero months and years are allowed.
       return 'is ambiguous: months and years vary in length; use days, such as 30d (five minutes are 5m or PT5M)';

@@ -25,4 +25,5 @@ export { Slices, type EventLoop } from './slices.ts';
 export { floorIndex } from './sorted-search.ts';
 export { beginWork, during, endWork, setTurnWatch, settleWork, type TurnWatch, type Work } from './turns.ts';
 export { utf8Decode, utf8Encode } from './text.ts';
+export { parseTimestamp } from './timestamp.ts';
 export type { ValidationError } from './validation-error.ts';

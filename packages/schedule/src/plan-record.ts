@@ -1,10 +1,11 @@
 /**
  * Determines a record's due time and target: from its headers in a schedule topic, and from the topic config in a retry topic.
  */
-import { parseDuration, utf8Decode, type ValidationError, expectDefined } from '@jackdaw/base';
+import { utf8Decode, type ValidationError, expectDefined } from '@jackdaw/base';
 import type { DecodedRecord, RecordHeader } from '@jackdaw/protocol';
+import { idText } from './deliver-id.ts';
+import { dueAfter, dueAt } from './due-time.ts';
 import type { PlannedRecord } from './notes.ts';
-import { parseTimestamp } from './timestamp.ts';
 
 /** The scheduling config of a topic. */
 export type ScheduleSettings =
@@ -21,11 +22,6 @@ export const scheduleHeaders: ReadonlySet<string> = new Set(['deliver-at', 'deli
 /** Longer values of the headers that the broker interprets are never decoded. */
 export const maxScheduleHeaderBytes = 1_024;
 const maxIdLength = 200;
-const maxTextLength = 300;
-/** A due time more than ten years ahead is almost certainly in the wrong unit. */
-const maxAheadMs = 3_660 * 86_400_000;
-/** A smaller `deliver-at` value is before 1974 and was probably given in seconds. */
-const minMillis = 100_000_000_000;
 
 type GivenRecord = Pick<DecodedRecord, 'value' | 'headers'>;
 
@@ -37,7 +33,11 @@ function planRetry(
   { headers }: GivenRecord,
   { to, delaysMs }: Extract<ScheduleSettings, { kind: 'retry' }>,
   nowMs: number,
-): PlannedRecord {
+): SchedulePlan {
+  for (const name of scheduleHeaders) {
+    if (valueOf(headers, name) === null || (name === 'deliver-to' && textOf(headers, name) === to)) continue;
+    return `${name} has no effect in a retry topic, whose config sets the delay and target; remove it, or use a schedule topic`;
+  }
   const delayMs = delaysMs[attemptOf(headers)];
   return delayMs === undefined ? { dueMs: nowMs, target: '', id: null } : { dueMs: nowMs + delayMs, target: to, id: null };
 }
@@ -49,48 +49,34 @@ export function attemptOf(headers: readonly RecordHeader[]): number {
 
 function planDelivery({ value, headers }: GivenRecord, nowMs: number): SchedulePlan {
   for (const name of scheduleHeaders) {
-    const length = headers.findLast(({ key }) => key === name)?.value?.length ?? 0;
+    const length = valueOf(headers, name)?.length ?? 0;
     if (length > maxScheduleHeaderBytes) return `${name} has ${length} bytes, but the limit is ${maxScheduleHeaderBytes}`;
   }
-  const id = textOf(headers, 'deliver-id');
+  const idBytes = valueOf(headers, 'deliver-id');
+  const id = idBytes === null ? null : idText(idBytes);
   if (id !== null && (id === '' || id.length > maxIdLength))
     return `deliver-id must have 1 to ${maxIdLength} characters, not ${id.length}`;
   const at = textOf(headers, 'deliver-at');
   const after = textOf(headers, 'deliver-after');
-  if (id !== null && (value === null || value.length === 0)) return { dueMs: -1, target: '', id };
+  if (id !== null && (value === null || value.length === 0)) {
+    // Some tools cannot send a null value, so an empty one cancels too, unless the record also has a due time.
+    if (value === null || (at === null && after === null)) return { dueMs: -1, target: '', id };
+    return 'with a deliver-id and a due time, an empty value is ambiguous; send a value to schedule it, or null to cancel';
+  }
   if (at === null && after === null) return 'the record has neither a deliver-at nor a deliver-after header';
   if (at !== null && after !== null) return 'the record has both headers, deliver-at and deliver-after; set only one';
   const target = textOf(headers, 'deliver-to') ?? '';
   if (target === '') return 'the record has no deliver-to header with its target topic';
-  const dueMs = at === null ? dueAfter(expectDefined(after, 'a record without deliver-at has deliver-after'), nowMs) : dueAt(at);
-  if (typeof dueMs === 'string') return dueMs;
-  if (dueMs > nowMs + maxAheadMs) return `the record is due in more than ${maxAheadMs / 86_400_000} days`;
-  return { dueMs, target, id };
+  const dueMs =
+    at === null ? dueAfter(expectDefined(after, 'a record without deliver-at has deliver-after'), nowMs) : dueAt(at, nowMs);
+  return typeof dueMs === 'string' ? dueMs : { dueMs, target, id };
 }
 
-function dueAfter(text: string, nowMs: number): number | ValidationError {
-  const delayMs = parseDuration(text);
-  return typeof delayMs === 'string' ? `deliver-after: ${delayMs}` : nowMs + delayMs;
-}
-
-function dueAt(text: string): number | ValidationError {
-  if (/^\d{1,16}$/.test(text)) {
-    if (Number(text) >= minMillis) return Number(text);
-    return `deliver-at is ${text}, which is before 1974: use milliseconds since 1970, not seconds`;
-  }
-  const dueMs = parseTimestamp(text);
-  if (dueMs !== null) return dueMs;
-  return (
-    `deliver-at is '${shown(text)}'; use milliseconds since 1970, or a timestamp with a time zone such as ` +
-    '2030-01-31T08:00:00Z'
-  );
-}
-
-function shown(text: string): string {
-  return text.slice(0, maxTextLength);
+function valueOf(headers: readonly RecordHeader[], name: string): Uint8Array | null {
+  return headers.findLast(({ key }) => key === name)?.value ?? null;
 }
 
 function textOf(headers: readonly RecordHeader[], name: string): string | null {
-  const value = headers.findLast(({ key }) => key === name)?.value ?? null;
+  const value = valueOf(headers, name);
   return value === null || value.length > maxScheduleHeaderBytes ? null : utf8Decode(value);
 }

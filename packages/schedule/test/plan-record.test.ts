@@ -36,10 +36,20 @@ test('common timestamp and duration formats are accepted', () => {
 test('ambiguous or invalid headers are rejected', () => {
   const rejected: [Record<string, string>, RegExp][] = [
     [{ 'deliver-at': '1900000000' }, /not seconds/],
-    [{ 'deliver-at': '2030-01-31T08:00:00' }, /with a time zone/],
-    [{ 'deliver-at': '2030-02-31T08:00:00+99:00' }, /with a time zone/],
+    [{ 'deliver-at': '2030-01-31T08:00:00' }, /has no time zone/],
+    [{ 'deliver-at': '2030-02-30T08:00:00Z' }, /date that does not exist/],
+    [{ 'deliver-at': '1900000000.25' }, /not seconds/],
+    [{ 'deliver-at': '202706010900' }, /looks like a date without separators/],
+    [{ 'deliver-at': '20270601090000' }, /looks like a date without separators/],
+    [{ 'deliver-at': '1900000000000000' }, /looks like microseconds/],
+    [{ 'deliver-at': '1900000000000000000' }, /looks like nanoseconds/],
+    [{ 'deliver-at': '0001-01-01 00:00:00 +0000 UTC', 'deliver-id': 'a' }, /zero time/],
+    [{ 'deliver-at': '-62135596800000' }, /zero time/],
+    [{ 'deliver-at': '0' }, /zero time/],
+    [{ 'deliver-at': '1970-01-22T23:46:40Z' }, /computed from seconds/],
+    [{ 'deliver-after': '1900000000000' }, /more than 3660 days/],
     [{ 'deliver-at': 'tomorrow' }, /'tomorrow'/],
-    [{ 'deliver-at': '1900000000000000' }, /more than 3660 days/],
+    [{ 'deliver-at': '2130-01-01T00:00Z' }, /more than 3660 days/],
     [{ 'deliver-after': '-5s' }, /is negative/],
     [{ 'deliver-after': '1e3' }, /not a duration/],
     [{ 'deliver-after': '9999999999999d' }, /is too long/],
@@ -54,7 +64,21 @@ test('ambiguous or invalid headers are rejected', () => {
 test('a record with an ID and no value is a cancellation', () => {
   const cancel = { dueMs: -1, target: '', id: 'a' };
   assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a' }, null), schedule, nowMs), cancel);
-  assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a', 'deliver-after': '1s' }, ''), schedule, nowMs), cancel);
+  assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a', 'deliver-after': '1s' }, null), schedule, nowMs), cancel);
+  assert.deepEqual(planRecord(recordWith({ 'deliver-id': 'a' }, ''), schedule, nowMs), cancel);
+});
+
+test('an empty value with an ID and a due time is rejected as ambiguous', () => {
+  const plan = planRecord(recordWith({ 'deliver-id': 'a', 'deliver-after': '1s', 'deliver-to': 'orders' }, ''), schedule, nowMs);
+  assert.match(typeof plan === 'string' ? plan : '', /an empty value is ambiguous/);
+});
+
+test('a retry topic rejects the headers that it would ignore', () => {
+  for (const name of ['deliver-at', 'deliver-after', 'deliver-to', 'deliver-id']) {
+    const plan = planRecord(recordWith({ [name]: '1h' }), retry, nowMs);
+    assert.match(typeof plan === 'string' ? plan : '', new RegExp(`^${name} has no effect in a retry topic`));
+  }
+  assert.equal(typeof planRecord(recordWith({ 'deliver-to': 'orders' }), retry, nowMs), 'object');
 });
 
 test('a retry uses the delay for its attempt, and becomes a dead letter after the last one', () => {

@@ -3,7 +3,7 @@
  *
  * Every parser throws a UsageError that names the option, so that the user knows what to correct.
  */
-import { parseDuration as parseDurationText } from '@jackdaw/base';
+import { parseDuration as parseDurationText, parseTimestamp as parseTimestampText } from '@jackdaw/base';
 import { UsageError } from '../failure.ts';
 
 /** Parses a duration such as "30s", "1h30m" or "PT5M". A plain number is milliseconds, and may have a fraction. */
@@ -13,17 +13,11 @@ export function parseDuration(text: string, option: string): number {
   return durationMs;
 }
 
-/** Parses epoch milliseconds or an ISO-8601 time. A time without a zone is UTC, as in Kafka's tools. */
+/** Parses epoch milliseconds or a timestamp. A time without a zone is UTC, as in Kafka's tools. */
 export function parseTimestamp(text: string, option: string): number {
   if (/^\d+$/.test(text)) return Number(text);
-  const iso = /^\d{4}-\d{2}-\d{2}(?:[T ]\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?(Z|[+-]\d{2}:?\d{2})?)?$/.exec(text);
-  const zoned = iso === null ? '' : iso[1] === undefined && text.length > 10 ? `${text}Z` : text;
-  const time = Date.parse(zoned.replace(' ', 'T').replace(/([+-]\d{2})(\d{2})$/, '$1:$2'));
-  if (Number.isNaN(time))
-    throw new UsageError(
-      `${option}: "${text}" is not a valid timestamp`,
-      'for example 2026-11-22T08:00:00 (UTC), or Unix milliseconds',
-    );
+  const time = parseTimestampText(text, { isUtcByDefault: true });
+  if (typeof time === 'string') throw new UsageError(`${option}: ${time}`);
   return time;
 }
 

@@ -40,7 +40,8 @@ test('a time without a zone is UTC', () => {
     String(expected),
   ];
   for (const text of texts) assert.equal(parseTimestamp(text, '--x'), expected, text);
-  assert.throws(() => parseTimestamp('yesterday', '--x'), /--x: "yesterday" is not a valid timestamp/);
+  assert.throws(() => parseTimestamp('yesterday', '--x'), /--x: 'yesterday' is not a valid timestamp/);
+  assert.throws(() => parseTimestamp('2026-02-30', '--x'), /has a date that does not exist/);
 });
 
 test('integers are validated against their range, and errors name the option', () => {

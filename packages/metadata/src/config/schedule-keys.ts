@@ -3,7 +3,9 @@
  * the time and destination. In a retry topic, the topic config does.
  */
 import { durationMs, parseDuration, type ValidationError } from '@jackdaw/base';
+import { invalidTopicName, isInternalTopic } from '../topic-name.ts';
 import type { ConfigValue } from './config-key.ts';
+import type { ConfigView } from './config-view.ts';
 import { readKeyTable, type CustomRule } from './key-table.ts';
 
 const maxDelays = 100;
@@ -79,6 +81,45 @@ export function scheduleProblem(overrides: ReadonlyMap<string, string | null>): 
     return 'cleanup.policy must be delete for schedule and retry topics, because compaction could remove pending records';
   }
   return null;
+}
+
+const deadLetterKeys = { retry: 'jackdaw.retry.dead.letter.topic', schedule: 'jackdaw.schedule.dead.letter.topic' } as const;
+const deadLetterPrefixKey = 'errors.deadletterqueue.topic.name.prefix';
+
+/**
+ * Returns an error for schedule or retry settings with which no record could ever be delivered or dead-lettered. The topics that
+ * they name need not exist yet, so that topics can be created in any order.
+ */
+export function unworkableScheduleProblem(
+  topicName: string,
+  overrides: ReadonlyMap<string, string>,
+  view: ConfigView,
+): ValidationError | null {
+  const topic = scheduledTopicOf(overrides);
+  const ignoredKey = deadLetterKeys[topic?.kind === 'retry' ? 'schedule' : 'retry'];
+  if ((overrides.get(ignoredKey) ?? '') !== '') {
+    return topic === null
+      ? `${ignoredKey} requires jackdaw.retry.to, the topic to which records are redelivered`
+      : `${ignoredKey} has no effect on a ${topic.kind} topic; use ${deadLetterKeys[topic.kind]}`;
+  }
+  if (topic === null) return null;
+  if (topic.kind === 'retry') {
+    if (topic.delaysMs.length === 0) return 'jackdaw.retry.delays needs at least one delay, such as 10s,1m,10m';
+    const problem = destinationProblem(topic.to, topicName);
+    if (problem !== null) return `jackdaw.retry.to cannot be '${topic.to}': ${problem}`;
+  }
+  const { deadLetterTopic } = topic;
+  if (deadLetterTopic === '') return null;
+  const prefix = view.text(deadLetterPrefixKey) ?? '';
+  const problem =
+    destinationProblem(deadLetterTopic, topicName) ??
+    (deadLetterTopic.startsWith(prefix) ? null : `its name must begin with ${prefix} (${deadLetterPrefixKey})`);
+  return problem === null ? null : `${deadLetterKeys[topic.kind]} cannot be '${deadLetterTopic}': ${problem}`;
+}
+
+function destinationProblem(destination: string, topicName: string): ValidationError | null {
+  if (destination === topicName) return 'a topic cannot deliver to itself';
+  return isInternalTopic(destination) ? 'it is an internal topic' : invalidTopicName(destination);
 }
 
 /**

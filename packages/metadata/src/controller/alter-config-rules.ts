@@ -6,11 +6,12 @@
 
 import { brokerConfigKeys } from '../config/broker-keys.ts';
 import type { ConfigKey } from '../config/config-key.ts';
+import type { ConfigView } from '../config/config-view.ts';
 import { checkGroupLimits } from '../config/group-config.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from '../config/group-keys.ts';
 import { mirrorConfigKeys, mirrorDestinationKeys, transmittedMirrorSecrets } from '../config/mirror-keys.ts';
 import { maxConfigValueLength } from '../config/parse-value.ts';
-import { isScheduleKey } from '../config/schedule-keys.ts';
+import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-keys.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
 import {
   validateBrokerConfigChange,
@@ -44,7 +45,7 @@ export function checkConfigChange(image: MetadataImage, change: ConfigChangeSet,
   if (error !== null) return error;
   switch (change.resourceType) {
     case configResourceTypes.topic:
-      return checkTopicResource(image, change);
+      return checkTopicResource(image, change) ?? checkChangedSchedule(image, change, context);
     case configResourceTypes.broker:
       return checkBrokerResource(image, change, context);
     case configResourceTypes.clientMetrics:
@@ -66,6 +67,24 @@ export function checkTopicConfigs(image: MetadataImage, overrides: ReadonlyMap<s
   if (gatedConfig !== undefined && jackdawLevel(image) < jackdawLevels.guarded) return featureLevelError(gatedConfig);
   const message = validateTopicConfigs(overrides);
   return message === null ? checkMirrorExists(image, overrides) : apiError('INVALID_CONFIG', message);
+}
+
+/** Validates a topic's schedule and retry settings against its name. A mirrored topic keeps whatever its source has. */
+export function checkScheduleSettings(
+  topicName: string,
+  overrides: ReadonlyMap<string, string>,
+  view: ConfigView,
+): ApiError | null {
+  const message = overrides.has('mirror.name') ? null : unworkableScheduleProblem(topicName, overrides, view);
+  return message === null ? null : apiError('INVALID_CONFIG', message);
+}
+
+/** Settings that an older release accepted do not block changes to the topic's other configs. */
+function checkChangedSchedule(image: MetadataImage, change: ConfigChangeSet, context: ControllerContext): ApiError | null {
+  const { resourceName, overrides, changes } = change;
+  const before = image.overridesOf(configResourceTypes.topic, resourceName);
+  const isChanged = [...changes].some(([name, value]) => isScheduleKey(name) && value !== null && value !== before.get(name));
+  return isChanged ? checkScheduleSettings(resourceName, overrides, controllerConfigView(image, context)) : null;
 }
 
 /** Returns the definition of a config for the resource type, or null if it is unknown. */

@@ -14,7 +14,7 @@ import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, type ConfigRecord, type MetadataRecord } from '../records.ts';
 import { hasCollisionChars, internalTopics, invalidTopicName, isInternalTopic, unifyCollisionChars } from '../topic-name.ts';
 import { storedTopicConfigValue } from '../config/schedule-keys.ts';
-import { checkTopicConfigs } from './alter-config-rules.ts';
+import { checkScheduleSettings, checkTopicConfigs } from './alter-config-rules.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { Decision } from './decision.ts';
 import {
@@ -80,7 +80,10 @@ function createOne(
   topic: CreatableTopic,
 ): { records: readonly MetadataRecord[]; result: TopicResult } | ApiError {
   const { image, context, decision, limits } = creation;
-  const error = checkName(creation, topic.name) ?? checkConfigs(image, topic);
+  const error =
+    checkName(creation, topic.name) ??
+    checkConfigs(image, topic) ??
+    checkScheduleSettings(topic.name, configsOf(topic), decision.view);
   if (error !== null) return error;
   const chosen = topic.assignments.length > 0 ? manualAssignments(image, topic) : automaticAssignments(creation, topic);
   if (!chosen.ok) return chosen.error;
