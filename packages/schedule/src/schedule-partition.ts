@@ -8,36 +8,24 @@
  * Assertions cover only this class's bookkeeping. They must hold for any control records, because those come from disk.
  */
 import { type Offset, assert, expectDefined } from '@jackdaw/base';
+import { batchBaseOffset, batchProducerId, batchSizeInBytes, eachBatch, isControlBatch } from '@jackdaw/protocol';
+import { idBytes, offsetEntryBytes, recordBytes, routeBytes } from './memory-estimate.ts';
 import {
-  batchBaseOffset,
-  batchCrc,
-  batchProducerId,
-  batchRecordsCount,
-  batchSizeInBytes,
-  eachBatch,
-  isControlBatch,
-  isTransactionalBatch,
-  readEndTxnMarker,
-} from '@jackdaw/protocol';
-import { idBytes, offsetEntryBytes, recordBytes, recordsBytes, routeBytes } from './memory-estimate.ts';
-import {
-  notesBefore,
   readNote,
   type CancelledNote,
   type DroppedNote,
   type FailedNote,
   type HastenedNote,
-  type PlannedRecord,
   type RoundNote,
   type RouteName,
   type ScheduleNote,
   type SettledNote,
   type Writer,
-  type WrittenNote,
 } from './notes.ts';
 import type { PendingRecord } from './pending-heap.ts';
 import { offsetsPerRange, PendingIndex, rangeOf } from './pending-index.ts';
 import { partOfText, SplitMap } from './split-map.ts';
+import { WrittenRecords, type WrittenRecord } from './written-records.ts';
 
 /** The records that have the same writer and target. */
 export interface Route {
@@ -76,12 +64,6 @@ interface OpenRoute extends Route {
   notBeforeMs: number;
 }
 
-interface Entry {
-  readonly offset: Offset;
-  readonly record: PlannedRecord;
-  readonly writer: Writer;
-}
-
 /** The longest backoff for a route. One that appears longer must have started before the clock was set back (B19). */
 const maxBackoffMs = 5_000;
 const retriesExhausted = 'The record has exhausted the retries in jackdaw.retry.delays.';
@@ -95,12 +77,7 @@ export class SchedulePartition {
   readonly #routes = new Map<string, OpenRoute>();
   /** Caches the route of the most recently added record. */
   #recent: { readonly name: RouteName; readonly route: OpenRoute } | null = null;
-  /** The notes that describe the next client batch. */
-  #written: { readonly notes: WrittenNote[]; endOffset: Offset } = { notes: [], endOffset: -1 };
-  /** The records of open transactions, by producer ID. */
-  readonly #staged = new Map<number, Entry[]>();
-  /** The memory of each open transaction's records, and its targets, for which a commit may create routes. */
-  readonly #stagedSizes = new Map<number, { bytes: number; readonly targets: Set<string> }>();
+  readonly #written = new WrittenRecords((record) => this.#add(record));
   /** Indexes the pending records that have a `deliver-id`. */
   readonly #byId = new SplitMap<string, Offset>(partOfText);
   readonly #idOf = new SplitMap<Offset, string>(rangeOf);
@@ -135,10 +112,7 @@ export class SchedulePartition {
     for (const { name, heap, taken } of this.#routes.values()) {
       yield [name.writer, routeBytes + (heap.size + taken.length) * bytesPerRecord];
     }
-    for (const [producerId, [first]] of this.#staged) {
-      const size = expectDefined(this.#stagedSizes.get(producerId), 'an open transaction has a size');
-      if (first !== undefined) yield [first.writer, size.bytes + routeBytes * size.targets.size];
-    }
+    yield* this.#written.sizes();
   }
 
   /** The due time of the earliest undelivered record, or Infinity if there is none. */
@@ -155,8 +129,8 @@ export class SchedulePartition {
     for (const position of eachBatch(chunk)) {
       if (batchBaseOffset(chunk, position) < fromOffset) continue;
       const batch = chunk.subarray(position, position + batchSizeInBytes(chunk, position));
-      if (!isControlBatch(batch, 0)) this.#onData(batch);
-      else if (batchProducerId(batch, 0) >= 0) this.#onMarker(batch);
+      if (!isControlBatch(batch, 0)) this.#written.onData(batch);
+      else if (batchProducerId(batch, 0) >= 0) this.#written.onMarker(batch);
       else this.#onNote(readNote(batch), batchBaseOffset(batch, 0));
     }
   }
@@ -260,59 +234,16 @@ export class SchedulePartition {
       for (const group of retryGroups) include(group);
       for (const { offsets } of round?.shipments ?? []) include(offsets);
     }
-    for (const entries of this.#staged.values()) include(entries.map(({ offset }) => offset));
-    return lowest;
+    return Math.min(lowest, this.#written.firstNeeded());
   }
 
   // Log replay ----------------------------------------------------------------------------------------------------
 
-  #onData(batch: Uint8Array): void {
-    const { endOffset } = this.#written;
-    const noteCount = notesBefore(batchRecordsCount(batch, 0));
-    // Any earlier notes belong to a rejected attempt to write the same batch.
-    const notes = this.#written.notes.slice(-noteCount);
-    this.#written = { notes: [], endOffset: -1 };
-    const baseOffset = batchBaseOffset(batch, 0);
-    const [note] = notes;
-    // A batch without a matching note was written before scheduling was enabled for the topic.
-    if (note === undefined || endOffset !== baseOffset || note.crc !== batchCrc(batch, 0)) return;
-    // If a corrupt note was dropped, the remaining ones would be applied to the wrong records.
-    if (notes.length < noteCount) return;
-    const staged = isTransactionalBatch(batch, 0) ? (this.#staged.get(batchProducerId(batch, 0)) ?? []) : null;
-    if (staged !== null) {
-      const producerId = batchProducerId(batch, 0);
-      const size = this.#stagedSizes.get(producerId) ?? { bytes: 0, targets: new Set<string>() };
-      for (const { records } of notes) size.bytes += recordsBytes(records, true, size.targets);
-      this.#staged.set(producerId, staged);
-      this.#stagedSizes.set(producerId, size);
-    }
-    let offset = baseOffset;
-    for (const { records } of notes) {
-      for (const record of records) {
-        const entry = { offset: offset++, record, writer: note.writer };
-        if (staged === null) this.#add(entry);
-        else staged.push(entry);
-      }
-    }
-  }
-
-  #onMarker(batch: Uint8Array): void {
-    const marker = readEndTxnMarker(batch);
-    if (marker === null) return;
-    const entries = this.#staged.get(marker.producerId) ?? [];
-    this.#staged.delete(marker.producerId);
-    this.#stagedSizes.delete(marker.producerId);
-    if (marker.isCommit) for (const entry of entries) this.#add(entry);
-  }
-
   #onNote(note: ScheduleNote | null, offset: Offset): void {
     switch (note?.kind) {
-      case 'written': {
-        const { notes, endOffset } = this.#written;
-        const isNext = endOffset === offset && notes[0]?.crc === note.crc;
-        this.#written = { notes: isNext ? [...notes, note] : [note], endOffset: offset + 1 };
+      case 'written':
+        this.#written.onWritten(note, offset);
         break;
-      }
       case 'round':
         this.#onRound(note);
         break;
@@ -335,7 +266,7 @@ export class SchedulePartition {
     }
   }
 
-  #add({ offset, record: { dueMs, target, id }, writer }: Entry): void {
+  #add({ offset, record: { dueMs, target, id }, writer }: WrittenRecord): void {
     if (id !== null) {
       const replaced = this.#byId.get(id);
       if (replaced !== undefined) {
