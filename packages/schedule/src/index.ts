@@ -6,6 +6,7 @@ export { compose, sizeOf, type DeadLetterOrigin } from './compose.ts';
 export {
   encodeDecision,
   encodeNotes,
+  encodeSeparator,
   encodeWritten,
   notesBefore,
   readNote,

@@ -8,6 +8,7 @@
  */
 import { utf8Decode, utf8Encode, type Offset } from '@jackdaw/base';
 import { batchHeaderBytes, batchProducerId, batchRecordsCount, encodeBatch, RecordCursor } from '@jackdaw/protocol';
+import { hasNoteShape } from './note-shapes.ts';
 
 /** The principal and host of the client that produced a record. Its delivery is authorized against their ACLs. */
 export interface Writer {
@@ -123,7 +124,7 @@ export type ScheduleNote = WrittenNote | RoundNote | SettledNote | FailedNote | 
 const noteType = 0x4a53;
 const keyBytes = 4;
 /** Limits a note to well under a megabyte, because control batches are read in full when a log is opened. */
-const recordsPerNote = 500;
+export const recordsPerNote = 500;
 
 export function encodeNotes(notes: readonly ScheduleNote[], timestamp: number): Uint8Array {
   const batches = notes.map((note) => {
@@ -159,22 +160,40 @@ export function encodeDecision(kind: 'hastened' | 'cancelled', offsets: readonly
   return encodeNotes(notes, atMs);
 }
 
+/**
+ * Encodes a note without any effect. Between the notes of an interrupted append and those of its retry, it keeps release 0.3.0
+ * from reading them all as the notes of one batch.
+ */
+export function encodeSeparator(atMs: number): Uint8Array {
+  return encodeNotes([{ kind: 'hastened', atMs, offsets: [] }], atMs);
+}
+
 /** Returns the number of notes, and therefore offsets, that precede a batch with this many records. */
 export function notesBefore(recordsCount: number): number {
   return Math.ceil(recordsCount / recordsPerNote);
 }
 
-/** Decodes a note. Returns null for other control batches, and throws if the note is malformed. */
+/** Decodes a note. Returns null for other control batches, and for a malformed note. */
 export function readNote(batch: Uint8Array): ScheduleNote | null {
   if (batchProducerId(batch, 0) >= 0 || batchRecordsCount(batch, 0) !== 1) return null;
+  const value = parseNote(batch);
+  if (!hasNoteShape(value)) return null;
+  const note = value as Exclude<ScheduleNote, WrittenNote> | StoredWrittenNote;
+  return note.kind === 'written' ? restored(note) : note;
+}
+
+function parseNote(batch: Uint8Array): unknown {
+  try {
   const cursor = new RecordCursor(batch, batchHeaderBytes);
   cursor.advance();
   const key = cursor.key();
   const value = cursor.value();
   if (key === null || value === null || key.length !== keyBytes) return null;
   if (new DataView(key.buffer, key.byteOffset, keyBytes).getInt16(2) !== noteType) return null;
-  const note = JSON.parse(utf8Decode(value)) as Exclude<ScheduleNote, WrittenNote> | StoredWrittenNote;
-  return note.kind === 'written' ? restored(note) : note;
+  return JSON.parse(utf8Decode(value));
+ } catch {
+ return null;
+ }
 }
 
 function stored({ records, ...note }: WrittenNote): StoredWrittenNote {

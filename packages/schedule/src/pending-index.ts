@@ -8,6 +8,9 @@ import { PendingHeap, type PendingRecord } from './pending-heap.ts';
 /** The size of a range. Scanning this many records takes about a millisecond. */
 export const offsetsPerRange = 1 << 15;
 
+/** `remove` searches the ranges once it has passed this many unrelated records. */
+const maxSkippedRecords = 256;
+
 export function rangeOf(offset: Offset): number {
   return Math.floor(offset / offsetsPerRange);
 }
@@ -83,6 +86,25 @@ export class PendingIndex {
   /** Returns the subset of `offsets` that is in the index. */
   among(offsets: ReadonlySet<Offset>): Offset[] {
     return [...byRange(offsets)].flatMap(([range, some]) => this.#ranges.get(range)?.among(some) ?? []);
+  }
+
+  /**
+   * Removes the records with the given offsets, and returns those that it found. This is fast if they are among the earliest.
+   * Other records that it passes are removed too if `isGone` is true for them.
+   */
+  remove(offsets: ReadonlySet<Offset>, isGone: (offset: Offset) => boolean): Offset[] {
+    const remaining = new Set(offsets);
+    const skipped: PendingRecord[] = [];
+    while (remaining.size > 0 && skipped.length < maxSkippedRecords) {
+      const record = this.pop();
+      if (record === null) break;
+      if (!remaining.delete(record.offset) && !isGone(record.offset)) skipped.push(record);
+    }
+    for (const record of skipped) this.push(record);
+    for (const [range, some] of byRange(new Set(this.among(remaining)))) {
+      this.sweepRange(range, (offset) => some.has(offset) && remaining.delete(offset));
+    }
+    return [...offsets].filter((offset) => !remaining.has(offset));
   }
 
   /** Moves the due time of the given records forward to `dueMs`, unless they are due earlier. */

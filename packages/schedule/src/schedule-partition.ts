@@ -22,10 +22,11 @@ import {
   type SettledNote,
   type Writer,
 } from './notes.ts';
+import { OvertakenSpans } from './overtaken-spans.ts';
 import type { PendingRecord } from './pending-heap.ts';
 import { offsetsPerRange, PendingIndex, rangeOf } from './pending-index.ts';
 import { partOfText, SplitMap } from './split-map.ts';
-import { WrittenRecords, type WrittenRecord } from './written-records.ts';
+import { WrittenRecords, type WrittenRecord, type WrittenRecordsEvents } from './written-records.ts';
 
 /** The records that have the same writer and target. */
 export interface Route {
@@ -50,15 +51,18 @@ export interface SchedulePartitionOptions {
   /** The maximum delivery rate, which smooths out records that become due at the same time. */
   readonly recordsPerSecond: number;
   readonly recordsPerRound: number;
+  readonly onUnscheduled?: WrittenRecordsEvents['onUnscheduled'];
 }
 
 interface OpenRoute extends Route {
   round: RoundNote | null;
+  /** The records of the round that were pending when it began. Only these return if the target rejects them. */
+  inFlight: Set<Offset>;
   readonly heap: PendingIndex;
   /** Records removed from the heap for a round whose note is not in the log yet. */
   taken: readonly PendingRecord[];
   /** Groups of records to resend after a rejection. Each group gets its own round. */
-  readonly retryGroups: (readonly Offset[])[];
+  retryGroups: (readonly Offset[])[];
   /** True from when work is handed out for this route until its note is replayed or the route is released. */
   isBusy: boolean;
   notBeforeMs: number;
@@ -73,11 +77,14 @@ const deadLetterBackoffMs = 60_000;
 const discardsPerSweep = offsetsPerRange / 4;
 
 export class SchedulePartition {
+  readonly overtaken = new OvertakenSpans();
   readonly #options: SchedulePartitionOptions;
   readonly #routes = new Map<string, OpenRoute>();
   /** Caches the route of the most recently added record. */
   #recent: { readonly name: RouteName; readonly route: OpenRoute } | null = null;
-  readonly #written = new WrittenRecords((record) => this.#add(record));
+  readonly #written = new WrittenRecords({
+ onScheduled: (record) => this.#add(record),
+ onUnscheduled: (firstOffset, count) => this.#options.onUnscheduled?.(firstOffset, count) });
   /** Indexes the pending records that have a `deliver-id`. */
   readonly #byId = new SplitMap<string, Offset>(partOfText);
   readonly #idOf = new SplitMap<Offset, string>(rangeOf);
@@ -100,6 +107,15 @@ export class SchedulePartition {
     let count = -this.#gone.size;
     for (const { heap, taken } of this.#routes.values()) count += heap.size + taken.length;
     return Math.max(0, count);
+  }
+
+  /** The number of records that may still be delivered, including those in flight and in open transactions. */
+  get undelivered(): number {
+    let count = this.#written.uncommitted - this.#gone.size;
+    for (const { heap, taken, inFlight, retryGroups } of this.#routes.values()) {
+      count += heap.size + taken.length + inFlight.size + retryGroups.flat().length;
+    }
+    return count;
   }
 
   /**
@@ -240,10 +256,8 @@ export class SchedulePartition {
   // Log replay ----------------------------------------------------------------------------------------------------
 
   #onNote(note: ScheduleNote | null, offset: Offset): void {
+    this.#written.onNote(note, offset);
     switch (note?.kind) {
-      case 'written':
-        this.#written.onWritten(note, offset);
-        break;
       case 'round':
         this.#onRound(note);
         break;
@@ -271,6 +285,7 @@ export class SchedulePartition {
       const replaced = this.#byId.get(id);
       if (replaced !== undefined) {
         this.#gone.add(replaced);
+        this.overtaken.add(offset, replaced);
         this.#forgetId(replaced);
         this.#maybeSweep(1);
       }
@@ -288,8 +303,8 @@ export class SchedulePartition {
   #onRound(note: RoundNote): void {
     const route = this.#routeOf(note.route);
     const offsets = note.shipments.flatMap((shipment) => shipment.offsets);
-    this.#remove(route, offsets);
-    for (const offset of offsets) this.#reasons.delete(offset);
+    route.inFlight = this.#remove(route, offsets);
+    for (const offset of route.inFlight) this.#reasons.delete(offset);
     route.round = note;
     this.#free(route);
   }
@@ -300,7 +315,9 @@ export class SchedulePartition {
       route.round?.shipments.flatMap(({ offsets, reasons }) => offsets.map((o, i) => [o, reasons?.[i]])),
     );
     route.round = null;
-    for (const { offsets, reason, isFinal } of rejections) {
+    for (const { offsets: rejected, reason, isFinal } of rejections) {
+      const offsets = rejected.filter((offset) => route.inFlight.delete(offset));
+      if (offsets.length === 0) continue;
       const half = Math.ceil(offsets.length / 2);
       if (!isFinal && name.target !== '') route.retryGroups.push(offsets);
       else if (offsets.length > 1 && name.target !== '') route.retryGroups.push(offsets.slice(0, half), offsets.slice(half));
@@ -311,20 +328,19 @@ export class SchedulePartition {
         for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs }, originalReasons.get(offset) ?? reason);
       }
     }
+    route.inFlight.clear();
     this.#free(route);
   }
 
   #onFailed({ route: name, offsets, reason, atMs }: FailedNote): void {
     const route = this.#routeOf(name);
-    this.#remove(route, offsets);
-    for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs: atMs }, reason);
+    for (const offset of this.#remove(route, offsets)) this.#addDeadLetter(name.writer, { offset, dueMs: atMs }, reason);
     this.#free(route);
   }
 
   #onDropped({ route: name, offsets }: DroppedNote): void {
     const route = this.#routeOf(name);
-    this.#remove(route, offsets);
-    for (const offset of offsets) this.#reasons.delete(offset);
+    for (const offset of this.#remove(route, offsets)) this.#reasons.delete(offset);
     this.#free(route);
   }
 
@@ -335,7 +351,8 @@ export class SchedulePartition {
   }
 
   #onCancelled({ offsets }: CancelledNote): void {
-    for (const offset of offsets) if (!this.#cancelled.delete(offset)) this.#discard(offset);
+    const requested = new Set(offsets.filter((offset) => !this.#cancelled.delete(offset)));
+    for (const [offset, state] of this.find(requested)) if (state === 'waiting') this.#discard(offset);
     this.#maybeSweep(offsets.length);
   }
 
@@ -347,11 +364,6 @@ export class SchedulePartition {
 
   /** A dead letter keeps its writer, whose ACLs apply to the dead-letter topic. */
   #addDeadLetter(writer: Writer, { offset, dueMs }: PendingRecord, reason: string): void {
-    // The record may still be in its previous heap. Remove it from there, because `#gone` cannot distinguish between two heaps.
-    for (const route of this.#gone.has(offset) ? this.#routes.values() : []) {
-      this.#prune(route);
-      if (this.#gone.has(offset)) route.heap.sweepRange(rangeOf(offset), (one) => this.#gone.delete(one));
-    }
     this.#reasons.set(offset, reason);
     this.#routeOf({ writer, target: '' }).heap.push({ dueMs, offset });
   }
@@ -365,6 +377,7 @@ export class SchedulePartition {
     const route = {
       name,
       round: null,
+      inFlight: new Set<Offset>(),
       heap: new PendingIndex(),
       taken: [],
       retryGroups: [],
@@ -375,24 +388,33 @@ export class SchedulePartition {
     return route;
   }
 
-  /** Removes records from the route's heap and retry groups. */
-  #remove(route: OpenRoute, offsets: readonly Offset[]): void {
-    const leaving = new Set(offsets);
-    for (const offset of offsets) this.#forgetId(offset);
-    const group = route.retryGroups.findIndex((one) => one.some((offset) => leaving.has(offset)));
-    if (group >= 0) {
-      const rest = expectDefined(route.retryGroups[group], 'the retry group was just found').filter(
-        (offset) => !leaving.has(offset),
-      );
-      route.retryGroups.splice(group, 1, ...(rest.length > 0 ? [rest] : []));
-      return;
+  /**
+   * Removes the records that are pending for the route's target, and returns their offsets.
+   *
+   * A note can name other offsets: records that have since been deleted from the log, and records that release 0.3.0 made up from
+   * orphaned notes. The offset of a made-up record may belong to a real record for another target, which must stay pending.
+   */
+  #remove(route: OpenRoute, offsets: readonly Offset[]): Set<Offset> {
+    const remaining = new Set(offsets);
+    this.#removeFrom(route, remaining);
+    // Release 0.3.0 put all dead letters on one route, whatever their writer.
+    for (const other of remaining.size > 0 ? this.#routes.values() : []) {
+      if (other !== route && other.name.target === route.name.target) this.#removeFrom(other, remaining);
     }
-    const taken = new Set(route.taken.map(({ offset }) => offset));
-    for (const offset of offsets) {
-      if (taken.has(offset)) this.#gone.delete(offset);
-      else this.#gone.add(offset);
+    const removed = new Set(offsets.filter((offset) => !remaining.has(offset)));
+    for (const offset of removed) {
+      this.#gone.delete(offset);
+      this.#forgetId(offset);
     }
-    route.taken = route.taken.filter(({ offset }) => !leaving.has(offset));
+    return removed;
+  }
+
+  /** Removes the records from the route, and deletes the offsets that it found from `remaining`. */
+  #removeFrom(route: OpenRoute, remaining: Set<Offset>): void {
+    route.taken = route.taken.filter(({ offset }) => !remaining.delete(offset));
+    const groups = route.retryGroups.map((group) => group.filter((offset) => !remaining.delete(offset)));
+    route.retryGroups = groups.filter((group) => group.length > 0);
+    for (const offset of route.heap.remove(remaining, (one) => this.#gone.delete(one))) remaining.delete(offset);
   }
 
   /** Ends the route's current work, returns unused records to its heap, and deletes the route if it is empty. */

@@ -1,18 +1,24 @@
 /**
  * Matches each client batch of a schedule partition with the `written` notes in front of it, and holds the records of open
  * transactions until they commit.
+ *
+ * The leader appends a batch and its notes together, but replication, truncation and recovery can end a log between any two of
+ * them. The records are then not acknowledged, and the producer may send them again. So notes have no effect until their batch
+ * follows, and a batch that needs n notes uses only those at the n offsets before it. Any others are orphans.
  */
 import { type Offset, expectDefined } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchCrc,
+  batchLastOffset,
   batchProducerId,
   batchRecordsCount,
   isTransactionalBatch,
+  maxRecordsAndHeaders,
   readEndTxnMarker,
 } from '@jackdaw/protocol';
 import { recordsBytes, routeBytes } from './memory-estimate.ts';
-import { notesBefore, type PlannedRecord, type Writer, type WrittenNote } from './notes.ts';
+import { notesBefore, recordsPerNote, type PlannedRecord, type ScheduleNote, type Writer, type WrittenNote } from './notes.ts';
 
 /** A record in the log, and the plan for its delivery. */
 export interface WrittenRecord {
@@ -28,16 +34,33 @@ interface OpenTransaction {
   sizeBytes: number;
 }
 
+export interface WrittenRecordsEvents {
+  /** Called for each record when it takes effect: at once, or when its transaction commits. */
+  readonly onScheduled: (record: WrittenRecord) => void;
+  /** Called for consecutive records without a readable note, which cannot be delivered. */
+  readonly onUnscheduled: (firstOffset: Offset, count: number) => void;
+}
+
+const maxNotesPerBatch = notesBefore(maxRecordsAndHeaders);
+
 export class WrittenRecords {
-  readonly #onScheduled: (record: WrittenRecord) => void;
-  /** The notes that describe the next client batch. */
-  #written: { readonly notes: WrittenNote[]; endOffset: Offset } = { notes: [], endOffset: -1 };
+  readonly #events: WrittenRecordsEvents;
+  /** The notes that may describe the next client batch, by offset. */
+  readonly #notes = new Map<Offset, WrittenNote>();
+  /** The lowest offset at which the next batch's notes can start. Any offset since then without a note is damaged or deleted. */
+  #notesFrom: Offset = 0;
   /** The open transactions, by producer ID. */
   readonly #transactions = new Map<number, OpenTransaction>();
 
-  /** `onScheduled` is called for each record when it takes effect: at once, or when its transaction commits. */
-  constructor(onScheduled: (record: WrittenRecord) => void) {
-    this.#onScheduled = onScheduled;
+  constructor(events: WrittenRecordsEvents) {
+    this.#events = events;
+  }
+
+  /** The number of records in open transactions. */
+  get uncommitted(): number {
+    let count = 0;
+    for (const { records } of this.#transactions.values()) count += records.length;
+    return count;
   }
 
   /** Yields the estimated memory of each open transaction. */
@@ -54,42 +77,53 @@ export class WrittenRecords {
     return lowest;
   }
 
-  onWritten(note: WrittenNote, offset: Offset): void {
-    const { notes, endOffset } = this.#written;
-    const isNext = endOffset === offset && notes[0]?.crc === note.crc;
-    this.#written = { notes: isNext ? [...notes, note] : [note], endOffset: offset + 1 };
+  /** `note` is null if it is malformed. */
+  onNote(note: ScheduleNote | null, offset: Offset): void {
+    if (note === null) return;
+    if (note.kind !== 'written') return this.#startNotesAt(offset + 1);
+    const previous = this.#notes.get(offset - 1);
+    if (previous !== undefined && previous.crc !== note.crc) this.#startNotesAt(offset);
+    this.#notes.set(offset, note);
+    this.#notes.delete(offset - maxNotesPerBatch);
   }
 
   onData(batch: Uint8Array): void {
-    const { endOffset } = this.#written;
-    const noteCount = notesBefore(batchRecordsCount(batch, 0));
-    // Any earlier notes belong to a rejected attempt to write the same batch.
-    const notes = this.#written.notes.slice(-noteCount);
-    this.#written = { notes: [], endOffset: -1 };
     const baseOffset = batchBaseOffset(batch, 0);
-    const [note] = notes;
-    // A batch without a matching note was written before scheduling was enabled for the topic.
-    if (note === undefined || endOffset !== baseOffset || note.crc !== batchCrc(batch, 0)) return;
-    // If a corrupt note was dropped, the remaining ones would be applied to the wrong records.
-    if (notes.length < noteCount) return;
-    const transaction = isTransactionalBatch(batch, 0) ? this.#transactionOf(batchProducerId(batch, 0)) : null;
-    let offset = baseOffset;
-    for (const { records } of notes) {
-      if (transaction !== null) transaction.sizeBytes += recordsBytes(records, true, transaction.targets);
-      for (const record of records) {
-        const written = { offset: offset++, record, writer: note.writer };
-        if (transaction === null) this.#onScheduled(written);
-        else transaction.records.push(written);
-      }
+    const recordsCount = batchRecordsCount(batch, 0);
+    const firstNoteOffset = baseOffset - notesBefore(recordsCount);
+    const hasRoomForNotes = firstNoteOffset >= this.#notesFrom;
+    for (let from = 0; from < recordsCount; from += recordsPerNote) {
+      const count = Math.min(recordsPerNote, recordsCount - from);
+      const note = hasRoomForNotes ? this.#notes.get(firstNoteOffset + from / recordsPerNote) : undefined;
+      if (note?.crc === batchCrc(batch, 0) && note.records.length === count) this.#apply(note, batch, baseOffset + from);
+      else this.#events.onUnscheduled(baseOffset + from, count);
     }
+    this.#startNotesAt(batchLastOffset(batch, 0) + 1);
   }
 
   onMarker(batch: Uint8Array): void {
+    this.#startNotesAt(batchLastOffset(batch, 0) + 1);
     const marker = readEndTxnMarker(batch);
     if (marker === null) return;
     const records = this.#transactions.get(marker.producerId)?.records ?? [];
     this.#transactions.delete(marker.producerId);
-    if (marker.isCommit) for (const record of records) this.#onScheduled(record);
+    if (marker.isCommit) for (const record of records) this.#events.onScheduled(record);
+  }
+
+  #startNotesAt(offset: Offset): void {
+    if (this.#notes.size > 0) this.#notes.clear();
+    this.#notesFrom = offset;
+  }
+
+  #apply({ records, writer }: WrittenNote, batch: Uint8Array, firstOffset: Offset): void {
+    const transaction = isTransactionalBatch(batch, 0) ? this.#transactionOf(batchProducerId(batch, 0)) : null;
+    if (transaction !== null) transaction.sizeBytes += recordsBytes(records, true, transaction.targets);
+    let offset = firstOffset;
+    for (const record of records) {
+      const written = { offset: offset++, record, writer };
+      if (transaction === null) this.#events.onScheduled(written);
+      else transaction.records.push(written);
+    }
   }
 
   #transactionOf(producerId: number): OpenTransaction {

@@ -45,7 +45,7 @@ export interface AppendRejection {
 }
 
 export type CheckResult =
-  /** `controlBatch` is appended immediately before the records. */
+  /** `controlBatch` is appended immediately before the records, and only together with them. */
   { readonly kind: 'accepted'; readonly controlBatch?: Uint8Array } | AppendRejection;
 
 export type AppendCheck =

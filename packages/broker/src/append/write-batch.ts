@@ -1,6 +1,7 @@
 /** The last step of an append: writes a checked batch to the log, and registers the wait for its replication. */
 import type { Verification } from '@jackdaw/log';
 import { ErrorCode, type ValidBatches } from '@jackdaw/protocol';
+import type { AppendOptions } from '../replica/partition.ts';
 import type { LeaderPartition } from '../replica/topic-lookup.ts';
 import { acksAll, type AppendRequest } from './append-request.ts';
 import type { PartitionResult } from './append-result.ts';
@@ -17,8 +18,10 @@ export interface CheckedBatch {
 export function writeBatch({ broker, body, waits }: AppendRequest, batch: CheckedBatch, verification?: Verification): void {
   const { leaderPartition, controlBatches, valid, result } = batch;
   const { replica, leader } = leaderPartition;
-  for (const controlBatch of controlBatches) replica.append(leader, controlBatch);
-  const appended = replica.append(leader, valid.batches, verification === undefined ? {} : { verification });
+  const options: AppendOptions = {};
+  if (verification !== undefined) options.verification = verification;
+  if (controlBatches.length > 0) options.prefix = Buffer.concat(controlBatches);
+  const appended = replica.append(leader, valid.batches, options);
   if (appended.kind === 'error') return result.fail(appended.error, appended.message);
   if (appended.kind === 'appended') {
     const traffic = broker.traffic.of(replica.topicName);

@@ -137,6 +137,7 @@ function createSchedules(dependencies: FeatureDependencies, copier: RecordCopier
         access.guardOf({ principal, host: clientHost(host) }, 'scheduled delivery').allows(to('WRITE', 'TOPIC'), topic),
       onBlocked: (topic, reason) =>
         log.warnRateLimited({ topic, reason }, `delivery of due records from ${topic} is blocked: ${reason}`),
+      onUndeliverable: (topic, message) => log.warnRateLimited({ topic }, message),
       onError: (topic, error) => log.error(error, 'failed to deliver due scheduled records', { topic }),
     },
     memoryTotalsOf(config.view, platform).schedules,

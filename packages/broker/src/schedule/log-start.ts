@@ -3,19 +3,29 @@
  * of its records, so a batch without them would never be delivered.
  */
 import { Slices, type Offset } from '@jackdaw/base';
-import { batchBaseOffset, ErrorCode, isControlBatch, isError, maxRecordsAndHeaders } from '@jackdaw/protocol';
-import { notesBefore, readNote } from '@jackdaw/schedule';
+import { batchBaseOffset, batchProducerId, ErrorCode, isControlBatch, isError, maxRecordsAndHeaders } from '@jackdaw/protocol';
+import { notesBefore, readNote, type SchedulePartition } from '@jackdaw/schedule';
 import type { DeletionLimit } from '../features/broker-feature.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 
-/** A longer run of control batches begins with those of batches that were never appended, such as duplicates. */
+/** A longer run of control batches begins with orphans, whose records were never appended. */
 const maxControlBatches = notesBefore(maxRecordsAndHeaders);
+
+/** Returns the highest log start offset up to `offset` from which a new leader finds the same pending records. */
+export async function alignLogStart(options: ScheduleLeaderOptions, state: SchedulePartition, offset: Offset): Promise<DeletionLimit> {
+  for (let candidate = offset; ; ) {
+    const limit = await alignWithBatch(options, candidate);
+    if (limit.kind === 'rejected') return limit;
+    candidate = state.overtaken.roundDown(limit.offset, options.replica.bounds.logStartOffset);
+    if (candidate === limit.offset) return limit;
+  }
+}
 
 /**
  * Rounds `offset` down so that it does not separate a batch from its control batches. The batch may be above the high watermark
  * while they are below it.
  */
-export async function alignLogStart(options: ScheduleLeaderOptions, offset: Offset): Promise<DeletionLimit> {
+async function alignWithBatch(options: ScheduleLeaderOptions, offset: Offset): Promise<DeletionLimit> {
   const slices = new Slices('schedules', options.broker);
   const batch = await readBatch(options, offset);
   if (isError(batch)) return { kind: 'rejected', errorCode: batch };
@@ -25,11 +35,18 @@ export async function alignLogStart(options: ScheduleLeaderOptions, offset: Offs
     if (slices.isOver) await new Promise<void>(slices.next);
     const previous = await readBatch(options, start - 1);
     if (isError(previous)) return { kind: 'rejected', errorCode: previous };
-    if (previous === null || !isControlBatch(previous, 0) || readNote(previous)?.kind !== 'written') break;
+    if (previous === null || !mayDescribeRecords(previous, start - 1)) break;
     start--;
   }
   // A batch from before scheduling was enabled has no control batches, and may be deleted in part.
   return { kind: 'allowed', offset: start === baseOffset ? offset : start };
+}
+
+/** Whether `offset` holds a `written` note, or may have held one before it was damaged. `batch` is the result of reading it. */
+function mayDescribeRecords(batch: Uint8Array, offset: Offset): boolean {
+  if (batchBaseOffset(batch, 0) > offset) return true;
+  if (!isControlBatch(batch, 0) || batchProducerId(batch, 0) >= 0) return false;
+  return (readNote(batch)?.kind ?? 'written') === 'written';
 }
 
 /** Returns the batch that contains `offset`, or null if the offset is outside the log. */

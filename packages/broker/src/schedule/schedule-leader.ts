@@ -38,8 +38,10 @@ export class ScheduleLeader implements LeaderTask {
   readonly waiting: WaitingRecords;
   readonly #options: ScheduleLeaderOptions;
   readonly #budget: ScheduleBudget;
-  #state = new SchedulePartition(limits);
+  #state = this.#newState();
   readonly #rounds: DeliveryRounds;
+  /** The log end offset when this leader took over. */
+  readonly #inheritedEndOffset: Offset;
   #position: Offset;
   /** False until the log has been replayed up to the high watermark. Nothing is delivered before that. */
   #isLoaded = false;
@@ -62,6 +64,7 @@ export class ScheduleLeader implements LeaderTask {
     const { leader } = options;
     const isKnown = (): boolean => leader.isHighWatermarkReady && this.#position >= leader.highWatermark;
     this.waiting = new WaitingRecords({ ...options, state: () => this.#state, isKnown });
+    this.#inheritedEndOffset = replica.bounds.logEndOffset;
     this.#position = replica.bounds.logStartOffset;
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
     void this.#run();
@@ -75,6 +78,12 @@ export class ScheduleLeader implements LeaderTask {
   /** Explains why the partition is waiting for memory, or is null if it is not. */
   get unloadedReason(): string | null {
     return this.#unloadedReason;
+  }
+
+  /** Whether the log may end with control batches whose records were lost in a failover or a crash. */
+  get mayEndWithOrphans(): boolean {
+    const { logStartOffset, logEndOffset } = this.#options.replica.bounds;
+    return logEndOffset === this.#inheritedEndOffset && logEndOffset > logStartOffset;
   }
 
   sizes(): Iterable<readonly [writer: Writer, bytes: number]> {
@@ -92,7 +101,7 @@ export class ScheduleLeader implements LeaderTask {
     if (errorCode !== ErrorCode.NONE) return { kind: 'rejected', errorCode };
     const needed = this.#firstNeeded();
     if (isExplicit && offset > needed) return { kind: 'rejected', errorCode: ErrorCode.POLICY_VIOLATION };
-    return await alignLogStart(this.#options, Math.min(offset, needed));
+    return await alignLogStart(this.#options, this.#state, Math.min(offset, needed));
   }
 
   onHighWatermark(): void {
@@ -102,6 +111,17 @@ export class ScheduleLeader implements LeaderTask {
   abort(): void {
     this.#isOver = true;
     this.#wakeUp();
+  }
+
+  #newState(): SchedulePartition {
+    const onUnscheduled = (firstOffset: Offset, count: number): void => {
+      const { replica, broker } = this.#options;
+      const message =
+        `the records at offsets ${firstOffset} to ${firstOffset + count - 1} of ${replica.name} will not be delivered: they were ` +
+        'written while scheduling was disabled, or their control batch is deleted or damaged. Produce them again to schedule them';
+      broker.onUndeliverable(replica.topicName, message);
+    };
+    return new SchedulePartition({ ...limits, onUnscheduled });
   }
 
   #wakeUp(): void {
@@ -173,7 +193,7 @@ export class ScheduleLeader implements LeaderTask {
   async #unloadUntilRoom(reason: string): Promise<void> {
     const { replica, broker } = this.#options;
     const neededBytes = this.#loadedBytes;
-    this.#state = new SchedulePartition(limits);
+    this.#state = this.#newState();
     this.#loadedBytes = 0;
     this.#position = replica.bounds.logStartOffset;
     this.#unloadedReason = `${replica.name} is not loaded: ${reason}`;
@@ -247,7 +267,7 @@ export class ScheduleLeader implements LeaderTask {
     const needed = this.#firstNeeded();
     const young = await replica.reader.offsetForTimestamp(leader, broker.clock.wallMs() - retentionMs, needed);
     if (isError(young)) return;
-    const start = await alignLogStart(this.#options, young?.offset ?? needed);
+    const start = await alignLogStart(this.#options, this.#state, young?.offset ?? needed);
     if (this.#isOver || start.kind === 'rejected') return;
     if (start.offset > replica.bounds.logStartOffset) replica.deleteBefore(leader, start.offset);
   }

@@ -2,8 +2,8 @@
  * Schedule and retry topics: plans the delivery of each produced record, and runs a delivery loop for each partition while this
  * broker leads it.
  */
-import type { Writer } from '@jackdaw/schedule';
-import type { AppendCheck, ValidatedBatch } from '../append/append-check.ts';
+import { encodeSeparator, type Writer } from '@jackdaw/schedule';
+import type { AppendCheck, CheckResult, ValidatedBatch } from '../append/append-check.ts';
 import type { BrokerFeature, DeletionLimit, RequestedDeletion } from '../features/broker-feature.ts';
 import { LeaderTasks } from '../features/leader-tasks.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
@@ -38,7 +38,7 @@ export class ScheduleService implements BrokerFeature {
     const settings = broker.topicConfigs.scheduledOf(topicName);
     if (settings === null) return null;
     const tryReserve = this.#tryReserve.bind(this);
-    return { kind: 'sync', run: (batch) => planSchedules(batch, { broker, settings, tryReserve }) };
+    return { kind: 'sync', run: (batch) => this.#separate(batch, planSchedules(batch, { broker, settings, tryReserve })) };
   }
 
   limitDeletion(deletion: RequestedDeletion): Promise<DeletionLimit> | null {
@@ -61,6 +61,13 @@ export class ScheduleService implements BrokerFeature {
   /** Returns the partition's pending records, or null unless this broker leads it. */
   waitingIn(replica: Partition): WaitingRecords | null {
     return this.leaderTasks.get(replica)?.waiting ?? null;
+  }
+
+  /** Keeps a new leader's first control batch apart from any orphans, in case a broker of release 0.3.0 leads later. */
+  #separate({ replica }: ValidatedBatch, result: CheckResult): CheckResult {
+    if (result.kind === 'rejected' || result.controlBatch === undefined) return result;
+    if (this.leaderTasks.get(replica)?.mayEndWithOrphans !== true) return result;
+    return { kind: 'accepted', controlBatch: Buffer.concat([encodeSeparator(this.#broker.clock.wallMs()), result.controlBatch]) };
   }
 
   /** Reserves memory for a batch that is about to be appended. Returns null, or the reason to reject the batch. */

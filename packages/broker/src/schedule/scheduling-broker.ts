@@ -26,6 +26,8 @@ export interface SchedulingBroker extends EventLoop {
   readonly mayWrite: (writer: Writer, topic: string) => boolean;
   /** Called with the reason when delivery of the topic's due records is blocked. */
   readonly onBlocked: (topic: string, reason: string) => void;
+  /** Called with a warning about records that are in the log but will not be delivered. */
+  readonly onUndeliverable: (topic: string, message: string) => void;
   readonly onError: (topic: string, error: unknown) => void;
 }
 

@@ -12,7 +12,7 @@ import {
   patchLeaderEpoch,
 } from '@jackdaw/protocol';
 import type { StorageError } from '../disk/fs.ts';
-import type { AppendOrigin, ProducerCheckContext, ProducerUpdates } from '../producers/producer-append.ts';
+import { ProducerUpdates, type AppendOrigin, type ProducerCheckContext } from '../producers/producer-append.ts';
 import { rollIfFull, type BatchGroup } from './rolling.ts';
 import { beginUpdates, emptyGroup, expectWholeBatch, writeGroup, type GrowingLog } from './write-group.ts';
 
@@ -26,6 +26,8 @@ export interface LeaderAppendOptions {
   transactionVersion?: number;
   /** For a transaction's first batch in this partition: the verification that its coordinator has confirmed (KIP-890). */
   verification?: { lowestSequence: number; supportsEpochBump: boolean; isOver?: boolean };
+  /** Control batches without a producer that go immediately before the batches, unless those are rejected or duplicates. */
+  prefix?: Uint8Array;
 }
 
 export type AppendResult =
@@ -51,16 +53,29 @@ export function appendLeader(log: GrowingLog, batches: Uint8Array, options: Lead
       `the batch size of ${batches.length} bytes exceeds the segment size of ${config.segmentBytes} bytes`,
     );
   }
+  const { prefix } = options;
+  if (prefix !== undefined && prefix.length > config.segmentBytes) {
+    return reject(
+      ErrorCode.RECORD_LIST_TOO_LARGE,
+      `the batch needs ${prefix.length} bytes of control batches, which exceeds the segment size of ${config.segmentBytes} ` +
+        'bytes; send smaller batches or raise segment.bytes',
+    );
+  }
   const duplicate = findDuplicate(log, batches, options);
   if (duplicate !== null) return duplicate;
-  log.expectRoom(batches.length);
-  const group = assignOffsets(batches, segments.endOffset, options.leaderEpoch);
+  log.expectRoom(batches.length + (prefix?.length ?? 0));
+  const prefixGroup = prefix === undefined ? null : assignOffsets(prefix, segments.endOffset, options.leaderEpoch);
+  const group = assignOffsets(batches, prefixGroup === null ? segments.endOffset : prefixGroup.lastOffset + 1, options.leaderEpoch);
   const updates = beginUpdates();
   if (group.hasProducers) {
     const rejection = checkProducers(log, batches, updates, options);
     if (rejection !== null) return rejection;
   }
-  log.epochs.assign(options.leaderEpoch, group.baseOffset);
+  log.epochs.assign(options.leaderEpoch, segments.endOffset);
+  if (prefix !== undefined && prefixGroup !== null) {
+    rollIfFull(log, prefixGroup, { nowMs: options.nowMs });
+    writeGroup(log, prefix, { group: prefixGroup, updates: new ProducerUpdates(), nowMs: options.nowMs, isForReaders: true });
+  }
   rollIfFull(log, group, { nowMs: options.nowMs });
   writeGroup(log, batches, { group, updates, nowMs: options.nowMs, isForReaders: true });
   return {

@@ -1,0 +1,27 @@
+/**
+ * Tracks where the log must not start because of transactions.
+ *
+ * A transactional record takes effect at its commit, so it can replace or cancel a record with a higher offset. If the log started
+ * between the two, the next leader would see only the replaced record, and deliver it.
+ */
+import type { Offset } from '@jackdaw/base';
+
+export class OvertakenSpans {
+  #spans: { first: Offset; last: Offset }[] = [];
+
+  /** Records that the record at `offset` has replaced or cancelled the one at `replacedOffset`. */
+  add(offset: Offset, replacedOffset: Offset): void {
+    if (replacedOffset < offset) return;
+    const span = this.#spans.at(-1);
+    if (span !== undefined && span.first <= offset && offset <= span.last) span.last = Math.max(span.last, replacedOffset);
+    else this.#spans.push({ first: offset, last: replacedOffset });
+  }
+
+  /** Lowers `offset` to the start of any span that it would split. Also forgets the spans below `logStartOffset`. */
+  roundDown(offset: Offset, logStartOffset: Offset): Offset {
+    this.#spans = this.#spans.filter(({ last }) => last >= logStartOffset);
+    let lowest = offset;
+    for (const { first, last } of this.#spans) if (first < offset && offset <= last) lowest = Math.min(lowest, first);
+    return lowest;
+  }
+}
