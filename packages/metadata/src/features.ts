@@ -25,9 +25,10 @@ export const kraftVersionFeature = 'kraft.version';
  *
  * 1: AlterPartitionReassignments and other calls to the controller that 0.1.0 does not have; voters that change at run time;
  *    records of users, tokens, access control lists and quotas; transactions. Release 0.2.0 has it.
- * 2: everything that came after 0.2.0 and that other brokers must understand.
+ * 2: everything in release 0.3.0 that other brokers must understand.
+ * 3: everything that came after 0.3.0 and that other brokers must understand, such as FenceSchedules.
  */
-export const jackdawLevels = { none: 0, elasticAndSecure: 1, guarded: 2 } as const;
+export const jackdawLevels = { none: 0, elasticAndSecure: 1, guarded: 2, since040: 3 } as const;
 
 /** Features and levels that this build can run; a broker sends them when it registers. */
 export const supportedFeatures: readonly BrokerFeature[] = [
@@ -39,7 +40,7 @@ export const supportedFeatures: readonly BrokerFeature[] = [
   { name: shareVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 2 },
   { name: 'eligible.leader.replicas.version', minSupportedVersion: 0, maxSupportedVersion: 1 },
   { name: kraftVersionFeature, minSupportedVersion: 0, maxSupportedVersion: 1 },
-  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.guarded },
+  { name: jackdawVersionFeature, minSupportedVersion: 0, maxSupportedVersion: jackdawLevels.since040 },
 ];
 
 /** Features that 0.1.0 has: their levels do not depend on `jackdaw.version`. */

@@ -12,6 +12,7 @@ import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
 import { alterCluster, checkMirrorChange } from './mirror-access.ts';
+import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
 
 export const alterConfigsHandler = defineHandler({
   api: apis.alterConfigs,
@@ -24,10 +25,12 @@ export const alterConfigsHandler = defineHandler({
         checkResource(broker.nodeId, resource) ??
         checkMirrorChange(broker, resource, { access, replacesAll: true }) ??
         checkListenerChanges(broker, resource),
-      forward: async (resources) => {
-        const left = { ...request, resources };
-        return (await broker.controller.call(controllerApis.alterConfigs, left, controllerTimeoutMs(broker))).responses;
-      },
+      forward: (left) => forwardUnlessRecordsPending(broker, left, {
+        overridesAfter: ({ configs }) => new Map(configs.map(({ name, value }) => [name, value])),
+        validateOnly: request.validateOnly,
+        forward: async (resources) =>
+          (await broker.controller.call(controllerApis.alterConfigs, { ...request, resources }, controllerTimeoutMs(broker))).responses,
+      }),
     }),
   }),
   errorResponse: (request, error) => ({ throttleTimeMs: 0, responses: rejectAlterations(request.resources, error) }),

@@ -22,6 +22,9 @@ import { defineHandler } from './handler.ts';
 import { controllerTimeoutMs } from './image-waits.ts';
 import { checkListenerChanges } from './listener-changes.ts';
 import { alterCluster, checkMirrorChange } from './mirror-access.ts';
+import { forwardUnlessRecordsPending } from './schedule-disabling.ts';
+
+const operations = { set: 0, delete: 1 } as const;
 
 export const incrementalAlterConfigsHandler = defineHandler({
   api: apis.incrementalAlterConfigs,
@@ -32,11 +35,14 @@ export const incrementalAlterConfigsHandler = defineHandler({
     responses: await alterResources(request.resources, {
       handleLocally: (resource) =>
         handleLocally(broker, resource, request) ?? checkMirrorChange(broker, resource, { access, replacesAll: false }),
-      forward: async (resources) => {
-        const left = { ...request, resources };
-        return (await broker.controller.call(controllerApis.incrementalAlterConfigs, left, controllerTimeoutMs(broker)))
-          .responses;
-      },
+      forward: (left) => forwardUnlessRecordsPending(broker, left, {
+        overridesAfter,
+        validateOnly: request.validateOnly,
+        forward: async (resources) => {
+          const forwarded = { ...request, resources };
+          return (await broker.controller.call(controllerApis.incrementalAlterConfigs, forwarded, controllerTimeoutMs(broker))).responses;
+        },
+      }),
     }),
   }),
   errorResponse: (request, error) => ({ throttleTimeMs: 0, responses: rejectAlterations(request.resources, error) }),
@@ -53,4 +59,17 @@ function handleLocally(
   }
   const wrongNode = checkNodeId(broker.nodeId, resource.resourceName, 'node id. Expected');
   return wrongNode ?? alterLoggers(broker.loggers, resource.configs, { validateOnly });
+}
+
+/** Applies SET and DELETE. APPEND and SUBTRACT change only lists, and no list enables scheduling. */
+function overridesAfter(
+  { configs }: IncrementalAlterConfigsRequest['resources'][number],
+  before: ReadonlyMap<string, string | null>,
+): ReadonlyMap<string, string | null> {
+  const after = new Map(before);
+  for (const { name, value, configOperation } of configs) {
+    if (configOperation === operations.set) after.set(name, value);
+    else if (configOperation === operations.delete) after.delete(name);
+  }
+  return after;
 }

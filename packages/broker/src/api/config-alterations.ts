@@ -40,7 +40,7 @@ export interface AlteredResource extends ConfigResource {
 }
 
 /** A local error, or a result in the controller's response. */
-interface AlterationResult {
+export interface AlterationResult {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }

@@ -1,7 +1,7 @@
 /**
  * Handles requests from other brokers: writing transaction markers, adding partitions to transactions, and storing share group
- * state and dead-letter records. It also serves end offsets, group descriptions, mirror progress, and requests for the leader
- * of `_schemas`.
+ * state and dead-letter records. It also serves end offsets, group descriptions, mirror progress, counts of pending scheduled
+ * records, and requests for the leader of `_schemas`.
  */
 import { produceForBroker } from './00-produce.ts';
 import { listOffsets } from './02-list-offsets.ts';
@@ -10,6 +10,7 @@ import { describeGroupsForBroker } from './15-describe-groups.ts';
 import { addPartitionsToTransactions } from './24-add-partitions-to-txn.ts';
 import { describeLogDirs } from './35-describe-log-dirs.ts';
 import type { BrokerServices } from './broker-services.ts';
+import { fenceSchedules } from './schedule-disabling.ts';
 import { writeMarkers } from '../transactions/write-markers.ts';
 import { resumeDeadLetters } from '../share/dead-letter-reminder.ts';
 import { deleteStates, initializeStates, readStates, summarizeStates, writeStates } from '../share-state/share-state-requests.ts';
@@ -42,6 +43,7 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       peerHandler(peerApis.forwardToRegistry, (request) => broker.features.registry.handleForwarded(request)),
       peerHandler(peerApis.offsetCommit, (request) => commitForBroker(broker, request, peerApis.offsetCommit.apiVersion)),
       peerHandler(peerApis.describeLogDirs, (request) => describeLogDirs(broker, request)),
+      peerHandler(peerApis.fenceSchedules, (request) => fenceSchedules(broker, request)),
     ],
     onError,
   });

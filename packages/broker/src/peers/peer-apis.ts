@@ -4,6 +4,9 @@
 import {
   type Api,
   apis,
+  fenceSchedulesKey,
+  fenceSchedulesRequest,
+  fenceSchedulesResponse,
   forwardToRegistryKey,
   forwardToRegistryRequest,
   forwardToRegistryResponse,
@@ -57,4 +60,6 @@ export const peerApis = {
   forwardToRegistry: api(forwardToRegistryKey, forwardToRegistryRequest, forwardToRegistryResponse),
   offsetCommit: ofKafka(apis.offsetCommit),
   describeLogDirs: ofKafka(apis.describeLogDirs),
+  // These require `jackdaw.version` 3.
+  fenceSchedules: api(fenceSchedulesKey, fenceSchedulesRequest, fenceSchedulesResponse),
 };

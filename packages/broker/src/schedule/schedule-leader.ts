@@ -15,6 +15,7 @@ import { alignLogStart } from './log-start.ts';
 import type { ScheduleBudget } from './schedule-budget.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { WaitingRecords } from './waiting-records.ts';
+import { WriteFence } from './write-fence.ts';
 
 export interface ScheduleStats {
   readonly waitingRecords: number;
@@ -27,6 +28,7 @@ const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
 const maxReadBytes = 256 << 10;
 /** The maximum number of concurrent delivery rounds. */
 const maxRunning = 32;
+const countCheckMs = 10;
 const errorBackoffMs = 1_000;
 /** The longest sleep while records are pending, because timers do not react to wall-clock changes. */
 const maxWaitMs = 1_000;
@@ -36,6 +38,7 @@ const maxLoadBackoffMs = 60_000;
 export class ScheduleLeader implements LeaderTask {
   /** Lets operators list and alter the pending records. */
   readonly waiting: WaitingRecords;
+  readonly fence: WriteFence;
   readonly #options: ScheduleLeaderOptions;
   readonly #budget: ScheduleBudget;
   #state = this.#newState();
@@ -60,6 +63,7 @@ export class ScheduleLeader implements LeaderTask {
     this.#options = options;
     this.#budget = budget;
     const { replica, broker } = options;
+    this.fence = new WriteFence(broker.clock);
     this.#rounds = new DeliveryRounds(options);
     const { leader } = options;
     const isKnown = (): boolean => leader.isHighWatermarkReady && this.#position >= leader.highWatermark;
@@ -104,13 +108,39 @@ export class ScheduleLeader implements LeaderTask {
     return await alignLogStart(this.#options, this.#state, Math.min(offset, needed));
   }
 
+  /** Counts the undelivered records. If the partition is fenced, the count includes every record that it has accepted. */
+  async countUndelivered(deadlineMs: number): Promise<{ errorCode: ErrorCode; pendingRecords: number }> {
+    const { replica, leader, broker } = this.#options;
+    let endOffset: Offset | null = null;
+    while (!this.#isOver && broker.clock.monotonicMs() < deadlineMs) {
+      if (!this.fence.isFenced || this.fence.isDrained) endOffset ??= replica.bounds.logEndOffset;
+      const isCurrent = this.#isLoaded && leader.isHighWatermarkReady && endOffset !== null && this.#position >= endOffset;
+      if (isCurrent) return { errorCode: ErrorCode.NONE, pendingRecords: this.#state.undelivered };
+      await sleep(broker.timers, countCheckMs);
+    }
+    return { errorCode: this.#isOver ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.REQUEST_TIMED_OUT, pendingRecords: 0 };
+  }
+
   onHighWatermark(): void {
     this.#wakeUp();
   }
 
   abort(): void {
+    if (!this.#isOver) this.#warnIfDisabled();
     this.#isOver = true;
     this.#wakeUp();
+  }
+
+  /** A change that went through a broker of release 0.3.0, or was made below `jackdaw.version` 3, may not have been checked. */
+  #warnIfDisabled(): void {
+    const { replica, broker } = this.#options;
+    const { topicName, topicId, name } = replica;
+    const count = this.#state.undelivered;
+    if (count === 0 || !broker.image().topicsById.has(topicId) || broker.topicConfigs.scheduledOf(topicName) !== null) return;
+    const message =
+      `scheduling was disabled while ${count} records were pending in ${name}. Enable it again to deliver them, before ` +
+      'retention deletes them';
+    broker.onUndeliverable(topicName, message);
   }
 
   #newState(): SchedulePartition {

@@ -2,8 +2,11 @@
  * Schedule and retry topics: plans the delivery of each produced record, and runs a delivery loop for each partition while this
  * broker leads it.
  */
+import type { NodeId } from '@jackdaw/base';
+import type { ScheduledTopic } from '@jackdaw/metadata';
+import { ErrorCode } from '@jackdaw/protocol';
 import { encodeSeparator, type Writer } from '@jackdaw/schedule';
-import type { AppendCheck, CheckResult, ValidatedBatch } from '../append/append-check.ts';
+import { rejected, type AppendCheck, type CheckResult, type ValidatedBatch } from '../append/append-check.ts';
 import type { BrokerFeature, DeletionLimit, RequestedDeletion } from '../features/broker-feature.ts';
 import { LeaderTasks } from '../features/leader-tasks.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
@@ -22,6 +25,7 @@ export class ScheduleService implements BrokerFeature {
   readonly leaderTasks: LeaderTasks<true, ScheduleLeader>;
   readonly #broker: SchedulingBroker;
   readonly #budget: ScheduleBudget;
+  #fenceCount = 0;
 
   /** `maxBytes` limits the memory of all pending records. */
   constructor(broker: SchedulingBroker, maxBytes: number) {
@@ -34,11 +38,13 @@ export class ScheduleService implements BrokerFeature {
   }
 
   appendCheck(topicName: string): AppendCheck | null {
-    const broker = this.#broker;
-    const settings = broker.topicConfigs.scheduledOf(topicName);
-    if (settings === null) return null;
-    const tryReserve = this.#tryReserve.bind(this);
-    return { kind: 'sync', run: (batch) => this.#separate(batch, planSchedules(batch, { broker, settings, tryReserve })) };
+    const settings = this.#broker.topicConfigs.scheduledOf(topicName);
+    return settings === null ? null : { kind: 'sync', run: (batch) => this.#check(batch, settings) };
+  }
+
+  /** Returns an id for FenceSchedules that no other config change uses. */
+  newFenceId(nodeId: NodeId): string {
+    return `${nodeId}-${this.#broker.clock.wallMs()}-${this.#fenceCount++}`;
   }
 
   limitDeletion(deletion: RequestedDeletion): Promise<DeletionLimit> | null {
@@ -63,11 +69,19 @@ export class ScheduleService implements BrokerFeature {
     return this.leaderTasks.get(replica)?.waiting ?? null;
   }
 
-  /** Keeps a new leader's first control batch apart from any orphans, in case a broker of release 0.3.0 leads later. */
-  #separate({ replica }: ValidatedBatch, result: CheckResult): CheckResult {
-    if (result.kind === 'rejected' || result.controlBatch === undefined) return result;
-    if (this.leaderTasks.get(replica)?.mayEndWithOrphans !== true) return result;
-    return { kind: 'accepted', controlBatch: Buffer.concat([encodeSeparator(this.#broker.clock.wallMs()), result.controlBatch]) };
+  #check(batch: ValidatedBatch, settings: ScheduledTopic): CheckResult {
+    const broker = this.#broker;
+    const scheduleLeader = this.leaderTasks.get(batch.replica);
+    if (scheduleLeader?.fence.isFenced === true) {
+      // The error is not retriable, because a retry would be stored as an ordinary record and never be delivered.
+      return rejected(ErrorCode.POLICY_VIOLATION, `scheduling is being disabled for ${batch.topicName}, so it accepts no records`);
+    }
+    const result = planSchedules(batch, { broker, settings, tryReserve: this.#tryReserve.bind(this) });
+    if (result.kind === 'rejected' || scheduleLeader === null) return result;
+    scheduleLeader.fence.onAccepted(batch.progress);
+    if (!scheduleLeader.mayEndWithOrphans || result.controlBatch === undefined) return result;
+    // Keep these control batches apart from the orphans, in case a broker of release 0.3.0 leads the partition later.
+    return { kind: 'accepted', controlBatch: Buffer.concat([encodeSeparator(broker.clock.wallMs()), result.controlBatch]) };
   }
 
   /** Reserves memory for a batch that is about to be appended. Returns null, or the reason to reject the batch. */

@@ -82,6 +82,7 @@ export * from './94-unregister-controller.ts';
 export * from './own-first-users.ts';
 export * from './own-imported-users.ts';
 export * from './own-node-ids.ts';
+export * from './own-schedule-fence.ts';
 export * from './own-scheduled-records.ts';
 export * from './own-schema-registry.ts';
 export * from './consumer-group-records.ts';
