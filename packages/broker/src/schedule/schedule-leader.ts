@@ -138,7 +138,7 @@ export class ScheduleLeader implements LeaderTask {
     const count = this.#state.undelivered;
     if (count === 0 || !broker.image().topicsById.has(topicId) || broker.topicConfigs.scheduledOf(topicName) !== null) return;
     const message =
-      `scheduling was disabled while ${count} records were pending in ${name}. Enable it again to deliver them, before ` +
+      `scheduling was disabled with ${count} pending ${count === 1 ? 'record' : 'records'} in ${name}. Enable it again before ` +
       'retention deletes them';
     broker.onUndeliverable(topicName, message);
   }

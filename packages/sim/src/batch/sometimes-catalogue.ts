@@ -199,6 +199,7 @@ export const sometimesCatalogue: readonly string[] = [
   'fault: the disk of a voter is wiped',
   'fault: the epoch of a batch is damaged',
   'fault: the epoch of a batch is damaged in the only copy',
+  'fault: the leader of a schedule fails between the batches of an append',
   'fault: the leader of a schedule fails in a round',
   'fault: the leader of a share group dies in a delivery',
   'fault: the leader of a target fails in a round',

@@ -87,6 +87,14 @@ const schedules: Scenario = (prng) =>
 const retries: Scenario = (prng) =>
   changeOf(prng, { hasRetries: true }, strikes(prng, 'fail-in-round', [...harmless, 'power-cut-all']));
 
+/** The fault injection points that make a leader wait for each batch to be replicated before it sends the next. */
+export const batchByBatch: readonly string[] = ['broker: one batch in a push', 'broker: small window of a replication stream'];
+
+const cutAppends: Scenario = (prng) => {
+  const workload = prng.chance(0.75) ? { schedulers: prng.between(1, 2) } : { hasRetries: true };
+  return { ...changeOf(prng, workload, strikes(prng, 'fail-in-append', harmless)), always: batchByBatch };
+};
+
 export const laterScenarios: readonly Scenario[] = [
   delays,
   delays,
@@ -96,4 +104,5 @@ export const laterScenarios: readonly Scenario[] = [
   schedules,
   retries,
   retries,
+  cutAppends,
 ];

@@ -71,6 +71,7 @@ export type FaultKind =
   | 'kill-in-delivery'
   | 'fail-in-release'
   | 'fail-in-round'
+  | 'fail-in-append'
   | 'duplicate';
 
 /** The role of the node that the fault targets. The actual node is chosen when the fault is injected. */

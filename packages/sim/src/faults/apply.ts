@@ -11,7 +11,7 @@ import { drain } from './drain-fault.ts';
 import { duplicate } from './duplicate-fault.ts';
 import { decommission, join, jumpClock } from './membership-faults.ts';
 import { killInRebalance } from './group-faults.ts';
-import { failInRelease, failInRound } from './later-faults.ts';
+import { failInAppend, failInRelease, failInRound } from './later-faults.ts';
 import { killInDelivery } from './share-faults.ts';
 import {
   bridge,
@@ -112,6 +112,7 @@ const faults: Readonly<Record<FaultKind, (context: FaultContext) => void>> = {
   'kill-in-delivery': killInDelivery,
   'fail-in-release': failInRelease,
   'fail-in-round': failInRound,
+  'fail-in-append': failInAppend,
   duplicate,
 };
 

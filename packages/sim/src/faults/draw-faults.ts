@@ -80,6 +80,7 @@ const durations: Readonly<Record<FaultKind, readonly [number, number]>> = {
   'kill-in-delivery': [200, 1_500],
   'fail-in-release': [200, 500],
   'fail-in-round': [200, 500],
+  'fail-in-append': [200, 500],
   duplicate: [300, 2_500],
   rebirth: [0, 0],
   'two-elections': [0, 0],

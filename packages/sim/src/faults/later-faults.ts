@@ -2,7 +2,8 @@
  * Makes a broker fail at a chosen step of a delayed delivery. The broker is killed, loses power, pauses or is isolated.
  *
  * For a delayed topic, the fault hits the partition leader while the visible end offset is advancing. For scheduled records, it
- * hits the leader of the schedule partition or of the target partition during a delivery round.
+ * hits the leader of the schedule partition or of the target partition during a delivery round, or between the batches of an
+ * append.
  */
 import { sometimes } from '@jackdaw/base';
 import type { Partition } from '@jackdaw/broker';
@@ -88,6 +89,37 @@ export function failInRound(context: FaultContext): void {
   };
   // A takeover happens only after a leader has failed, so cause a failure first.
   strikeAt(targetStep === 'taking over' ? 'at the target' : targetStep);
+}
+
+/**
+ * Cuts a leader's power when its followers have a control batch but not the records behind it, so that the producer retries
+ * after orphans. The run must replicate one batch at a time.
+ */
+export function failInAppend(context: FaultContext): void {
+  const { cluster, book, action } = context;
+  const isBetweenBatches = (leader: LeaderReplica): boolean => {
+    const { topicName, partition, bounds } = leader.localReplica;
+    if (bounds.highWatermark === bounds.logEndOffset) return false;
+    const followers = cluster.running.filter((node) => node !== leader.node);
+    const ends = followers.map(({ services }) => services?.replicas.get(topicName, partition)?.bounds.logEndOffset ?? 0);
+    if (Math.max(...ends) === 0 || new Set(ends).size > 1) return false;
+    const [last] = batchesOnDisk(leader.node, leader.localReplica, Math.max(...ends) - 1);
+    return last !== undefined && batchBaseOffset(last, 0) < Math.max(...ends) && isControlBatch(last, 0) && readNote(last)?.kind === 'written';
+  };
+  let found: LeaderReplica | undefined;
+  when(context, {
+    pollMs: fastPollMs,
+    isDue: () => (found = leaderReplicas(cluster, [laterTopics.schedules, laterTopics.retries]).find(isBetweenBatches)) !== undefined,
+    onDue: () => {
+      if (found === undefined) return;
+      sometimes('fault: the leader of a schedule fails between the batches of an append');
+      cluster.note(found.localReplica.name, 'is cut between two batches');
+      // Isolating the leader also stops the batches that it has already sent.
+      book.undoAfter(action.durationMs, isolated(context, found.node));
+      holdDown(context, found.node);
+      found.node.kill('power', 'random');
+    },
+  });
 }
 
 function isAt(
