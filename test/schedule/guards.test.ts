@@ -6,9 +6,11 @@ import { randomBytes } from 'node:crypto';
 import { test, type TestContext } from 'node:test';
 import {
   alterConfigs,
+  alterReassignments,
   alterScheduledRecords,
   apis,
   createAcls,
+  createTopics,
   describeTopics,
   deleteTopics,
   listOffsets,
@@ -197,10 +199,15 @@ test('a batch whose transaction cannot be verified does not keep its memory', as
 });
 
 test('a partition whose records do not fit in memory waits, and delivers them once there is room', async (context) => {
-  const jackdaw = await cluster(context, { 'jackdaw.schedule.max.bytes': '100000' });
+  const jackdaw = await startCluster({ brokers: 3, config: { 'jackdaw.schedule.max.bytes': '100000' } });
+  context.after(() => jackdaw.stop());
   const client = await jackdaw.client();
-  const setEnabled = (value: string) =>
-    alterConfigs(client, { type: 'topic', name: 'later' }, [{ key: 'jackdaw.schedule.enable', operation: 'set', value }]);
+  await jackdaw.createTopic('orders');
+  const configs = { 'jackdaw.schedule.enable': 'true' };
+  await createTopics(
+    client,
+    ['later', 'other'].map((name, index) => ({ name, assignments: [[index + 1]], configs })),
+  );
   const records = (delay: string, length: number) =>
     Array.from({ length }, (_, index) => ({
       value: 'v',
@@ -209,15 +216,13 @@ test('a partition whose records do not fit in memory waits, and delivers them on
   const errorOf = (topic: string, batch: ReturnType<typeof records>): Promise<string> =>
     jackdaw.produce(topic, batch).then(() => '', String);
   await jackdaw.produce('later', records('1h', 250));
-  await setEnabled('false');
-  await jackdaw.createTopic('other', { configs: { 'jackdaw.schedule.enable': 'true' } });
   // Retry one batch at a time. Resending records that were already accepted would need memory for both copies.
   for (let start = 0; start < 250; start += 25) {
     const batch = records('1h', start + 25).slice(start);
     await jackdaw.waitFor('room for the other topic', async () => (await errorOf('other', batch)) === '');
   }
   assert.equal((await listScheduledRecords(client, { topic: 'other', limit: 1_000 })).length, 250);
-  await setEnabled('true');
+  await alterReassignments(client, [{ topic: 'later', partition: 0, replicas: [2] }]);
   const waiting = /later-0 is not loaded: .* need at least \d+ bytes.* limit is 100000\..* Raise jackdaw\.schedule\.max\.bytes/;
   await jackdaw.waitFor('the partition to wait', async () => waiting.test(await errorOf('later', records('1h', 250))));
   await deleteTopics(client, ['other']);

@@ -184,16 +184,16 @@ export function readNote(batch: Uint8Array): ScheduleNote | null {
 
 function parseNote(batch: Uint8Array): unknown {
   try {
-  const cursor = new RecordCursor(batch, batchHeaderBytes);
-  cursor.advance();
-  const key = cursor.key();
-  const value = cursor.value();
-  if (key === null || value === null || key.length !== keyBytes) return null;
-  if (new DataView(key.buffer, key.byteOffset, keyBytes).getInt16(2) !== noteType) return null;
-  return JSON.parse(utf8Decode(value));
- } catch {
- return null;
- }
+    const cursor = new RecordCursor(batch, batchHeaderBytes);
+    cursor.advance();
+    const key = cursor.key();
+    const value = cursor.value();
+    if (key === null || value === null || key.length !== keyBytes) return null;
+    if (new DataView(key.buffer, key.byteOffset, keyBytes).getInt16(2) !== noteType) return null;
+    return JSON.parse(utf8Decode(value));
+  } catch {
+    return null;
+  }
 }
 
 function stored({ records, ...note }: WrittenNote): StoredWrittenNote {

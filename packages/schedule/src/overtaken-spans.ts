@@ -1,8 +1,8 @@
 /**
  * Tracks where the log must not start because of transactions.
  *
- * A transactional record takes effect at its commit, so it can replace or cancel a record with a higher offset. If the log started
- * between the two, the next leader would see only the replaced record, and deliver it.
+ * A transactional record takes effect at its commit, so it can replace or cancel a record with a higher offset. If the log
+ * started between the two, the next leader would see only the replaced record, and deliver it.
  */
 import type { Offset } from '@jackdaw/base';
 

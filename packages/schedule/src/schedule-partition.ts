@@ -83,8 +83,9 @@ export class SchedulePartition {
   /** Caches the route of the most recently added record. */
   #recent: { readonly name: RouteName; readonly route: OpenRoute } | null = null;
   readonly #written = new WrittenRecords({
- onScheduled: (record) => this.#add(record),
- onUnscheduled: (firstOffset, count) => this.#options.onUnscheduled?.(firstOffset, count) });
+    onScheduled: (record) => this.#add(record),
+    onUnscheduled: (firstOffset, count) => this.#options.onUnscheduled?.(firstOffset, count),
+  });
   /** Indexes the pending records that have a `deliver-id`. */
   readonly #byId = new SplitMap<string, Offset>(partOfText);
   readonly #idOf = new SplitMap<Offset, string>(rangeOf);

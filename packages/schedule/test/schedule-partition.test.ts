@@ -158,7 +158,10 @@ test('B3: if one of the notes of a large batch is lost, the others are not appli
   log.schedule(Array.from({ length: 501 }, (_, index) => plan(index)));
   assert.equal(new Leader(log).state.waiting, 501);
   log.batches.shift();
-  assert.equal(new Leader(log).state.waiting, 0);
+  assert.deepEqual(
+    new Leader(log).state.soonest(10).map(({ offset, dueMs }) => [offset, dueMs]),
+    [[502, 500]],
+  );
 });
 
 test('a rejected batch is split in half until the failing record becomes a dead letter', () => {

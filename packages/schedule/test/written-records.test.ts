@@ -1,15 +1,23 @@
 /** Tests the matching of batches with their notes in logs that were cut, damaged, or written by release 0.3.0. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { batchCrc, batchLastOffset, batchSizeInBytes, eachBatch, encodeBatch, encodeEndTxnMarker, patchBaseOffset } from '@jackdaw/protocol';
+import {
+  batchCrc,
+  batchLastOffset,
+  batchSizeInBytes,
+  eachBatch,
+  encodeBatch,
+  encodeEndTxnMarker,
+  patchBaseOffset,
+} from '@jackdaw/protocol';
 import { encodeNotes, encodeWritten, SchedulePartition, type PlannedRecord, type ScheduleNote } from '../src/index.ts';
 
 const writer = { principal: 'User:ann', host: '10.0.0.1' };
 const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
 const plan = (dueMs: number, target = 'orders', id: string | null = null): PlannedRecord => ({ dueMs, target, id });
 const plans = (length: number): PlannedRecord[] => Array.from({ length }, (_, index) => plan(index));
-const split = (bytes: Uint8Array): Uint8Array[] => Array.from(eachBatch(bytes), (at) => bytes.slice(at, at + batchSizeInBytes(bytes, at)));
+const split = (bytes: Uint8Array): Uint8Array[] =>
+  Array.from(eachBatch(bytes), (at) => bytes.slice(at, at + batchSizeInBytes(bytes, at)));
 
 /** Returns the batches of one append: the notes, and then the records. A producer id makes them transactional. */
 function append(records: readonly PlannedRecord[], producerId = -1): Uint8Array[] {
@@ -23,7 +31,10 @@ const note = (one: ScheduleNote): Uint8Array => encodeNotes([one], 0);
 const commit = (producerId: number): Uint8Array =>
   encodeEndTxnMarker({ producerId, producerEpoch: 0, isCommit: true, coordinatorEpoch: 0, timestamp: 0 });
 const rawNote = (text: string): Uint8Array =>
-  encodeBatch({ records: [{ key: new Uint8Array([0, 0, 0x4a, 0x53]), value: Buffer.from(text), timestamp: 0 }], isControl: true });
+  encodeBatch({
+    records: [{ key: new Uint8Array([0, 0, 0x4a, 0x53]), value: Buffer.from(text), timestamp: 0 }],
+    isControl: true,
+  });
 
 function replay(batches: readonly Uint8Array[]) {
   const unscheduled: [number, number][] = [];
@@ -67,7 +78,14 @@ test('orphans are not applied to a retry that was written while scheduling was d
 
 test('a malformed note affects only the records that it describes, and those are reported', () => {
   const records = plans(1_001);
-  for (const text of ['{', 'null', '{"kind":"written"}', '{"kind":"round","shipments":7}', '{"kind":"settled"}', '{"kind":"new"}']) {
+  for (const text of [
+    '{',
+    'null',
+    '{"kind":"written"}',
+    '{"kind":"round","shipments":7}',
+    '{"kind":"settled"}',
+    '{"kind":"new"}',
+  ]) {
     const { pending, unscheduled } = replay(append(records).with(1, rawNote(text)));
     assert.deepEqual(pending, pendingFrom(3, records).toSpliced(500, 500), text);
     assert.deepEqual(unscheduled, [[503, 500]]);
@@ -96,11 +114,17 @@ test('a round removes its records even if many earlier ones are pending', () => 
     note({ kind: 'round', route, topic: 'orders', topicId: 'T', producerId: 1, atMs: 0, shipments }),
     note({ kind: 'settled', route, atMs: 0, refusals: [] }),
   ]);
-  assert.deepEqual(pending, pendingFrom(2, plans(1_000)).filter(({ offset }) => offset !== 2 && offset !== 900));
+  assert.deepEqual(
+    pending,
+    pendingFrom(2, plans(1_000)).filter(({ offset }) => offset !== 2 && offset !== 900),
+  );
 });
 
 test('the log does not start between a transactional cancellation and the later record that it cancelled', () => {
   const { state, pending } = replay([...append([plan(-1, '', 'a')], 7), ...append([plan(5, 'orders', 'a')]), commit(7)]);
   assert.deepEqual(pending, []);
-  assert.deepEqual([1, 2, 3, 4].map((offset) => state.overtaken.roundDown(offset, 0)), [1, 1, 1, 4]);
+  assert.deepEqual(
+    [1, 2, 3, 4].map((offset) => state.overtaken.roundDown(offset, 0)),
+    [1, 1, 1, 4],
+  );
 });

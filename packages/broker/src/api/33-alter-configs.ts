@@ -25,12 +25,14 @@ export const alterConfigsHandler = defineHandler({
         checkResource(broker.nodeId, resource) ??
         checkMirrorChange(broker, resource, { access, replacesAll: true }) ??
         checkListenerChanges(broker, resource),
-      forward: (left) => forwardUnlessRecordsPending(broker, left, {
-        overridesAfter: ({ configs }) => new Map(configs.map(({ name, value }) => [name, value])),
-        validateOnly: request.validateOnly,
-        forward: async (resources) =>
-          (await broker.controller.call(controllerApis.alterConfigs, { ...request, resources }, controllerTimeoutMs(broker))).responses,
-      }),
+      forward: (left) =>
+        forwardUnlessRecordsPending(broker, left, {
+          overridesAfter: ({ configs }) => new Map(configs.map(({ name, value }) => [name, value])),
+          validateOnly: request.validateOnly,
+          forward: async (resources) =>
+            (await broker.controller.call(controllerApis.alterConfigs, { ...request, resources }, controllerTimeoutMs(broker)))
+              .responses,
+        }),
     }),
   }),
   errorResponse: (request, error) => ({ throttleTimeMs: 0, responses: rejectAlterations(request.resources, error) }),

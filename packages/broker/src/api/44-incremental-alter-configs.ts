@@ -35,14 +35,16 @@ export const incrementalAlterConfigsHandler = defineHandler({
     responses: await alterResources(request.resources, {
       handleLocally: (resource) =>
         handleLocally(broker, resource, request) ?? checkMirrorChange(broker, resource, { access, replacesAll: false }),
-      forward: (left) => forwardUnlessRecordsPending(broker, left, {
-        overridesAfter,
-        validateOnly: request.validateOnly,
-        forward: async (resources) => {
-          const forwarded = { ...request, resources };
-          return (await broker.controller.call(controllerApis.incrementalAlterConfigs, forwarded, controllerTimeoutMs(broker))).responses;
-        },
-      }),
+      forward: (left) =>
+        forwardUnlessRecordsPending(broker, left, {
+          overridesAfter,
+          validateOnly: request.validateOnly,
+          forward: async (resources) => {
+            const forwarded = { ...request, resources };
+            return (await broker.controller.call(controllerApis.incrementalAlterConfigs, forwarded, controllerTimeoutMs(broker)))
+              .responses;
+          },
+        }),
     }),
   }),
   errorResponse: (request, error) => ({ throttleTimeMs: 0, responses: rejectAlterations(request.resources, error) }),

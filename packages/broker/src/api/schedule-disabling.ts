@@ -3,15 +3,21 @@
  * never be delivered and cleanup could delete them.
  *
  * Only the partition leaders know the pending records, and the controller commits the change later. So the broker that received
- * the request has the leaders count, then fence off producers and count again. A fence ends with its leader epoch: if a leader has
- * changed by the time the change is committed, the broker restores the previous configs.
+ * the request has the leaders count, then fence off producers and count again. A fence ends with its leader epoch: if a leader
+ * has changed by the time the change is committed, the broker restores the previous configs.
  *
  * Below `jackdaw.version` 3 other brokers may not know FenceSchedules, so only the partitions that this broker leads are checked.
  */
 import type { NodeId } from '@jackdaw/base';
 import { apiError, configResourceTypes, jackdawLevel, jackdawLevels, noError, scheduledTopicOf } from '@jackdaw/metadata';
 import type { ApiError, MetadataImage } from '@jackdaw/metadata';
-import { ErrorCode, errorName, fenceActions, type FenceSchedulesRequest, type FenceSchedulesResponseDraft } from '@jackdaw/protocol';
+import {
+  ErrorCode,
+  errorName,
+  fenceActions,
+  type FenceSchedulesRequest,
+  type FenceSchedulesResponseDraft,
+} from '@jackdaw/protocol';
 import { peerApis } from '../peers/peer-apis.ts';
 import { PeerError } from '../peers/peer-client.ts';
 import { controllerApis } from '../quorum/controller-apis.ts';
@@ -111,13 +117,18 @@ class Disabling {
   async #restore(): Promise<AlterationResult> {
     const broker = this.#broker;
     const configs = Array.from(this.#before, ([name, value]) => ({ name, value }));
-    const request = { resources: [{ resourceType: configResourceTypes.topic, resourceName: this.#topicName, configs }], validateOnly: false };
+    const request = {
+      resources: [{ resourceType: configResourceTypes.topic, resourceName: this.#topicName, configs }],
+      validateOnly: false,
+    };
     const { responses } = await broker.controller.call(controllerApis.alterConfigs, request, controllerTimeoutMs(broker));
     const remedy =
       responses[0]?.errorCode === ErrorCode.NONE
         ? 'The previous configs were restored; retry the change.'
         : 'The previous configs could not be restored; set them again to deliver those records.';
-    return this.#rejection(`its leaders changed or were slow to apply the change, so they may have accepted new records. ${remedy}`);
+    return this.#rejection(
+      `its leaders changed or were slow to apply the change, so they may have accepted new records. ${remedy}`,
+    );
   }
 
   #errorOf(counts: readonly PartitionCount[]): ApiError | null {
@@ -127,9 +138,9 @@ class Disabling {
     if (pending > 0) {
       const isComplete = failed === undefined && this.#canAskOthers;
       return this.#rejection(
-        `it has ${isComplete ? '' : 'at least '}${pending} pending ${pending === 1 ? 'record' : 'records'}, which would never be ` +
-          `delivered. Wait until they are, or see jackdaw schedule list ${name} and use jackdaw schedule deliver or drop. To ` +
-          'change other configs with AlterConfigs, include the jackdaw.schedule.* and jackdaw.retry.* configs in the request.',
+        `it has ${isComplete ? '' : 'at least '}${pending} pending ${pending === 1 ? 'record' : 'records'}, which would never ` +
+          `be delivered. Wait for their delivery, or see jackdaw schedule list ${name} and use jackdaw schedule deliver or ` +
+          'drop. To change other configs with AlterConfigs, include the jackdaw.schedule.* and jackdaw.retry.* configs.',
       );
     }
     if (failed === undefined) return null;
@@ -158,8 +169,8 @@ class Disabling {
 
   async #send(action: number, { topicId, partitions }: Leaders): Promise<PartitionCount[]> {
     const common = { action, fenceId: this.#fenceId, fenceMs: this.#fenceMs, timeoutMs: countTimeoutMs, topicId };
-    const responses = Array.from(Map.groupBy(partitions, ({ leader }) => leader), ([leader, led]) =>
-      callLeader(this.#broker, leader, { ...common, partitions: led }),
+    const responses = Array.from(new Set(partitions.map(({ leader }) => leader)), (nodeId) =>
+      callLeader(this.#broker, nodeId, { ...common, partitions: partitions.filter(({ leader }) => leader === nodeId) }),
     );
     return (await Promise.all(responses)).flat();
   }
@@ -176,12 +187,17 @@ function isCoveredBy(current: Leaders, fenced: Leaders): boolean {
   return current.partitions.every(({ partitionIndex, leaderEpoch }) => epochs.get(partitionIndex) === leaderEpoch);
 }
 
-async function callLeader(broker: BrokerServices, leader: NodeId, request: FenceSchedulesRequest): Promise<readonly PartitionCount[]> {
+async function callLeader(
+  broker: BrokerServices,
+  leader: NodeId,
+  request: FenceSchedulesRequest,
+): Promise<readonly PartitionCount[]> {
   const failAll = (errorCode: ErrorCode): PartitionCount[] =>
     request.partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, pendingRecords: 0 }));
   if (leader < 0) return failAll(ErrorCode.LEADER_NOT_AVAILABLE);
   try {
-    return (await broker.peers.call(leader, peerApis.fenceSchedules, { request, timeoutMs: request.timeoutMs + 1_000 })).partitions;
+    return (await broker.peers.call(leader, peerApis.fenceSchedules, { request, timeoutMs: request.timeoutMs + 1_000 }))
+      .partitions;
   } catch (error) {
     if (error instanceof PeerError) return failAll(error.errorCode);
     throw error;
@@ -189,7 +205,10 @@ async function callLeader(broker: BrokerServices, leader: NodeId, request: Fence
 }
 
 /** Handles FenceSchedules on the leader of the partitions. */
-export async function fenceSchedules(broker: BrokerServices, request: FenceSchedulesRequest): Promise<FenceSchedulesResponseDraft> {
+export async function fenceSchedules(
+  broker: BrokerServices,
+  request: FenceSchedulesRequest,
+): Promise<FenceSchedulesResponseDraft> {
   const topicName = broker.image().topicsById.get(request.topicId)?.name ?? '';
   const deadlineMs = broker.clock.monotonicMs() + request.timeoutMs;
   const partitions = request.partitions.map(async ({ partitionIndex, leaderEpoch }): Promise<PartitionCount> => {

@@ -12,8 +12,12 @@ import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 const maxControlBatches = notesBefore(maxRecordsAndHeaders);
 
 /** Returns the highest log start offset up to `offset` from which a new leader finds the same pending records. */
-export async function alignLogStart(options: ScheduleLeaderOptions, state: SchedulePartition, offset: Offset): Promise<DeletionLimit> {
-  for (let candidate = offset; ; ) {
+export async function alignLogStart(
+  options: ScheduleLeaderOptions,
+  state: SchedulePartition,
+  offset: Offset,
+): Promise<DeletionLimit> {
+  for (let candidate = offset; ;) {
     const limit = await alignWithBatch(options, candidate);
     if (limit.kind === 'rejected') return limit;
     candidate = state.overtaken.roundDown(limit.offset, options.replica.bounds.logStartOffset);

@@ -147,8 +147,8 @@ export class ScheduleLeader implements LeaderTask {
     const onUnscheduled = (firstOffset: Offset, count: number): void => {
       const { replica, broker } = this.#options;
       const message =
-        `the records at offsets ${firstOffset} to ${firstOffset + count - 1} of ${replica.name} will not be delivered: they were ` +
-        'written while scheduling was disabled, or their control batch is deleted or damaged. Produce them again to schedule them';
+        `the records at offsets ${firstOffset} to ${firstOffset + count - 1} of ${replica.name} will not be delivered: ` +
+        'they were written while scheduling was disabled, or their control batch is deleted or damaged. Produce them again';
       broker.onUndeliverable(replica.topicName, message);
     };
     return new SchedulePartition({ ...limits, onUnscheduled });

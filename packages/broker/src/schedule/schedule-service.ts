@@ -74,7 +74,10 @@ export class ScheduleService implements BrokerFeature {
     const scheduleLeader = this.leaderTasks.get(batch.replica);
     if (scheduleLeader?.fence.isFenced === true) {
       // The error is not retriable, because a retry would be stored as an ordinary record and never be delivered.
-      return rejected(ErrorCode.POLICY_VIOLATION, `scheduling is being disabled for ${batch.topicName}, so it accepts no records`);
+      return rejected(
+        ErrorCode.POLICY_VIOLATION,
+        `scheduling is being disabled for ${batch.topicName}, so it accepts no records`,
+      );
     }
     const result = planSchedules(batch, { broker, settings, tryReserve: this.#tryReserve.bind(this) });
     if (result.kind === 'rejected' || scheduleLeader === null) return result;

@@ -65,7 +65,11 @@ export function appendLeader(log: GrowingLog, batches: Uint8Array, options: Lead
   if (duplicate !== null) return duplicate;
   log.expectRoom(batches.length + (prefix?.length ?? 0));
   const prefixGroup = prefix === undefined ? null : assignOffsets(prefix, segments.endOffset, options.leaderEpoch);
-  const group = assignOffsets(batches, prefixGroup === null ? segments.endOffset : prefixGroup.lastOffset + 1, options.leaderEpoch);
+  const group = assignOffsets(
+    batches,
+    prefixGroup === null ? segments.endOffset : prefixGroup.lastOffset + 1,
+    options.leaderEpoch,
+  );
   const updates = beginUpdates();
   if (group.hasProducers) {
     const rejection = checkProducers(log, batches, updates, options);

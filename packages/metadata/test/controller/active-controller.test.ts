@@ -20,7 +20,7 @@ test('a new cluster starts with feature levels, its id and a cluster-wide min IS
       ['share.version', 2],
       ['eligible.leader.replicas.version', 1],
       ['kraft.version', 1],
-      ['jackdaw.version', 2],
+      ['jackdaw.version', 3],
     ],
   );
   assert.equal(cluster.committed.overridesOf(4, '').get('min.insync.replicas'), '2');

@@ -20,7 +20,7 @@ test('a new cluster is at the newest levels, and a broker of 0.1.0 cannot join i
     'group.version': 1,
     'share.version': 2,
     'eligible.leader.replicas.version': 1,
-    'jackdaw.version': 2,
+    'jackdaw.version': 3,
     'kraft.version': 1,
   });
   const { response } = cluster.register(3, { features: featuresOf010 });

@@ -104,12 +104,18 @@ export function failInAppend(context: FaultContext): void {
     const ends = followers.map(({ services }) => services?.replicas.get(topicName, partition)?.bounds.logEndOffset ?? 0);
     if (Math.max(...ends) === 0 || new Set(ends).size > 1) return false;
     const [last] = batchesOnDisk(leader.node, leader.localReplica, Math.max(...ends) - 1);
-    return last !== undefined && batchBaseOffset(last, 0) < Math.max(...ends) && isControlBatch(last, 0) && readNote(last)?.kind === 'written';
+    return (
+      last !== undefined &&
+      batchBaseOffset(last, 0) < Math.max(...ends) &&
+      isControlBatch(last, 0) &&
+      readNote(last)?.kind === 'written'
+    );
   };
   let found: LeaderReplica | undefined;
   when(context, {
     pollMs: fastPollMs,
-    isDue: () => (found = leaderReplicas(cluster, [laterTopics.schedules, laterTopics.retries]).find(isBetweenBatches)) !== undefined,
+    isDue: () =>
+      (found = leaderReplicas(cluster, [laterTopics.schedules, laterTopics.retries]).find(isBetweenBatches)) !== undefined,
     onDue: () => {
       if (found === undefined) return;
       sometimes('fault: the leader of a schedule fails between the batches of an append');

@@ -36,7 +36,7 @@ const records = indexes.map((index) => {
 
 for (const [kind, send] of Object.entries(producers)) {
   for (const orphans of [1, 2, 3]) {
-    test(`D16: ${kind} producer's retry after a failover that keeps ${orphans} of 3 control batches is delivered once`, (context) => {
+    test(`D16: ${kind} producer's retry after a cut behind ${orphans} of 3 control batches is delivered once`, (context) => {
       setProbes({ sometimes: () => {}, buggify: (name) => batchByBatch.includes(name) });
       context.after(() => setProbes(null));
       return withCluster((cluster) => {
@@ -63,7 +63,10 @@ for (const [kind, send] of Object.entries(producers)) {
         const notes = batches.filter((batch) => isControlBatch(batch, 0) && readNote(batch)?.kind === 'written');
         // One offset separates the orphans from the retry, which release 0.3.0 needs in order to tell them apart.
         const expected = [...[0, 1, 2].slice(0, orphans), orphans + 1, orphans + 2, orphans + 3];
-        assert.deepEqual(notes.map((batch) => batchBaseOffset(batch, 0)), expected);
+        assert.deepEqual(
+          notes.map((batch) => batchBaseOffset(batch, 0)),
+          expected,
+        );
 
         cluster.skip(3_600_000);
         for (const target of ['sevenths', 'others']) {

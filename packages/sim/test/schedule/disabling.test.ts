@@ -11,7 +11,10 @@ const isEnabled = (cluster: SchedulingCluster): boolean => cluster.node(3).servi
 function withTopics(work: (cluster: SchedulingCluster) => void): Promise<void> {
   return withCluster((cluster) => {
     cluster.create('orders');
-    cluster.create('later', { 'jackdaw.schedule.enable': 'true' }, [[1, 2], [2, 1]]);
+    cluster.create('later', { 'jackdaw.schedule.enable': 'true' }, [
+      [1, 2],
+      [2, 1],
+    ]);
     work(cluster);
   });
 }

@@ -1,5 +1,5 @@
 /**
- * Tests the table of operations in docs/schedules.md, one row at a time. Each test starts with a record that is due in an hour in a
+ * Tests each row of the table of operations in docs/schedules.md. Each test starts with a record that is due in an hour in a
  * schedule topic, a retry topic and a delayed topic. Mirror promotion needs two clusters, and is in test/mirror.
  */
 import assert from 'node:assert/strict';
@@ -30,7 +30,8 @@ function row(name: string, work: (cluster: SchedulingCluster) => void, replicas 
   test(`pending and delayed records: ${name}`, () =>
     withCluster((cluster) => {
       for (const target of targets) cluster.create(target);
-      for (const [topic, configs] of Object.entries(configsOf)) cluster.create(topic, { ...configs, 'segment.ms': '100' }, [replicas]);
+      for (const [topic, configs] of Object.entries(configsOf))
+        cluster.create(topic, { ...configs, 'segment.ms': '100' }, [replicas]);
       write(cluster, 'first');
       work(cluster);
     }));
@@ -39,7 +40,9 @@ function row(name: string, work: (cluster: SchedulingCluster) => void, replicas 
 /** Writes one record to each source, in a new segment. */
 function write(cluster: SchedulingCluster, value: string, partition = 0): void {
   cluster.sweep.run(200);
-  cluster.produce(sources.map((topic) => ({ topic, partition, key, value, headers: topic === 'later' ? scheduleHeaders('1h', 'orders') : [] })));
+  cluster.produce(
+    sources.map((topic) => ({ topic, partition, key, value, headers: topic === 'later' ? scheduleHeaders('1h', 'orders') : [] })),
+  );
 }
 
 function alterAll(cluster: SchedulingCluster, topics: readonly string[], configs: Configs): void {

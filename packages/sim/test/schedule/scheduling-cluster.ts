@@ -77,12 +77,13 @@ export class SchedulingCluster {
   /** Returns the values that consumers can read now. */
   values(topic: string, partition = 0): string[] {
     return this.sweep.withClient(`consume ${topic}`, async (client) => {
-      const offsetAt = async (at: 'earliest' | 'latest') => (await listOffsets(client, [{ topic, partition, at }]))[0]?.offset ?? 0;
+      const offsetAt = async (at: 'earliest' | 'latest') =>
+        (await listOffsets(client, [{ topic, partition, at }]))[0]?.offset ?? 0;
       const [start, end] = [await offsetAt('earliest'), await offsetAt('latest')];
       const consumer = new Consumer(client, { maxWaitMs: 100 });
       consumer.assign([{ topic, partition, start: 'earliest' }]);
       const values: string[] = [];
-      for (let next = start; next < end; ) {
+      for (let next = start; next < end;) {
         for (const { offset, value } of await consumer.poll(200)) {
           values.push(Buffer.from(value ?? []).toString());
           next = offset + 1;
@@ -94,7 +95,9 @@ export class SchedulingCluster {
 
   /** Sends IncrementalAlterConfigs; null deletes a config, and the name '' means the brokers' defaults. Returns any error. */
   alter(name: string, configs: Readonly<Record<string, string | null>>): string | null {
-    const changes = Object.entries(configs).map(([key, value]) => ({ key, value, operation: value === null ? 'delete' : 'set' }) as const);
+    const changes = Object.entries(configs).map(
+      ([key, value]) => ({ key, value, operation: value === null ? 'delete' : 'set' }) as const,
+    );
     const resource = { type: name === '' ? 'broker' : 'topic', name } as const;
     const { error } = this.sweep.withClient('alter configs', (client) => alterConfigs(client, resource, changes));
     this.#awaitMetadata();
