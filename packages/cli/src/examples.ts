@@ -40,6 +40,13 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
   ],
   ['mirror delete', [['mirror delete old', '']]],
   [
+    'queue create',
+    [
+      ['queue create images', ''],
+      ['queue create reports --attempts 3 --backoff 10s --retention 30d', 'try a job three times, and keep jobs for 30 days'],
+    ],
+  ],
+  [
     'schedule list',
     [
       ['schedule list', 'list pending records in all topics'],

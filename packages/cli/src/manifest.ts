@@ -406,6 +406,17 @@ export const groups: readonly CommandGroup[] = [
     ],
   },
   {
+    name: 'queue',
+    describe: 'Create and monitor job queues, and redrive dead letters',
+    commands: [
+      {
+        usage: 'create <name>',
+        describe: "Create a queue's topics and configure its share group",
+        load: () => import('./commands/queue/create.ts'),
+      },
+    ],
+  },
+  {
     name: 'schedule',
     describe: 'List, deliver and cancel pending scheduled records',
     commands: [

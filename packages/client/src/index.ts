@@ -199,3 +199,5 @@ export { maxAssignmentElements, readAssignment } from './group-protocol.ts';
 export { GroupConsumer } from './group-consumer.ts';
 export { ShareConsumer, type AcknowledgementFailure } from './share-consumer.ts';
 export type { SharedRecord } from './share-session.ts';
+export { findTopic } from './admin/find-topic.ts';
+export { redriveLogConfigs, redriveLogOf } from './redrive/redrive-log-topic.ts';

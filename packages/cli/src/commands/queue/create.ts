@@ -1,0 +1,130 @@
+/**
+ * `jackdaw queue create`: creates a queue's topics and configures its share group.
+ */
+import { queueNames } from '@jackdaw/client';
+import { defineCommand } from '../../command.ts';
+import { UsageError } from '../../failure.ts';
+import { expectTopic } from '../../find-topic.ts';
+import { duration, flag, integer, text } from '../../input/options.ts';
+import { formatBytes, formatDuration, parseDuration } from '../../input/quantities.ts';
+import type { Output } from '../../output/output.ts';
+import { createMissing, inspectQueue, type InspectedQueue, type QueueResource } from '../../queue/create-queue.ts';
+import { checkQueueName, partitionsKey, replicationFactorKey, unlimited } from '../../queue/queue-plan.ts';
+
+export const command = defineCommand({
+  build: (yargs) =>
+    yargs
+      .positional('name', { type: 'string', demandOption: true, describe: 'The name of the queue, its topic and its group' })
+      .option('partitions', {
+        ...integer('partitions', 'The number of partitions; default the broker’s num.partitions', { min: 1, max: 200_000 }),
+        alias: 'p',
+      })
+      .option('replication-factor', {
+        ...integer('replication-factor', 'The replication factor; default 3, or all brokers if there are fewer', {
+          min: 1,
+          max: 32_767,
+        }),
+        alias: 'r',
+      })
+      .option('attempts', integer('attempts', 'Deliveries of a job before it is a dead letter; default 5', { min: 2, max: 25 }))
+      .option('backoff', duration('backoff', 'The delay before the first retry, which then doubles; default 2s, 0 for none'))
+      .option('max-backoff', duration('max-backoff', 'The longest delay before a retry; default 1m'))
+      .option('lock-duration', duration('lock-duration', 'How long a worker has to finish or renew a job; default 30s'))
+      .option('retention', text('retention', 'How long jobs are kept, finished or not, or "forever"; default 14d'))
+      .option('dead-letter-retention', text('dead-letter-retention', 'How long dead letters are kept; default forever'))
+      .option('dry-run', flag('Validate without creating')),
+  run: async (args, context) => {
+    const { name, 'dry-run': isDryRun } = args;
+    checkQueueName(name);
+    const options = {
+      partitions: args.partitions,
+      replicationFactor: args['replication-factor'],
+      attempts: args.attempts,
+      backoffMs: rounded(args.backoff),
+      maxBackoffMs: rounded(args['max-backoff']),
+      lockMs: rounded(args['lock-duration']),
+      retentionMs: parseRetention(args.retention, '--retention'),
+      deadLetterRetentionMs: parseRetention(args['dead-letter-retention'], '--dead-letter-retention'),
+    };
+    const cluster = await context.connect();
+    const queue = await inspectQueue(cluster, name, options);
+    checkBackoff(queue);
+    await createMissing(cluster, queue.resources, isDryRun);
+    if (!isDryRun) await expectTopic(cluster, queueNames(name).topic);
+    const statusOf = ({ exists }: QueueResource): string => (exists ? 'exists' : isDryRun ? 'valid' : 'created');
+    await context.out.listing({
+      rows: queue.resources.toReversed(),
+      columns: [
+        { header: 'NAME', value: (row) => row.name },
+        { header: 'TYPE', value: (row) => row.type },
+        { header: 'ROLE', value: (row) => row.role },
+        { header: 'STATUS', value: statusOf, tone: (row) => (row.exists ? 'plain' : 'good') },
+        { header: 'SETTINGS', value: summaryOf },
+      ],
+      name: (row) => row.name,
+      data: (row) => ({
+        name: row.name,
+        type: row.type,
+        role: row.role,
+        status: statusOf(row),
+        settings: new Map(row.settings.map(({ key }) => [key, row.actual.get(key)])),
+      }),
+    });
+    printCaveats(context.out, queue);
+  },
+});
+
+function rounded(durationMs: number | undefined): number | undefined {
+  return durationMs === undefined ? undefined : Math.round(durationMs);
+}
+
+/** Requires a unit, because `--retention 7` would otherwise delete jobs after 7 ms. */
+function parseRetention(given: string | undefined, option: string): number | undefined {
+  if (given === undefined) return undefined;
+  if (given === 'forever') return unlimited;
+  const retentionMs = /^-?[\d.]+$/.test(given) ? 0 : Math.round(parseDuration(given, option));
+  if (retentionMs > 0) return retentionMs;
+  throw new UsageError(`${option}: "${given}" is not a positive duration with a unit`, 'for example 12h, 30d or forever');
+}
+
+function checkBackoff({ resources }: InspectedQueue): void {
+  const group = resources.find(({ type, exists }) => type === 'group' && !exists);
+  const firstMs = Number(group?.actual.get('share.release.backoff.ms'));
+  const maxMs = Number(group?.actual.get('share.release.backoff.max.ms'));
+  if (firstMs > maxMs) {
+    throw new UsageError(
+      `the backoff of ${formatDuration(firstMs)} exceeds the maximum backoff of ${formatDuration(maxMs)}`,
+      'lower --backoff, or raise --max-backoff',
+    );
+  }
+}
+
+function summaryOf({ type, role, actual }: QueueResource): string {
+  const time = (key: string): string => (Number(actual.get(key)) < 0 ? 'forever' : formatDuration(Number(actual.get(key))));
+  if (type === 'topic') {
+    const layout = `partitions ${actual.get(partitionsKey)}, replicas ${actual.get(replicationFactorKey)}`;
+    return role === 'jobs' || role === 'dead letters' ? `${layout}, retention ${time('retention.ms')}` : layout;
+  }
+  const mode = actual.get('share.release.backoff.mode') ?? 'off';
+  const upTo = mode === 'exponential' ? ` to ${time('share.release.backoff.max.ms')}` : '';
+  const backoff = mode === 'off' ? 'no backoff' : `backoff ${time('share.release.backoff.ms')}${upTo}`;
+  return `attempts ${actual.get('share.delivery.count.limit')}, lock ${time('share.record.lock.duration.ms')}, ${backoff}`;
+}
+
+function printCaveats(out: Output, { isJackdaw, resources }: InspectedQueue): void {
+  if (!isJackdaw) {
+    out.warn('left out the schedule topic and the backoff, which Apache Kafka lacks: jobs cannot be delayed, and retry at once');
+  }
+  for (const { type, name, differences } of resources) {
+    const kept = differences.map(({ key, actual, value }) => `${key} is ${actual} (default ${value})`);
+    if (kept.length > 0) out.warn(`${type} ${name} keeps its settings: ${kept.join(', ')}`);
+  }
+  const jobs = resources.find(({ role }) => role === 'jobs')?.actual;
+  const [retentionMs, retentionBytes] = [Number(jobs?.get('retention.ms')), Number(jobs?.get('retention.bytes'))];
+  const limits = [
+    ...(retentionMs < 0 ? [] : [`after ${formatDuration(retentionMs)}`]),
+    ...(retentionBytes < 0 ? [] : [`when its partition exceeds ${formatBytes(retentionBytes)}`]),
+  ];
+  if (limits.length > 0) out.note(`Retention deletes a job ${limits.join(' or ')}, even if no worker has finished it.`);
+  else out.note('Jobs are kept forever, finished or not, so the topic grows until you delete records.');
+}

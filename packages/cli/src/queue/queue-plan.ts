@@ -1,0 +1,146 @@
+/**
+ * Works out the topics and the group config of a queue from the options of `queue create`, and compares them with what exists.
+ */
+import { queueNames, redriveLogConfigs, redriveLogOf } from '@jackdaw/client';
+import { UsageError } from '../failure.ts';
+
+/** Undefined means that the user did not choose. A retention of -1 is unlimited. */
+export interface QueueOptions {
+  readonly partitions: number | undefined;
+  readonly replicationFactor: number | undefined;
+  readonly attempts: number | undefined;
+  readonly backoffMs: number | undefined;
+  readonly maxBackoffMs: number | undefined;
+  readonly lockMs: number | undefined;
+  readonly retentionMs: number | undefined;
+  readonly deadLetterRetentionMs: number | undefined;
+}
+
+export interface Setting {
+  readonly key: string;
+  readonly value: string;
+  /** True if the queue needs this value or the user chose it. False for a default, from which a resource may differ. */
+  readonly isRequired: boolean;
+}
+
+export interface PlannedResource {
+  readonly role: 'jobs' | 'delayed jobs' | 'dead letters' | 'redrive log' | 'workers';
+  readonly type: 'topic' | 'group';
+  readonly name: string;
+  /** For a topic, these include `partitionsKey` and `replicationFactorKey`, which are not configs. */
+  readonly settings: readonly Setting[];
+}
+
+export interface Difference extends Setting {
+  readonly actual: string;
+}
+
+export interface PlanContext {
+  /** False for Apache Kafka, which has neither schedule topics nor a release backoff. */
+  readonly isJackdaw: boolean;
+  readonly defaultPartitions: number;
+  readonly defaultReplicationFactor: number;
+}
+
+export const partitionsKey = 'partitions';
+export const replicationFactorKey = 'replication factor';
+export const deadLetterTopicKey = 'errors.deadletterqueue.topic.name';
+export const unlimited = -1;
+const defaultRetentionMs = 14 * 86_400_000;
+const maxTopicNameLength = 249;
+
+/** Throws unless the name is usable for all of the queue's topics, and cannot collide with those of another queue. */
+export function checkQueueName(name: string): void {
+  const maxLength = maxTopicNameLength - redriveLogOf(queueNames('').deadLetterTopic).length;
+  if (!/^[\w.-]+$/.test(name) || name === '.' || name === '..')
+    throw new UsageError(`"${name}" is not a valid queue name`, 'use letters, digits, ".", "_" and "-"');
+  if (name.length > maxLength)
+    throw new UsageError(`the queue name has ${name.length} characters, but the limit is ${maxLength}`, 'choose a shorter name');
+  const reserved = /^(dlq\.|__)|\.(schedule|redrive)$/.exec(name);
+  if (reserved !== null) {
+    throw new UsageError(
+      `"${name}" is not a valid queue name, because "${reserved[0]}" is reserved`,
+      'choose a name that does not start with "dlq." or "__", or end with ".schedule" or ".redrive"',
+    );
+  }
+}
+
+/**
+ * Returns the resources in the order in which to create them. The job topic comes last, so that no job is written or consumed
+ * before the group starts at the earliest offset and has a dead-letter topic.
+ */
+export function planQueue(name: string, options: QueueOptions, context: PlanContext): PlannedResource[] {
+  const { topic, scheduleTopic, deadLetterTopic, groupId } = queueNames(name);
+  const replicationFactor = options.replicationFactor ?? context.defaultReplicationFactor;
+  const replication = [
+    chosen(replicationFactorKey, options.replicationFactor, replicationFactor),
+    ...(replicationFactor < 3 ? [] : [preferred('min.insync.replicas', Math.floor(replicationFactor / 2) + 1)]),
+  ];
+  const partitions = chosen(partitionsKey, options.partitions, context.defaultPartitions);
+  const retention = chosen('retention.ms', options.retentionMs, defaultRetentionMs);
+  // Compaction would delete a job when a later one has the same key.
+  const common = [...replication, required('cleanup.policy', 'delete'), preferred('retention.bytes', unlimited)];
+  const deadLetters = [
+    preferred(partitionsKey, 1),
+    ...common,
+    chosen('retention.ms', options.deadLetterRetentionMs, unlimited),
+    required('errors.deadletterqueue.group.enable', true),
+  ];
+  const redriveLog = [
+    preferred(partitionsKey, 1),
+    ...replication,
+    ...Object.entries(redriveLogConfigs).map(([key, value]) => (key === 'cleanup.policy' ? required : preferred)(key, value)),
+  ];
+  const schedule = [
+    partitions,
+    ...common,
+    retention,
+    required('jackdaw.schedule.enable', true),
+    required('jackdaw.schedule.dead.letter.topic', deadLetterTopic),
+  ];
+  const resources: PlannedResource[] = [
+    { role: 'dead letters', type: 'topic', name: deadLetterTopic, settings: deadLetters },
+    { role: 'redrive log', type: 'topic', name: redriveLogOf(deadLetterTopic), settings: redriveLog },
+    { role: 'workers', type: 'group', name: groupId, settings: groupSettings(deadLetterTopic, options, context) },
+    { role: 'delayed jobs', type: 'topic', name: scheduleTopic, settings: schedule },
+    { role: 'jobs', type: 'topic', name: topic, settings: [partitions, ...common, retention] },
+  ];
+  return resources.filter(({ role }) => context.isJackdaw || role !== 'delayed jobs');
+}
+
+/** Returns the settings whose actual value differs from the planned one. */
+export function differencesOf(settings: readonly Setting[], actual: ReadonlyMap<string, string>): Difference[] {
+  return settings
+    .map((setting) => ({ ...setting, actual: actual.get(setting.key) ?? '' }))
+    .filter((setting) => setting.actual !== setting.value);
+}
+
+function groupSettings(deadLetterTopic: string, options: QueueOptions, { isJackdaw }: PlanContext): Setting[] {
+  const ifChosen = (key: string, value: number | undefined): Setting[] => (value === undefined ? [] : [required(key, value)]);
+  const isBackoffChosen = options.backoffMs !== undefined || options.maxBackoffMs !== undefined;
+  const backoff = [
+    (isBackoffChosen ? required : preferred)('share.release.backoff.mode', options.backoffMs === 0 ? 'off' : 'exponential'),
+    ...ifChosen('share.release.backoff.ms', options.backoffMs),
+    ...ifChosen('share.release.backoff.max.ms', options.maxBackoffMs),
+  ];
+  return [
+    required('share.auto.offset.reset', 'earliest'),
+    required(deadLetterTopicKey, deadLetterTopic),
+    required('errors.deadletterqueue.copy.record.enable', true),
+    ...ifChosen('share.delivery.count.limit', options.attempts),
+    ...ifChosen('share.record.lock.duration.ms', options.lockMs),
+    ...(isJackdaw ? backoff : []),
+  ];
+}
+
+function required(key: string, value: string | number | boolean): Setting {
+  return { key, value: String(value), isRequired: true };
+}
+
+function preferred(key: string, value: string | number): Setting {
+  return { key, value: String(value), isRequired: false };
+}
+
+function chosen(key: string, value: number | undefined, fallback: number): Setting {
+  return value === undefined ? preferred(key, fallback) : required(key, value);
+}
