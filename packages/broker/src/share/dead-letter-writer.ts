@@ -27,6 +27,7 @@ import { ControllerError } from '../quorum/controller-driver.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
 import type { LeaderPartition } from '../replica/topic-lookup.ts';
 import { sleep } from '../time/sleep.ts';
+import { copyOriginal, deadLetterContentOf, maxCopiedHeaders, sizeOf, type Original } from './dead-letter-content.ts';
 import { resolveDeadLetterPartition, type DeadLetterPartition } from './dead-letter-target.ts';
 import { maxDecompressedBytesPerTask, type RecordCopier } from './record-copier.ts';
 import type { ShareGroupConfig } from './share-group-config.ts';
@@ -53,8 +54,6 @@ export interface DeadLetterWriterOptions extends DeadLetterContext {
   /** Returns false once this share partition has been unloaded, for example after a leader change. */
   readonly isActive: () => boolean;
 }
-
-type Content = Pick<RecordToWrite, 'key' | 'value'>;
 
 type WriteResult = { readonly kind: 'written'; readonly count: number } | { readonly kind: 'retry'; readonly reason: string };
 
@@ -106,12 +105,14 @@ export class DeadLetterWriter {
    * cover many of them.
    */
   async write(ranges: readonly DeadLetters[], onWritten: (part: readonly DeadLetters[]) => Promise<void>): Promise<void> {
-    const { key, timers, config, isActive, onBlocked } = this.#options;
+    const { key, leaderPartition, timers, config, isActive, onBlocked } = this.#options;
     let remaining = ranges;
     let backoffMs = initialBackoffMs;
     while (remaining.length > 0 && isActive()) {
       const { deadLetterTopic } = config();
       if (deadLetterTopic === null) break;
+      // The records are already in the dead-letter topic. The group would consume and reject copies of them forever.
+      if (deadLetterTopic === leaderPartition.replica.topicName) break;
       const outcome = await this.#writeSome(deadLetterTopic, remaining).catch((error: unknown) => retry(String(error)));
       if (outcome.kind === 'written') {
         const { head, tail } = splitAfter(remaining, outcome.count);
@@ -198,7 +199,7 @@ export class DeadLetterWriter {
     }
   }
 
-  /** Builds as many dead-letter records as fit in one batch. A record that is too large is written without its key and value. */
+  /** Builds as many dead-letter records as fit in one batch. */
   async #compose(ranges: readonly DeadLetters[], maxBytes: number): Promise<RecordToWrite[]> {
     const { records: originals, endOffset } = await this.#originals(ranges, maxBytes);
     const timestamp = this.#options.clock.wallMs();
@@ -206,13 +207,14 @@ export class DeadLetterWriter {
     let sizeBytes = batchHeaderBytes;
     for (const { offset, deadLetters } of eachOffset(ranges)) {
       if (offset >= endOffset) break;
-      const { key = null, value = null } = originals.get(offset) ?? {};
-      const headers = this.#headersOf(offset, deadLetters);
-      const record = { key, value, timestamp, headers };
-      const isTooLarge = sizeBytes + sizeOf(record) > maxBytes;
-      if (isTooLarge && records.length > 0) break;
-      records.push(isTooLarge ? { key: null, value: null, timestamp, headers } : record);
-      sizeBytes += sizeOf(record);
+      const content = deadLetterContentOf(
+        originals.get(offset),
+        this.#headersOf(offset, deadLetters),
+        maxBytes - batchHeaderBytes,
+      );
+      sizeBytes += sizeOf(content);
+      if (sizeBytes > maxBytes && records.length > 0) break;
+      records.push({ ...content, timestamp });
     }
     return records;
   }
@@ -227,20 +229,24 @@ export class DeadLetterWriter {
       'delivery.count': deliveryCount,
       message: isRejected ? 'Offset rejected by client.' : 'Offset delivery count exceeded the threshold.',
     };
-    return Object.entries(texts).map(([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(value)) }));
+    return [
+      ...Object.entries(texts).map(([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(String(value)) })),
+      // A redrive must not read the offset from a re-created topic of the same name.
+      { key: '__dlq.jackdaw.topic.id', value: Buffer.from(key.topicId) },
+    ];
   }
 
-  /** Copies the keys and values that fit in one batch, with a single log read. Deleted and oversized records are omitted. */
+  /** Copies the records that fit in one batch, with a single log read. Deleted and oversized records are omitted. */
   async #originals(
     ranges: readonly DeadLetters[],
     maxBytes: number,
-  ): Promise<{ records: ReadonlyMap<Offset, Content>; endOffset: Offset }> {
+  ): Promise<{ records: ReadonlyMap<Offset, Original>; endOffset: Offset }> {
     const { firstOffset, lastOffset: lastOfFirstRange } = ranges[0] as DeadLetters;
     const { lastOffset } = ranges.at(-1) as DeadLetters;
     const { leaderPartition, config, copier, topicConfigs } = this.#options;
     const { replica, leader } = leaderPartition;
     const { bounds, reader } = replica;
-    const records = new Map<Offset, Content>();
+    const records = new Map<Offset, Original>();
     const endOffset = lastOffset + 1;
     if (!config().copiesDeadLetters) return { records, endOffset };
     if (firstOffset < bounds.logStartOffset) return { records, endOffset: Math.min(endOffset, bounds.logStartOffset) };
@@ -255,19 +261,21 @@ export class DeadLetterWriter {
     }
     const maxDecompressedBytes = topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;
     let copiedBytes = 0;
+    let copiedHeaders = 0;
     let decompressedBytes = 0;
-    // Returns the offset of the first record that has to wait for the next batch, or null. Headers are not copied.
+    // Returns the offset of the first record that has to wait for the next batch, or null.
     const copyFrom = (uncompressed: Uint8Array, baseOffset: Offset): Offset | null => {
       decompressedBytes += uncompressed.length;
       for (const cursor = new RecordCursor(uncompressed); !cursor.isAtEnd();) {
         cursor.advance();
         const offset = baseOffset + cursor.offsetDelta;
         if (offset > lastOffset) break;
-        const sizeBytes = sizeOf({ key: cursor.key(), value: cursor.value() });
-        if (sizeBytes > maxBytes || !includes(ranges, offset)) continue;
-        if (copiedBytes + sizeBytes > maxBytes) return offset;
-        copiedBytes += sizeBytes;
-        records.set(offset, { key: copyOf(cursor.key()), value: copyOf(cursor.value()) });
+        const original = includes(ranges, offset) ? copyOriginal(cursor, maxBytes) : null;
+        if (original === null) continue;
+        copiedBytes += sizeOf(original);
+        copiedHeaders += original.headers === null ? 0 : cursor.headersCount;
+        if (records.size > 0 && (copiedBytes > maxBytes || copiedHeaders > maxCopiedHeaders)) return offset;
+        records.set(offset, original);
       }
       return null;
     };
@@ -322,17 +330,6 @@ function includes(ranges: readonly DeadLetters[], offset: Offset): boolean {
     else high = middle;
   }
   return (ranges[low]?.firstOffset ?? Infinity) <= offset;
-}
-
-function copyOf(bytes: Uint8Array | null): Uint8Array | null {
-  return bytes === null ? null : new Uint8Array(bytes);
-}
-
-/** Returns an upper bound for a record's encoded size. */
-function sizeOf({ key, value, headers = [] }: Omit<RecordToWrite, 'timestamp'>): number {
-  const fixedBytes = 40;
-  const ofHeaders = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0) + 10, 0);
-  return fixedBytes + (key?.length ?? 0) + (value?.length ?? 0) + ofHeaders;
 }
 
 function retry(reason: string): WriteResult {

@@ -8,6 +8,6 @@ export interface ShareGroupConfig extends Omit<ShareSettings, 'hasDeadLetters'> 
   readonly isolationLevel: string;
   /** The topic for records that will not be delivered again, or null if there is none. */
   readonly deadLetterTopic: string | null;
-  /** True if dead-letter records include the original key and value. */
+  /** True if dead-letter records include the original key, value and headers. */
   readonly copiesDeadLetters: boolean;
 }

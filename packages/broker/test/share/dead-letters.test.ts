@@ -38,12 +38,76 @@ describe('dead-letter records', () => {
         group: 'workers',
         'delivery.count': '1',
         message: 'Offset rejected by client.',
+        '__dlq.jackdaw.topic.id': broker.image.topicByName('jobs')?.id,
+        '__dlq.jackdaw.complete': 'true',
       })),
     );
     assert.deepEqual(
       broker.deadLetters.letters.map(({ value }) => value?.length),
       [10, 10],
     );
+  });
+
+  it('keep the original headers, except for those that could pass as the broker’s', async () => {
+    const { broker, member } = await opened();
+    broker.produce(
+      1,
+      ['trace', '__dlq.errors.stacktrace'].map((key) => ({ key, value: Buffer.from('x') })),
+    );
+    await member.take();
+    await member.acknowledge([{ firstOffset: 10, lastOffset: 10, acknowledgeTypes: reject }]);
+    while (broker.deadLetters.letters.length === 0) await settled();
+    const { trace, stacktrace } = broker.deadLetters.letters[0]?.headers ?? {};
+    assert.deepEqual([trace, stacktrace], ['x', undefined]);
+  });
+
+  it('keep the value but are not marked complete if the headers are too many or too large', async () => {
+    const many = Array.from({ length: 10_001 }, () => ({ key: 'h', value: null }));
+    // The length of this key in characters fits the limit, but its length in bytes does not.
+    const large = [{ key: '€'.repeat(600), value: null }];
+    for (const [headers, maxMessageBytes] of [
+      [many, 1 << 20],
+      [large, 2_000],
+    ] as const) {
+      const { broker, member } = await opened();
+      broker.deadLetters.maxMessageBytes = maxMessageBytes;
+      broker.produce(1, headers);
+      await member.take();
+      await member.acknowledge([{ firstOffset: 10, lastOffset: 10, acknowledgeTypes: reject }]);
+      while (broker.deadLetters.letters.length === 0) await settled();
+      const [{ value, headers: written } = assert.fail()] = broker.deadLetters.letters;
+      assert.deepEqual(
+        [value?.length, written[headers[0]?.key ?? ''], written['__dlq.jackdaw.complete']],
+        [10, undefined, undefined],
+      );
+    }
+  });
+
+  it('are split into batches of at most 10,000 copied headers', async () => {
+    const { broker, member } = await opened();
+    broker.produce(
+      4,
+      Array.from({ length: 4_000 }, () => ({ key: 'h', value: null })),
+    );
+    await member.take();
+    await member.acknowledge([{ firstOffset: 10, lastOffset: 13, acknowledgeTypes: reject }]);
+    while (broker.deadLetters.letters.length < 4) await settled();
+    assert.deepEqual(broker.deadLetters.requests, ['100:0', '100:2']);
+  });
+
+  it('are not written to the topic that they came from', async () => {
+    const { broker, member } = await opened({ topic: 'jobs' });
+    broker.deadLetters.settings.set('errors.deadletterqueue.topic.name.prefix', '');
+    broker.image.replay({
+      type: 'config',
+      resourceType: 2,
+      resourceName: 'jobs',
+      name: 'errors.deadletterqueue.group.enable',
+      value: 'true',
+    });
+    await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: reject }]);
+    while ([...broker.persister.pendingDeadLetters()].length > 0) await settled();
+    assert.deepEqual(broker.deadLetters.requests, []);
   });
 
   it('for scattered offsets share one produce request and one state write', async () => {
@@ -62,7 +126,7 @@ describe('dead-letter records', () => {
 
   it('for scattered offsets are written once each when a batch ends inside a range', async () => {
     const { broker, member } = await opened();
-    broker.deadLetters.maxMessageBytes = 800;
+    broker.deadLetters.maxMessageBytes = 950;
     await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: [3, 1, 3, 3, 3, 3, 1, 3, 1, 3] }]);
     await settled();
     assert.deepEqual(

@@ -4,6 +4,7 @@ import type { PartitionLog, ReadOptions } from '@jackdaw/log';
 import {
   apis,
   encodeBatch,
+  type RecordToWrite,
   type ShareFetchRequest,
   type ShareFetchResponseDraft,
   type ShareAcknowledgeResponseDraft,
@@ -146,9 +147,9 @@ export class ShareBroker {
     this.#replica.changeRole(leaderEpoch === null ? { kind: 'none' } : { kind: 'leader', leader });
   }
 
-  produce(count: number): void {
+  produce(count: number, headers: RecordToWrite['headers'] = []): void {
     const baseOffset = this.#log.logEndOffset;
-    const records = Array.from({ length: count }, () => ({ key: null, value: new Uint8Array(10) }));
+    const records = Array.from({ length: count }, () => ({ key: null, value: new Uint8Array(10), headers }));
     const endOffset = baseOffset + count;
     this.#batches.push({ baseOffset, endOffset, bytes: encodeBatch({ records, baseOffset }) });
     this.#log.logEndOffset = endOffset;

@@ -1,0 +1,56 @@
+/**
+ * Copies the original record into a share group's dead-letter record, and keeps that record within the size and header limits.
+ */
+import { readHeaders, type RecordCursor, type RecordHeader, type RecordToWrite } from '@jackdaw/protocol';
+
+/** What was copied of an original record. */
+export interface Original extends Pick<RecordToWrite, 'key' | 'value'> {
+  /** Null if the headers are too many or too large to copy. */
+  readonly headers: readonly RecordHeader[] | null;
+}
+
+export type DeadLetterContent = Pick<RecordToWrite, 'key' | 'value'> & { readonly headers: readonly RecordHeader[] };
+
+/** The limit for one record, and for all records of a batch. Every header is decoded into objects on the event loop. */
+export const maxCopiedHeaders = 10_000;
+
+/** Tells a redrive that it need not read the original. */
+const completeHeader: RecordHeader = { key: '__dlq.jackdaw.complete', value: Buffer.from('true') };
+
+/** Copies the cursor's record without keeping its batch in memory. Returns null if its key and value exceed `maxBytes`. */
+export function copyOriginal(cursor: RecordCursor, maxBytes: number): Original | null {
+  const payloadBytes = sizeOf({ key: cursor.key(), value: cursor.value(), headers: null });
+  if (payloadBytes > maxBytes) return null;
+  const payload = { key: copyOf(cursor.key()), value: copyOf(cursor.value()) };
+  const headerBytes = cursor.recordEnd - cursor.headersPosition;
+  if (cursor.headersCount > maxCopiedHeaders || payloadBytes + headerBytes > maxBytes) return { ...payload, headers: null };
+  // Consumers of a dead-letter topic trust the `__dlq.` headers, so only the broker's own may arrive.
+  const headers = readHeaders(cursor)
+    .filter(({ key }) => !key.startsWith('__dlq.'))
+    .map(({ key, value }) => ({ key, value: copyOf(value) }));
+  return { ...payload, headers };
+}
+
+/** Returns as much as fits in `maxBytes`: the whole original, its key and value, or only the broker's headers. */
+export function deadLetterContentOf(
+  original: Original | undefined,
+  brokerHeaders: readonly RecordHeader[],
+  maxBytes: number,
+): DeadLetterContent {
+  const bare = { key: null, value: null, headers: brokerHeaders };
+  if (original === undefined) return bare;
+  const { key, value, headers } = original;
+  const whole = headers === null ? [] : [{ key, value, headers: [...headers, ...brokerHeaders, completeHeader] }];
+  return [...whole, { key, value, headers: brokerHeaders }].find((content) => sizeOf(content) <= maxBytes) ?? bare;
+}
+
+/** Returns an upper bound for a record's encoded size. */
+export function sizeOf({ key, value, headers }: Original): number {
+  const fixedBytes = 40;
+  const headerBytes = (headers ?? []).reduce((sum, one) => sum + Buffer.byteLength(one.key) + (one.value?.length ?? 0) + 10, 0);
+  return fixedBytes + (key?.length ?? 0) + (value?.length ?? 0) + headerBytes;
+}
+
+function copyOf(bytes: Uint8Array | null): Uint8Array | null {
+  return bytes === null ? null : new Uint8Array(bytes);
+}
