@@ -9,6 +9,8 @@ export const slowTests = [
   'dist/test/console/actions',
   'dist/test/console/real-brokers',
   'dist/test/console/operator',
+  'dist/test/console/dead-letters',
+  'dist/test/queue/status',
   'dist/test/console/records',
   'dist/test/console/event-source',
   'dist/test/docs/commands',

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { alterConfigs, apis, commitOffsets, mirroredPartitions, TransactionalProducer } from '@jackdaw/client';
+import { alterConfigs, alterShareOffsets, apis, commitOffsets, mirroredPartitions, TransactionalProducer } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { root } from './manual.ts';
 
@@ -29,6 +29,7 @@ before(async () => {
   await commitOffsets(await cluster.client(), 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });
   await copyTopics();
   await fetchAsShareMember();
+  await alterShareOffsets(await cluster.client(), 'idle', [{ topic: 'orders', partition: 0, offset: 0 }]);
   // Send a request, so that the API port exposes its request metrics.
   await (await fetch(`http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects`)).text();
   const waiting = waitForRecords();

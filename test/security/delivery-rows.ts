@@ -1,6 +1,14 @@
 /** Rows of the privilege table about records that the broker writes for a client: schedules, retries and dead letters. */
 import assert from 'node:assert/strict';
-import { alterScheduledRecords, deleteTopics, listScheduledRecords, ShareConsumer } from '@jackdaw/client';
+import {
+  alterScheduledRecords,
+  apis,
+  deleteTopics,
+  describeShareBacklog,
+  listScheduledRecords,
+  ShareConsumer,
+} from '@jackdaw/client';
+import { errorName } from '@jackdaw/protocol';
 import { allow, type Configs, type Rows, type Tenants, type User } from './tenants.ts';
 
 const takesDeadLetters = { 'errors.deadletterqueue.group.enable': 'true' };
@@ -135,5 +143,43 @@ export const deliveryRows: Rows = {
       ['red.workers'],
     );
     assert.deepEqual(await cluster.values('dlq.blue.closed'), []);
+  },
+
+  'Count the jobs of a share group': async (tenants) => {
+    const { red, blue } = tenants;
+    await create(tenants, blue, { 'blue.counted': {} });
+    const countAs = async ({ kafka }: User, groupId: string) => {
+      const topics = [{ name: 'blue.counted', partitions: [0] }];
+      const body = await kafka.callNode(await blue.kafka.leaderOf('blue.counted', 0), apis.describeShareBacklog, {
+        groupId,
+        topics,
+      });
+      return errorName(body.topics[0]?.partitions[0]?.errorCode ?? body.errorCode);
+    };
+    assert.equal(await countAs(red, 'blue.counters'), 'GROUP_AUTHORIZATION_FAILED');
+    assert.equal(await countAs(red, 'red.counters'), 'TOPIC_AUTHORIZATION_FAILED');
+    const [denied] = await describeShareBacklog(blue.kafka, 'red.counters', [{ topic: 'blue.counted', partition: 0 }]);
+    assert.equal(denied?.lag, null);
+    assert.equal(await countAs(blue, 'blue.counters'), 'NONE');
+  },
+
+  'Redrive dead letters': async (tenants) => {
+    const { red, blue, cluster, grant } = tenants;
+    await create(tenants, blue, { 'blue.redriven': {} });
+    await create(tenants, red, { 'dlq.red.forged': takesDeadLetters });
+    const source = { topic: 'blue.redriven', partition: '0', offset: '0', group: 'red.workers' };
+    const headers = Object.fromEntries(Object.entries(source).map(([name, value]) => [`__dlq.errors.${name}`, value]));
+    await red.produce('dlq.red.forged', 'job', { ...headers, '__dlq.jackdaw.complete': 'true' });
+    const path = '/topics/dlq.red.forged/redrive';
+    const sentBy = async (user: User): Promise<number> => (await user.console.send<{ sent: number }>('POST', path, {})).sent;
+    assert.equal(await blue.console.errorOf('POST', path, {}), '404 UNKNOWN_TOPIC_OR_PARTITION');
+    await grant(allow('red', 'READ', 'TOPIC:blue.redriven'));
+    assert.equal(await sentBy(red), 0);
+    // Blue may write to the target, but cannot record the redrive.
+    await grant(allow('blue', 'READ', 'TOPIC:dlq.red.forged*'));
+    assert.equal(await blue.console.errorOf('POST', path, {}), '403 TOPIC_AUTHORIZATION_FAILED');
+    assert.deepEqual(await cluster.values('blue.redriven'), []);
+    await grant(allow('red', 'WRITE', 'TOPIC:blue.redriven'));
+    assert.equal(await sentBy(red), 1);
   },
 };

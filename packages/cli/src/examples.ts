@@ -46,6 +46,16 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
       ['queue create reports --attempts 3 --backoff 10s --retention 30d', 'try a job three times, and keep jobs for 30 days'],
     ],
   ],
+  ['queue status', [['queue status images -o json', '']]],
+  ['queue dead-letters', [['queue dead-letters images', '']]],
+  [
+    'queue redrive',
+    [
+      ['queue redrive images --dry-run', 'show what would be sent, and which groups would see it'],
+      ['queue redrive images 0:15 0:17', 'send two dead letters back'],
+      ['queue redrive dlq.payments', 'send back all dead letters of a retry or schedule topic'],
+    ],
+  ],
   [
     'schedule list',
     [

@@ -4,6 +4,7 @@
 import { ErrorCode } from '@jackdaw/protocol';
 import {
   describeGroup,
+  describeShareBacklog,
   describeShareGroup,
   fetchOffsets,
   fetchShareOffsets,
@@ -83,9 +84,13 @@ export async function viewGroup(cluster: Cluster, groupId: string): Promise<Grou
 /** Builds the view of a share group. Rows name no member, because many members can consume the same partition. */
 async function viewShareGroup(cluster: Cluster, group: ShareGroupDescription): Promise<GroupView> {
   const offsets = await fetchShareOffsets(cluster, group.groupId);
-  const { logs } = await logsOf(cluster, offsets);
+  const [{ logs }, backlog] = await Promise.all([
+    logsOf(cluster, offsets),
+    describeShareBacklog(cluster, group.groupId, offsets),
+  ]);
   const noMember = { consumerId: null, host: null, clientId: null };
-  const rows = offsets.map(({ topic, partition, startOffset: currentOffset, leaderEpoch, lag }) => {
+  const rows = offsets.map(({ topic, partition, startOffset: currentOffset, leaderEpoch }, i) => {
+    const lag = backlog[i]?.lag ?? null;
     const logEndOffset = logs.get(partitionKey(topic, partition))?.end ?? null;
     return { group: group.groupId, topic, partition, currentOffset, leaderEpoch, logEndOffset, lag, ...noMember };
   });

@@ -414,6 +414,23 @@ export const groups: readonly CommandGroup[] = [
         describe: "Create a queue's topics and configure its share group",
         load: () => import('./commands/queue/create.ts'),
       },
+      {
+        usage: 'status [name]',
+        aliases: ['list', 'ls'],
+        describe: 'Count waiting, in-flight, delayed and dead jobs',
+        load: () => import('./commands/queue/status.ts'),
+      },
+      {
+        usage: 'dead-letters <name>',
+        describe: 'List the dead letters that have not been redriven',
+        load: () => import('./commands/queue/dead-letters.ts'),
+      },
+      {
+        usage: 'redrive <name> [records..]',
+        describe: 'Send dead letters back to their topic',
+        load: () => import('./commands/queue/redrive.ts'),
+        hasGracefulShutdown: true,
+      },
     ],
   },
   {

@@ -201,3 +201,16 @@ export { ShareConsumer, type AcknowledgementFailure } from './share-consumer.ts'
 export type { SharedRecord } from './share-session.ts';
 export { findTopic } from './admin/find-topic.ts';
 export { redriveLogConfigs, redriveLogOf } from './redrive/redrive-log-topic.ts';
+export { DeadLetterTopic, type DeadLetterRange } from './redrive/dead-letter-topic.ts';
+export { listDeadLetters, type ListedDeadLetter } from './redrive/list-dead-letters.ts';
+export {
+  discardDeadLetters,
+  otherGroupsOf,
+  redrive,
+  type RedriveOptions,
+  type RedriveReport,
+  type RedriveTarget,
+  type SendRecord,
+} from './redrive/redrive.ts';
+export { describeShareBacklog, type ShareBacklog } from './admin/share-backlog.ts';
+export { countScheduledRecords } from './admin/count-scheduled-records.ts';

@@ -5,9 +5,8 @@
  * response that is not 2xx is an `ApiProblem`. Offsets, sizes and times (ms since 1970) are numbers. Long lists are paged by the
  * server: `offset`, `limit` (at most 500), `search`, `sort`, `descending`.
  *   GET    /session                  Session. POST: Login → Session. DELETE: the end of the login
- *   GET    /overview                 Overview
+ *   GET    /overview, /timeline      Overview, and { events: TimelineEvent[] }, newest first
  *   GET    /events                   an event stream of ConsoleEvent, named by `type`; `?topics=a,b` adds their partitions
- *   GET    /timeline                 { events: TimelineEvent[] }, newest first
  *   GET    /history                  History: the last 15 minutes, for graphs; `?topic=NAME` for one topic
  *   GET    /partitions               PartitionMap; `?search=&offset=&limit=` page by topic, at most 10,000
  *   GET    /brokers                  { brokers: BrokerRow[] }
@@ -19,6 +18,7 @@
  *   GET    /topics/:name/tail        an event stream: `message` Message, `progress` TailProgress; see MessageQuery
  *   GET    /topics/:name/download    MessageQuery; newline-delimited JSON, as `jackdaw consume -o json` prints it
  *   GET    /topics/:name/waiting     { records: WaitingRecord[] }: the soonest 100. POST: { action, partition, offset }
+ *   GET    /topics/:name/dead-letters   DeadLetterList. POST /topics/:name/redrive: RedriveRequest → RedriveResult; `?dryRun=1`
  *   GET    /groups                   Page<GroupRow>
  *   GET    /groups/:id               GroupDetail. DELETE: { name }
  *   POST   /groups/:id/offsets       OffsetReset → { changes: OffsetChange[] }; `?dryRun=1` is the preview
@@ -236,6 +236,56 @@ export interface TopicDetail extends TopicRow {
   readonly groups: readonly { readonly id: string; readonly lag: number; readonly uncommitted: number }[];
   /** True for a schedule topic, which holds records until they are due. */
   readonly isSchedule: boolean;
+  /** True if the topic accepts dead letters. */
+  readonly isDeadLetterTopic: boolean;
+}
+
+export interface DeadLetterList {
+  /** The number of dead letters that have been neither redriven nor discarded. */
+  readonly count: number;
+  /** The first 100 of them. */
+  readonly records: readonly {
+    readonly partition: number;
+    readonly offset: number;
+    readonly timestamp: number;
+    /** The position of the original record. Null if this record lacks a dead letter's headers. */
+    readonly source: { readonly topic: string; readonly partition: number; readonly offset: number } | null;
+    readonly groupId: string | null;
+    readonly deliveryCount: number | null;
+    readonly reason: string;
+    /** The start of the value, as text. */
+    readonly preview: string | null;
+  }[];
+}
+
+export interface RedriveRequest {
+  /** Half-open offset ranges of the dead-letter topic. The default is all. A request covers at most 10,000 dead letters. */
+  readonly ranges?: readonly { readonly partition: number; readonly from: number; readonly to: number }[];
+  /** If set, a dead letter that would go to another topic fails. */
+  readonly topics?: readonly string[];
+}
+
+export interface RedriveResult {
+  /** The number of records that were sent, or would be in a dry run. */
+  readonly sent: number;
+  /** How many of those lack their headers, because they are older dead letters whose original is gone. */
+  readonly withoutHeaders: number;
+  /** The number of dead letters that have no payload, and whose original is gone. */
+  readonly gone: number;
+  readonly failed: number;
+  /** `otherGroups` receive the records too, although they may have processed them before. */
+  readonly targets: readonly { readonly topic: string; readonly count: number; readonly otherGroups: readonly string[] }[];
+  /** The first 100 dead letters that are gone or have failed. */
+  readonly problems: readonly {
+    readonly partition: number;
+    readonly offset: number;
+    readonly kind: 'gone' | 'failed';
+    readonly reason: string;
+  }[];
+  /** The dead letters that the request covered. Sending them back confirms a dry run, and leaves out newer dead letters. */
+  readonly ranges: NonNullable<RedriveRequest['ranges']>;
+  /** True if the request selected more dead letters than it covered. */
+  readonly hasMore: boolean;
 }
 
 export interface WaitingRecord {
@@ -348,7 +398,9 @@ export interface GroupRow {
   readonly isShare: boolean;
 }
 
-export interface GroupDetail extends GroupRow {
+export interface GroupDetail extends Omit<GroupRow, 'lag'> {
+  /** Null if the lag of a partition is unknown. */
+  readonly lag: number | null;
   /** The group protocol. With `consumer`, the coordinator assigns partitions (KIP-848); with `classic`, a member does. */
   readonly type: 'classic' | 'consumer' | 'share';
   /** The name of the partition assignor. */
@@ -377,7 +429,8 @@ export interface GroupDetail extends GroupRow {
     readonly committed: number | null;
     readonly start: number;
     readonly end: number;
-    readonly lag: number;
+    /** Null if a share partition's lag is unknown, for example because it has no leader. */
+    readonly lag: number | null;
     readonly memberId: string | null;
   }[];
   /** Null unless this is a share group. */

@@ -72,6 +72,7 @@ export interface TopicSettings {
   readonly isCompacting: boolean;
   /** True for a schedule topic, which holds records until they are due. */
   readonly isSchedule: boolean;
+  readonly isDeadLetterTopic: boolean;
 }
 
 export interface ConsoleSettings {

@@ -26,6 +26,8 @@ export type {
   Bytes,
   ConfigEntry,
   ConfigPatch,
+  DeadLetterList,
+  RedriveResult,
   ConsoleEvent,
   GroupDetail,
   GroupRow,

@@ -264,6 +264,7 @@ export class MockCluster {
       ...this.topicRow(topic),
       id: 'u4SXuZ8pQyWmGtL2v0p7qQ',
       isSchedule: topic.name === 'orders',
+      isDeadLetterTopic: false,
       rights: ['read', 'write', 'create', 'delete', 'alter', 'describe-configs', 'alter-configs'],
       partitionList: topic.partitions.map(([partition, leader, replicas, isr]) => ({
         partition,

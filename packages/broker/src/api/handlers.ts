@@ -67,6 +67,7 @@ import { unregisterControllerHandler } from './94-unregister-controller.ts';
 import { alterPartitionReassignmentsHandler, listPartitionReassignmentsHandler } from './reassignments.ts';
 import { importUsersHandler } from './import-users.ts';
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from './scheduled-records.ts';
+import { describeShareBacklogHandler } from './share-backlog.ts';
 import { saslHandshakeHandler, saslAuthenticateHandler } from './sasl.ts';
 import type { ApiHandler } from './handler.ts';
 import { alterShareGroupOffsetsHandler, deleteShareGroupOffsetsHandler } from './share-group-offsets.ts';
@@ -155,6 +156,7 @@ export const handlers: readonly ApiHandler[] = [
   unregisterControllerHandler,
   listScheduledRecordsHandler,
   alterScheduledRecordsHandler,
+  describeShareBacklogHandler,
   importUsersHandler,
 ];
 

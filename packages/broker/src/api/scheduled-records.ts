@@ -137,7 +137,7 @@ async function list(
     const records = await waiting.list(limit, deadlineMs);
     if (isError(records)) return failedList(partitionIndex, errorOf(records));
     const listed = records.map(({ id: deliverId, ...record }) => ({ ...record, deliverId }));
-    return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed };
+    return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed, pendingCount: waiting.count };
   } catch (error) {
     // The read fails if this broker lost leadership in the meantime.
     if (replica.leader !== leader) return failedList(partitionIndex, errorOf(ErrorCode.NOT_LEADER_OR_FOLLOWER));

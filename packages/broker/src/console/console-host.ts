@@ -7,6 +7,7 @@ import { softwareVersion } from '@jackdaw/client';
 import type { ConsoleHost, ConsoleSettings, MayDo } from '@jackdaw/console';
 import type { LargeBatches } from '@jackdaw/http';
 import { brokerConfigKeys, brokerKeyNamed, brokerOfLink, effectiveTopicConfigText, topicConfigKeys } from '@jackdaw/metadata';
+import { isDeadLetterTopic } from '../share/dead-letter-target.ts';
 import { isLoopbackHost } from '../config/endpoints.ts';
 import type { ListenerConfig } from '../config/network-config.ts';
 import type { MetadataState } from '../quorum/metadata-state.ts';
@@ -68,7 +69,13 @@ export function consoleHostOf({ services, core, platform, ...parts }: ConsoleHos
       const { minInsyncReplicas, retentionMs, retentionBytes, isCompacting, isDeleting } = topicConfigs.of(name);
       const unlimited = { retentionMs: -1, retentionBytes: -1 };
       const isSchedule = topicConfigs.scheduledOf(name) !== null;
-      return { minInsyncReplicas, isCompacting, isSchedule, ...(isDeleting ? { retentionMs, retentionBytes } : unlimited) };
+      return {
+        minInsyncReplicas,
+        isCompacting,
+        isSchedule,
+        isDeadLetterTopic: isDeadLetterTopic(name, services.image()),
+        ...(isDeleting ? { retentionMs, retentionBytes } : unlimited),
+      };
     },
     defaultOf: (type, key) =>
       type === 'topic' ? effectiveTopicConfigText(key, new Map(), view) : (brokerConfigKeys.get(key)?.defaultValue ?? null),

@@ -4,6 +4,7 @@
  */
 import type { Slices } from '@jackdaw/base';
 import type { ShareGroupStats, SharePartitionStats } from '@jackdaw/console';
+import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { recordState } from '@jackdaw/share';
 import type { ConsoleBroker } from './console-broker.ts';
 
@@ -13,14 +14,17 @@ const maxRanges = 500;
 interface TopicProgress {
   readonly partitions: number[];
   readonly offsets: number[];
+  /** True unless the group starts at the latest offset, so that partitions that it has not fetched from count as unread. */
+  readonly isWhole: boolean;
 }
 
 /** Returns the progress by group and topic. A position is the start offset plus the number of finished records after it. */
 export async function shareProgress(
-  { shareStates, image }: Pick<ConsoleBroker, 'shareStates' | 'image'>,
+  { shareStates, image, features }: Pick<ConsoleBroker, 'shareStates' | 'image' | 'features'>,
   slices: Slices,
 ): Promise<Map<string, Map<string, TopicProgress>>> {
   const groups = new Map<string, Map<string, TopicProgress>>();
+  const canReportWhole = jackdawLevel(image()) >= jackdawLevels.guarded;
   for (const shard of shareStates.shards()) {
     for (const { groupId, topicId, partition, startOffset, deliveryCompleteCount } of shard.positions()) {
       if (slices.isOver) await new Promise<void>(slices.next);
@@ -28,8 +32,13 @@ export async function shareProgress(
       if (topic === undefined) continue;
       const topics = groups.get(groupId) ?? new Map<string, TopicProgress>();
       groups.set(groupId, topics);
-      const progress = topics.get(topic.name) ?? { partitions: [], offsets: [] };
+      const progress = topics.get(topic.name) ?? {
+        partitions: [],
+        offsets: [],
+        isWhole: canReportWhole && features.shares.partitions.configOf(groupId).autoOffsetReset.toLowerCase() !== 'latest',
+      };
       topics.set(topic.name, progress);
+      if (startOffset < 0) continue;
       progress.partitions.push(partition);
       progress.offsets.push(startOffset + deliveryCompleteCount);
     }
@@ -49,7 +58,7 @@ export class ShareProgressReporter {
       const text = fingerprintOf(topics);
       seen.set(id, text);
       if (text === this.#reported.get(id)) continue;
-      changed.push({ id, topics: Array.from(topics, ([topic, progress]) => ({ topic, ...progress, isWhole: false })) });
+      changed.push({ id, topics: Array.from(topics, ([topic, progress]) => ({ topic, ...progress })) });
     }
     for (const id of this.#reported.keys()) if (!seen.has(id)) changed.push({ id, topics: [] });
     this.#reported = seen;
@@ -59,9 +68,9 @@ export class ShareProgressReporter {
 
 /** Returns a fingerprint that changes when the group makes progress. */
 function fingerprintOf(topics: ReadonlyMap<string, TopicProgress>): string {
-  return Array.from(topics, ([topic, { partitions, offsets }]) => {
+  return Array.from(topics, ([topic, { partitions, offsets, isWhole }]) => {
     const sum = offsets.reduce((all, offset, i) => all + (offset + 1) * ((partitions[i] ?? 0) + 1), 0);
-    return `${topic} ${partitions.length} ${sum}`;
+    return `${topic} ${partitions.length} ${sum} ${isWhole}`;
   }).join();
 }
 

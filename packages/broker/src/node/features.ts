@@ -61,6 +61,7 @@ function createShares(dependencies: FeatureDependencies, copier: RecordCopier): 
     maxSessions: () => maxShareSessions(config.view),
     budget: shareStateBudgetOf(environment),
     pendingDeadLetters: () => coordinators.shareStates.pendingDeadLetters(),
+    positions: () => coordinators.shareStates.positions(),
     deadLetters: {
       view: config.view,
       copier,

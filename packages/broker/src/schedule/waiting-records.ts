@@ -47,6 +47,11 @@ export class WaitingRecords {
     this.#records = new PendingRecords(options);
   }
 
+  /** The number of pending records. It is complete once `list` has succeeded. */
+  get count(): number {
+    return this.#options.state().waiting;
+  }
+
   /** Returns up to `limit` pending records, earliest due time first. */
   async list(limit: number, deadlineMs: number): Promise<readonly ListedRecord[] | ErrorCode> {
     const error = await this.untilKnown(deadlineMs);

@@ -58,6 +58,11 @@ export class ShareStateService implements Coordinator {
     return this.#runtime.loadedShards();
   }
 
+  /** Yields the position of every share partition in this broker's shards. */
+  *positions(): ReturnType<ShareStateShard['positions']> {
+    for (const shard of this.#runtime.loadedShards()) yield* shard.positions();
+  }
+
   /** Yields the share partitions in this broker's shards that have records waiting to be dead-lettered. */
   *pendingDeadLetters(): Generator<ShareStateKey, void> {
     for (const shard of this.#runtime.loadedShards()) yield* shard.pendingDeadLetters();

@@ -1,6 +1,6 @@
 /**
- * Metric families for share groups: sessions, acknowledgements and in-flight records. Each share partition's series is reported
- * by its leader.
+ * Metric families for share groups: sessions, acknowledgements, in-flight records and lag. A share partition's lag is reported by
+ * its share coordinator, because the leader unloads it when the group has no members. Its other series come from the leader.
  */
 import { groupLabel } from '../metrics/group-label.ts';
 import { gauge, meter, type Family, type FeatureMetrics, type Labels } from '../metrics/family.ts';
@@ -21,6 +21,14 @@ export interface SharePartitionStats {
   readonly deadLetters: { readonly written: number; readonly waiting: number };
 }
 
+/** The progress of a share partition whose state this broker stores. */
+export interface ShareLagStats extends Pick<SharePartitionStats, 'group' | 'topic' | 'partition'> {
+  /** The start offset plus the number of finished records after it. Null before the group's first fetch. */
+  readonly position: number | null;
+  /** Null if unknown. */
+  readonly lag: number | null;
+}
+
 export interface ShareStats {
   readonly sessionCount: number;
   readonly sessionPartitionCount: number;
@@ -28,10 +36,30 @@ export interface ShareStats {
   /** Acknowledged record counts, indexed by the protocol's acknowledgement type. */
   readonly acknowledgedRecords: readonly number[];
   readonly partitions: readonly SharePartitionStats[];
+  readonly lags: readonly ShareLagStats[];
 }
 
 export function shareMetrics(stats: ShareStats): FeatureMetrics {
-  return { bounded: totalFamilies(stats), streamed: partitionFamilies(stats) };
+  return { bounded: totalFamilies(stats), streamed: [...partitionFamilies(stats), ...lagFamilies(stats)] };
+}
+
+function lagFamilies({ lags }: ShareStats): Family[] {
+  return [
+    {
+      name: 'jackdaw_share_group_lag',
+      help: 'Records that the share group has not finished, or NaN if this broker cannot tell',
+      type: 'gauge',
+      // A missing series would count as 0 in a sum.
+      samples: () => lags.map((stats) => ({ labels: labelsOf(stats), value: stats.lag ?? Number.NaN })),
+    },
+    {
+      name: 'jackdaw_share_group_position',
+      help: "The share partition's start offset plus the number of finished records after it",
+      type: 'gauge',
+      samples: () =>
+        lags.flatMap((stats) => (stats.position === null ? [] : [{ labels: labelsOf(stats), value: stats.position }])),
+    },
+  ];
 }
 
 function totalFamilies(shares: ShareStats): Family[] {
@@ -85,6 +113,6 @@ function partitionFamilies(shares: ShareStats): Family[] {
   ];
 }
 
-function labelsOf({ group, topic, partition }: SharePartitionStats): Labels {
+function labelsOf({ group, topic, partition }: SharePartitionStats | ShareLagStats): Labels {
   return { group: groupLabel(group), topic, partition };
 }

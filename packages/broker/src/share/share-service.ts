@@ -1,20 +1,25 @@
 /**
  * Holds this broker's share group state: the members' share sessions and the share partitions that it leads.
  */
+import type { ShareStateKey } from '@jackdaw/coordinator';
 import type { BrokerFeature } from '../features/broker-feature.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
 import { DeadLetterReminder, type DeadLetterReminderOptions } from './dead-letter-reminder.ts';
-import { shareMetrics, type SharePartitionStats } from './share-metrics.ts';
+import { initialLagOf, shareLagOf, type SharePosition } from './share-lag.ts';
+import { shareMetrics, type ShareLagStats, type SharePartitionStats } from './share-metrics.ts';
 import { SharePartitions, type SharePartitionsOptions } from './share-partitions.ts';
 import { ShareSessions } from './share-sessions.ts';
 
 export interface ShareServiceOptions
   extends Omit<SharePartitionsOptions, 'hasMembers'>, Pick<DeadLetterReminderOptions, 'pendingDeadLetters'> {
   readonly maxSessions: () => number;
+  /** Returns the positions of the share partitions in this broker's coordinator shards. */
+  readonly positions: () => Iterable<ShareStateKey & SharePosition>;
 }
 
 /** The maximum number of share partitions with their own metric series. */
 const maxReportedPartitions = 1_000;
+const maxReportedLags = 10_000;
 
 export class ShareService implements BrokerFeature {
   readonly sessions: ShareSessions;
@@ -22,8 +27,10 @@ export class ShareService implements BrokerFeature {
   /** The number of acknowledged records, indexed by acknowledge type. */
   readonly acknowledgements = { records: [0, 0, 0, 0, 0] };
   readonly #reminder: DeadLetterReminder;
+  readonly #lagSources: Pick<ShareServiceOptions, 'positions' | 'image' | 'replicas'>;
 
-  constructor({ maxSessions, pendingDeadLetters, ...options }: ShareServiceOptions) {
+  constructor({ maxSessions, pendingDeadLetters, positions, ...options }: ShareServiceOptions) {
+    this.#lagSources = { positions, image: options.image, replicas: options.replicas };
     this.sessions = new ShareSessions({
       maxSessions,
       onClosed: ({ groupId, memberId }) => void this.partitions.release(groupId, memberId),
@@ -47,7 +54,26 @@ export class ShareService implements BrokerFeature {
       sessionEvictions: this.sessions.evictions,
       acknowledgedRecords: this.acknowledgements.records,
       partitions,
+      lags: this.#lags(),
     });
+  }
+
+  /** The lag needs the log's offsets, so it is unknown unless this broker has a replica of the partition. */
+  #lags(): ShareLagStats[] {
+    const { positions, image, replicas } = this.#lagSources;
+    const lags: ShareLagStats[] = [];
+    for (const stored of positions()) {
+      const { groupId: group, topicId, partition, startOffset, deliveryCompleteCount } = stored;
+      const topic = image().topicsById.get(topicId)?.name;
+      if (topic === undefined) continue;
+      const log = replicas.get(topic, partition)?.bounds;
+      const progress =
+        startOffset < 0
+          ? { position: null, lag: initialLagOf(this.partitions.configOf(group).autoOffsetReset, log) }
+          : { position: startOffset + deliveryCompleteCount, lag: log === undefined ? null : shareLagOf(stored, log) };
+      if (lags.push({ group, topic, partition, ...progress }) === maxReportedLags) break;
+    }
+    return lags;
   }
 
   close(): void {

@@ -153,6 +153,7 @@ const sources: MetricSources = {
   }),
   features: () => [
     shareMetrics({
+      lags: [{ group: 'workers', topic: 'jobs', partition: 0, position: 7, lag: null }],
       sessionCount: 2,
       sessionPartitionCount: 6,
       sessionEvictions: 1,

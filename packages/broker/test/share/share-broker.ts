@@ -116,6 +116,7 @@ export class ShareBroker {
       budget: new ShareStateBudget({ maxBytes: maxStateBytes, clock, onExhausted: () => undefined }),
       maxSessions: () => maxSessions,
       pendingDeadLetters: () => persister.pendingDeadLetters(),
+      positions: () => [],
     });
     this.deadLetters.onReminder = (request) => resumeDeadLetters(shares.partitions, request);
     const services: unknown = {

@@ -18,7 +18,8 @@ export function kafkaShareOffsets({ group, rows }: GroupView, { isVerbose }: Opt
     String(partition),
     ...(isVerbose ? [text(leaderEpoch)] : []),
     text(currentOffset),
-    text(lag),
+    // Kafka has no lag for a partition that the group has not fetched from.
+    text(currentOffset === null ? null : lag),
   ]);
   const header = ['GROUP', 'TOPIC', 'PARTITION', ...(isVerbose ? ['LEADER-EPOCH'] : []), 'START-OFFSET', 'LAG'];
   return table(group, [header, ...cells], [15, 15, 10, ...(isVerbose ? [13] : []), 13]);

@@ -26,14 +26,14 @@ export function withRecords(yargs: Argv<GlobalArgs>): Argv<RecordArgs> {
     });
 }
 
-/** Parses PARTITION:OFFSET arguments, dropping duplicates. */
-export function parseRecordArgs(args: readonly string[]): NamedRecord[] {
+/** Parses PARTITION:OFFSET arguments, dropping duplicates. `listCommand` is the command that prints them. */
+export function parseRecordArgs(args: readonly string[], listCommand = 'schedule list'): NamedRecord[] {
   return [...new Set(args.flatMap((arg) => arg.split(',')))].map((arg) => {
     const [, partition, offset] = /^(\d{1,9}):(\d{1,15})$/.exec(arg) ?? [];
     if (partition === undefined || offset === undefined) {
       throw new UsageError(
         `"${arg}" is not a valid record position`,
-        'use PARTITION:OFFSET, such as 0:15; see `jackdaw schedule list`',
+        `use PARTITION:OFFSET, such as 0:15; see \`jackdaw ${listCommand}\``,
       );
     }
     return { partition: Number(partition), offset: Number(offset) };

@@ -33,12 +33,13 @@ export function Group({ id }: { id: string }) {
           <p class="summary">
             <Badge tone={groupTone(data.state)}>{data.state}</Badge>
             <span>
-              <b>{count(data.lag)}</b> {data.isShare ? 'records unfinished' : 'behind'}
+              <b>{data.lag === null ? 'an unknown number of' : count(data.lag)}</b>{' '}
+              {data.isShare ? 'records unfinished' : 'behind'}
             </span>
             {data.isShare && <span title="Each record goes to one member (KIP-932)">share group</span>}
             {data.uncommitted > 0 && (
               <span title="All records in these partitions count as lag, because the group has no committed offset for them">
-                {plural(data.uncommitted, 'partition')} with no committed offset
+                {plural(data.uncommitted, 'partition')} {data.isShare ? 'not fetched yet' : 'with no committed offset'}
               </span>
             )}
             <span>{data.protocol}</span>
@@ -87,8 +88,8 @@ export function Group({ id }: { id: string }) {
 }
 
 function Contents({ group }: { group: GroupDetail | null }) {
-  const offsets = group?.offsets.toSorted((a, b) => b.lag - a.lag) ?? null;
-  const maxLag = Math.max(1, ...(offsets ?? []).map(({ lag }) => lag));
+  const offsets = group?.offsets.toSorted((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE)) ?? null;
+  const maxLag = Math.max(1, ...(offsets ?? []).map(({ lag }) => lag ?? 0));
   return (
     <>
       <h2>Partitions</h2>
@@ -128,12 +129,15 @@ function offsetColumns(maxLag: number, share: ShareDetail | null): readonly Colu
       id: 'lag',
       title: 'Lag',
       isNumber: true,
-      cell: ({ lag }) => (
-        <span class="lag">
-          <Bar share={lag / maxLag} label={`${lag} records behind`} />
-          <Lag value={lag} />
-        </span>
-      ),
+      cell: ({ lag }) =>
+        lag === null ? (
+          <span class="text-warn">unknown</span>
+        ) : (
+          <span class="lag">
+            <Bar share={lag / maxLag} label={`${lag} records behind`} />
+            <Lag value={lag} />
+          </span>
+        ),
     },
     {
       id: 'committed',

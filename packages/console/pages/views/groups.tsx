@@ -35,11 +35,16 @@ const columns: readonly Column<GroupRow>[] = [
 ];
 
 /** Shows a group's lag and the number of partitions with no committed offset. */
-export function GroupLag({ lag, uncommitted }: Pick<GroupRow, 'lag' | 'uncommitted'>) {
+export function GroupLag({ lag, uncommitted, isShare = false }: Pick<GroupRow, 'lag' | 'uncommitted'> & { isShare?: boolean }) {
   return (
     <>
       <Lag value={lag} />
-      {uncommitted > 0 && <small class="quiet note"> {plural(uncommitted, 'partition')} with no committed offset</small>}
+      {uncommitted > 0 && (
+        <small class="quiet note">
+          {' '}
+          {plural(uncommitted, 'partition')} {isShare ? 'not fetched yet' : 'with no committed offset'}
+        </small>
+      )}
     </>
   );
 }

@@ -91,7 +91,8 @@ export function DeadLetters({ deadLetters }: Pick<ShareDetail, 'deadLetters'>) {
       dead-letter topic:{' '}
       <a href={linkTo(['topics', topic], { from: 'end' })}>
         {plural(records, 'record')} in <Name text={topic} />
-      </a>
+      </a>{' '}
+      (<a href={linkTo(['topics', topic, 'dead-letters'])}>redrive</a>)
     </span>
   );
 }

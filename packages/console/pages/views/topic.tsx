@@ -11,7 +11,8 @@ import { call } from '../state/api.ts';
 import { overview } from '../state/live.ts';
 import { useApi } from '../state/query.ts';
 import { go, linkTo } from '../state/route.ts';
-import { usable } from '../state/session.ts';
+import { session, usable } from '../state/session.ts';
+import { DeadLetterTab } from './dead-letters.tsx';
 import { Messages } from './messages.tsx';
 import { Produce } from './produce.tsx';
 import { GroupLag } from './groups.tsx';
@@ -26,6 +27,7 @@ export function Topic({ name, part }: { name: string; part: string }) {
     { value: 'messages', text: 'Messages' },
     ...(data === null || usable(data.rights).includes('write') ? [{ value: 'produce', text: 'Produce' }] : []),
     ...(data?.isSchedule === true || part === 'waiting' ? [{ value: 'waiting', text: 'Pending' }] : []),
+    ...(data?.isDeadLetterTopic === true || part === 'dead-letters' ? [{ value: 'dead-letters', text: 'Dead letters' }] : []),
     { value: 'partitions', text: 'Partitions' },
     { value: 'groups', text: 'Groups' },
     { value: 'configuration', text: 'Configuration' },
@@ -65,6 +67,8 @@ function Part({ name, part, topic }: { name: string; part: string; topic: TopicD
       return <Produce topic={name} partitions={topic?.partitions ?? 0} />;
     case 'waiting':
       return <PendingRecords topic={name} mayWrite={usable(topic?.rights).includes('write')} />;
+    case 'dead-letters':
+      return <DeadLetterTab key={name} topic={name} canRedrive={topic !== null && session.value?.isReadOnly === false} />;
     case 'groups':
       return <ReadingGroups topic={topic} />;
     case 'configuration':

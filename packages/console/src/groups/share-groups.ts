@@ -1,39 +1,36 @@
 /**
- * Describes share groups for the console. The coordinator provides start offsets and lag, and the partition leaders provide the
- * acquired records.
+ * Describes share groups for the console. The coordinator provides start offsets, and the partition leaders provide the lag and
+ * the acquired records.
  */
-import { describeShareGroup, fetchShareOffsets, listOffsets, type Cluster, type GroupMember } from '@jackdaw/client';
+import { describeShareBacklog, describeShareGroup, fetchShareOffsets, type Cluster, type GroupMember } from '@jackdaw/client';
 import type { GroupDetail, ShareDetail } from '../contract.ts';
 import type { SharePartitionStats } from '../stats/stats.ts';
+import type { TopicTable } from '../stats/topic-table.ts';
 
 /** Returns null if the group no longer exists. */
-export async function shareGroupOf(cluster: Cluster, id: string): Promise<Omit<GroupDetail, 'rights' | 'share'> | null> {
+export async function shareGroupOf(
+  cluster: Cluster,
+  id: string,
+  topics: TopicTable,
+): Promise<Omit<GroupDetail, 'rights' | 'share'> | null> {
   const group = await describeShareGroup(cluster, id);
   if (group === null) return null;
   const found = await fetchShareOffsets(cluster, id);
-  const topicPartitions = found.map(({ topic, partition }) => ({ topic, partition }));
-  const ofLog = (at: 'earliest' | 'latest') =>
-    listOffsets(
-      cluster,
-      topicPartitions.map((topicPartition) => ({ ...topicPartition, at })),
-    );
-  const [starts, ends] = await Promise.all([ofLog('earliest'), ofLog('latest')]);
-  const offsets = found.map(({ topic, partition, startOffset, lag }, i) => ({
-    topic,
-    partition,
-    committed: startOffset,
-    lag: lag ?? 0,
-    memberId: null,
-    start: starts[i]?.offset ?? 0,
-    end: ends[i]?.offset ?? 0,
-  }));
+  const backlog = await describeShareBacklog(cluster, id, found);
+  const offsets = found.map(({ topic, partition, startOffset }, i) => {
+    const lag = backlog[i]?.lag ?? null;
+    // The leader's last report also covers a partition that is offline, but it may be older than the start offset and the lag.
+    const { start = 0, end = 0 } = topics.partitionsOf(topic).get(partition) ?? {};
+    const minEnd = (startOffset ?? start) + (lag ?? 0);
+    return { topic, partition, committed: startOffset, lag, memberId: null, start, end: Math.max(end, minEnd) };
+  });
   return {
     id,
     state: group.state,
     members: group.members.length,
     topics: new Set(found.map(({ topic }) => topic)).size,
-    lag: sumOf(found),
-    uncommitted: 0,
+    lag: sumOf(offsets),
+    uncommitted: offsets.filter(({ committed, lag }) => committed === null && lag !== 0).length,
     coordinator: group.coordinatorId,
     isShare: true,
     type: 'share',
@@ -82,6 +79,8 @@ export function membersOf({ members }: { readonly members: readonly GroupMember[
   }));
 }
 
-function sumOf(offsets: readonly { readonly lag: number | null }[]): number {
+/** Returns null if any lag is unknown. */
+function sumOf(offsets: readonly { readonly lag: number | null }[]): number | null {
+  if (offsets.some(({ lag }) => lag === null)) return null;
   return offsets.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
 }

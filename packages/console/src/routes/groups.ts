@@ -106,7 +106,8 @@ async function detailOf(call: Call): Promise<GroupDetail> {
   if (!rights.authorize('GROUP', id, 'DESCRIBE'))
     throw new ApiError(403, 'GROUP_AUTHORIZATION_FAILED', `not authorized to describe group ${id}`);
   await stats.whenListed();
-  const shared = stats.groups.get(id)?.isShare === true ? await withClient((cluster) => shareGroupOf(cluster, id)) : null;
+  const shared =
+    stats.groups.get(id)?.isShare === true ? await withClient((cluster) => shareGroupOf(cluster, id, stats.topics)) : null;
   if (shared !== null) return { ...shared, rights: groupRights(rights, id), share: await shareDetailOf(call) };
   const { group, committed } = await withClient(async (cluster) => {
     const [described, offsets] = await Promise.all([
@@ -126,8 +127,8 @@ async function detailOf(call: Call): Promise<GroupDetail> {
     state: group.state,
     members: group.members.length,
     topics: new Set(offsets.map(({ topic }) => topic)).size,
-    lag: offsets.reduce((sum, { lag }) => sum + lag, 0),
-    uncommitted: offsets.filter(({ committed: offset, lag }) => offset === null && lag > 0).length,
+    lag: offsets.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
+    uncommitted: offsets.filter(({ committed: offset, lag }) => offset === null && lag !== 0).length,
     coordinator: group.coordinatorId,
     isShare: false,
     type: group.type,

@@ -4,6 +4,7 @@
 import type { Route } from '../http/call.ts';
 import { accessRoutes } from './access.ts';
 import { configRoutes } from './configs.ts';
+import { deadLetterRoutes } from './dead-letters.ts';
 import { eventRoutes } from './events.ts';
 import { groupRoutes } from './groups.ts';
 import { messageRoutes } from './messages.ts';
@@ -24,6 +25,7 @@ export const routes: readonly Route[] = [
   ...topicRoutes,
   ...configRoutes,
   ...messageRoutes,
+  ...deadLetterRoutes,
   ...groupRoutes,
   ...schemaRoutes,
   ...transactionRoutes,

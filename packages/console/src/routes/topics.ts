@@ -206,5 +206,6 @@ async function detailOf(call: Call): Promise<TopicDetail> {
     }),
     groups: stats.topics.groupsOf(name).filter(({ id }) => rights.on('GROUP', id, 'DESCRIBE')),
     isSchedule: host.topicSettings(name).isSchedule,
+    isDeadLetterTopic: host.topicSettings(name).isDeadLetterTopic,
   };
 }

@@ -32,8 +32,10 @@ export class ShareProgress {
    */
   topicsOf(groupId: string): GroupStats['topics'] {
     const found = new Map<string, Map<number, number>>();
+    const wholeTopics = new Set<string>();
     for (const ofBroker of this.#reported.values()) {
-      for (const { topic, partitions, offsets } of ofBroker.get(groupId) ?? []) {
+      for (const { topic, partitions, offsets, isWhole } of ofBroker.get(groupId) ?? []) {
+        if (isWhole) wholeTopics.add(topic);
         const ofTopic = found.get(topic) ?? new Map<number, number>();
         found.set(topic, ofTopic);
         for (const [i, partition] of partitions.entries()) {
@@ -42,7 +44,7 @@ export class ShareProgress {
       }
     }
     return Array.from(found, ([topic, offsets]) => {
-      return { topic, partitions: [...offsets.keys()], offsets: [...offsets.values()], isWhole: false };
+      return { topic, partitions: [...offsets.keys()], offsets: [...offsets.values()], isWhole: wholeTopics.has(topic) };
     });
   }
 }

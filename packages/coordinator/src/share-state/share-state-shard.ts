@@ -204,11 +204,11 @@ export class ShareStateShard {
     return !this.#appends.hasFailedAppends;
   }
 
-  /** Yields each share partition's position, for metrics. It may include uncommitted changes. */
+  /** Yields each share partition's position, including uncommitted changes. The start offset is −1 before the first fetch. */
   *positions(): Generator<ShareStatePosition> {
     for (const { key, value } of this.#entries.values()) {
       const { startOffset, deliveryCompleteCount } = value;
-      if (startOffset >= 0) yield { ...key, startOffset, deliveryCompleteCount: Math.max(0, deliveryCompleteCount) };
+      yield { ...key, startOffset, deliveryCompleteCount: Math.max(0, deliveryCompleteCount) };
     }
   }
 

@@ -4,7 +4,7 @@
  */
 import { api } from '../api.ts';
 import type { Body, Draft } from '../schema.ts';
-import { array, int16, int32, int64, int8, message, nullable, string } from '../schema.ts';
+import { array, int16, int32, int64, int8, message, nullable, string, tagged, withDefault } from '../schema.ts';
 
 const listKey = 20_004;
 const alterKey = 20_005;
@@ -46,6 +46,8 @@ export const listScheduledRecordsResponse = message(
           /** The combined size of the key, value and headers. */
           sizeInBytes: int32,
         }),
+        /** The number of all pending records, whatever the limit. −1 from an older broker. */
+        pendingCount: tagged(1, withDefault(int64, -1)),
       }),
     }),
   },

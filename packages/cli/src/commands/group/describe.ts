@@ -38,7 +38,7 @@ export const command = defineCommand({
       const view = await viewOrExplain(context, cluster, name);
       hadRows ||= view !== undefined && view.rows.length > 0;
       if (view === undefined) failures++;
-      else views.push(args['lag-only'] ? { ...view, rows: view.rows.filter((row) => row.lag !== null && row.lag > 0) } : view);
+      else views.push(args['lag-only'] ? { ...view, rows: view.rows.filter((row) => mayLag(view, row)) } : view);
     }
     const whenEmpty = hadRows ? 'no partition has lag' : 'no committed offsets or assigned partitions';
     if (views.length > 0) await printViews(context, views, { aspect, whenEmpty });
@@ -46,6 +46,11 @@ export const command = defineCommand({
     return code === exitCodes.done ? silent.report(context.out, 'the groups that they coordinate') : code;
   },
 });
+
+/** A share partition whose lag is unknown may have unfinished records. */
+function mayLag({ group }: GroupView, { lag }: GroupRow): boolean {
+  return lag === null ? group.type === 'share' : lag > 0;
+}
 
 function exitCodeOf(failures: number, total: number): ExitCode {
   if (failures === 0) return exitCodes.done;
@@ -91,7 +96,11 @@ async function printViews(context: Context, views: readonly GroupView[], { aspec
 const maxNamedPartitions = 10;
 
 function reportUncommitted({ out }: Context, { group, rows }: GroupView): void {
-  if (group.type === 'share') return;
+  if (group.type === 'share') {
+    const unknown = rows.filter(({ lag }) => lag === null).length;
+    if (unknown > 0) out.note(`the lag of ${group.groupId} is unknown in ${unknown} partition(s)`);
+    return;
+  }
   const names = rows
     .filter(({ currentOffset, lag }) => currentOffset === null && lag !== 0)
     .map(({ topic, partition }) => `${topic}-${partition}`);
@@ -128,7 +137,10 @@ function offsetsListing(views: readonly GroupView[]): Listing<GroupRow> {
     document: views.map(({ group, rows }) => ({
       ...group,
       offsets: rows,
-      totalLag: rows.reduce((sum, row) => sum + (row.lag ?? 0), 0),
+      totalLag:
+        group.type === 'share' && rows.some(({ lag }) => lag === null)
+          ? null
+          : rows.reduce((sum, row) => sum + (row.lag ?? 0), 0),
     })),
   };
 }

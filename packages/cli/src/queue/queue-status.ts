@@ -1,0 +1,121 @@
+/**
+ * Collects the counts for `queue status`. Each count has its own source, so one that cannot be read leaves the others intact.
+ */
+import {
+  countScheduledRecords,
+  describeConfigs,
+  describeShareBacklog,
+  describeShareGroup,
+  findTopic,
+  listTopics,
+  queueNames,
+  redriveLogOf,
+  UnsupportedError,
+  type Cluster,
+  type TopicMetadata,
+} from '@jackdaw/client';
+import { CommandError, describeFailure } from '../failure.ts';
+import { shellQuote } from '../invocation.ts';
+import { openDeadLetters } from './dead-letter-topics.ts';
+import { deadLetterTopicKey } from './queue-plan.ts';
+
+export type CountName = 'waiting' | 'inFlight' | 'delayed' | 'dead' | 'lag' | 'workers';
+
+export interface UnknownCounts {
+  readonly counts: readonly CountName[];
+  readonly reason: string;
+  /** False if the cluster works, but does not support these counts. */
+  readonly isFailure: boolean;
+}
+
+/** Null is unknown. The lag is the sum of the waiting and the in-flight jobs. */
+export interface QueueStatus extends Readonly<Record<CountName, number | null>> {
+  readonly name: string;
+  readonly unknown: readonly UnknownCounts[];
+}
+
+/** Lists the topics that have a queue's dead-letter topic, unless their group is known not to use it. */
+export async function listQueues(cluster: Cluster): Promise<string[]> {
+  const topics = new Set((await listTopics(cluster)).map(({ name }) => name));
+  const candidates = [...topics].filter((name) => topics.has(queueNames(name).deadLetterTopic));
+  const groups = candidates.map((name) => ({ type: 'group', name: queueNames(name).groupId }) as const);
+  const configs = await describeConfigs(cluster, groups, { keys: [deadLetterTopicKey] });
+  return candidates.filter(
+    (name, i) => configs[i]?.error !== undefined || configs[i]?.entries[0]?.value === queueNames(name).deadLetterTopic,
+  );
+}
+
+export async function describeQueue(cluster: Cluster, name: string, isJackdaw: boolean): Promise<QueueStatus> {
+  const { topic, scheduleTopic, deadLetterTopic, groupId } = queueNames(name);
+  const jobs = await findTopic(cluster, topic);
+  if (jobs === null) {
+    throw new CommandError('UNKNOWN_QUEUE', `queue "${name}" does not exist`, {
+      hint: `see \`jackdaw queue status\`, or create it with \`jackdaw queue create ${shellQuote(name)}\``,
+    });
+  }
+  const unknown: UnknownCounts[] = [];
+  const orUnknown = (count: CountName, pending: Promise<number>): Promise<number | null> =>
+    pending.catch((error: unknown) => {
+      const { code, message } = describeFailure(error);
+      if (code === 'INTERNAL') throw error;
+      unknown.push({ counts: [count], reason: message, isFailure: !(error instanceof UnsupportedError) });
+      return null;
+    });
+  const [backlog, delayed, dead, workers] = await Promise.all([
+    countBacklog(cluster, groupId, jobs),
+    orUnknown('delayed', countDelayed(cluster, scheduleTopic, isJackdaw)),
+    orUnknown('dead', countDead(cluster, deadLetterTopic)),
+    orUnknown(
+      'workers',
+      describeShareGroup(cluster, groupId).then((group) => group?.members.length ?? 0),
+    ),
+  ]);
+  const { lag, inFlight } = backlog;
+  const waiting = lag === null || inFlight === null ? null : lag - inFlight;
+  return { name, waiting, inFlight, delayed, dead, lag, workers, unknown: [...backlog.unknown, ...unknown] };
+}
+
+async function countBacklog(
+  cluster: Cluster,
+  groupId: string,
+  { name: topic, partitions }: TopicMetadata,
+): Promise<Pick<QueueStatus, 'lag' | 'inFlight' | 'unknown'>> {
+  const backlog = await describeShareBacklog(
+    cluster,
+    groupId,
+    partitions.map(({ partition }) => ({ topic, partition })),
+  );
+  const lag = sumOf(backlog.map((one) => one.lag));
+  const inFlight = sumOf(backlog.map((one) => one.acquired));
+  if (inFlight !== null) return { lag, inFlight, unknown: [] };
+  const failed = backlog.find(({ error }) => error !== null);
+  const alsoLag = lag === null ? ', or the lag before a worker has fetched' : '';
+  const unsupported = `the brokers do not report acquired records${alsoLag}`;
+  const reason = failed === undefined ? unsupported : `${topic}-${failed.partition}: ${failed.error}`;
+  const counts: CountName[] = lag === null ? ['waiting', 'inFlight', 'lag'] : ['waiting', 'inFlight'];
+  return { lag, inFlight, unknown: [{ counts, reason, isFailure: failed !== undefined }] };
+}
+
+async function countDelayed(cluster: Cluster, name: string, isJackdaw: boolean): Promise<number> {
+  if (!isJackdaw) throw new UnsupportedError('Apache Kafka has no schedule topics');
+  const topic = await findTopic(cluster, name);
+  return topic === null ? 0 : await countScheduledRecords(cluster, expectLeaders(topic));
+}
+
+async function countDead(cluster: Cluster, name: string): Promise<number> {
+  for (const topic of await Promise.all([name, redriveLogOf(name)].map((one) => findTopic(cluster, one)))) {
+    if (topic !== null) expectLeaders(topic);
+  }
+  return (await openDeadLetters(cluster, name)).count;
+}
+
+/** Fails at once for an offline partition, which the client would retry until its deadline. */
+function expectLeaders(topic: TopicMetadata): TopicMetadata {
+  const offline = topic.partitions.find(({ leaderId }) => leaderId < 0);
+  if (offline === undefined) return topic;
+  throw new CommandError('LEADER_NOT_AVAILABLE', `partition ${topic.name}-${offline.partition} has no leader`);
+}
+
+function sumOf(counts: readonly (number | null)[]): number | null {
+  return counts.reduce((sum, count) => (sum === null || count === null ? null : sum + count), 0);
+}

@@ -1,0 +1,28 @@
+/**
+ * Counts the pending records of a schedule or retry topic without listing them.
+ */
+import { apis, ErrorCode } from '@jackdaw/protocol';
+import type { Cluster } from '../cluster.ts';
+import { expectSuccess, UnsupportedError } from '../errors.ts';
+import type { TopicMetadata } from '../metadata.ts';
+
+/** Throws UnsupportedError if a partition has pending records and its leader is too old to count them. */
+export async function countScheduledRecords(cluster: Cluster, { name, partitions }: TopicMetadata): Promise<number> {
+  const countOf = async (partition: number, timeoutMs: number): Promise<number> => {
+    const leader = await cluster.leaderOf(name, partition);
+    const draft = { topics: [{ name, partitions: [partition] }], limit: 1, timeoutMs: Math.ceil(timeoutMs) };
+    const body = await cluster.callNode(leader, apis.listScheduledRecords, draft);
+    expectSuccess(body.errorCode, body.errorMessage);
+    const result = body.topics[0]?.partitions[0];
+    expectSuccess(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, result?.errorMessage);
+    if (result !== undefined && result.pendingCount >= 0) return result.pendingCount;
+    if (result?.records.length === 0) return 0;
+    throw new UnsupportedError(`broker ${leader} runs an older release, which does not count pending records`);
+  };
+  const counts = partitions.map(({ partition }) =>
+    cluster.retrying((remainingMs) => countOf(partition, remainingMs), {
+      what: `count the pending records in ${name}-${partition}`,
+    }),
+  );
+  return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
+}

@@ -1,0 +1,67 @@
+/**
+ * Interprets the `__dlq.*` headers of a dead letter: where it came from, and whether it holds the whole original record.
+ */
+import { utf8Decode } from '@jackdaw/base';
+import type { RecordHeader, TopicPartition } from '../records.ts';
+import type { PageRecord } from './page-reader.ts';
+
+export interface DeadLetter extends PageRecord {
+  /** The feature that gave up on the record. */
+  readonly kind: 'share' | 'retry' | 'schedule';
+  /** The position of the original record. The topic id is null in the dead letters of Kafka and of older brokers. */
+  readonly source: TopicPartition & { readonly offset: number; readonly topicId: string | null };
+  /** Null unless the kind is `share`. */
+  readonly groupId: string | null;
+  readonly deliveryCount: number | null;
+  readonly reason: string;
+  /** What the dead letter holds of the original: everything, the key and value but not the headers, or nothing. */
+  readonly content: 'whole' | 'payload' | 'none';
+}
+
+const prefix = '__dlq.';
+const scheduleHeaders: ReadonlySet<string> = new Set(['deliver-at', 'deliver-after', 'deliver-to', 'deliver-id']);
+/** Longer values are truncated, because they end up in messages. */
+const maxTextBytes = 1_024;
+
+/** Returns null if the record does not name its source. */
+export function parseDeadLetter(record: PageRecord): DeadLetter | null {
+  const text = (name: string): string | null => headerText(record.headers, `${prefix}${name}`);
+  const whole = (name: string): number | null => (/^\d{1,15}$/.test(text(name) ?? '') ? Number(text(name)) : null);
+  const [topic, partition, offset] = [text('errors.topic'), whole('errors.partition'), whole('errors.offset')];
+  if (topic === null || !isTopicName(topic) || partition === null || offset === null) return null;
+  const groupId = text('errors.group');
+  const deliveryCount = whole('errors.delivery.count');
+  const kind = groupId !== null ? 'share' : deliveryCount !== null ? 'retry' : 'schedule';
+  const hasPayload = record.key !== null || record.value !== null;
+  // Schedule and retry topics copy either the whole record or nothing.
+  const isWhole =
+    kind === 'share'
+      ? text('jackdaw.complete') === 'true'
+      : hasPayload || record.headers.some(({ key }) => !key.startsWith(prefix));
+  return {
+    ...record,
+    kind,
+    source: { topic, partition, offset, topicId: text('jackdaw.topic.id') },
+    groupId,
+    deliveryCount,
+    reason: text('errors.message') ?? '',
+    content: isWhole ? 'whole' : hasPayload ? 'payload' : 'none',
+  };
+}
+
+/** Returns the headers to send again. The attempt count is dropped, and so is a schedule that has already run. */
+export function headersToRedrive(headers: readonly RecordHeader[], kind: DeadLetter['kind']): RecordHeader[] {
+  return headers.filter(
+    ({ key }) => !key.startsWith(prefix) && key !== 'retry-attempt' && (kind === 'share' || !scheduleHeaders.has(key)),
+  );
+}
+
+/** Returns the header's last value, which is the broker's if a producer has set the header too. */
+export function headerText(headers: readonly RecordHeader[], name: string): string | null {
+  const value = headers.findLast(({ key }) => key === name)?.value ?? null;
+  return value === null ? null : utf8Decode(value.subarray(0, maxTextBytes));
+}
+
+export function isTopicName(name: string): boolean {
+  return /^[\w.-]{1,249}$/.test(name);
+}

@@ -1,0 +1,48 @@
+/**
+ * Sets of offsets in one partition, as sorted ranges that neither overlap nor touch.
+ */
+
+/** A half-open range. */
+export interface OffsetRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Sorts and merges ranges, and drops the empty ones. */
+export function mergeRanges(ranges: readonly OffsetRange[]): OffsetRange[] {
+  const merged: OffsetRange[] = [];
+  for (const { from, to } of ranges.filter((range) => range.from < range.to).sort((a, b) => a.from - b.from)) {
+    const last = merged.at(-1);
+    if (last === undefined || last.to < from) merged.push({ from, to });
+    else merged[merged.length - 1] = { from: last.from, to: Math.max(last.to, to) };
+  }
+  return merged;
+}
+
+/** Returns the offsets of `ranges` that are not in `removed`. Both must be merged. */
+export function subtractRanges(ranges: readonly OffsetRange[], removed: readonly OffsetRange[]): OffsetRange[] {
+  const rest: OffsetRange[] = [];
+  let index = 0;
+  for (const { from: start, to } of ranges) {
+    let from = start;
+    for (let hole = removed[index]; hole !== undefined && hole.from < to; hole = removed[++index]) {
+      if (hole.from > from) rest.push({ from, to: hole.from });
+      from = Math.max(from, hole.to);
+      // This hole may also cover a part of the next range.
+      if (hole.to > to) break;
+    }
+    if (from < to) rest.push({ from, to });
+  }
+  return rest;
+}
+
+/** Returns the parts of `ranges` that lie within `bounds`. */
+export function clampRanges(ranges: readonly OffsetRange[], bounds: OffsetRange): OffsetRange[] {
+  return ranges
+    .map(({ from, to }) => ({ from: Math.max(from, bounds.from), to: Math.min(to, bounds.to) }))
+    .filter(({ from, to }) => from < to);
+}
+
+export function countOffsets(ranges: readonly OffsetRange[]): number {
+  return ranges.reduce((sum, { from, to }) => sum + to - from, 0);
+}

@@ -1,0 +1,138 @@
+/**
+ * Reads a partition one page of records at a time. The console runs this inside a broker, on records that any producer may have
+ * written, so a page's records, headers and decompressed bytes are all limited.
+ */
+import { errorMessageOf } from '@jackdaw/base';
+import {
+  CorruptCompressedError,
+  CorruptRecordError,
+  DecompressedTooLargeError,
+  ErrorCode,
+  readHeaders,
+  RecordCursor,
+  uncompressedRecords,
+  type BatchHeader,
+} from '@jackdaw/protocol';
+import { listOffsets } from '../admin/offsets.ts';
+import type { Cluster } from '../cluster.ts';
+import { KafkaError } from '../errors.ts';
+import { fetchBatches, type FetchBatchesParams } from '../fetch-batches.ts';
+import { eachFetchedBatch } from '../fetched-batches.ts';
+import type { ConsumedRecord, TopicPartition } from '../records.ts';
+
+export type PageRecord = Pick<ConsumedRecord, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>;
+
+export type Page =
+  /** The offsets before `nextOffset` that have no record are transaction markers, aborted or compacted. */
+  | { readonly kind: 'records'; readonly records: readonly PageRecord[]; readonly nextOffset: number }
+  | { readonly kind: 'unreadable'; readonly reason: string; readonly nextOffset: number }
+  /** The offset is before the start of the log, or not before its end. */
+  | { readonly kind: 'outside' };
+
+export interface PageReaderOptions {
+  /** A batch that decompresses to more than this is unreadable. */
+  readonly maxBatchBytes: number;
+  /** Awaited before each page, so that the caller can give other work a turn. */
+  readonly beforePage?: () => Promise<void>;
+}
+
+const maxPageRecords = 500;
+const maxPageBytes = 1024 * 1024;
+/** Twice what the broker copies into a dead letter. */
+const maxPageHeaders = 20_000;
+
+export class PageReader {
+  readonly cluster: Cluster;
+  readonly #options: PageReaderOptions;
+
+  constructor(cluster: Cluster, options: PageReaderOptions) {
+    this.cluster = cluster;
+    this.#options = options;
+  }
+
+  /**
+   * Reads committed records at an offset that is known to be before the log's end. Offsets that retention has deleted in the
+   * meantime yield an empty page, and a new leader whose high watermark is still behind is retried.
+   */
+  readCommitted({ topic, partition }: TopicPartition, offset: number): Promise<Exclude<Page, { kind: 'outside' }>> {
+    const read = async (): Promise<Exclude<Page, { kind: 'outside' }>> => {
+      const page = await this.read({ topic, partition }, offset, 'read_committed');
+      if (page.kind !== 'outside') return page;
+      const [start] = await listOffsets(this.cluster, [{ topic, partition, at: 'earliest' }]);
+      if (start === undefined || start.offset <= offset) throw new KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE);
+      return { kind: 'records', records: [], nextOffset: start.offset };
+    };
+    return this.cluster.retrying(read, { what: `read offset ${offset} of ${topic}-${partition}` });
+  }
+
+  async read(
+    { topic, partition }: TopicPartition,
+    offset: number,
+    isolationLevel: FetchBatchesParams['isolationLevel'],
+  ): Promise<Page> {
+    const fetch = async () => {
+      const [range] = await fetchBatches(this.cluster, {
+        topic,
+        from: [{ partition, offset }],
+        isolationLevel,
+        maxBytes: maxPageBytes,
+      });
+      if (range === undefined || range.kind === 'later') throw new KafkaError(ErrorCode.THROTTLING_QUOTA_EXCEEDED);
+      return range;
+    };
+    const { kind, bytes, aborted } = await this.cluster
+      .retrying(fetch, { what: `read ${topic}-${partition}` })
+      .catch((error: unknown) => {
+        throw error instanceof KafkaError ? new KafkaError(error.code, `cannot read ${topic}: ${error.message}`) : error;
+      });
+    if (kind !== 'data') return { kind: 'outside' };
+    await this.#options.beforePage?.();
+    const page = { records: [] as PageRecord[], nextOffset: offset, headerCount: 0, sizeBytes: 0 };
+    for (const { header, isHidden } of eachFetchedBatch({ topic, partition, bytes, aborted })) {
+      const stop = isHidden
+        ? null
+        : this.#decode(bytes.subarray(header.position, header.position + header.sizeInBytes), header, page);
+      if (stop?.kind === 'unreadable' && page.nextOffset === offset) return stop;
+      if (stop !== null) break;
+      page.nextOffset = Math.max(page.nextOffset, header.lastOffset + 1);
+      if (page.sizeBytes >= maxPageBytes) break;
+    }
+    // A broker sends its own HTTP applications only the length of a large batch.
+    if (page.nextOffset === offset) return { kind: 'unreadable', reason: 'its batch is too large', nextOffset: offset + 1 };
+    return { kind: 'records', records: page.records, nextOffset: page.nextOffset };
+  }
+
+  /** Adds a batch's records to the page. Returns null if all of them were added. */
+  #decode(
+    batch: Uint8Array,
+    header: BatchHeader,
+    page: { records: PageRecord[]; nextOffset: number; headerCount: number; sizeBytes: number },
+  ): { readonly kind: 'full' } | Extract<Page, { kind: 'unreadable' }> | null {
+    const { codecs } = this.cluster.options;
+    if (codecs === undefined) throw new RangeError("reading dead letters requires the client's codecs option");
+    try {
+      const bytes = uncompressedRecords(batch, codecs, { maxDecompressedBytes: this.#options.maxBatchBytes });
+      page.sizeBytes += bytes.length;
+      for (const cursor = new RecordCursor(bytes); !cursor.isAtEnd();) {
+        cursor.advance();
+        const offset = header.baseOffset + cursor.offsetDelta;
+        if (offset < page.nextOffset) continue;
+        if (cursor.headersCount > maxPageHeaders) {
+          const reason = `it has ${cursor.headersCount} headers, but the limit is ${maxPageHeaders}`;
+          return { kind: 'unreadable', reason, nextOffset: offset + 1 };
+        }
+        page.headerCount += cursor.headersCount;
+        if (page.records.length === maxPageRecords || page.headerCount > maxPageHeaders) return { kind: 'full' };
+        const timestamp =
+          header.timestampType === 'LogAppendTime' ? header.maxTimestamp : header.baseTimestamp + cursor.timestampDelta;
+        page.records.push({ offset, timestamp, key: cursor.key(), value: cursor.value(), headers: readHeaders(cursor) });
+        page.nextOffset = offset + 1;
+      }
+      return null;
+    } catch (error) {
+      if (![CorruptRecordError, CorruptCompressedError, DecompressedTooLargeError].some((one) => error instanceof one))
+        throw error;
+      return { kind: 'unreadable', reason: errorMessageOf(error), nextOffset: header.lastOffset + 1 };
+    }
+  }
+}

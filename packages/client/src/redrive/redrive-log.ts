@@ -1,0 +1,152 @@
+/**
+ * Remembers which records of a dead-letter topic have been redriven or discarded, in a compacted topic next to it. Committed
+ * offsets would not do: they expire, and cannot describe a selection.
+ *
+ * A record's key is `<id of the dead-letter topic>:<partition>`, so a re-created topic starts afresh. Its value is the JSON list
+ * of all handled ranges of that partition, as `[from, to]` pairs. Readers merge all values, so that concurrent redrives do not
+ * undo each other's entries.
+ */
+import { utf8Decode } from '@jackdaw/base';
+import { ErrorCode } from '@jackdaw/protocol';
+import { findTopic } from '../admin/find-topic.ts';
+import { listOffsets } from '../admin/offsets.ts';
+import { createTopics } from '../admin/topics.ts';
+import type { Cluster } from '../cluster.ts';
+import { KafkaError } from '../errors.ts';
+import type { TopicMetadata } from '../metadata.ts';
+import type { ProducerRecord } from '../records.ts';
+import { clampRanges, countOffsets, mergeRanges, subtractRanges, type OffsetRange } from './offset-ranges.ts';
+import type { PageReader } from './page-reader.ts';
+import { redriveLogConfigs, redriveLogOf } from './redrive-log-topic.ts';
+
+/** Keeps a partition's entry well below the default maximum size of a record. */
+const maxRanges = 20_000;
+/** Concurrent redrives can each add `maxRanges`, but a longer list was not written by a redrive. */
+const maxLoadedRanges = 4 * maxRanges;
+const maxEntryLength = 1024 * 1024;
+
+export class RedriveLog {
+  readonly #topic: TopicMetadata;
+  /** The offsets that each partition of the dead-letter topic had when the log was loaded. */
+  readonly #bounds: readonly OffsetRange[];
+  readonly #handled: OffsetRange[][];
+
+  private constructor(topic: TopicMetadata, bounds: readonly OffsetRange[]) {
+    this.#topic = topic;
+    this.#bounds = bounds;
+    this.#handled = bounds.map(() => []);
+  }
+
+  /** Reads the log of a dead-letter topic. If there is no log, nothing has been redriven. */
+  static async load(reader: PageReader, deadLetterTopic: TopicMetadata): Promise<RedriveLog> {
+    const { cluster } = reader;
+    const log = new RedriveLog(deadLetterTopic, await boundsOf(cluster, deadLetterTopic.name, deadLetterTopic.partitions.length));
+    const topic = redriveLogOf(deadLetterTopic.name);
+    if ((await findTopic(cluster, topic)) !== null) await log.#replay(reader, topic);
+    return log;
+  }
+
+  /** Returns, for each partition, the offsets that have not been handled. */
+  get remaining(): OffsetRange[][] {
+    return this.#bounds.map((bounds, partition) => subtractRanges(mergeRanges([bounds]), this.#handled[partition] ?? []));
+  }
+
+  /** Returns undefined for a partition that does not exist. */
+  endOffsetOf(partition: number): number | undefined {
+    return this.#bounds[partition]?.to;
+  }
+
+  get remainingCount(): number {
+    return countOffsets(this.remaining.flat());
+  }
+
+  /** Throws unless the partition's entry has room for these offsets. Offsets that close gaps always fit. */
+  expectRoom(partition: number, ranges: readonly OffsetRange[]): void {
+    const handled = this.#handled[partition] ?? [];
+    if (mergeRanges([...handled, ...ranges]).length <= Math.max(maxRanges, handled.length)) return;
+    throw new KafkaError(
+      ErrorCode.POLICY_VIOLATION,
+      `the redriven records of ${this.#topic.name}-${partition} would form more than ${maxRanges} separate ranges; ` +
+        'redrive or discard the dead letters between them first',
+    );
+  }
+
+  /** Marks offsets as handled. The caller must then write the partition's {@link entryOf}. */
+  add(partition: number, ranges: readonly OffsetRange[]): void {
+    const from = this.#bounds[partition]?.from ?? 0;
+    // Offsets past the loaded end are kept, because a concurrent redrive may have handled them.
+    this.#handled[partition] = clampRanges(mergeRanges([...(this.#handled[partition] ?? []), ...ranges]), { from, to: Infinity });
+  }
+
+  entryOf(partition: number): ProducerRecord {
+    const value = JSON.stringify(this.#handled[partition]?.map(({ from, to }) => [from, to]) ?? []);
+    return { topic: redriveLogOf(this.#topic.name), partition: 0, key: this.#keyOf(partition), value };
+  }
+
+  /** Creates the log's topic if it does not exist, with as many replicas as the dead-letter topic. */
+  async createTopic(cluster: Cluster): Promise<void> {
+    const name = redriveLogOf(this.#topic.name);
+    if ((await findTopic(cluster, name)) !== null) return;
+    const replicationFactor = this.#topic.partitions[0]?.replicas.length ?? -1;
+    const [created] = await createTopics(cluster, [{ name, partitions: 1, replicationFactor, configs: redriveLogConfigs }]);
+    if (created?.error !== undefined && created.error.code !== ErrorCode.TOPIC_ALREADY_EXISTS)
+      throw new KafkaError(
+        created.error.code,
+        `cannot create ${name}, which records what was redriven: ${created.error.message}`,
+      );
+    await cluster.retrying(() => cluster.leaderOf(name, 0), { what: `create topic ${name}` });
+  }
+
+  #keyOf(partition: number): string {
+    return `${this.#topic.topicId}:${partition}`;
+  }
+
+  async #replay(reader: PageReader, topic: string): Promise<void> {
+    const partitions = new Map(this.#bounds.map((_bounds, partition) => [this.#keyOf(partition), partition]));
+    const [{ from, to } = { from: 0, to: 0 }] = await boundsOf(reader.cluster, topic, 1);
+    for (let offset = from; offset < to;) {
+      const page = await reader.readCommitted({ topic, partition: 0 }, offset);
+      if (page.kind === 'unreadable') throw corruptLog(topic, offset);
+      const found = new Map<number, OffsetRange[][]>();
+      for (const { key, value, offset: at } of page.records) {
+        const partition = key === null ? undefined : partitions.get(utf8Decode(key));
+        if (partition === undefined || value === null) continue;
+        const ranges = parseEntry(utf8Decode(value));
+        if (ranges === null) throw corruptLog(topic, at);
+        found.set(partition, [...(found.get(partition) ?? []), ranges]);
+      }
+      for (const [partition, entries] of found) {
+        this.add(partition, entries.flat());
+        if ((this.#handled[partition]?.length ?? 0) > maxLoadedRanges) throw corruptLog(topic, offset);
+      }
+      offset = page.nextOffset;
+    }
+  }
+}
+
+async function boundsOf(cluster: Cluster, topic: string, partitionCount: number): Promise<OffsetRange[]> {
+  const offsetsAt = (at: 'earliest' | 'latest') => {
+    const queries = Array.from({ length: partitionCount }, (_unused, partition) => ({ topic, partition, at }));
+    return listOffsets(cluster, queries, { isolationLevel: 'read_committed' });
+  };
+  const [starts, ends] = await Promise.all([offsetsAt('earliest'), offsetsAt('latest')]);
+  return starts.map(({ offset: from }, partition) => ({ from, to: ends[partition]?.offset ?? from }));
+}
+
+/** Returns null if the text is not a list of ranges. */
+function parseEntry(text: string): OffsetRange[] | null {
+  const isPair = (pair: unknown): pair is [number, number] =>
+    Array.isArray(pair) && pair.length === 2 && pair.every((offset) => Number.isSafeInteger(offset));
+  if (text.length > maxEntryLength) return null;
+  try {
+    const pairs: unknown = JSON.parse(text);
+    return Array.isArray(pairs) && pairs.every(isPair) ? pairs.map(([from, to]) => ({ from, to })) : null;
+  } catch {
+    return null;
+  }
+}
+
+function corruptLog(topic: string, offset: number): KafkaError {
+  const remedy = 'delete the topic to count all dead letters as not redriven';
+  return new KafkaError(ErrorCode.INVALID_RECORD, `offset ${offset} of ${topic} is not a list of redriven records; ${remedy}`);
+}
