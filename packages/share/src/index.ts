@@ -14,3 +14,4 @@ export {
   type ShareWrite,
 } from './share-partition.ts';
 export type { ShareSettings } from './share-settings.ts';
+export { isDeliveredAlone } from './poison.ts';

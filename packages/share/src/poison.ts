@@ -6,12 +6,17 @@
  * Kafka's `SharePartition`.
  */
 
+/** Returns whether a delivery, counted from 1, must be the only record in its response. */
+export function isDeliveredAlone(delivery: number, deliveryCountLimit: number): boolean {
+  return deliveryCountLimit > 2 && delivery === deliveryCountLimit;
+}
+
 /** Returns how many records with this delivery count may be delivered together, or Infinity if they are not throttled. */
 export function maxRecordsPerDelivery(
   deliveryCount: number,
   { deliveryCountLimit, batchRecords }: { readonly deliveryCountLimit: number; readonly batchRecords: number },
 ): number {
-  if (deliveryCountLimit > 2 && deliveryCount === deliveryCountLimit - 1) return 1;
+  if (isDeliveredAlone(deliveryCount + 1, deliveryCountLimit)) return 1;
   const suspicious = Math.max(2, Math.ceil(deliveryCountLimit / 2));
   if (deliveryCount < suspicious) return Infinity;
   return Math.max(1, Math.floor(batchRecords / 2 ** (deliveryCount - suspicious + 1)));

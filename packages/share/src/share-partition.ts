@@ -11,7 +11,7 @@ import { ErrorCode } from '@jackdaw/protocol';
 import { acknowledgeType, type Acknowledgement } from './acknowledgements.ts';
 import type { LogBatch } from './log-batches.ts';
 import type { ShareState, StateBatch } from './persister.ts';
-import { maxRecordsPerDelivery } from './poison.ts';
+import { isDeliveredAlone, maxRecordsPerDelivery } from './poison.ts';
 import { RecordRuns, recordState, type RecordState, type Run, type RunFields } from './record-runs.ts';
 import { releaseDelayMs, type ShareSettings } from './share-settings.ts';
 
@@ -38,6 +38,8 @@ export interface AcquireRequest {
   readonly isRecordLimit: boolean;
   /** A hard limit on the acquired records, derived from the broker's memory. The record at the start offset is exempt. */
   readonly room?: number;
+  /** True if the response already has records of another partition. A record on its last delivery is then not acquired. */
+  readonly hasOtherRecords?: boolean;
   readonly nowMs: number;
 }
 
@@ -187,7 +189,7 @@ export class SharePartition {
   /** Acquires the available records of one batch. */
   #acquireOf(
     batch: Omit<LogBatch, 'bytes'>,
-    { memberId, nowMs, isRecordLimit, batchSize }: AcquireRequest,
+    { memberId, nowMs, isRecordLimit, batchSize, hasOtherRecords = false }: AcquireRequest,
     { limit, acquired, settings }: { limit: number; acquired: AcquiredRecords[]; settings: ShareSettings },
   ): { count: number; isLast: boolean } {
     const batchRecords = Math.min(batch.lastOffset - batch.firstOffset + 1, maxBatchRecordsInFlight);
@@ -196,6 +198,7 @@ export class SharePartition {
       if (!isAvailable(run, nowMs)) continue;
       const most = maxRecordsPerDelivery(run.deliveryCount, { deliveryCountLimit: settings.deliveryCountLimit, batchRecords });
       if (most < Infinity && acquired.length > 0) return { count, isLast: true };
+      if (hasOtherRecords && isDeliveredAlone(run.deliveryCount + 1, settings.deliveryCountLimit)) return { count, isLast: true };
       const maxCount = Math.min(most, limit - count);
       // This shortens `run` in place. The remainder becomes a new run and stays available.
       this.#runs.cut(run.firstOffset, Math.min(run.lastOffset, run.firstOffset + maxCount - 1));

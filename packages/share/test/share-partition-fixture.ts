@@ -40,17 +40,25 @@ interface FetchOptions {
   readonly maxRecords?: number;
   readonly batchSize?: number;
   readonly isRecordLimit?: boolean;
+  readonly hasOtherRecords?: boolean;
   readonly nowMs?: number;
   readonly log?: readonly Omit<LogBatch, 'bytes'>[];
 }
 
 /** Acquires records for a member, reading the log as the broker would. */
 export function take(partition: SharePartition, memberId: string, options: FetchOptions = {}): AcquiredRecords[] {
-  const { maxRecords = 500, batchSize = 500, isRecordLimit = false, nowMs = 0, log = tens(10) } = options;
+  const {
+    maxRecords = 500,
+    batchSize = 500,
+    isRecordLimit = false,
+    nowMs = 0,
+    log = tens(10),
+    hasOtherRecords = false,
+  } = options;
   const fromOffset = partition.nextOffset(nowMs);
   if (fromOffset === null) return [];
   const batches = log.filter(({ lastOffset }) => lastOffset >= fromOffset);
-  return partition.acquire({ memberId, fromOffset, batches, maxRecords, batchSize, isRecordLimit, nowMs });
+  return partition.acquire({ memberId, fromOffset, batches, maxRecords, batchSize, isRecordLimit, hasOtherRecords, nowMs });
 }
 
 /** Acknowledges a range of records and returns the resulting write. */

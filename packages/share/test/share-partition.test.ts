@@ -193,6 +193,18 @@ describe('records of a share partition', () => {
     assert.deepEqual(counts, [10, 10, 10, 5, 1]);
   });
 
+  it('on their last attempt never join a response that has records of another partition', () => {
+    const partition = sharePartition({ deliveryCountLimit: 3 });
+    const counts = [0, 30_000, 60_000].map((nowMs) => {
+      partition.tick(nowMs);
+      return take(partition, 'a', { nowMs, log: tens(1), hasOtherRecords: true }).length;
+    });
+    assert.deepEqual(counts, [1, 1, 0]);
+    assert.deepEqual(take(partition, 'a', { nowMs: 60_000, log: tens(1) }), [
+      { firstOffset: 0, lastOffset: 0, deliveryCount: 3 },
+    ]);
+  });
+
   it('that are rejected are archived only after they are dead-lettered', () => {
     const partition = sharePartition({ hasDeadLetters: true });
     take(partition, 'a', { maxRecords: 10 });

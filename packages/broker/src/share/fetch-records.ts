@@ -7,7 +7,7 @@
  */
 import { Slices, type EventLoop, type Timers } from '@jackdaw/base';
 import { ErrorCode, isError } from '@jackdaw/protocol';
-import { logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share';
+import { isDeliveredAlone, logBatches, type AcquiredRecords, type LogBatch } from '@jackdaw/share';
 import { readPartition } from '../fetch/read-partition.ts';
 import type { ReadingBroker } from '../fetch/reading-broker.ts';
 import { withinMemory } from '../fetch/within-memory.ts';
@@ -76,7 +76,7 @@ export async function fetchRecords(
     if (leftMs <= 0 || isEnough(reads, params)) {
       const throttleTimeMs = params.chargeQuota(sizeOf(reads));
       if (throttleTimeMs > 0) return { throttleTimeMs, partitions: [] };
-      const results = acquireRecords(reads, params);
+      const results = acquireRecords(reads, params, partitions.configOf(params.session.groupId).deliveryCountLimit);
       params.refundQuota(sizeOf(reads) - sentBytes(results));
       if (results.length > 0 || leftMs <= 0) return { throttleTimeMs: 0, partitions: results };
       // Other members acquired the records first, or none were deliverable. Read again from the next available offset.
@@ -213,7 +213,7 @@ function countOf(batches: readonly LogBatch[]): number {
 }
 
 /** Acquires the records for the member and builds the partition results. */
-function acquireRecords(reads: readonly Read[], params: ShareFetchParams): SharePartitionResult[] {
+function acquireRecords(reads: readonly Read[], params: ShareFetchParams, deliveryCountLimit: number): SharePartitionResult[] {
   const { session, connection, maxRecords, batchSize, isRecordLimit } = params;
   let left = maxRecords;
   const results: SharePartitionResult[] = [];
@@ -225,10 +225,11 @@ function acquireRecords(reads: readonly Read[], params: ShareFetchParams): Share
     if (batches.length === 0 || left <= 0) continue;
     const { memberId } = session;
     const acquired = source.acquire(
-      { memberId, fromOffset, batches, maxRecords: left, batchSize, isRecordLimit },
+      { memberId, fromOffset, batches, maxRecords: left, batchSize, isRecordLimit, hasOtherRecords: left < maxRecords },
       connection.owner,
     );
     for (const { firstOffset, lastOffset } of acquired) left -= lastOffset - firstOffset + 1;
+    if (acquired.some(({ deliveryCount }) => isDeliveredAlone(deliveryCount, deliveryCountLimit))) left = 0;
     if (acquired.length > 0) results.push({ ...topicPartition, errorCode, records: recordsOf(batches, acquired), acquired });
   }
   return results;
