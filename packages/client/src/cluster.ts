@@ -66,9 +66,14 @@ export class Cluster {
     this.#topics = new TopicCache(options.platform.clock);
   }
 
+  /** Returns a client that connects on its first request. */
+  static create(options: ClientOptions): Cluster {
+    return new Cluster(resolveOptions(options));
+  }
+
   /** Connects to a bootstrap server and fetches the broker list. Rejects with ConnectionError if none responds. */
   static async connect(options: ClientOptions): Promise<Cluster> {
-    const cluster = new Cluster(resolveOptions(options));
+    const cluster = Cluster.create(options);
     try {
       await cluster.fetchMetadata([]);
       return cluster;
@@ -250,6 +255,15 @@ export class Cluster {
     const address = this.#brokers.get(nodeId);
     if (address === undefined) throw new ConnectionError(`broker ${nodeId}`, `broker ${nodeId} is not currently in the cluster`);
     return this.#open(`${nodeId}/${lane}`, address);
+  }
+
+  /**
+   * Renews the SASL session of an idle connection if it is about to expire (KIP-368), so that the connection is not replaced. The
+   * caller must be the lane's only user.
+   */
+  async reauthenticate(nodeId: number, lane: string): Promise<void> {
+    const connection = await this.#connections.get(`${nodeId}/${lane}`)?.catch(() => undefined);
+    if (connection?.isClosed === false && connection.isSessionExpiring) await connection.reauthenticate();
   }
 
   /** Closes a lane's connections and fails their in-flight requests. */

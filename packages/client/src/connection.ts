@@ -107,9 +107,19 @@ export class Connection {
     return this.#options.platform.clock.monotonicMs() > this.#reauthenticateAtMs;
   }
 
+  /** Starts a new SASL session on this connection. No request may be sent until it resolves. A failure closes the connection. */
+  async reauthenticate(): Promise<void> {
+    try {
+      if (this.#options.sasl !== undefined) this.#setSessionLifetime(await authenticate(this, this.#options.sasl));
+    } catch {
+      // The next request opens a new connection, which reports the error if it persists.
+      this.close();
+    }
+  }
+
   #setSessionLifetime(lifetimeMs: number): void {
-    if (lifetimeMs > 0)
-      this.#reauthenticateAtMs = this.#options.platform.clock.monotonicMs() + lifetimeMs * usableSessionFraction;
+    const nowMs = this.#options.platform.clock.monotonicMs();
+    this.#reauthenticateAtMs = lifetimeMs > 0 ? nowMs + lifetimeMs * usableSessionFraction : Infinity;
   }
 
   get pendingRequests(): number {

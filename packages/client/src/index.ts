@@ -198,7 +198,6 @@ export { Consumer } from './consumer.ts';
 export { maxAssignmentElements, readAssignment } from './group-protocol.ts';
 export { GroupConsumer } from './group-consumer.ts';
 export { ShareConsumer, type AcknowledgementFailure } from './share-consumer.ts';
-export type { SharedRecord } from './share-session.ts';
 export { findTopic } from './admin/find-topic.ts';
 export { redriveLogConfigs, redriveLogOf } from './redrive/redrive-log-topic.ts';
 export { DeadLetterTopic, type DeadLetterRange } from './redrive/dead-letter-topic.ts';
@@ -214,3 +213,11 @@ export {
 } from './redrive/redrive.ts';
 export { describeShareBacklog, type ShareBacklog } from './admin/share-backlog.ts';
 export { countScheduledRecords } from './admin/count-scheduled-records.ts';
+export { ShareMembership } from './share-membership.ts';
+export {
+  ShareSession,
+  type AcknowledgementErrors,
+  type AcquiredRecord,
+  type SharedPartition,
+  type SharedRecord,
+} from './share-session.ts';

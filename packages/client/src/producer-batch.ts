@@ -43,6 +43,8 @@ export class ProducerBatch {
   retriedErrors: Set<string> | null = null;
   /** The topic id that was used for the last attempt. */
   topicId: string | undefined;
+  /** True if the last response was OUT_OF_ORDER_SEQUENCE_NUMBER, which proves that the batch is not in the log. */
+  isOutOfOrder = false;
   #encoded: Uint8Array | undefined;
 
   constructor(queue: PartitionQueue, createdAtMs: number) {
@@ -73,6 +75,12 @@ export class ProducerBatch {
     };
     this.#encoded = encodeBatch(batch, encoding.codecs);
     return this.#encoded;
+  }
+
+  /** Forgets the sequence number, so that the batch is sent again under a new producer id. Only safe if it was not written. */
+  resetSequence(): void {
+    this.baseSequence = -1;
+    this.#encoded = undefined;
   }
 
   succeed(baseOffset: number, logAppendTimeMs: number): void {

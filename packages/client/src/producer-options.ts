@@ -24,6 +24,8 @@ export interface ProducerOptions {
   readonly requestTimeoutMs?: number;
   /** Memory for unacknowledged records. `send` waits when it is full. Default 32 MiB. */
   readonly bufferBytes?: number;
+  /** Whether to let the broker create a missing topic. Default true. */
+  readonly autoCreateTopics?: boolean;
 }
 
 /** A transactional producer is always idempotent and uses acks=all. */

@@ -28,6 +28,7 @@ export interface ResolvedProducerOptions {
   readonly deliveryTimeoutMs: number;
   readonly requestTimeoutMs: number;
   readonly bufferBytes: number;
+  readonly autoCreateTopics: boolean;
 }
 
 interface SenderSetup {
@@ -374,8 +375,9 @@ export class ProducerSender {
     this.#lastError = error;
     batch.queue.inFlight.delete(batch);
     const code = error instanceof KafkaError ? error.code : undefined;
-    const isOutOfOrder = code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
-    const mayRetry = isRetriable(error) || (isOutOfOrder && batch.queue.hasEarlier(batch));
+    batch.isOutOfOrder = code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    // The gap is expected if an earlier batch is still being retried, or has failed and so requires a new producer id.
+    const mayRetry = isRetriable(error) || (batch.isOutOfOrder && (this.#needsIdentity || batch.queue.hasEarlier(batch)));
     const isExpired = this.#nowMs() - batch.createdAtMs > this.#setup.options.deliveryTimeoutMs;
     if (mayRetry) (batch.retriedErrors ??= new Set()).add(error instanceof KafkaError ? error.codeName : error.name);
     if (mayRetry && !isExpired) {
@@ -439,6 +441,10 @@ export class ProducerSender {
     for (const queue of this.#setup.queues.values()) {
       queue.resetSequence();
       for (const batch of queue.ready.filter((one) => one.baseSequence >= 0)) {
+        if (batch.isOutOfOrder) {
+          batch.resetSequence();
+          continue;
+        }
         queue.ready.splice(queue.ready.indexOf(batch), 1);
         this.#finish(batch, this.#lastError ?? new TimeoutError('it is unknown whether the record was written'));
       }

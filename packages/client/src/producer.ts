@@ -150,9 +150,9 @@ export class Producer {
     return delivered.then(({ delivery }) => delivery);
   }
 
-  /** Fetches a topic's metadata, allowing the broker to auto-create the topic. */
+  /** Fetches a topic's metadata, which may auto-create the topic. */
   #findTopic(name: string): Promise<TopicMetadata> {
-    return this.#cluster.retrying(() => this.#cluster.topic(name, { autoCreate: true }), {
+    return this.#cluster.retrying(() => this.#cluster.topic(name, { autoCreate: this.#options.autoCreateTopics }), {
       what: `find topic ${name}`,
       deadlineMs: Math.min(this.#options.deliveryTimeoutMs, this.#cluster.options.deadlineMs),
     });
@@ -182,5 +182,6 @@ export function resolveProducerOptions(options: ProducerOptions): ResolvedProduc
     deliveryTimeoutMs: options.deliveryTimeoutMs ?? 120_000,
     requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
     bufferBytes: options.bufferBytes ?? 32 * 1024 * 1024,
+    autoCreateTopics: options.autoCreateTopics ?? true,
   };
 }

@@ -4,13 +4,12 @@
  * Heartbeats deliver the assignment, which other members may share. The consumer fetches only during `poll`, so it holds no
  * records that another member could be processing. Records that are not acknowledged within the lock duration are redelivered.
  */
-import type { Timer } from '@jackdaw/base';
-import { apis, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
 import type { AcknowledgeType, ShareConsumerOptions } from './consumer-options.ts';
-import { isRetriable, KafkaError } from './errors.ts';
+import { isRetriable } from './errors.ts';
 import type { ClientPlatform } from './platform.ts';
 import { partitionKey, type TopicPartition } from './records.ts';
+import { ShareMembership } from './share-membership.ts';
 import {
   ShareSession,
   type SessionOptions,
@@ -35,12 +34,6 @@ interface FetchLimits {
   readonly maxRecords: number;
 }
 
-let nextLane = 1;
-
-/** The heartbeat interval until the coordinator has sent one. */
-const firstHeartbeatMs = 1_000;
-const joinEpoch = 0;
-const leaveEpoch = -1;
 /** The backoff after a failed request. */
 const retryBackoffMs = 100;
 
@@ -54,12 +47,7 @@ export class ShareConsumer {
   readonly #busyNodes = new Set<number>();
   /** The session that acquired each record. Only that leader accepts the record's acknowledgement. */
   readonly #holders = new WeakMap<SharedRecord, Holder>();
-  readonly #lane = `share-${nextLane++}`;
-  #memberEpoch = joinEpoch;
-  #heartbeatMs = firstHeartbeatMs;
-  #heartbeatTimer: Timer | undefined;
-  #heartbeatInFlight: Promise<void> | undefined;
-  #assigned: readonly { readonly topicId: string; readonly partition: number }[] = [];
+  readonly #membership: ShareMembership;
   #arrived: SharedRecord[] = [];
   #lastAsked = -1;
   #wakeUp: ((isInterrupted: boolean) => void) | undefined;
@@ -70,11 +58,20 @@ export class ShareConsumer {
     this.#cluster = cluster;
     this.#platform = cluster.options.platform;
     this.#options = options;
-    this.memberId = uuidOf(this.#platform.random.bytes(uuidBytes));
+    this.#membership = new ShareMembership(cluster, {
+      groupId: options.groupId,
+      topics: options.topics,
+      rack: options.rack ?? null,
+      onHeartbeat: () => this.#wake(false),
+      onError: (error) => {
+        if (!isRetriable(error)) this.#fail(error);
+      },
+    });
+    this.memberId = this.#membership.memberId;
     this.#sessionOptions = {
       groupId: options.groupId,
       memberId: this.memberId,
-      lane: `${this.#lane}-fetch`,
+      lane: `${this.#membership.lane}-fetch`,
       maxBytes: options.maxBytes ?? 50 * 1024 * 1024,
       acquireMode: options.acquireMode ?? 'batch_optimized',
     };
@@ -82,7 +79,7 @@ export class ShareConsumer {
 
   /** The partitions assigned to this member. Other members may be assigned the same ones. */
   get assignment(): TopicPartition[] {
-    return this.#assignedPartitions().map(({ topic, partition }) => ({ topic, partition }));
+    return this.#membership.partitions.map(({ topic, partition }) => ({ topic, partition }));
   }
 
   /** The acquisition lock duration, or 0 before the first fetch response. */
@@ -106,8 +103,8 @@ export class ShareConsumer {
       this.#arrived = [];
       const remainingMs = deadlineMs - this.#platform.clock.monotonicMs();
       if (records.length > 0 || remainingMs <= 0) return records;
-      if (this.#memberEpoch === joinEpoch) this.#startHeartbeat();
-      else this.#fetchFromLeaders(maxRecords);
+      if (this.#membership.hasJoined) this.#fetchFromLeaders(maxRecords);
+      else this.#membership.heartbeatNow();
       if (await this.#sleepUntilWoken(remainingMs)) return [];
     }
     return [];
@@ -125,7 +122,7 @@ export class ShareConsumer {
     }
     const failures = await Promise.all(
       Array.from(bySession, async ([session, taken]) => {
-        const errors = await session.acknowledge(taken, type);
+        const errors = await session.acknowledge(taken.map((acquired) => ({ acquired, type })));
         return taken.flatMap(({ record }) => {
           const error = errors.get(partitionKey(record.topic, record.partition));
           return error === undefined ? [] : [{ record, error }];
@@ -144,36 +141,16 @@ export class ShareConsumer {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#heartbeatTimer?.cancel();
+    this.#membership.stop();
     this.#wake(true);
     await Promise.allSettled([...this.#sessions.values()].map((session) => session.close()));
-    await this.#heartbeatInFlight;
-    if (this.#memberEpoch !== joinEpoch) await this.#heartbeat(leaveEpoch).catch(() => undefined);
+    await this.#membership.leave();
     this.#cluster.closeLane(this.#sessionOptions.lane);
-    this.#cluster.closeLane(this.#lane);
-  }
-
-  /** The assigned partitions whose topics are known by name. */
-  #assignedPartitions(): SharedPartition[] {
-    const names = new Map(this.#options.topics.map((topic) => [this.#cluster.cachedTopic(topic)?.topicId, topic]));
-    return this.#assigned.flatMap(({ topicId, partition }) => {
-      const topic = names.get(topicId);
-      return topic === undefined ? [] : [{ topic, topicId, partition }];
-    });
   }
 
   #fetchFromLeaders(maxRecords: number): void {
-    const byLeader = new Map<number, SharedPartition[]>();
-    const sharePartitions = this.#assignedPartitions();
-    for (const sharePartition of sharePartitions) {
-      const leader = this.#cluster.cachedLeaderOf(sharePartition.topic, sharePartition.partition);
-      if (leader === undefined) continue;
-      const partitions = byLeader.get(leader) ?? [];
-      partitions.push(sharePartition);
-      byLeader.set(leader, partitions);
-    }
-    const found = [...byLeader.values()].reduce((sum, list) => sum + list.length, 0);
-    if (found < this.#assigned.length) this.#inBackground(-1, () => this.#refreshMetadata());
+    const { byLeader, isComplete } = this.#membership.leaders();
+    if (!isComplete) this.#inBackground(-1, () => this.#refreshMetadata());
     const leaders = [...byLeader.keys()].toSorted((a, b) => a - b);
     const { maxWaitMs = 500, acquireMode } = this.#options;
     if (acquireMode !== 'record_limit') {
@@ -192,16 +169,18 @@ export class ShareConsumer {
     this.#inBackground(leader, async () => {
       const session = this.#sessions.get(leader) ?? new ShareSession(this.#cluster, leader, this.#sessionOptions);
       this.#sessions.set(leader, session);
-      for (const taken of await session.take(sharePartitions, maxWaitMs, maxRecords)) {
+      const { acquired, failure } = await session.fetch(sharePartitions, { maxWaitMs, maxRecords });
+      for (const taken of acquired) {
         this.#holders.set(taken.record, { session, taken });
         this.#arrived.push(taken.record);
       }
+      if (failure !== null) throw failure;
     });
   }
 
   async #refreshMetadata(): Promise<void> {
     await this.#cluster.fetchMetadata(this.#options.topics);
-    if (this.#assignedPartitions().length < this.#assigned.length) await this.#backOff();
+    if (!this.#membership.leaders().isComplete) await this.#backOff();
   }
 
   /** Runs at most one request per broker; -1 means any broker. The next `poll` retries after a retriable error. */
@@ -227,50 +206,6 @@ export class ShareConsumer {
 
   #fail(error: unknown): void {
     this.#failure = error instanceof Error ? error : new Error(String(error));
-  }
-
-  #startHeartbeat(): void {
-    if (this.#heartbeatInFlight !== undefined || this.#isClosed) return;
-    this.#heartbeatTimer?.cancel();
-    this.#heartbeatInFlight = this.#heartbeat(this.#memberEpoch)
-      .catch((error: unknown) => {
-        this.#cluster.forgetCoordinator('group', this.#options.groupId);
-        if (!isRetriable(error) && !this.#isClosed) this.#fail(error);
-        return this.#backOff();
-      })
-      .finally(() => {
-        this.#heartbeatInFlight = undefined;
-        if (!this.#isClosed) {
-          this.#heartbeatTimer = this.#platform.scheduler.setTimer(this.#heartbeatMs, () => this.#startHeartbeat());
-        }
-        this.#wake(false);
-      });
-  }
-
-  async #heartbeat(memberEpoch: number): Promise<void> {
-    const { groupId, topics, rack } = this.#options;
-    const isJoining = memberEpoch === joinEpoch;
-    const draft = {
-      groupId,
-      memberId: this.memberId,
-      memberEpoch,
-      rackId: isJoining ? (rack ?? null) : null,
-      subscribedTopicNames: isJoining ? [...topics] : null,
-    };
-    const nodeId = await this.#cluster.coordinatorOf('group', groupId);
-    const response = await this.#cluster.callNode(nodeId, apis.shareGroupHeartbeat, draft, { lane: this.#lane });
-    if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID || response.errorCode === ErrorCode.FENCED_MEMBER_EPOCH) {
-      // The next heartbeat joins again.
-      this.#memberEpoch = joinEpoch;
-      return;
-    }
-    if (response.errorCode !== 0) throw new KafkaError(response.errorCode, response.errorMessage);
-    this.#memberEpoch = Math.max(response.memberEpoch, joinEpoch);
-    this.#heartbeatMs = response.heartbeatIntervalMs;
-    if (response.assignment === null) return;
-    this.#assigned = response.assignment.topicPartitions.flatMap(({ topicId, partitions }) =>
-      partitions.map((partition) => ({ topicId, partition })),
-    );
   }
 
   #wake(isInterrupted: boolean): void {

@@ -2,7 +2,7 @@
  * A share group member's session with one leader (KIP-932), used to fetch and acknowledge records.
  *
  * Requests carry a session epoch, so only one is in flight; acknowledgements that arrive meanwhile are batched into the next.
- * After an error the client opens a new session, and the leader releases the records of the old one.
+ * After an error the client opens a new session. The leader releases the member's records when its connection closes.
  */
 import { apis, ErrorCode, type ShareFetchResponse } from '@jackdaw/protocol';
 import type { Cluster } from './cluster.ts';
@@ -25,6 +25,29 @@ export interface SharedPartition extends TopicPartition {
 export interface AcquiredRecord {
   readonly record: SharedRecord;
   readonly sharePartition: SharedPartition;
+}
+
+export interface Acknowledgement {
+  readonly acquired: AcquiredRecord;
+  readonly type: AcknowledgeType;
+}
+
+export interface ShareFetchOptions {
+  /** How long the leader waits for the first record. */
+  readonly maxWaitMs: number;
+  readonly maxRecords: number;
+  /**
+   * Acknowledgements to send in the same request. They must not be renewals, and must belong to the fetched partitions, because
+   * naming a partition adds it to the session.
+   */
+  readonly acknowledgements?: readonly Acknowledgement[];
+}
+
+export interface ShareFetchResult {
+  readonly acquired: readonly AcquiredRecord[];
+  readonly acknowledgementErrors: AcknowledgementErrors;
+  /** The first partition's error that a retry will not fix. The session and the other partitions' records remain valid. */
+  readonly failure: Error | null;
 }
 
 /** Acknowledgement errors, by partition. */
@@ -68,17 +91,22 @@ export class ShareSession {
     this.#options = options;
   }
 
-  /** Acquires records, waiting up to `maxWaitMs` for the first. */
-  async take(requested: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<AcquiredRecord[]> {
-    const taken = await this.#inTurn(() => this.#fetch(requested, maxWaitMs, maxRecords));
-    // Send gap acknowledgements now, because the application never sees those offsets.
+  /** Acquires records. Rejects if the request as a whole fails, which ends the session. */
+  async fetch(requested: readonly SharedPartition[], options: ShareFetchOptions): Promise<ShareFetchResult> {
+    const result = await this.#inTurn(() => this.#fetch(requested, options));
+    // Acknowledge gaps and unreadable records now, because the application never sees those offsets.
     if (this.#pendingAcknowledgements.size > 0) void this.#send();
-    return taken;
+    return result;
+  }
+
+  /** False before the first fetch and after a failed request. */
+  get isOpen(): boolean {
+    return this.#epoch > 0;
   }
 
   /** Resolves when the leader has responded to the acknowledgements. */
-  acknowledge(taken: readonly AcquiredRecord[], type: AcknowledgeType): Promise<AcknowledgementErrors> {
-    for (const { record, sharePartition } of taken) this.#queueAcknowledgement(sharePartition, record.offset, typeCodes[type]);
+  acknowledge(acknowledgements: readonly Acknowledgement[]): Promise<AcknowledgementErrors> {
+    addAcknowledgements(this.#pendingAcknowledgements, acknowledgements);
     return this.#send();
   }
 
@@ -91,16 +119,12 @@ export class ShareSession {
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(work);
+    // A new connection would end the session, so an expiring SASL session is renewed on the current one.
+    const { lane } = this.#options;
+    const hasSasl = this.#cluster.options.sasl !== undefined;
+    const done = (hasSasl ? this.#turn.then(() => this.#cluster.reauthenticate(this.#nodeId, lane)) : this.#turn).then(work);
     this.#turn = done.catch(() => undefined);
     return done;
-  }
-
-  #queueAcknowledgement(sharePartition: SharedPartition, offset: number, code: number): void {
-    const key = partitionKey(sharePartition.topic, sharePartition.partition);
-    const known = this.#pendingAcknowledgements.get(key) ?? { sharePartition, types: new Map<number, number>() };
-    this.#pendingAcknowledgements.set(key, known);
-    known.types.set(offset, code);
   }
 
   #send(): Promise<AcknowledgementErrors> {
@@ -150,12 +174,18 @@ export class ShareSession {
     return errors;
   }
 
-  async #fetch(requested: readonly SharedPartition[], maxWaitMs: number, maxRecords: number): Promise<AcquiredRecord[]> {
+  async #fetch(
+    requested: readonly SharedPartition[],
+    { maxWaitMs, maxRecords, acknowledgements = [] }: ShareFetchOptions,
+  ): Promise<ShareFetchResult> {
     const next = new Map(
       requested.map((sharePartition) => [`${sharePartition.topicId}/${sharePartition.partition}`, sharePartition]),
     );
     const added = [...next].flatMap(([key, sharePartition]) => (this.#partitions.has(key) ? [] : [sharePartition]));
     const forgotten = [...this.#partitions].flatMap(([key, sharePartition]) => (next.has(key) ? [] : [sharePartition]));
+    const named = new Map<string, PartitionAcknowledgements>();
+    for (const sharePartition of added) typesOf(named, sharePartition);
+    addAcknowledgements(named, acknowledgements);
     const { groupId, memberId, lane, maxBytes, acquireMode } = this.#options;
     const draft = {
       groupId,
@@ -167,12 +197,7 @@ export class ShareSession {
       maxRecords,
       batchSize: maxRecords,
       shareAcquireMode: acquireMode === 'record_limit' ? 1 : 0,
-      topics: topicsOf(
-        added.map((sharePartition) => ({
-          sharePartition,
-          part: { partitionIndex: sharePartition.partition, acknowledgementBatches: [] },
-        })),
-      ),
+      topics: topicsOf([...named.values()].map(toWire)),
       forgottenTopicsData: topicsOf(forgotten.map((sharePartition) => ({ sharePartition, part: sharePartition.partition }))),
     };
     const watch = { ...this.#watch(requested), maxWaitMs };
@@ -184,12 +209,7 @@ export class ShareSession {
       this.#partitions = next;
       this.lockTimeoutMs = response.acquisitionLockTimeoutMs;
       this.#cluster.learnBrokers(response.nodeEndpoints);
-      return response.responses.flatMap(({ topicId, partitions }) =>
-        partitions.flatMap((part) => {
-          const sharePartition = next.get(`${topicId}/${part.partitionIndex}`);
-          return sharePartition === undefined ? [] : this.#read(sharePartition, part);
-        }),
-      );
+      return this.#readResponse(response, next);
     } catch (error) {
       this.#reset();
       throw error;
@@ -211,13 +231,36 @@ export class ShareSession {
     this.#partitions = new Map();
   }
 
-  /** Returns the acquired records from the fetched batches. Acquired offsets without a record are acknowledged as gaps. */
-  #read(sharePartition: SharedPartition, part: FetchPart): AcquiredRecord[] {
+  #readResponse(response: ShareFetchResponse, requested: ReadonlyMap<string, SharedPartition>): ShareFetchResult {
+    const acquired: AcquiredRecord[][] = [];
+    const acknowledgementErrors = new Map<string, Error>();
+    let failure: Error | null = null;
+    for (const { topicId, partitions } of response.responses) {
+      for (const part of partitions) {
+        const sharePartition = requested.get(`${topicId}/${part.partitionIndex}`);
+        if (sharePartition === undefined) continue;
+        if (part.acknowledgeErrorCode !== 0) {
+          const key = partitionKey(sharePartition.topic, sharePartition.partition);
+          acknowledgementErrors.set(key, new KafkaError(part.acknowledgeErrorCode, part.acknowledgeErrorMessage));
+        }
+        const read = this.#read(sharePartition, part);
+        if (read instanceof Error) failure ??= read;
+        else acquired.push(read);
+      }
+    }
+    return { acquired: acquired.flat(), acknowledgementErrors, failure };
+  }
+
+  /**
+   * Returns a partition's acquired records, or its error unless a retry may fix it. Acquired offsets without a record are
+   * acknowledged as gaps, and records that cannot be decoded are released.
+   */
+  #read(sharePartition: SharedPartition, part: FetchPart): AcquiredRecord[] | Error {
     const { topic, partition } = sharePartition;
     if (part.errorCode !== 0) {
       this.#cluster.learnLeader(topic, partition, part.currentLeader);
       const error = new KafkaError(part.errorCode, part.errorMessage);
-      if (!error.isRetriable) throw error;
+      if (!error.isRetriable) return error;
       if (this.#isStillLeader(topic, partition)) this.#cluster.forgetTopic(topic);
       return [];
     }
@@ -225,13 +268,42 @@ export class ShareSession {
     for (const { firstOffset, lastOffset, deliveryCount } of part.acquiredRecords) {
       for (let offset = firstOffset; offset <= lastOffset; offset++) counts.set(offset, deliveryCount);
     }
-    const fetched = { topic, partition, bytes: part.records ?? new Uint8Array(0), fromOffset: 0, aborted: null };
-    const taken = readFetched(fetched, this.#cluster.options.codecs).records.flatMap((record) => {
-      const deliveryCount = counts.get(record.offset);
-      return counts.delete(record.offset) ? [{ record: { ...record, deliveryCount: deliveryCount ?? 1 }, sharePartition }] : [];
-    });
-    for (const offset of counts.keys()) this.#queueAcknowledgement(sharePartition, offset, gapCode);
-    return taken;
+    const acknowledgeRest = (code: number): void => {
+      for (const offset of counts.keys()) typesOf(this.#pendingAcknowledgements, sharePartition).set(offset, code);
+    };
+    const fromOffset = part.acquiredRecords.reduce((lowest, { firstOffset }) => Math.min(lowest, firstOffset), Infinity);
+    const fetched = { topic, partition, bytes: part.records ?? new Uint8Array(0), fromOffset, aborted: null };
+    const acquired: AcquiredRecord[] = [];
+    try {
+      for (const record of readFetched(fetched, this.#cluster.options.codecs).records) {
+        const deliveryCount = counts.get(record.offset);
+        if (deliveryCount === undefined) continue;
+        counts.delete(record.offset);
+        acquired.push({ record: Object.assign(record, { deliveryCount }), sharePartition });
+      }
+    } catch (error) {
+      acknowledgeRest(typeCodes.release);
+      return error instanceof Error ? error : new Error(String(error));
+    }
+    acknowledgeRest(gapCode);
+    return acquired;
+  }
+}
+
+/** Returns a partition's type codes by offset, adding the partition if necessary. */
+function typesOf(partitions: Map<string, PartitionAcknowledgements>, sharePartition: SharedPartition): Map<number, number> {
+  const key = partitionKey(sharePartition.topic, sharePartition.partition);
+  const known = partitions.get(key) ?? { sharePartition, types: new Map<number, number>() };
+  partitions.set(key, known);
+  return known.types;
+}
+
+function addAcknowledgements(
+  partitions: Map<string, PartitionAcknowledgements>,
+  acknowledgements: readonly Acknowledgement[],
+): void {
+  for (const { acquired, type } of acknowledgements) {
+    typesOf(partitions, acquired.sharePartition).set(acquired.record.offset, typeCodes[type]);
   }
 }
 

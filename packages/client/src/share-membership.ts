@@ -1,0 +1,146 @@
+/** Membership in a share group (KIP-932): sends heartbeats to the coordinator, and tracks the assigned partitions. */
+import type { Timer } from '@jackdaw/base';
+import { apis, ErrorCode, uuidBytes, uuidOf } from '@jackdaw/protocol';
+import type { Cluster } from './cluster.ts';
+import { KafkaError } from './errors.ts';
+import type { SharedPartition } from './share-session.ts';
+import { sleepUnlessAborted } from './sleep.ts';
+
+export interface ShareMembershipOptions {
+  readonly groupId: string;
+  readonly topics: readonly string[];
+  readonly rack: string | null;
+  /** Called after every heartbeat, whether or not it succeeded. */
+  readonly onHeartbeat: () => void;
+  /** Called when a heartbeat fails. Heartbeats continue. */
+  readonly onError: (error: unknown) => void;
+}
+
+export interface AssignmentByLeader {
+  readonly byLeader: ReadonlyMap<number, readonly SharedPartition[]>;
+  /** False if the cached metadata has no leader for some assigned partition. */
+  readonly isComplete: boolean;
+}
+
+let nextLane = 1;
+
+/** The heartbeat interval until the coordinator has sent one. */
+const firstHeartbeatMs = 1_000;
+const joinEpoch = 0;
+const leaveEpoch = -1;
+const retryBackoffMs = 100;
+
+export class ShareMembership {
+  readonly memberId: string;
+  /** The connection lane for heartbeats. It is unique in the process. */
+  readonly lane = `share-${nextLane++}`;
+  readonly #cluster: Cluster;
+  readonly #options: ShareMembershipOptions;
+  #memberEpoch = joinEpoch;
+  #heartbeatMs = firstHeartbeatMs;
+  #heartbeatsWithoutAssignment = 0;
+  #timer: Timer | undefined;
+  #inFlight: Promise<void> | undefined;
+  #assigned: readonly { readonly topicId: string; readonly partition: number }[] = [];
+  #isStopped = false;
+
+  constructor(cluster: Cluster, options: ShareMembershipOptions) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.memberId = uuidOf(cluster.options.platform.random.bytes(uuidBytes));
+  }
+
+  get hasJoined(): boolean {
+    return this.#memberEpoch !== joinEpoch;
+  }
+
+  /** The assigned partitions whose topics are known by name. */
+  get partitions(): SharedPartition[] {
+    const names = new Map(this.#options.topics.map((topic) => [this.#cluster.cachedTopic(topic)?.topicId, topic]));
+    return this.#assigned.flatMap(({ topicId, partition }) => {
+      const topic = names.get(topicId);
+      return topic === undefined ? [] : [{ topic, topicId, partition }];
+    });
+  }
+
+  /** Groups the assigned partitions by their cached leader. */
+  leaders(): AssignmentByLeader {
+    const byLeader = new Map<number, SharedPartition[]>();
+    let found = 0;
+    for (const sharePartition of this.partitions) {
+      const leader = this.#cluster.cachedLeaderOf(sharePartition.topic, sharePartition.partition);
+      if (leader === undefined) continue;
+      const partitions = byLeader.get(leader) ?? [];
+      partitions.push(sharePartition);
+      byLeader.set(leader, partitions);
+      found++;
+    }
+    return { byLeader, isComplete: found === this.#assigned.length };
+  }
+
+  /** Sends a heartbeat now, unless one is in flight, and keeps sending them until `stop`. The first one joins the group. */
+  heartbeatNow(): void {
+    if (this.#inFlight !== undefined || this.#isStopped) return;
+    const { scheduler } = this.#cluster.options.platform;
+    this.#timer?.cancel();
+    this.#inFlight = this.#heartbeat(this.#memberEpoch)
+      .catch((error: unknown) => {
+        this.#cluster.forgetCoordinator('group', this.#options.groupId);
+        if (!this.#isStopped) this.#options.onError(error);
+        return sleepUnlessAborted(scheduler, retryBackoffMs, undefined);
+      })
+      .finally(() => {
+        this.#inFlight = undefined;
+        if (!this.#isStopped) this.#timer = scheduler.setTimer(this.#nextIntervalMs(), () => this.heartbeatNow());
+        this.#options.onHeartbeat();
+      });
+  }
+
+  /** Stops the heartbeats. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** Stops the heartbeats and leaves the group. If the coordinator is unavailable, the membership times out instead. */
+  async leave(): Promise<void> {
+    this.stop();
+    await this.#inFlight;
+    if (this.hasJoined) await this.#heartbeat(leaveEpoch).catch(() => undefined);
+    this.#cluster.closeLane(this.lane);
+  }
+
+  /** A new group's first assignment is usually ready a moment after the join, so a member without one asks again sooner. */
+  #nextIntervalMs(): number {
+    if (this.#assigned.length > 0) return this.#heartbeatMs;
+    return Math.min(this.#heartbeatMs, retryBackoffMs * 2 ** this.#heartbeatsWithoutAssignment++);
+  }
+
+  async #heartbeat(memberEpoch: number): Promise<void> {
+    const { groupId, topics, rack } = this.#options;
+    const isJoining = memberEpoch === joinEpoch;
+    const draft = {
+      groupId,
+      memberId: this.memberId,
+      memberEpoch,
+      rackId: isJoining ? rack : null,
+      subscribedTopicNames: isJoining ? [...topics] : null,
+    };
+    const nodeId = await this.#cluster.coordinatorOf('group', groupId);
+    const response = await this.#cluster.callNode(nodeId, apis.shareGroupHeartbeat, draft, { lane: this.lane });
+    if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID || response.errorCode === ErrorCode.FENCED_MEMBER_EPOCH) {
+      // The next heartbeat joins again.
+      this.#memberEpoch = joinEpoch;
+      this.#heartbeatsWithoutAssignment = 0;
+      return;
+    }
+    if (response.errorCode !== 0) throw new KafkaError(response.errorCode, response.errorMessage);
+    if (isJoining) this.#heartbeatsWithoutAssignment = 0;
+    this.#memberEpoch = Math.max(response.memberEpoch, joinEpoch);
+    this.#heartbeatMs = response.heartbeatIntervalMs;
+    if (response.assignment === null) return;
+    this.#assigned = response.assignment.topicPartitions.flatMap(({ topicId, partitions }) =>
+      partitions.map((partition) => ({ topicId, partition })),
+    );
+  }
+}
