@@ -43,6 +43,7 @@ step "faults: killed brokers" 6 program $faults --cycles 2 --seed 1 --slack 3 \
 step "faults: brokers replaced" 6 program $faults --only replace-brokers,move-kill --cycles 3 --seed 1 --slack 4
 step "faults: exactly once" 8 program $faults --only exactly-once --cycles 4 --seed 1
 step "faults: a queue" 8 program $faults --only queue --cycles 4 --seed 1
+step "faults: jobs in Node workers" 6 program dist/test/faults/jobs/main.js --jobs 20000
 step "faults: retried payments" 6 program dist/test/faults/payments/main.js --kills 3 --calm-seconds 4
 step "faults: signals" 5 program $faults --only stall,stop,pause-leader --cycles 1 --seed 1 --slack 3
 step "faults: bad networks" 6 program $faults --cycles 1 --seed 1 --slack 3 \
@@ -73,6 +74,7 @@ step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae
 suite packaging 'npm packages, the Debian package, the container image and the Helm chart'
 step "installation" 10 bash test/install/run.sh 20 24
 step "installation of the test cluster" 8 bash test/install/testing.sh 20 24
+step "installation of the queue library" 8 bash test/install/queue.sh 20 24
 step "Debian package" 10 bash test/install/debian.sh
 step "Kubernetes: the chart" 5 with_helm bash test/kubernetes/chart.sh
 step "Kubernetes: restarts and resizes" 6 with_helm program dist/test/kubernetes/main.js
@@ -87,3 +89,4 @@ step "bench: micro and P1, short" 6 program dist/bench/main.js --quick
 step "bench: event loop stalls, short" 8 program dist/bench/stalls.js --quick
 step "bench: scheduled records, short" 5 program dist/bench/schedules.js --pending 100000 --due 5000 --seconds 1
 step "bench: the schema registry, short" 3 program dist/bench/registry.js --records 5000 --schemas 500 --registrations 300
+step "bench: jobs, short" 3 program dist/bench/jobs.js --jobs 2000 --rounds 1 --no-peer

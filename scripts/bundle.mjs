@@ -13,6 +13,7 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundle, codeCache, idLength, isBundleFresh } from '../packages/cli/bin/bundle.js';
 import { removeFile } from '../packages/log/dist/src/system-files.js';
+import { bundleQueue } from './bundle-queue.mjs';
 import { licensesOf } from './licenses.mjs';
 import { linkPackages } from './link-packages.mjs';
 
@@ -268,6 +269,7 @@ if (!isBundleFresh()) {
   write(licenses, licensesOf([...inputs, ...ofPages.map((path) => join(root, path))]));
   copyTree(join(root, 'node_modules/classic-level/prebuilds'), prebuilds);
   writeTypes();
+  await bundleQueue();
   for (const [outfile, entryPoint] of threads) await buildThread(join(root, outfile), join(root, entryPoint));
   write(bundle, source);
   // The code cache is optional and only speeds up startup.

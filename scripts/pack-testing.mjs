@@ -1,7 +1,7 @@
 // `npm run pack:testing`: packs @jackdaw/testing as a tarball. Arguments are passed to `npm pack`, such as `--
 // --pack-destination DIR`.
 //
-// The tarball has the same files as the main package, with a different name and entry point. Running `npm pack` in
+// The tarball has the main package's files except the queue library, with a different name and entry point. Running `npm pack` in
 // packages/testing would instead declare the other workspace packages as dependencies, and those are not published.
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ const manifest = {
 
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-pack-'));
 try {
-  for (const path of whole.files.filter((/** @type {string} */ file) => !file.includes('*')))
+  for (const path of whole.files.filter((/** @type {string} */ file) => !/\*|^packages\/queue/.test(file)))
     cpSync(join(root, path), join(directory, path), { recursive: true });
   cpSync(join(root, 'protos'), join(directory, 'protos'), { recursive: true });
   cpSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));

@@ -26,6 +26,7 @@ export const slowTests = [
   'packages/cli/dist/test/broker-leaves',
   'packages/broker/dist/test/quorum/raft-store-rot',
   'packages/broker/dist/test/quorum/duplicate-nodes',
+  'packages/queue/dist/test/failover',
   'packages/testing/dist/test/crash-of-all',
   'packages/testing/dist/test/damaged-log',
   'packages/testing/dist/test/grown-topic',

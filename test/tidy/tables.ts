@@ -59,6 +59,7 @@ export const packageEdges: ReadonlyMap<string, readonly string[]> = new Map([
       'mirror',
     ],
   ],
+  ['queue', ['broker', 'client', 'protocol', 'base']],
   ['testing', ['broker', 'client', 'log', 'protocol', 'base']],
   ['sim', ['broker', 'client', 'log', 'metadata', 'raft', 'replication', 'schedule', 'protocol', 'base']],
   ['cli', ['broker', 'client', 'log', 'metadata', 'mirror', 'pki', 'protocol', 'schemas', 'base', 'testing']],
@@ -172,13 +173,16 @@ export const partExceptions: ReadonlyMap<string, string> = new Map();
 
 /** The subpath exports that may be imported, each with the reason. */
 export const subpathExports: ReadonlyMap<string, string> = new Map([
-  ['@jackdaw/broker/codecs', 'commands that read records need the codecs without the whole broker'],
+  ['@jackdaw/broker/codecs', 'the queue library and commands that read records need the codecs without the whole broker'],
   ['@jackdaw/client/security', 'the broker needs JAAS, SCRAM and config providers, and not the client'],
   ['@jackdaw/log/system-files', 'commands for development clusters and tests need these few functions without the whole log'],
 ]);
 
 /** For each package, the sibling packages that only its tests may import. */
-export const testOnlyEdges: ReadonlyMap<string, readonly string[]> = new Map([['broker', ['testing']]]);
+export const testOnlyEdges: ReadonlyMap<string, readonly string[]> = new Map([
+  ['broker', ['testing']],
+  ['queue', ['testing']],
+]);
 
 /** For each third-party package, the workspace packages whose sources may import it. */
 export const thirdPartyEdges: ReadonlyMap<string, readonly string[]> = new Map([
@@ -227,9 +231,9 @@ export const programs: readonly RegExp[] = [
   /^packages\/broker\/src\/config\/docs-main\.ts$/,
   // The bundler resolves the console's imports, and test/console/bundle.test.ts checks for unused files.
   /^packages\/console\/pages\/.+\.tsx?$/,
-  /^test\/install\/types\.ts$/,
+  /^test\/install\/(queue-)?types\.ts$/,
   /^test\/peer\/golden\/main\.ts$/,
-  /^test\/faults\/payments\/main\.ts$/,
+  /^test\/faults\/(jobs|payments)\/main\.ts$/,
   /^bench\/[a-z0-9-]+\.ts$/,
   /^test\/windows\/ntfs-rules\.ts$/,
   /\.test\.ts$/,

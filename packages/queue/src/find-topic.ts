@@ -1,0 +1,51 @@
+/** Looks up a queue's topics. They are never auto-created: such a topic would lack the settings that keep jobs safe. */
+import { apis, KafkaError, queueNames, sleepUnlessAborted, type Cluster, type TopicMetadata } from '@jackdaw/client';
+import { ErrorCode } from '@jackdaw/protocol';
+
+/** A topic that was just created may not have reached every broker yet. */
+const lookupsOfMissingTopic = 5;
+const lookupIntervalMs = 200;
+
+/** Returns the topic that holds the queue's jobs. */
+export async function findJobTopic(cluster: Cluster, queue: string): Promise<TopicMetadata> {
+  const topic = await findTopic(cluster, queueNames(queue).topic);
+  if (topic === null) throw new Error(`The queue ${queue} does not exist. Create it with: jackdaw queue create ${queue}`);
+  return topic;
+}
+
+/** Returns the topic for delayed jobs, after checking that the brokers will deliver its records. */
+export async function findScheduleTopic(cluster: Cluster, queue: string): Promise<TopicMetadata> {
+  const name = queueNames(queue).scheduleTopic;
+  const what = `check the schedule topic ${name}`;
+  const anyBroker = await cluster.retrying(async () => cluster.connectionTo(await cluster.controllerNode()), { what });
+  if (anyBroker.versionFor(apis.listScheduledRecords) === undefined) {
+    throw new Error('These brokers do not support delayed jobs, which need Jackdaw. Add the job without a delay.');
+  }
+  const topic = await findTopic(cluster, name);
+  if (topic === null) throw new Error(`Delayed jobs need the topic ${name}. Create it with: jackdaw queue create ${queue}`);
+  await cluster.retrying(() => expectSchedules(cluster, name), { what });
+  return topic;
+}
+
+/** Listing needs only DESCRIBE, which WRITE implies, whereas reading the topic's config would need another ACL. */
+async function expectSchedules(cluster: Cluster, name: string): Promise<void> {
+  const { partitions } = await cluster.topic(name);
+  const partition = partitions.find(({ leaderId }) => leaderId >= 0)?.partition ?? 0;
+  const draft = { topics: [{ name, partitions: [partition] }], limit: 1, timeoutMs: cluster.options.requestTimeoutMs };
+  const response = await cluster.callNode(await cluster.leaderOf(name, partition), apis.listScheduledRecords, draft);
+  const { errorCode, errorMessage } = response.topics[0]?.partitions[0] ?? response;
+  if (errorCode !== ErrorCode.NONE) throw new KafkaError(errorCode, errorMessage);
+}
+
+async function findTopic(cluster: Cluster, name: string): Promise<TopicMetadata | null> {
+  const lookUp = (): Promise<TopicMetadata | null> =>
+    cluster.topic(name, { isFresh: true }).catch((error: unknown) => {
+      if (error instanceof KafkaError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return null;
+      throw error;
+    });
+  for (let lookups = 1; ; lookups++) {
+    const topic = await cluster.retrying(lookUp, { what: `find the topic ${name}` });
+    if (topic !== null || lookups === lookupsOfMissingTopic) return topic;
+    await sleepUnlessAborted(cluster.options.platform.scheduler, lookupIntervalMs, undefined);
+  }
+}

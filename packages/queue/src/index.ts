@@ -1,0 +1,10 @@
+/**
+ * `jackdaw/queue`: job queues for Node.js, on Kafka share groups (docs/jobs.md).
+ *
+ * Everything exported here is a compatibility promise. The declarations of these modules are shipped as they are, so their public
+ * types must not refer to other packages (scripts/bundle-queue.mjs).
+ */
+export type { AddOptions, CloseOptions, Job, JobHandler, QueueOptions, SaslOptions, WorkerOptions } from './api.ts';
+export { Queue } from './queue.ts';
+export { RejectJobError } from './reject-job-error.ts';
+export { Worker } from './worker.ts';

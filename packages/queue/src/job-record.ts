@@ -1,0 +1,73 @@
+/** The record format of a job: the data as JSON in the value, and the id in a header. Any Kafka producer can write one. */
+import { errorMessageOf } from '@jackdaw/base';
+import type { SharedRecord } from '@jackdaw/client';
+import { shown } from './check-arguments.ts';
+
+export interface JobHeader {
+  readonly key: string;
+  readonly value: string;
+}
+
+export interface DecodedJob {
+  readonly id: string;
+  readonly data: unknown;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+const idHeader = 'job-id';
+/** Headers that this library or the brokers interpret. */
+const reservedHeaders = /^(job-id$|deliver-(at|after|to|id)$|__dlq\.)/;
+const strictUtf8 = new TextDecoder('utf-8', { fatal: true });
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
+
+export function encodeData(data: unknown): string {
+  let json: string | undefined;
+  try {
+    json = JSON.stringify(data, rejectLossyValues) as string | undefined;
+  } catch (error) {
+    throw new TypeError(`The job's data cannot be written as JSON: ${errorMessageOf(error)}`, { cause: error });
+  }
+  if (json === undefined)
+    throw new TypeError(`The job's data is ${shown(data)}, which cannot be written as JSON. Pass null for none.`);
+  return json;
+}
+
+/** `JSON.stringify` would silently turn these values into `null` or `{}`. */
+function rejectLossyValues(key: string, value: unknown): unknown {
+  const isLossy =
+    typeof value === 'number'
+      ? !Number.isFinite(value)
+      : value instanceof Map || value instanceof Set || value instanceof Promise || value instanceof ArrayBuffer;
+  if (isLossy)
+    throw new TypeError(
+      `${key === '' ? 'it' : shown(key)} is ${shown(value)}. Convert it to a string, an array or a plain object.`,
+    );
+  return value;
+}
+
+export function encodeHeaders(id: string, headers: unknown = {}): JobHeader[] {
+  if (typeof headers !== 'object' || headers === null || Symbol.iterator in headers) {
+    throw new TypeError(`headers must be a plain object with string values, not ${shown(headers)}.`);
+  }
+  const encoded = [{ key: idHeader, value: id }];
+  for (const [key, value] of Object.entries(headers)) {
+    if (reservedHeaders.test(key)) throw new TypeError(`The header name ${shown(key)} is reserved. Use another name.`);
+    if (typeof value !== 'string') throw new TypeError(`The header ${shown(key)} must be a string, not ${shown(value)}.`);
+    encoded.push({ key, value });
+  }
+  return encoded;
+}
+
+/** Throws if the value is not JSON. A record without an id header is identified by its position. */
+export function decodeJob({ topic, partition, offset, value, headers }: SharedRecord): DecodedJob {
+  if (value === null) throw new SyntaxError('the value is null');
+  const data: unknown = JSON.parse(strictUtf8.decode(value));
+  let id = '';
+  const entries: [string, string][] = [];
+  for (const header of headers) {
+    const text = header.value === null ? '' : utf8.decode(header.value);
+    if (header.key === idHeader) id = text;
+    else if (!reservedHeaders.test(header.key)) entries.push([header.key, text]);
+  }
+  return { id: id === '' ? `${topic}:${partition}:${offset}` : id, data, headers: Object.fromEntries(entries) };
+}

@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Installs Jackdaw from its tarball, runs the example from docs/jobs.md, and compiles a program against the library's types.
+#
+#   queue.sh [NODE_MAJOR…]      default: 20 22 24
+#
+# Exit codes: 0 all passed, 1 something failed, 77 skipped, with a line that says "SKIPPED:" and why.
+set -euo pipefail
+root=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=test/install/node-versions.sh
+source "$root/test/install/node-versions.sh"
+trap 'rm -rf "$work"' EXIT
+
+expect_registry
+name=$(cd "$root" && npm pack --silent --ignore-scripts --pack-destination "$work") || { echo "$name" && exit 1; }
+mkdir "$work/project"
+cd "$work/project"
+echo '{ "private": true }' > package.json
+npm install --silent --no-audit --no-fund --ignore-scripts "$work/$name" \
+  @types/node@20 ts5@npm:typescript@5.9 ts7@npm:typescript@7
+cp "$root/test/install/queue-example.mjs" .
+
+for major in ${*:-20 22 24}; do
+  (
+    with_node "$major"
+    node queue-example.mjs "$root/docs/jobs.md"
+    echo "ok    Node $(node -p process.versions.node): the example runs and exits on SIGTERM, and both import and require work"
+  )
+done
+
+for extension in ts mts cts; do cp "$root/test/install/queue-types.ts" "types.$extension"; done
+# compiles TYPESCRIPT MODULE RESOLUTION FILE…
+compiles() {
+  node "node_modules/$1/bin/tsc" --noEmit --strict --target es2022 --types node --module "$2" --moduleResolution "$3" "${@:4}"
+}
+compiles ts5 commonjs node10 types.ts
+for typescript in ts5 ts7; do
+  compiles $typescript esnext bundler types.ts
+  for resolution in node16 nodenext; do compiles $typescript $resolution $resolution types.mts types.cts; done
+done
+echo 'ok    the types compile with TypeScript 5 and 7 and every moduleResolution'
