@@ -1,5 +1,6 @@
 /** Tests the matching of batches with their notes in logs that were cut, damaged, or written by release 0.3.0. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import {
   batchCrc,
@@ -127,4 +128,17 @@ test('the log does not start between a transactional cancellation and the later 
     [1, 2, 3, 4].map((offset) => state.overtaken.roundDown(offset, 0)),
     [1, 1, 1, 4],
   );
+});
+
+/**
+ * A broker of release 0.3.0 wrote this segment. Its log was cut inside the batch at offsets 2 to 5, which was then produced again.
+ * The broker made up records at offsets 6 to 9. The first replaced the record at offset 2, which has an id. The others made it send
+ * offset 7 to the wrong target, dead-letter offset 8, and deliver offset 9 early.
+ */
+test('D16: the records that release 0.3.0 lost or misdirected after an orphaned note are pending again', () => {
+  const state = new SchedulePartition(limits);
+  state.replay(readFileSync(new URL('../../test/testdata/orphaned-note-0.3.0.bin', import.meta.url)), 0);
+  const pending = state.soonest(100).map(({ offset, target }) => `${offset} ${target}`);
+  assert.deepEqual(pending, ['2 reminders', '7 refunds', '8 refunds', '10 refunds']);
+  assert.equal(state.undelivered, 4);
 });

@@ -180,7 +180,11 @@ export class DeliveryRounds {
     const { offsets, partition } = shipment;
     const { topic, topicId } = round;
     const target = broker.image().topicsById.get(topicId);
-    if (target === undefined) return rejected({ offsets, reason: `The topic ${topic} no longer exists.`, isFinal: true });
+    if (target === undefined) {
+      // The name has a new topic id if the target was re-created, or if the round began in the source cluster of a mirror.
+      const isFinal = broker.image().topicByName(topic) === null;
+      return rejected({ offsets, reason: `The topic ${topic} no longer exists.`, isFinal });
+    }
     const leader = target.partitions.get(partition)?.leader ?? -1;
     if (leader < 0) return { kind: 'retry', reason: `${topic}-${partition} has no leader` };
     const { maxMessageBytes } = broker.topicConfigs.of(topic);

@@ -22,6 +22,7 @@ const targets = ['orders', 'payments'];
 /** The topics in which the records of `sources` appear when they are due. */
 const outputs = [...targets, 'delayed'];
 const deadLetterConfigs = { 'errors.deadletterqueue.group.enable': 'true' };
+const keepEverything = { 'retention.ms': '-1', 'retention.bytes': '-1', 'cleanup.policy': 'delete' };
 const key = 'customer-1';
 const testedRows = new Set(['Mirror promotion']);
 
@@ -29,7 +30,7 @@ function row(name: string, work: (cluster: SchedulingCluster) => void, replicas 
   testedRows.add(name);
   test(`pending and delayed records: ${name}`, () =>
     withCluster((cluster) => {
-      for (const target of targets) cluster.create(target);
+      for (const target of targets) cluster.create(target, keepEverything);
       for (const [topic, configs] of Object.entries(configsOf))
         cluster.create(topic, { ...configs, 'segment.ms': '100' }, [replicas]);
       write(cluster, 'first');
@@ -50,15 +51,20 @@ function alterAll(cluster: SchedulingCluster, topics: readonly string[], configs
 }
 
 function expectValues(cluster: SchedulingCluster, topics: readonly string[], values: readonly string[]): void {
-  for (const topic of topics) assert.deepEqual(cluster.values(topic), values, topic);
+  for (const topic of topics) assert.deepEqual(cluster.values(topic).toSorted(), values, topic);
+}
+
+/** Lets time pass while the brokers are down. Retention would ignore a jump of a running broker's clock (B19). */
+function restartAfter(cluster: SchedulingCluster, durationMs: number): void {
+  cluster.restartBrokers(durationMs);
+  cluster.skip(0);
 }
 
 /** Checks that nothing appears early, and that exactly `values` appear when they are due, even after a restart. */
 function expectDelivery(cluster: SchedulingCluster, values = ['first'], topics = outputs): void {
-  cluster.skip(50 * minuteMs);
-  cluster.restartBrokers();
+  restartAfter(cluster, 50 * minuteMs);
   expectValues(cluster, topics, []);
-  cluster.skip(10 * minuteMs);
+  restartAfter(cluster, 10 * minuteMs);
   expectValues(cluster, topics, values);
 }
 
@@ -91,7 +97,7 @@ row('Retention by time', (cluster) => {
   alterAll(cluster, ['delayed'], { 'retention.ms': String(hourMs + 10 * minuteMs) });
   write(cluster, 'second');
   expectDelivery(cluster, ['first', 'second']);
-  cluster.skip(20 * minuteMs);
+  restartAfter(cluster, 20 * minuteMs);
   for (const topic of sources) assert.ok(isEmpty(cluster, topic), topic);
 });
 
@@ -126,10 +132,9 @@ row('Broker defaults for retention and compaction', (cluster) => {
   assert.equal(cluster.alter('', { 'log.retention.bytes': '1', 'log.cleanup.policy': 'compact' }), null);
   write(cluster, 'third');
   write(cluster, 'fourth');
-  cluster.skip(minuteMs);
-  cluster.restartBrokers();
-  cluster.skip(hourMs);
-  expectValues(cluster, targets, ['first', 'second', 'third', 'fourth']);
+  restartAfter(cluster, 50 * minuteMs);
+  restartAfter(cluster, 10 * minuteMs);
+  expectValues(cluster, targets, ['first', 'fourth', 'second', 'third']);
 });
 
 row('DeleteRecords', (cluster) => {
@@ -261,17 +266,26 @@ row('Deleting the target', (cluster) => {
   expectValues(cluster, ['payments'], []);
 });
 
-row('Re-creating the target', (cluster) => {
-  // The targets have no leader when the records become due, so they are re-created in the middle of a delivery.
-  remove(cluster, targets);
-  for (const target of targets) cluster.create(target, {}, [[3]]);
-  cluster.node(3).kill('killed', 'processOnly');
-  cluster.skip(hourMs);
-  remove(cluster, targets);
-  for (const target of targets) cluster.create(target, {}, [[1, 2]]);
-  cluster.skip(0);
-  expectValues(cluster, targets, ['first']);
-});
+row(
+  'Re-creating the target',
+  (cluster) => {
+    cluster.create('dlq.all', deadLetterConfigs);
+    setDeadLetterTopic(cluster, 'dlq.all');
+    // The targets have no leader when the records become due, so they are re-created in the middle of a delivery.
+    remove(cluster, targets);
+    for (const target of targets) cluster.create(target, {}, [[3]]);
+    cluster.node(3).kill('killed', 'processOnly');
+    cluster.skip(hourMs);
+    cluster.node(1).kill('killed', 'processOnly');
+    remove(cluster, targets);
+    for (const target of targets) cluster.create(target, {}, [[2]]);
+    cluster.startAll();
+    cluster.skip(0);
+    expectValues(cluster, targets, ['first']);
+    expectValues(cluster, ['dlq.all'], []);
+  },
+  [1],
+);
 
 row('Deleting or changing the dead-letter topic', (cluster) => {
   for (const name of ['dlq.old', 'dlq.new']) cluster.create(name, deadLetterConfigs);

@@ -48,14 +48,15 @@ export class SchedulingCluster {
   }
 
   /** Makes every leader rebuild its state from the log. */
-  restartBrokers(): void {
+  restartBrokers(downtimeMs = 0): void {
     for (const node of this.brokers) node.kill('killed', 'processOnly');
+    this.#advanceClocks(downtimeMs);
     this.startAll();
   }
 
   /** Advances the wall clocks, and then leaves time for cleanup and deliveries. */
   skip(durationMs: number): void {
-    for (const { clockFault } of this.sweep.cluster.nodes) clockFault.wallOffsetMs += durationMs;
+    this.#advanceClocks(durationMs);
     this.sweep.run(8_000);
   }
 
@@ -111,6 +112,10 @@ export class SchedulingCluster {
     const { responses } = this.sweep.withClient('replace configs', (client) => client.callNode(3, apis.alterConfigs, request));
     this.#awaitMetadata();
     return responses[0]?.errorMessage ?? null;
+  }
+
+  #advanceClocks(durationMs: number): void {
+    for (const { clockFault } of this.sweep.cluster.nodes) clockFault.wallOffsetMs += durationMs;
   }
 
   #awaitMetadata(): void {
