@@ -156,8 +156,8 @@ export const handlers: readonly ApiHandler[] = [
   unregisterControllerHandler,
   listScheduledRecordsHandler,
   alterScheduledRecordsHandler,
-  describeShareBacklogHandler,
   importUsersHandler,
+  describeShareBacklogHandler,
 ];
 
 /** The API keys that ApiVersions advertises. */
