@@ -101,7 +101,7 @@ describe('redrive', { concurrency: true }, () => {
     await assert.rejects(redriveAll('halted', { send: failing }), TimeoutError);
     assert.ok((await open('halted')).count > 1);
     await redriveAll('halted');
-    assert.deepEqual((await cluster.values('halted')).slice(values.length).toSorted(), values.toSorted());
+    assert.deepEqual((await contentsOf('halted')).slice(values.length).toSorted(), values.toSorted());
   });
 
   test('a dead letter without a payload is read from its source, unless that is gone or re-created', async () => {

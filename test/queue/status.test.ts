@@ -1,7 +1,7 @@
 /** Tests a queue's counts in the CLI, the console API and the metrics, before workers have fetched and with a broker down. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { apis, describeShareBacklog, ShareConsumer } from '@jackdaw/client';
+import { alterShareOffsets, apis, deleteRecords, describeShareBacklog, ShareConsumer } from '@jackdaw/client';
 import type { GroupDetail, GroupRow, Page } from '@jackdaw/console';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from '../console-api/api-client.ts';
@@ -19,6 +19,10 @@ async function statusOf(args: string): Promise<{ code: number | null; counts: ob
   const { code, stdout, stderr } = await runJackdaw(cluster, `queue status -o json ${args}`);
   const [{ unknown: _unknown, ...counts } = assert.fail(stderr)] = JSON.parse(stdout) as { unknown: unknown }[];
   return { code, counts };
+}
+
+async function rowOf(groupId: string, brokerId = 1): Promise<GroupRow | undefined> {
+  return (await ApiClient.of(cluster, brokerId).get<Page<GroupRow>>('/groups')).items.find(({ id }) => id === groupId);
 }
 
 async function metricLag(group: string): Promise<number> {
@@ -53,9 +57,20 @@ test('partitions that no worker has fetched from count toward the lag everywhere
   });
   const api = ApiClient.of(cluster);
   await cluster.waitFor('the metrics have the lag', async () => (await metricLag('images')) === 30);
-  await cluster.waitFor('the list has the lag', async () => (await api.get<Page<GroupRow>>('/groups')).items[0]?.lag === 30);
+  await cluster.waitFor('the list has the lag', async () => (await rowOf('images'))?.lag === 30);
   await cluster.waitFor('the page has the lag', async () => (await api.get<GroupDetail>('/groups/images')).lag === 30);
   assert.match((await runJackdaw(cluster, 'group describe images -o json')).stdout, /"totalLag": 30/);
+});
+
+test('jobs that retention has deleted do not count toward the lag', async () => {
+  const client = await cluster.client();
+  await cluster.createTopic('expired');
+  await cluster.produce('expired', ['a', 'b', 'c']);
+  await alterShareOffsets(client, 'expired', [{ topic: 'expired', partition: 0, offset: 0 }]);
+  await deleteRecords(client, [{ topic: 'expired', partition: 0, beforeOffset: 2 }]);
+  await cluster.waitFor('the list has the lag', async () => (await rowOf('expired'))?.lag === 1);
+  await cluster.waitFor('the metrics have the lag', async () => (await metricLag('expired')) === 1);
+  assert.equal((await ApiClient.of(cluster).get<GroupDetail>('/groups/expired')).lag, 1);
 });
 
 test('acquired jobs are in flight, and rejected ones are dead', async () => {
@@ -90,7 +105,12 @@ test('before its first fetch, the lag of a group follows its offset reset', asyn
 test('the counts of an offline partition are unknown, and the others are still shown', async () => {
   await cluster.createTopic('fragile', { replicationFactor: 1 });
   await cluster.createTopic('dlq.fragile');
-  await cluster.broker(await cluster.waitForLeader('fragile', 0)).stop();
+  await alterShareOffsets(await cluster.client(), 'fragile', [{ topic: 'fragile', partition: 0, offset: 0 }]);
+  const leader = await cluster.waitForLeader('fragile', 0);
+  await cluster.broker(leader).stop();
   const counts = { name: 'fragile', waiting: null, inFlight: null, delayed: 0, dead: 0, lag: null, workers: 0 };
   assert.deepEqual(await statusOf('fragile --timeout 2s'), { code: 4, counts });
+  const survivor = (leader % 3) + 1;
+  await cluster.waitFor('the list names the partition', async () => (await rowOf('fragile', survivor))?.offline === 1);
+  assert.equal((await ApiClient.of(cluster, survivor).get<GroupDetail>('/groups/fragile')).lag, null);
 });

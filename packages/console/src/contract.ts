@@ -393,6 +393,8 @@ export interface GroupRow {
   readonly lag: number;
   /** The number of non-empty partitions with no committed offset. All their records count as lag. */
   readonly uncommitted: number;
+  /** In the list of groups, the number of partitions that have no leader. Their lag is unknown, so `lag` may be too low. */
+  readonly offline?: number;
   readonly coordinator: number;
   /** True for a share group (KIP-932), whose `lag` is the number of unfinished records. */
   readonly isShare: boolean;

@@ -34,11 +34,17 @@ const columns: readonly Column<GroupRow>[] = [
   { id: 'coordinator', title: 'Coordinator', isMinor: true, cell: ({ coordinator }) => `broker ${coordinator}` },
 ];
 
-/** Shows a group's lag and the number of partitions with no committed offset. */
-export function GroupLag({ lag, uncommitted, isShare = false }: Pick<GroupRow, 'lag' | 'uncommitted'> & { isShare?: boolean }) {
+/** Shows a group's lag and the number of partitions that are offline or have no committed offset. */
+export function GroupLag({
+  lag,
+  uncommitted,
+  offline = 0,
+  isShare = false,
+}: Pick<GroupRow, 'lag' | 'uncommitted' | 'offline'> & { isShare?: boolean }) {
   return (
     <>
       <Lag value={lag} />
+      {offline > 0 && <small class="text-warn note"> unknown in {plural(offline, 'offline partition')}</small>}
       {uncommitted > 0 && (
         <small class="quiet note">
           {' '}

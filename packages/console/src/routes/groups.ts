@@ -38,7 +38,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/groups',
-    handle: async ({ scope, stats, rights, query }) => {
+    handle: async ({ host, scope, stats, rights, query }) => {
       await stats.whenListed();
       await scope.nextTurn();
       const visible = [...stats.groups]
@@ -54,7 +54,7 @@ export const groupRoutes: readonly Route[] = [
           topics: ([, { topics }]) => topics.length,
           lag: ([id, group]) => lagOf(stats, id, group).lag,
         },
-        rowOf: ([id, group]) => rowOf(stats, id, group),
+        rowOf: ([id, group]) => ({ ...rowOf(stats, id, group), offline: countOffline(host.cluster(), group.topics) }),
       });
     },
   },
@@ -99,6 +99,14 @@ function lagOf({ topics: table }: ClusterStats, id: string, { topics }: KnownGro
 function rowOf(stats: ClusterStats, id: string, group: KnownGroup): GroupRow {
   const { state, members, isShare, topics, coordinator } = group;
   return { id, state, members, topics: topics.length, ...lagOf(stats, id, group), coordinator, isShare };
+}
+
+function countOffline(cluster: ClusterState, topics: readonly string[]): number {
+  let count = 0;
+  for (const topic of topics) {
+    for (const { leader } of cluster.topicByName(topic)?.partitions.values() ?? []) if (leader < 0) count++;
+  }
+  return count;
 }
 
 async function detailOf(call: Call): Promise<GroupDetail> {

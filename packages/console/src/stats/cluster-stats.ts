@@ -247,7 +247,7 @@ export class ClusterStats {
       if (this.#watched.get(id) !== watched) return;
       if (state === '' && this.#groups.get(groupId)?.coordinator !== id) continue;
       const topics = isShare ? this.#shares.topicsOf(groupId) : committed;
-      this.topics.takeGroup(groupId, topics);
+      this.topics.takeGroup(groupId, topics, isShare);
       if (state === '') this.#groups.delete(groupId);
       else this.#groups.set(groupId, { coordinator: id, state, members, isShare, topics: topics.map(({ topic }) => topic) });
     }
@@ -255,7 +255,7 @@ export class ClusterStats {
 
   #takeShareGroup(groupId: string): void {
     const topics = this.#shares.topicsOf(groupId);
-    this.topics.takeGroup(groupId, topics);
+    this.topics.takeGroup(groupId, topics, true);
     const known = this.#groups.get(groupId);
     if (known !== undefined) this.#groups.set(groupId, { ...known, topics: topics.map(({ topic }) => topic) });
   }

@@ -28,6 +28,8 @@ interface KnownPositions {
   /** Committed offsets by partition. */
   readonly offsets: ReadonlyMap<number, number>;
   readonly isWhole: boolean;
+  /** A share group skips records that retention has deleted, although its stored position moves only at its next fetch. */
+  readonly isShare: boolean;
 }
 
 interface KnownTopic {
@@ -68,7 +70,7 @@ export class TopicTable {
     }
   }
 
-  takeGroup(groupId: string, topics: GroupStats['topics']): void {
+  takeGroup(groupId: string, topics: GroupStats['topics'], isShare = false): void {
     const names = topics.map(({ topic }) => topic);
     for (const name of this.#topicsOfGroup.get(groupId) ?? []) {
       const topic = this.#topics.get(name);
@@ -79,7 +81,11 @@ export class TopicTable {
     }
     for (const { topic: name, partitions, offsets, isWhole } of topics) {
       const topic = this.#of(name);
-      topic.groups.set(groupId, { offsets: new Map(partitions.map((partition, i) => [partition, offsets[i] ?? 0])), isWhole });
+      topic.groups.set(groupId, {
+        offsets: new Map(partitions.map((partition, i) => [partition, offsets[i] ?? 0])),
+        isWhole,
+        isShare,
+      });
       topic.totals = null;
     }
     if (names.length === 0) this.#topicsOfGroup.delete(groupId);
@@ -146,11 +152,11 @@ export class TopicTable {
   lagOf(groupId: string, name: string): Lag {
     const positions = this.#topics.get(name)?.groups.get(groupId);
     if (positions === undefined) return { lag: 0, uncommitted: 0 };
-    const { offsets, isWhole } = positions;
+    const { offsets, isWhole, isShare } = positions;
     let [lag, uncommitted] = [0, 0];
     for (const [partition, { start, end }] of this.partitionsOf(name)) {
       const offset = offsets.get(partition) ?? (isWhole ? start : end);
-      lag += Math.max(0, end - offset);
+      lag += Math.max(0, end - (isShare ? Math.max(start, offset) : offset));
       if (isWhole && !offsets.has(partition) && end > start) uncommitted++;
     }
     return { lag, uncommitted };
