@@ -148,9 +148,11 @@ export {
 export {
   alterScheduledRecords,
   listScheduledRecords,
+  listStuckSchedules,
   type ScheduledRecord,
   type ScheduledRecordsChange,
   type ScheduledRecordsQuery,
+  type StuckSchedule,
 } from './admin/schedules.ts';
 export {
   deleteUser,

@@ -295,9 +295,19 @@ export interface WaitingRecord {
   /** The target topic. Empty if delivery failed and the record is waiting for a dead-letter topic. */
   readonly target: string;
   readonly deliverId: string | null;
+  /** The bytes of an id that is not printable text, in hexadecimal. */
+  readonly deliverIdHex: string | null;
   /** The number of the upcoming retry, or 0 in topics without retries. */
   readonly attempt: number;
   readonly sizeInBytes: number;
+  /** Why the record was not delivered when it was due. For a record that will be retried, `dueMs` is the next attempt. */
+  readonly stuckReason: string | null;
+}
+
+export interface WaitingRecords {
+  readonly records: readonly WaitingRecord[];
+  /** The partitions with due records that are not being delivered. `isListed` is false if `records` omits the partition. */
+  readonly stuck: readonly { readonly partition: number; readonly reason: string; readonly isListed: boolean }[];
 }
 
 export interface NewTopic {

@@ -63,6 +63,7 @@ export type {
   TimelineKind,
   TopicDetail,
   WaitingRecord,
+  WaitingRecords,
   TopicRow,
   TransactionRow,
   UserRow,

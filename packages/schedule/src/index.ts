@@ -20,7 +20,8 @@ export {
   type Shipment,
   type Writer,
 } from './notes.ts';
-export { attemptOf, planRecord, type SchedulePlan, type ScheduleSettings } from './plan-record.ts';
+export { exactIdKey, replacementCharacter, showId } from './deliver-id.ts';
+export { attemptOf, maxScheduleHeaderBytes, planRecord, type SchedulePlan, type ScheduleSettings } from './plan-record.ts';
 export { SchedulePartition, type Route, type WaitingRecord, type Work } from './schedule-partition.ts';
 export { plannedBytes } from './memory-estimate.ts';
 export { copyRecord, headerCountProblem, scanHeaders, type StoredRecord } from './stored-record.ts';

@@ -7,6 +7,8 @@ export const recordBytes = 20;
 export const stagedRecordBytes = 150;
 /** The size of an entry in a set or map of offsets. */
 export const offsetEntryBytes = 40;
+/** A record that its target has rejected, with a reason of typical length. */
+export const failureBytes = 250;
 export const routeBytes = 2_000;
 
 /** Returns the memory for a `deliver-id`, which has an entry in two maps. */

@@ -9,7 +9,8 @@
  */
 import { type Offset, assert, expectDefined } from '@jackdaw/base';
 import { batchBaseOffset, batchProducerId, batchSizeInBytes, eachBatch, isControlBatch } from '@jackdaw/protocol';
-import { idBytes, offsetEntryBytes, recordBytes, routeBytes } from './memory-estimate.ts';
+import { redeliveryBackoffMs, type DeliveryFailure } from './delivery-failure.ts';
+import { failureBytes, idBytes, offsetEntryBytes, recordBytes, routeBytes } from './memory-estimate.ts';
 import {
   readNote,
   type CancelledNote,
@@ -44,13 +45,18 @@ export type Work =
 export interface WaitingRecord extends PendingRecord {
   /** The target topic, or '' for the dead-letter topic. */
   readonly target: string;
+  /** The id's text, or its exact key if it is binary. See `showId`. */
   readonly id: string | null;
+  /** Why the record was not delivered when it was due, or null. */
+  readonly stuckReason: string | null;
 }
 
 export interface SchedulePartitionOptions {
   /** The maximum delivery rate, which smooths out records that become due at the same time. */
   readonly recordsPerSecond: number;
   readonly recordsPerRound: number;
+  /** If this returns false, rejected records are sent to their targets again. The default is true. */
+  readonly hasDeadLetterTopic?: () => boolean;
   readonly onUnscheduled?: WrittenRecordsEvents['onUnscheduled'];
 }
 
@@ -66,6 +72,8 @@ interface OpenRoute extends Route {
   /** True from when work is handed out for this route until its note is replayed or the route is released. */
   isBusy: boolean;
   notBeforeMs: number;
+  /** Why the route's last work could not be done, if that needs an operator's attention. */
+  blockedReason: string | null;
 }
 
 /** The longest backoff for a route. One that appears longer must have started before the clock was set back (B19). */
@@ -80,6 +88,8 @@ export class SchedulePartition {
   readonly overtaken = new OvertakenSpans();
   readonly #options: SchedulePartitionOptions;
   readonly #routes = new Map<string, OpenRoute>();
+  /** The routes that have a round or retry groups, and so have records outside their heaps. */
+  readonly #sending = new Set<OpenRoute>();
   /** Caches the route of the most recently added record. */
   #recent: { readonly name: RouteName; readonly route: OpenRoute } | null = null;
   readonly #written = new WrittenRecords({
@@ -93,8 +103,8 @@ export class SchedulePartition {
   readonly #gone = new Set<Offset>();
   /** Offsets that this leader has cancelled, but whose note it has not replayed yet. */
   readonly #cancelled = new Set<Offset>();
-  /** The failure reason for each dead letter, unless it has simply exhausted its retries. */
-  readonly #reasons = new Map<Offset, string>();
+  /** The undelivered records that their targets have rejected. */
+  readonly #failures = new Map<Offset, DeliveryFailure>();
   #idBytes = 0;
   #discardsSinceSweep = 0;
   #allowance: { records: number; atMs: number } = { records: 0, atMs: -Infinity };
@@ -124,7 +134,7 @@ export class SchedulePartition {
    * evenly among the records.
    */
   *sizes(): Generator<readonly [writer: Writer, bytes: number]> {
-    const sharedBytes = this.#idBytes + offsetEntryBytes * (this.#gone.size + this.#reasons.size);
+    const sharedBytes = this.#idBytes + offsetEntryBytes * this.#gone.size + failureBytes * this.#failures.size;
     const bytesPerRecord = recordBytes + sharedBytes / Math.max(1, this.waiting + this.#gone.size);
     for (const { name, heap, taken } of this.#routes.values()) {
       yield [name.writer, routeBytes + (heap.size + taken.length) * bytesPerRecord];
@@ -141,12 +151,29 @@ export class SchedulePartition {
     return earliest;
   }
 
-  /** Applies complete batches in log order, skipping those before `fromOffset`. */
-  replay(chunk: Uint8Array, fromOffset: Offset): void {
+  /** Why some due records are not being delivered, or null. */
+  get stuckReason(): string | null {
+    for (const route of this.#routes.values()) {
+      this.#prune(route);
+      if (route.blockedReason !== null && hasRecords(route)) return route.blockedReason;
+    }
+    if (this.#hasDeadLetterTopic) return null;
+    const [failure] = this.#failures.values();
+    if (failure === undefined) return null;
+    const count = this.#failures.size;
+    return `${count} rejected ${count === 1 ? 'record is' : 'records are'} being retried: ${failure.reason}`;
+  }
+
+  get #hasDeadLetterTopic(): boolean {
+    return this.#options.hasDeadLetterTopic?.() ?? true;
+  }
+
+  /** Applies complete batches in log order, skipping those before `fromOffset`. `exactIds` has the keys of their binary ids. */
+  replay(chunk: Uint8Array, fromOffset: Offset, exactIds?: ReadonlyMap<Offset, string>): void {
     for (const position of eachBatch(chunk)) {
       if (batchBaseOffset(chunk, position) < fromOffset) continue;
       const batch = chunk.subarray(position, position + batchSizeInBytes(chunk, position));
-      if (!isControlBatch(batch, 0)) this.#written.onData(batch);
+      if (!isControlBatch(batch, 0)) this.#written.onData(batch, exactIds);
       else if (batchProducerId(batch, 0) >= 0) this.#written.onMarker(batch);
       else this.#onNote(readNote(batch), batchBaseOffset(batch, 0));
     }
@@ -166,8 +193,23 @@ export class SchedulePartition {
     const offsets = best.retryGroups[0]?.slice(0, allowed) ?? this.#take(best, nowMs, allowed);
     best.isBusy = true;
     this.#allowance.records -= offsets.length;
-    const reasons = best.name.target === '' ? offsets.map((offset) => this.#reasons.get(offset) ?? retriesExhausted) : [];
+    if (best.name.target !== '') return { kind: 'begin', route: best, offsets, reasons: [] };
+    if (!this.#hasDeadLetterTopic && this.#returnToTargets(best)) return null;
+    const reasons = offsets.map((offset) => this.#failures.get(offset)?.reason ?? retriesExhausted);
     return { kind: 'begin', route: best, offsets, reasons };
+  }
+
+  /** Moves the dead letters that were just taken back to their targets' routes, because the dead-letter topic has been unset. */
+  #returnToTargets(route: OpenRoute): boolean {
+    const { taken, name } = route;
+    route.taken = taken.filter(({ offset }) => !this.#failures.has(offset));
+    if (route.taken.length === taken.length) return false;
+    for (const record of taken) {
+      const target = this.#failures.get(record.offset)?.target;
+      if (target !== undefined) this.#routeOf({ writer: name.writer, target }).heap.push(record);
+    }
+    this.#free(route);
+    return true;
   }
 
   #mostUrgent(nowMs: number): OpenRoute | null {
@@ -189,16 +231,17 @@ export class SchedulePartition {
     return nowMs + Math.max(1, ((1 - this.#allowance.records) * 1_000) / this.#options.recordsPerSecond);
   }
 
-  /** Returns a route whose work could not be done. It is retried at `notBeforeMs`. */
-  release({ name }: Route, notBeforeMs: number): void {
+  /** Returns a route whose work could not be done. It is retried at `notBeforeMs`, and is stuck if there is a reason. */
+  release({ name }: Route, notBeforeMs: number, blockedReason: string | null = null): void {
     const route = this.#routes.get(keyOf(name));
     if (route === undefined) return;
     route.notBeforeMs = notBeforeMs;
     this.#free(route);
+    route.blockedReason = blockedReason;
   }
 
   /** Returns the next pending records in due order, excluding those in flight. */
-  soonest(limit: number): WaitingRecord[] {
+  soonest(limit: number, nowMs = -Infinity): WaitingRecord[] {
     let found: WaitingRecord[] = [];
     let latestMs = Infinity;
     for (const route of this.#routes.values()) {
@@ -206,7 +249,10 @@ export class SchedulePartition {
       for (const record of waitingIn(route)) {
         if (count === limit || record.dueMs > latestMs) break;
         if (this.#gone.has(record.offset)) continue;
-        found.push({ ...record, target: route.name.target, id: this.#idOf.get(record.offset) ?? null });
+        const blockedReason = record.dueMs <= nowMs ? route.blockedReason : null;
+        const reasons = [this.#failures.get(record.offset)?.reason ?? null, blockedReason].filter((reason) => reason !== null);
+        const stuckReason = reasons.length === 0 ? null : reasons.join('; ');
+        found.push({ ...record, target: route.name.target, id: this.#idOf.get(record.offset) ?? null, stuckReason });
         count++;
       }
       if (found.length < 2 * limit) continue;
@@ -285,9 +331,8 @@ export class SchedulePartition {
     if (id !== null) {
       const replaced = this.#byId.get(id);
       if (replaced !== undefined) {
-        this.#gone.add(replaced);
+        this.#withdraw(replaced);
         this.overtaken.add(offset, replaced);
-        this.#forgetId(replaced);
         this.#maybeSweep(1);
       }
       if (dueMs < 0) return;
@@ -305,43 +350,38 @@ export class SchedulePartition {
     const route = this.#routeOf(note.route);
     const offsets = note.shipments.flatMap((shipment) => shipment.offsets);
     route.inFlight = this.#remove(route, offsets);
-    for (const offset of route.inFlight) this.#reasons.delete(offset);
     route.round = note;
     this.#free(route);
   }
 
   #onSettled({ route: name, refusals: rejections, atMs }: SettledNote): void {
     const route = this.#routeOf(name);
-    const originalReasons = new Map(
-      route.round?.shipments.flatMap(({ offsets, reasons }) => offsets.map((o, i) => [o, reasons?.[i]])),
-    );
     route.round = null;
     for (const { offsets: rejected, reason, isFinal } of rejections) {
       const offsets = rejected.filter((offset) => route.inFlight.delete(offset));
       if (offsets.length === 0) continue;
       const half = Math.ceil(offsets.length / 2);
-      if (!isFinal && name.target !== '') route.retryGroups.push(offsets);
-      else if (offsets.length > 1 && name.target !== '') route.retryGroups.push(offsets.slice(0, half), offsets.slice(half));
-      else if (name.target !== '')
-        for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs: atMs }, reason);
-      else {
-        const dueMs = atMs + deadLetterBackoffMs;
-        for (const offset of offsets) this.#addDeadLetter(name.writer, { offset, dueMs }, originalReasons.get(offset) ?? reason);
-      }
+      if (name.target === '') {
+        for (const offset of offsets) route.heap.push({ offset, dueMs: atMs + deadLetterBackoffMs });
+      } else if (!isFinal) route.retryGroups.push(offsets);
+      else if (offsets.length > 1) route.retryGroups.push(offsets.slice(0, half), offsets.slice(half));
+      else for (const offset of offsets) this.#onRejected(name, { offset, dueMs: atMs }, reason);
     }
+    for (const offset of route.inFlight) this.#forget(offset);
     route.inFlight.clear();
     this.#free(route);
+    if (name.target === '') route.blockedReason = rejections[0]?.reason ?? null;
   }
 
   #onFailed({ route: name, offsets, reason, atMs }: FailedNote): void {
     const route = this.#routeOf(name);
-    for (const offset of this.#remove(route, offsets)) this.#addDeadLetter(name.writer, { offset, dueMs: atMs }, reason);
+    for (const offset of this.#remove(route, offsets)) this.#onRejected(name, { offset, dueMs: atMs }, reason);
     this.#free(route);
   }
 
   #onDropped({ route: name, offsets }: DroppedNote): void {
     const route = this.#routeOf(name);
-    for (const offset of this.#remove(route, offsets)) this.#reasons.delete(offset);
+    for (const offset of this.#remove(route, offsets)) this.#forget(offset);
     this.#free(route);
   }
 
@@ -359,14 +399,32 @@ export class SchedulePartition {
 
   #discard(offset: Offset): void {
     this.#gone.add(offset);
-    this.#forgetId(offset);
-    this.#reasons.delete(offset);
+    this.#forget(offset);
   }
 
-  /** A dead letter keeps its writer, whose ACLs apply to the dead-letter topic. */
-  #addDeadLetter(writer: Writer, { offset, dueMs }: PendingRecord, reason: string): void {
-    this.#reasons.set(offset, reason);
-    this.#routeOf({ writer, target: '' }).heap.push({ dueMs, offset });
+  /** Removes a record that was replaced or cancelled by its id. A round in flight cannot be recalled, but it is the last one. */
+  #withdraw(offset: Offset): void {
+    for (const route of this.#sending) {
+      const isInGroup = route.retryGroups.some((group) => group.includes(offset));
+      if (!route.inFlight.delete(offset) && !isInGroup) continue;
+      const groups = route.retryGroups.map((group) => group.filter((one) => one !== offset));
+      route.retryGroups = groups.filter((group) => group.length > 0);
+      return this.#forget(offset);
+    }
+    this.#discard(offset);
+  }
+
+  #forget(offset: Offset): void {
+    this.#forgetId(offset);
+    this.#failures.delete(offset);
+  }
+
+  /** A rejected record keeps its id, and its writer, whose ACLs also apply to the dead-letter topic. */
+  #onRejected({ writer, target }: RouteName, { offset, dueMs }: PendingRecord, reason: string): void {
+    const failure = { target, reason, count: (this.#failures.get(offset)?.count ?? 0) + 1 };
+    this.#failures.set(offset, failure);
+    if (this.#hasDeadLetterTopic) this.#routeOf({ writer, target: '' }).heap.push({ dueMs, offset });
+    else this.#routeOf({ writer, target }).heap.push({ dueMs: dueMs + redeliveryBackoffMs(failure), offset });
   }
 
   // Routes --------------------------------------------------------------------------------------------------------
@@ -384,6 +442,7 @@ export class SchedulePartition {
       retryGroups: [],
       isBusy: false,
       notBeforeMs: -Infinity,
+      blockedReason: null,
     };
     this.#routes.set(key, route);
     return route;
@@ -402,12 +461,18 @@ export class SchedulePartition {
     for (const other of remaining.size > 0 ? this.#routes.values() : []) {
       if (other !== route && other.name.target === route.name.target) this.#removeFrom(other, remaining);
     }
-    const removed = new Set(offsets.filter((offset) => !remaining.has(offset)));
-    for (const offset of removed) {
-      this.#gone.delete(offset);
-      this.#forgetId(offset);
+    // A rejected record is on its target's route or on the dead-letter route, depending on the config when it was replayed.
+    for (const offset of remaining) {
+      const failure = this.#failures.get(offset);
+      if (failure === undefined || (route.name.target !== '' && route.name.target !== failure.target)) continue;
+      const otherTarget = route.name.target === '' ? failure.target : '';
+      const same = new Set([...remaining].filter((one) => this.#failures.get(one)?.target === failure.target));
+      const candidates = [...same];
+      for (const other of this.#routes.values()) if (other.name.target === otherTarget) this.#removeFrom(other, same);
+      for (const one of candidates) if (!same.has(one)) remaining.delete(one);
     }
-    return removed;
+    // A record that was replaced or cancelled after it was taken is in the round, but must not return from it.
+    return new Set(offsets.filter((offset) => !remaining.has(offset) && !this.#gone.delete(offset)));
   }
 
   /** Removes the records from the route, and deletes the offsets that it found from `remaining`. */
@@ -423,8 +488,11 @@ export class SchedulePartition {
     for (const record of route.taken) route.heap.push(record);
     route.taken = [];
     route.isBusy = false;
+    route.blockedReason = null;
+    if (route.round !== null || route.retryGroups.length > 0) this.#sending.add(route);
+    else this.#sending.delete(route);
     this.#prune(route);
-    if (route.heap.size > 0 || route.round !== null || route.retryGroups.length > 0) return;
+    if (hasRecords(route)) return;
     const wasOpen = this.#routes.delete(keyOf(route.name));
     assert(wasOpen, 'only an open route is freed');
     if (this.#recent?.route === route) this.#recent = null;
@@ -475,6 +543,10 @@ export class SchedulePartition {
     this.#allowance = { records: Math.min(most, records + gained), atMs: nowMs };
     return Math.floor(this.#allowance.records);
   }
+}
+
+function hasRecords({ heap, taken, round, retryGroups }: OpenRoute): boolean {
+  return heap.size > 0 || taken.length > 0 || round !== null || retryGroups.length > 0;
 }
 
 function* waitingIn({ taken, heap }: OpenRoute): Generator<PendingRecord> {

@@ -87,7 +87,8 @@ export class WrittenRecords {
     this.#notes.delete(offset - maxNotesPerBatch);
   }
 
-  onData(batch: Uint8Array): void {
+  /** `exactIds` replaces the lossy text of binary ids, by offset. */
+  onData(batch: Uint8Array, exactIds?: ReadonlyMap<Offset, string>): void {
     const baseOffset = batchBaseOffset(batch, 0);
     const recordsCount = batchRecordsCount(batch, 0);
     const firstNoteOffset = baseOffset - notesBefore(recordsCount);
@@ -95,7 +96,8 @@ export class WrittenRecords {
     for (let from = 0; from < recordsCount; from += recordsPerNote) {
       const count = Math.min(recordsPerNote, recordsCount - from);
       const note = hasRoomForNotes ? this.#notes.get(firstNoteOffset + from / recordsPerNote) : undefined;
-      if (note?.crc === batchCrc(batch, 0) && note.records.length === count) this.#apply(note, batch, baseOffset + from);
+      if (note?.crc === batchCrc(batch, 0) && note.records.length === count)
+        this.#apply(note, batch, baseOffset + from, exactIds);
       else this.#events.onUnscheduled(baseOffset + from, count);
     }
     this.#startNotesAt(batchLastOffset(batch, 0) + 1);
@@ -115,11 +117,13 @@ export class WrittenRecords {
     this.#notesFrom = offset;
   }
 
-  #apply({ records, writer }: WrittenNote, batch: Uint8Array, firstOffset: Offset): void {
+  #apply({ records, writer }: WrittenNote, batch: Uint8Array, firstOffset: Offset, exactIds?: ReadonlyMap<Offset, string>): void {
     const transaction = isTransactionalBatch(batch, 0) ? this.#transactionOf(batchProducerId(batch, 0)) : null;
     if (transaction !== null) transaction.sizeBytes += recordsBytes(records, true, transaction.targets);
     let offset = firstOffset;
-    for (const record of records) {
+    for (const planned of records) {
+      const id = planned.id === null ? undefined : exactIds?.get(offset);
+      const record = id === undefined ? planned : { ...planned, id };
       const written = { offset: offset++, record, writer };
       if (transaction === null) this.#events.onScheduled(written);
       else transaction.records.push(written);

@@ -59,11 +59,12 @@ class Log {
 }
 
 class Leader {
-  readonly state = new SchedulePartition(options);
+  readonly state: SchedulePartition;
   #position = 0;
   readonly #log: Log;
 
-  constructor(log: Log) {
+  constructor(log: Log, hasDeadLetterTopic = true) {
+    this.state = new SchedulePartition({ ...options, hasDeadLetterTopic: () => hasDeadLetterTopic });
     this.#log = log;
     this.catchUp();
   }
@@ -186,6 +187,66 @@ test('a rejected batch is split in half until the failing record becomes a dead 
   assert.deepEqual(letters, [first]);
   assert.equal(leader.state.waiting, 0);
   assert.equal(leader.state.firstNeeded(), Infinity);
+});
+
+/** Runs the route's next round at `nowMs`, with the given outcome. `during` runs while the round is in flight. */
+function runRound(log: Log, leader: Leader, nowMs: number, isRejected: boolean, during?: () => void): void {
+  const work = leader.next(nowMs);
+  assert.ok(work?.kind === 'begin');
+  log.note(roundOf(work, nowMs, 0));
+  during?.();
+  const refusals = isRejected ? [{ offsets: work.offsets, reason: 'too large', isFinal: true }] : [];
+  log.note({ kind: 'settled', route: work.route.name, atMs: nowMs, refusals });
+  leader.catchUp();
+}
+
+test('without a dead-letter topic, a rejected record is retried with a growing backoff, or at once on request', () => {
+  const log = new Log();
+  const offset = log.schedule([plan(0)]);
+  const leader = new Leader(log, false);
+  let nowMs = 0;
+  for (const backoffSeconds of [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024, 2_048, 3_600, 3_600]) {
+    runRound(log, leader, nowMs, true);
+    nowMs += backoffSeconds * 1_000;
+    assert.equal(leader.next(nowMs - 1), null);
+  }
+  const expected = [{ offset, dueMs: nowMs, target: 'orders', id: null, stuckReason: 'too large' }];
+  assert.deepEqual(new Leader(log, false).state.soonest(10), expected);
+  log.append(encodeDecision('hastened', [offset], nowMs - 1));
+  runRound(log, leader, nowMs - 1, false);
+  for (const { state } of [leader, new Leader(log, false), new Leader(log, true)]) {
+    assert.deepEqual([state.waiting, state.firstNeeded(), state.stuckReason], [0, Infinity, null]);
+  }
+});
+
+test('a dead letter is not sent to its target again after the dead-letter topic has been unset', () => {
+  const log = new Log();
+  log.schedule([plan(0)]);
+  const leader = new Leader(log);
+  runRound(log, leader, 0, true);
+  runRound(log, leader, 10, false);
+  assert.equal(new Leader(log, false).state.firstNeeded(), Infinity);
+});
+
+test('a record that is cancelled in flight is neither retried nor dead-lettered', () => {
+  for (const hasDeadLetterTopic of [false, true]) {
+    const log = new Log();
+    log.schedule([plan(0, { id: 'a' })]);
+    const leader = new Leader(log, hasDeadLetterTopic);
+    runRound(log, leader, 0, true, () => log.schedule([plan(-1, { id: 'a', target: '' })]));
+    for (const { state } of [leader, new Leader(log, hasDeadLetterTopic)]) {
+      assert.deepEqual([state.waiting, state.firstNeeded(), state.stuckReason], [0, Infinity, null]);
+    }
+  }
+});
+
+test('a new leader counts the pending records correctly after delivered ones have been deleted', () => {
+  const log = new Log();
+  log.schedule([plan(0), plan(0)]);
+  log.schedule([plan(1_000), plan(1_000), plan(1_000)]);
+  runRound(log, new Leader(log), 0, false);
+  log.batches.splice(0, 2);
+  assert.equal(new Leader(log).state.waiting, 3);
 });
 
 test('a dead letter keeps its writer', () => {
@@ -333,6 +394,8 @@ for (let seed = 1; seed <= 20; seed++) {
     const idOf = new Map<string, number>();
     let nowMs = 1_000;
     let sequence = 0;
+    /** Records in a round that has not been rejected, and those of them that have since been replaced or cancelled. */
+    const [sent, withdrawn] = [new Set<number>(), new Set<number>()];
     let leader = new Leader(log);
     const step = (): void => {
       const work = leader.next(nowMs);
@@ -341,23 +404,23 @@ for (let seed = 1; seed <= 20; seed++) {
       else if (work.kind === 'begin') {
         const kept = work.offsets.slice(0, 1 + random.below(work.offsets.length));
         log.note(roundOf({ ...work, offsets: kept }, nowMs, (sequence += 10)));
-        // Records in a round can no longer be replaced.
-        for (const [id, offset] of idOf) if (kept.includes(offset)) idOf.delete(id);
+        for (const offset of kept) sent.add(offset);
       } else if (work.route.name.target !== '' && !target.has(work.round) && chance(15)) {
         const offsets = work.round.shipments.flatMap((shipment) => shipment.offsets);
+        for (const offset of offsets) if (sent.delete(offset) && withdrawn.has(offset)) expected.delete(offset);
         const refusals = [{ offsets, reason: 'not now', isFinal: chance(50) }];
         log.note({ kind: 'settled', route: work.route.name, atMs: nowMs, refusals });
       } else {
         target.send(work.round, nowMs);
         // Sometimes the response is lost, or the leader fails before it records the outcome.
         if (chance(70)) log.note({ kind: 'settled', route: work.route.name, atMs: nowMs, refusals: [] });
-        else leader = new Leader(log);
+        else leader = new Leader(log, chance(50));
       }
     };
     for (let turn = 0; turn < 400; turn++) {
       nowMs += random.below(10);
       if (chance(5)) operate({ log, leader, expected, nowMs }, random);
-      if (chance(5)) leader = new Leader(log);
+      if (chance(5)) leader = new Leader(log, chance(50));
       if (chance(40)) {
         const records = Array.from({ length: 1 + random.below(4) }, () => {
           const id = chance(30) ? `id-${random.below(5)}` : null;
@@ -367,7 +430,9 @@ for (let seed = 1; seed <= 20; seed++) {
         leader.catchUp();
         const first = log.schedule(records);
         for (const [index, { id, dueMs }] of records.entries()) {
-          if (id !== null) expected.delete(idOf.get(id) ?? -1);
+          const replaced = id === null ? -1 : (idOf.get(id) ?? -1);
+          if (sent.has(replaced)) withdrawn.add(replaced);
+          else expected.delete(replaced);
           if (id !== null) idOf.delete(id);
           if (dueMs < 0) continue;
           expected.set(first + index, dueMs);

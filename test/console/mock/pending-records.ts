@@ -10,10 +10,12 @@ const waiting = Array.from({ length: 8 }, (_, index): WaitingRecord => ({
   sizeInBytes: 812,
   target: hostile(index),
   deliverId: index === 0 ? null : hostile(index + 1),
+  deliverIdHex: index === 1 ? '0000000000000082' : null,
+  stuckReason: index === 2 ? hostile(index) : null,
 }));
 
 export const pendingRecordHandlers = [
-  ['GET topics/*/waiting', () => ({ records: waiting })],
+  ['GET topics/*/waiting', () => ({ records: waiting, stuck: [{ partition: 2, reason: hostile(2), isListed: true }] })],
   ['POST topics/*/waiting', decide],
 ] as const;
 

@@ -4,12 +4,21 @@
  * delivery time.
  */
 import { jackdawLevels } from '@jackdaw/metadata';
-import { apis, ErrorCode, errorName, authorizationErrorFor, isError, scheduledRecordActions } from '@jackdaw/protocol';
+import {
+  apis,
+  clusterResourceName,
+  ErrorCode,
+  errorName,
+  authorizationErrorFor,
+  isError,
+  scheduledRecordActions,
+} from '@jackdaw/protocol';
 import type {
   AlterScheduledRecordsRequest,
   AlterScheduledRecordsResponseDraft,
   ListScheduledRecordsResponseDraft,
 } from '@jackdaw/protocol';
+import { showId } from '@jackdaw/schedule';
 import { checkFeatureLevel, type RequestError } from '../quorum/feature-level.ts';
 import { findLeaderPartition, findTopic, type LeaderPartition } from '../replica/topic-lookup.ts';
 import type { WaitingRecords } from '../schedule/waiting-records.ts';
@@ -25,6 +34,9 @@ type ListedPartition = ListedTopic['partitions'][number];
 type AlteredPartition = AlterScheduledRecordsResponseDraft['topics'][number]['partitions'][number];
 
 const describeTopic = to('DESCRIBE', 'TOPIC');
+const writeTopic = to('WRITE', 'TOPIC');
+const describeCluster = to('DESCRIBE', 'CLUSTER');
+const hiddenReason = 'delivery has failed; the reason requires WRITE on the topic or DESCRIBE on the cluster';
 /** The maximum number of records listed per partition. */
 const maxListed = 10_000;
 
@@ -35,14 +47,18 @@ export const listScheduledRecordsHandler = defineHandler({
     const rejection = checkFeatureLevel(jackdawLevels.guarded, broker.image(), 'listing scheduled records');
     if (rejection !== null) return { throttleTimeMs: 0, ...rejection, topics: [] };
     const deadlineMs = broker.clock.monotonicMs() + boundedTimeoutMs(request.timeoutMs);
-    const limit = Math.min(Math.max(request.limit, 1), maxListed);
+    const limit = Math.min(Math.max(request.limit, 0), maxListed);
     const topics: ListedTopic[] = [];
     for (const { name, partitions } of request.topics ?? localSchedulePartitions(broker, access)) {
       const isAllowed = access.allows(describeTopic, name);
+      // A reason can name a producer's principal and describe its target topic.
+      const canSeeReasons = access.wouldAllow(writeTopic, name) || access.wouldAllow(describeCluster, clusterResourceName);
       const listed: ListedPartition[] = [];
       for (const index of new Set(partitions)) {
         const found = isAllowed ? find(broker, name, index) : authorizationErrorFor(describeTopic.resourceType);
-        listed.push('errorCode' in found ? failedList(index, found) : await list(index, found, { limit, deadlineMs }));
+        listed.push(
+          'errorCode' in found ? failedList(index, found) : await list(index, found, { limit, deadlineMs, canSeeReasons }),
+        );
       }
       topics.push({ name, partitions: listed });
     }
@@ -57,7 +73,7 @@ export const alterScheduledRecordsHandler = defineHandler({
     requiresOfEach(
       'topics',
       'topics',
-      naming(to('WRITE', 'TOPIC'), ({ name }) => name),
+      naming(writeTopic, ({ name }) => name),
     ),
   handle: async (broker, request, { connection }) => {
     const rejection = checkFeatureLevel(jackdawLevels.guarded, broker.image(), 'altering scheduled records');
@@ -131,13 +147,19 @@ function errorOf(errorCode: ErrorCode): RequestError {
 async function list(
   partitionIndex: number,
   { waiting, replica, leader }: SchedulePartition,
-  { limit, deadlineMs }: { readonly limit: number; readonly deadlineMs: number },
+  { limit, deadlineMs, canSeeReasons }: { readonly limit: number; readonly deadlineMs: number; readonly canSeeReasons: boolean },
 ): Promise<ListedPartition> {
+  const shown = (reason: string | null): string | null => (reason === null || canSeeReasons ? reason : hiddenReason);
   try {
-    const records = await waiting.list(limit, deadlineMs);
-    if (isError(records)) return failedList(partitionIndex, errorOf(records));
-    const listed = records.map(({ id: deliverId, ...record }) => ({ ...record, deliverId }));
-    return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed, pendingCount: waiting.count };
+    const records = limit === 0 ? [] : await waiting.list(limit, deadlineMs);
+    const stuckReason = shown(waiting.stuckReason);
+    if (isError(records)) return { ...failedList(partitionIndex, errorOf(records)), stuckReason };
+    const listed = records.map(({ id, ...record }) => {
+      const { text: deliverId = null, hex: deliverIdHex = null } = id === null ? {} : showId(id);
+      return { ...record, deliverId, deliverIdHex, stuckReason: shown(record.stuckReason) };
+    });
+    const pendingCount = limit === 0 ? -1 : waiting.count;
+    return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, records: listed, pendingCount, stuckReason };
   } catch (error) {
     // The read fails if this broker lost leadership in the meantime.
     if (replica.leader !== leader) return failedList(partitionIndex, errorOf(ErrorCode.NOT_LEADER_OR_FOLLOWER));

@@ -36,6 +36,13 @@ interface Producer {
   readonly nextSequences: Map<number, number>;
 }
 
+/** A step could not be done, and is tried again. */
+export interface Backoff {
+  readonly delayMs: number;
+  /** The reason to show to operators, or null if the problem is probably about to pass. */
+  readonly stuckReason: string | null;
+}
+
 type SendOutcome = { readonly kind: 'delivered' } | { readonly kind: 'rejected'; readonly rejection: Rejection };
 type SendResult = SendOutcome | { readonly kind: 'retry'; readonly reason: string };
 
@@ -43,6 +50,8 @@ type SendResult = SendOutcome | { readonly kind: 'retry'; readonly reason: strin
 const retryBackoffMs = 200;
 /** The backoff when delivery is blocked until an operator acts. */
 const blockedRetryMs = 5_000;
+/** A route whose retriable errors last longer than a failover counts as stuck. */
+const stuckAfterMs = 10_000;
 const timeoutMs = 10_000;
 const maxProducers = 1_000;
 const maxSequence = 2_000_000_000;
@@ -61,6 +70,8 @@ export class DeliveryRounds {
   readonly #producers = new Map<string, Producer>();
   /** The outcomes of shipments in unfinished rounds. */
   readonly #outcomes = new Map<string, SendOutcome>();
+  /** The monotonic time since which each route has had only retriable errors. */
+  readonly #failingSinceMs = new WeakMap<Route, number>();
   #nextPartition = 0;
 
   constructor(options: ScheduleLeaderOptions) {
@@ -69,26 +80,32 @@ export class DeliveryRounds {
   }
 
   /** Runs the next step. Resolves to null if a control record now drives the route, and otherwise to the retry backoff. */
-  advance(work: Work): Promise<number | null> {
-    // Check first, or each failed attempt would use up a producer id.
-    if (work.kind === 'begin' && !this.#canAppend) return Promise.resolve(retryBackoffMs);
-    return work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round);
+  async advance(work: Work): Promise<Backoff | null> {
+    const backoff = await (work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round));
+    if (backoff === null) this.#failingSinceMs.delete(work.route);
+    if (backoff?.delayMs !== retryBackoffMs) return backoff;
+    const nowMs = this.#options.broker.clock.monotonicMs();
+    const sinceMs = this.#failingSinceMs.get(work.route) ?? nowMs;
+    this.#failingSinceMs.set(work.route, sinceMs);
+    return nowMs - sinceMs < stuckAfterMs ? { ...backoff, stuckReason: null } : backoff;
   }
 
-  async #begin(work: Work & { readonly kind: 'begin' }): Promise<number | null> {
+  async #begin(work: Work & { readonly kind: 'begin' }): Promise<Backoff | null> {
     const { route, offsets } = work;
     const { replica, broker } = this.#options;
+    // Check first, or each failed attempt would use up a producer id.
+    if (!this.#canAppend) return this.#appendBackoff();
     const found = await findTarget(route.name, this.#options);
     if (found.kind === 'later') {
       broker.onBlocked(replica.topicName, found.reason);
-      return blockedRetryMs;
+      return { delayMs: blockedRetryMs, stuckReason: found.reason };
     }
     const atMs = broker.clock.wallMs();
     if (found.kind === 'never')
       return this.#appendControlRecord({ kind: 'failed', route: route.name, atMs, offsets, reason: found.reason });
     const key = JSON.stringify([route.name, found.topicId]);
     const producer = await this.#producerFor(key);
-    if (producer === null) return retryBackoffMs;
+    if (producer === null) return retrySoon('the controller has not assigned a producer id');
     return await broker.copier.read(this.#copyTask(route.name, found.maxMessageBytes), () =>
       this.#beginRound(work, found, key, producer, atMs),
     );
@@ -100,7 +117,7 @@ export class DeliveryRounds {
     key: string,
     producer: Producer,
     atMs: number,
-  ): Promise<number | null> {
+  ): Promise<Backoff | null> {
     const { records, missing } = await this.#records.read(offsets, { maxMessageBytes: found.maxMessageBytes });
     if (missing.length > 0) return this.#appendControlRecord({ kind: 'dropped', route: route.name, offsets: missing });
     const tooLarge = route.name.target === '' ? null : firstTooLarge(records, found.topic);
@@ -108,7 +125,7 @@ export class DeliveryRounds {
     const shipments = this.#shipments(found, { offsets, reasons, records, producer });
     this.#records.keep(records);
     const { topic, topicId } = found;
-    const backoffMs = this.#appendControlRecord({
+    const backoff = this.#appendControlRecord({
       kind: 'round',
       route: route.name,
       topic,
@@ -117,8 +134,8 @@ export class DeliveryRounds {
       atMs,
       shipments,
     });
-    if (backoffMs !== null) this.#producers.delete(key);
-    return backoffMs;
+    if (backoff !== null) this.#producers.delete(key);
+    return backoff;
   }
 
   /** Splits the records that were read into one shipment per target partition. */
@@ -152,19 +169,23 @@ export class DeliveryRounds {
     });
   }
 
-  async #send({ name }: Route, round: RoundNote): Promise<number | null> {
+  async #send({ name }: Route, round: RoundNote): Promise<Backoff | null> {
     const { replica, broker } = this.#options;
     const keys = round.shipments.map(({ partition, baseSequence }) => `${round.producerId}/${partition}/${baseSequence}`);
+    let retryReason = '';
     await Promise.all(
       round.shipments.map(async (shipment, index) => {
         const key = keys[index] ?? '';
         if (this.#outcomes.has(key)) return;
         const outcome = await this.#sendBatch(round, shipment);
-        if (outcome.kind === 'retry') broker.onBlocked(replica.topicName, outcome.reason);
+        if (outcome.kind === 'retry') retryReason = outcome.reason;
         else this.#outcomes.set(key, outcome);
       }),
     );
-    if (keys.some((key) => !this.#outcomes.has(key))) return retryBackoffMs;
+    if (keys.some((key) => !this.#outcomes.has(key))) {
+      broker.onBlocked(replica.topicName, retryReason);
+      return retrySoon(retryReason);
+    }
     const rejections = keys.flatMap((key) => {
       const outcome = this.#outcomes.get(key);
       return outcome?.kind === 'rejected' ? [outcome.rejection] : [];
@@ -172,6 +193,9 @@ export class DeliveryRounds {
     for (const key of keys) this.#outcomes.delete(key);
     // The rejected batch's sequence numbers were not used, so the route needs a new producer.
     if (rejections.length > 0) this.#producers.delete(JSON.stringify([name, round.topicId]));
+    const willBeRetried = name.target === '' || broker.topicConfigs.scheduledOf(replica.topicName)?.deadLetterTopic === '';
+    const final = rejections.find(({ isFinal }) => isFinal);
+    if (final !== undefined && willBeRetried) broker.onBlocked(replica.topicName, final.reason);
     return this.#appendControlRecord({ kind: 'settled', route: name, atMs: broker.clock.wallMs(), refusals: rejections });
   }
 
@@ -260,12 +284,20 @@ export class DeliveryRounds {
   }
 
   /** Appends a control record. Returns null on success, and otherwise the retry backoff. */
-  #appendControlRecord(note: ScheduleNote): number | null {
+  #appendControlRecord(note: ScheduleNote): Backoff | null {
     const { replica, leader, broker } = this.#options;
-    if (!this.#canAppend) return retryBackoffMs;
+    if (!this.#canAppend) return this.#appendBackoff();
     const result = replica.append(leader, encodeNotes([note], broker.clock.wallMs()));
-    return result.kind === 'appended' ? null : retryBackoffMs;
+    return result.kind === 'appended' ? null : this.#appendBackoff(result.kind === 'error' ? result.error : undefined);
   }
+
+  #appendBackoff(errorCode = this.#options.leader.checkAppend(-1)): Backoff {
+    return retrySoon(`${this.#options.replica.name} is not accepting writes: ${errorName(errorCode)}`);
+  }
+}
+
+function retrySoon(stuckReason: string): Backoff {
+  return { delayMs: retryBackoffMs, stuckReason };
 }
 
 /** Finds a record that is too large to copy, and so cannot be delivered. */

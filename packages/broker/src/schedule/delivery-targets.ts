@@ -65,7 +65,10 @@ export function targetProblem(
 
 async function findDeadLetterTarget(name: string, ownPartition: number, broker: SchedulingBroker): Promise<FoundTarget> {
   if (name === '')
-    return { kind: 'later', reason: 'some records are undeliverable, and the topic has no dead-letter topic configured' };
+    return {
+      kind: 'later',
+      reason: 'some records have no retries left, and the topic has no dead-letter topic; set one, or drop them',
+    };
   const { image, view, topicConfigs, createTopic } = broker;
   if (resolveDeadLetterPartition(name, ownPartition, { image: image(), view }).kind === 'mustBeCreated') await createTopic(name);
   const target = resolveDeadLetterPartition(name, ownPartition, { image: image(), view });

@@ -10,17 +10,19 @@ import { whenCommitted } from '../coordinators/state-log.ts';
 import type { DeletionLimit, RequestedDeletion } from '../features/broker-feature.ts';
 import type { LeaderTask } from '../features/leader-tasks.ts';
 import { sleep } from '../time/sleep.ts';
-import { DeliveryRounds } from './delivery-rounds.ts';
+import { BinaryIds } from './binary-ids.ts';
+import { DeliveryRounds, type Backoff } from './delivery-rounds.ts';
 import { alignLogStart } from './log-start.ts';
 import type { ScheduleBudget } from './schedule-budget.ts';
 import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
 import { WaitingRecords } from './waiting-records.ts';
 import { WriteFence } from './write-fence.ts';
 
+/** The values are null until the partition is loaded. */
 export interface ScheduleStats {
-  readonly waitingRecords: number;
+  readonly waitingRecords: number | null;
   /** The time since the oldest undelivered record became due. */
-  readonly lateMs: number;
+  readonly lateMs: number | null;
 }
 
 const limits = { recordsPerSecond: 10_000, recordsPerRound: 500 };
@@ -43,6 +45,7 @@ export class ScheduleLeader implements LeaderTask {
   readonly #budget: ScheduleBudget;
   #state = this.#newState();
   readonly #rounds: DeliveryRounds;
+  readonly #binaryIds: BinaryIds;
   /** The log end offset when this leader took over. */
   readonly #inheritedEndOffset: Offset;
   #position: Offset;
@@ -51,6 +54,8 @@ export class ScheduleLeader implements LeaderTask {
   #loadedBytes = 0;
   #loadBackoffMs = maxWaitMs;
   #unloadedReason: string | null = null;
+  /** The error that keeps the leader from replaying the log, or null. */
+  #replayError: string | null = null;
   #running = 0;
   #isOver = false;
   /** Wakes the main loop while it is sleeping. */
@@ -65,9 +70,11 @@ export class ScheduleLeader implements LeaderTask {
     const { replica, broker } = options;
     this.fence = new WriteFence(broker.clock);
     this.#rounds = new DeliveryRounds(options);
+    this.#binaryIds = new BinaryIds(options);
     const { leader } = options;
     const isKnown = (): boolean => leader.isHighWatermarkReady && this.#position >= leader.highWatermark;
-    this.waiting = new WaitingRecords({ ...options, state: () => this.#state, isKnown });
+    const loadProblem = (): string | null => this.#unloadedReason ?? this.#replayError;
+    this.waiting = new WaitingRecords({ ...options, state: () => this.#state, isKnown, loadProblem });
     this.#inheritedEndOffset = replica.bounds.logEndOffset;
     this.#position = replica.bounds.logStartOffset;
     this.#nextUpkeepMs = broker.clock.monotonicMs() + this.#upkeepIntervalMs;
@@ -75,6 +82,7 @@ export class ScheduleLeader implements LeaderTask {
   }
 
   get stats(): ScheduleStats {
+    if (!this.#isLoaded) return { waitingRecords: null, lateMs: null };
     const lateMs = this.#options.broker.clock.wallMs() - this.#state.earliestDueMs;
     return { waitingRecords: this.#state.waiting, lateMs: Math.max(0, lateMs) };
   }
@@ -151,7 +159,11 @@ export class ScheduleLeader implements LeaderTask {
         'they were written while scheduling was disabled, or their control batch is deleted or damaged. Produce them again';
       broker.onUndeliverable(replica.topicName, message);
     };
-    return new SchedulePartition({ ...limits, onUnscheduled });
+    const hasDeadLetterTopic = (): boolean => {
+      const { replica, broker } = this.#options;
+      return broker.topicConfigs.scheduledOf(replica.topicName)?.deadLetterTopic !== '';
+    };
+    return new SchedulePartition({ ...limits, onUnscheduled, hasDeadLetterTopic });
   }
 
   #wakeUp(): void {
@@ -175,11 +187,13 @@ export class ScheduleLeader implements LeaderTask {
         if (this.#isOver) break;
         this.#isLoaded = true;
         this.#unloadedReason = null;
+        this.#replayError = null;
         this.#begin();
         if (broker.clock.monotonicMs() >= this.#nextUpkeepMs) await this.#deleteDelivered();
         if (!this.#isWoken) await this.#waitUntilDue();
       } catch (error) {
         broker.onError(replica.topicName, error);
+        if (this.#position < leader.highWatermark) this.#replayError = messageOf(error);
         await sleep(broker.timers, errorBackoffMs);
       }
     }
@@ -201,7 +215,9 @@ export class ScheduleLeader implements LeaderTask {
       if (read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);
       if (read.kind === 'outOfRange') this.#position = Math.max(fetchOffset, replica.bounds.logStartOffset);
       else {
-        this.#replay(read.chunks, fetchOffset);
+        const exactIds = await this.#binaryIds.read(read.chunks, fetchOffset);
+        if (this.#isOver) return;
+        this.#replay(read.chunks, fetchOffset, exactIds);
         this.#position = read.nextOffset;
       }
       if (this.#position === fetchOffset) return;
@@ -235,9 +251,9 @@ export class ScheduleLeader implements LeaderTask {
     this.#loadBackoffMs = Math.min(2 * this.#loadBackoffMs, maxLoadBackoffMs);
   }
 
-  #replay(chunks: readonly Uint8Array[], fetchOffset: Offset): void {
+  #replay(chunks: readonly Uint8Array[], fetchOffset: Offset, exactIds: ReadonlyMap<Offset, string>): void {
     try {
-      for (const chunk of chunks) this.#state.replay(chunk, fetchOffset);
+      for (const chunk of chunks) this.#state.replay(chunk, fetchOffset, exactIds);
     } catch (error) {
       // The chunk was partly applied, and retrying would apply some records twice.
       this.abort();
@@ -257,15 +273,16 @@ export class ScheduleLeader implements LeaderTask {
 
   async #complete(work: Work): Promise<void> {
     const { replica, broker } = this.#options;
-    let backoffMs: number | null = errorBackoffMs;
+    let backoff: Backoff | null;
     try {
-      backoffMs = await this.#rounds.advance(work);
+      backoff = await this.#rounds.advance(work);
     } catch (error) {
       broker.onError(replica.topicName, error);
+      backoff = { delayMs: errorBackoffMs, stuckReason: messageOf(error) };
     }
     this.#running--;
     // On success, the control record in the log determines the next step.
-    if (backoffMs !== null) this.#state.release(work.route, broker.clock.wallMs() + backoffMs);
+    if (backoff !== null) this.#state.release(work.route, broker.clock.wallMs() + backoff.delayMs, backoff.stuckReason);
     this.#wakeUp();
   }
 
@@ -306,4 +323,8 @@ export class ScheduleLeader implements LeaderTask {
   #firstNeeded(): Offset {
     return Math.min(this.#state.firstNeeded(), this.#position);
   }
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

@@ -33,6 +33,8 @@ interface WaitingRecordsOptions extends ScheduleLeaderOptions {
   readonly state: () => SchedulePartition;
   /** Whether the state reflects everything that is committed. */
   readonly isKnown: () => boolean;
+  /** Returns why the leader cannot replay the partition, or null. */
+  readonly loadProblem: () => string | null;
 }
 
 const checkMs = 10;
@@ -52,15 +54,21 @@ export class WaitingRecords {
     return this.#options.state().waiting;
   }
 
+  /** Why some due records are not being delivered, or null. */
+  get stuckReason(): string | null {
+    return this.#options.loadProblem() ?? this.#options.state().stuckReason;
+  }
+
   /** Returns up to `limit` pending records, earliest due time first. */
   async list(limit: number, deadlineMs: number): Promise<readonly ListedRecord[] | ErrorCode> {
-    const error = await this.untilKnown(deadlineMs);
+    // Waiting for a partition that cannot be loaded would use up the time for the request's other partitions.
+    const error = await this.untilKnown(this.#options.loadProblem() === null ? deadlineMs : -Infinity);
     if (error !== ErrorCode.NONE) return error;
     const { state, replica, broker } = this.#options;
     const isRetry = broker.topicConfigs.scheduledOf(replica.topicName)?.kind === 'retry';
     const found = new Map(
       state()
-        .soonest(limit)
+        .soonest(limit, broker.clock.wallMs())
         .map((record) => [record.offset, record]),
     );
     const listed: ListedRecord[] = [];

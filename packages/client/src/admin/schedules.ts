@@ -2,7 +2,7 @@
  * Admin functions to list pending scheduled records, and to deliver or drop them early.
  */
 import { ErrorCode, scheduledRecordActions } from '@jackdaw/protocol';
-import { apis } from '@jackdaw/protocol';
+import { apis, type ListScheduledRecordsResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { expectSuccess, KafkaError } from '../errors.ts';
 import type { TopicPartition } from '../records.ts';
@@ -15,11 +15,23 @@ export interface ScheduledRecord extends TopicPartition {
   /** The target topic. Empty if delivery failed and the record is waiting for a dead-letter topic. */
   readonly target: string;
   readonly deliverId: string | null;
+  /** The bytes of an id that is not printable text, in hexadecimal. */
+  readonly deliverIdHex: string | null;
   /** The number of the upcoming retry. 0 in topics that are not retry topics. */
   readonly attempt: number;
   /** The combined size of the key, value and headers. */
   readonly sizeInBytes: number;
+  /** Why the record was not delivered when it was due. For a record that will be retried, `dueMs` is the next attempt. */
+  readonly stuckReason: string | null;
 }
+
+/** A partition with due records that are not being delivered. */
+export interface StuckSchedule extends TopicPartition {
+  readonly reason: string;
+}
+
+/** A leader that cannot report a reason counts as stuck once a record is overdue by this much. */
+const maxOverdueMs = 60_000;
 
 export interface ScheduledRecordsQuery {
   /** Defaults to all topics. */
@@ -29,55 +41,84 @@ export interface ScheduledRecordsQuery {
    * Called for each unreachable broker, whose records are then missing from the list. Without it, such a broker fails the call.
    */
   readonly onSilent?: OnUnreachable;
+  /**
+   * Called for each stuck partition. If its leader cannot load it, its records are missing from the list. Without this callback,
+   * such a partition fails the call.
+   */
+  readonly onStuck?: (stuck: StuckSchedule & { readonly isListed: boolean }) => void;
 }
+
+type ListedPartition = ListScheduledRecordsResponse['topics'][number]['partitions'][number] & TopicPartition;
 
 /** Lists up to `limit` pending records, sorted by due time. */
-export async function listScheduledRecords(
-  cluster: Cluster,
-  { topic, limit, onSilent }: ScheduledRecordsQuery,
-): Promise<ScheduledRecord[]> {
-  const lists = topic === undefined ? await listAll(cluster, limit, onSilent) : await listTopic(cluster, topic, limit);
-  return lists
-    .flat()
+export async function listScheduledRecords(cluster: Cluster, query: ScheduledRecordsQuery): Promise<ScheduledRecord[]> {
+  const listed = query.topic === undefined ? await listAll(cluster, query) : await listTopic(cluster, query.topic, query);
+  for (const { topic, partition, stuckReason: reason, errorCode } of listed) {
+    if (reason !== null) query.onStuck?.({ topic, partition, reason, isListed: errorCode === ErrorCode.NONE });
+  }
+  return listed
+    .flatMap(({ topic, partition, records }) => records.map((record) => ({ topic, partition, ...record })))
     .sort((one, other) => one.dueMs - other.dueMs || one.partition - other.partition || one.offset - other.offset)
-    .slice(0, limit);
+    .slice(0, query.limit);
 }
 
-async function listAll(cluster: Cluster, limit: number, onSilent: OnUnreachable | undefined): Promise<ScheduledRecord[][]> {
+/** Returns the stuck partitions of the topics that the user may describe. Brokers of release 0.4.0 or later read no records. */
+export async function listStuckSchedules(cluster: Cluster, onSilent: OnUnreachable): Promise<StuckSchedule[]> {
   await cluster.fetchMetadata([]);
-  const ask = (nodeId: number): Promise<ScheduledRecord[]> => list(cluster, nodeId, { topics: null, limit });
-  return [...(await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'scheduled records', onSilent })).values()];
+  const ask = (nodeId: number): Promise<ListedPartition[]> => requestList(cluster, nodeId, { topics: null, limit: 0 });
+  const byBroker = await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'stuck schedules', onSilent });
+  const nowMs = cluster.options.platform.clock.wallMs();
+  return [...byBroker.values()].flat().flatMap(({ topic, partition, stuckReason, records: [first] }) => {
+    // Only release 0.3.0 returns a record here.
+    const isOverdue = first !== undefined && first.dueMs < nowMs - maxOverdueMs;
+    const reason = stuckReason ?? (isOverdue ? "a record is overdue; the reason is in the log of the partition's leader" : null);
+    return reason === null ? [] : [{ topic, partition, reason }];
+  });
 }
 
-async function listTopic(cluster: Cluster, name: string, limit: number): Promise<ScheduledRecord[][]> {
+async function listAll(cluster: Cluster, query: ScheduledRecordsQuery): Promise<ListedPartition[]> {
+  await cluster.fetchMetadata([]);
+  const { limit, onSilent } = query;
+  const ask = async (nodeId: number): Promise<ListedPartition[]> =>
+    expectListed(await requestList(cluster, nodeId, { topics: null, limit }), query);
+  const byBroker = await askBrokers(cluster, [...cluster.brokers.keys()], { ask, what: 'scheduled records', onSilent });
+  return [...byBroker.values()].flat();
+}
+
+async function listTopic(cluster: Cluster, name: string, query: ScheduledRecordsQuery): Promise<ListedPartition[]> {
   const { partitions } = await cluster.topic(name);
-  return Promise.all(
-    partitions.map(({ partition }) =>
-      cluster.retrying(
-        async () => {
-          const leader = await cluster.leaderOf(name, partition);
-          return list(cluster, leader, { topics: [{ name, partitions: [partition] }], limit });
-        },
-        { what: `list the pending records in ${name}-${partition}` },
-      ),
+  const lists = partitions.map(({ partition }) =>
+    cluster.retrying(
+      async () => {
+        const leader = await cluster.leaderOf(name, partition);
+        const params = { topics: [{ name, partitions: [partition] }], limit: query.limit };
+        return expectListed(await requestList(cluster, leader, params), query);
+      },
+      { what: `list the pending records in ${name}-${partition}` },
     ),
   );
+  return (await Promise.all(lists)).flat();
 }
 
-async function list(
+async function requestList(
   cluster: Cluster,
   nodeId: number,
   params: { readonly topics: { name: string; partitions: number[] }[] | null; readonly limit: number },
-): Promise<ScheduledRecord[]> {
+): Promise<ListedPartition[]> {
   const draft = { ...params, timeoutMs: cluster.options.requestTimeoutMs };
   const body = await cluster.callNode(nodeId, apis.listScheduledRecords, draft);
   expectSuccess(body.errorCode, body.errorMessage);
   return body.topics.flatMap(({ name: topic, partitions }) =>
-    partitions.flatMap(({ partitionIndex: partition, errorCode, errorMessage, records }) => {
-      expectSuccess(errorCode, errorMessage);
-      return records.map((record) => ({ topic, partition, ...record }));
-    }),
+    partitions.map((listed) => ({ ...listed, topic, partition: listed.partitionIndex })),
   );
+}
+
+/** Throws the first partition error that `onStuck` will not report. */
+function expectListed(partitions: ListedPartition[], { onStuck }: ScheduledRecordsQuery): ListedPartition[] {
+  for (const { errorCode, errorMessage, stuckReason } of partitions) {
+    if (stuckReason === null || onStuck === undefined) expectSuccess(errorCode, stuckReason ?? errorMessage);
+  }
+  return partitions;
 }
 
 export interface ScheduledRecordsChange {

@@ -1,6 +1,6 @@
 // The pending records of a schedule topic, with their due times and target topics.
 import { useState } from 'preact/hooks';
-import type { WaitingRecord } from '../../src/contract.ts';
+import type { WaitingRecord, WaitingRecords } from '../../src/contract.ts';
 import { bytes, duration, exactTime, visibleLine } from '../format.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Table, type Column } from '../parts/table.tsx';
@@ -13,6 +13,7 @@ import { linkTo } from '../state/route.ts';
 const refreshMs = 3000;
 /** The maximum number of records that the server returns. */
 const maxRecords = 100;
+const maxStuckPartitions = 5;
 
 const columns: readonly Column<WaitingRecord>[] = [
   {
@@ -41,7 +42,9 @@ const columns: readonly Column<WaitingRecord>[] = [
     id: 'deliver-id',
     title: 'Deliver-id',
     isMinor: true,
-    cell: ({ deliverId }) => <span class="quiet long">{deliverId === null ? '–' : visibleLine(deliverId)}</span>,
+    cell: ({ deliverId, deliverIdHex }) => (
+      <span class="quiet long">{deliverIdHex === null ? visibleLine(deliverId ?? '–') : `0x${deliverIdHex}`}</span>
+    ),
   },
   // This is the format that `jackdaw schedule deliver` accepts.
   { id: 'record', title: 'Record', isNumber: true, cell: ({ partition, offset }) => `${partition}:${offset}` },
@@ -55,6 +58,16 @@ const columns: readonly Column<WaitingRecord>[] = [
   { id: 'bytes', title: 'Size', isNumber: true, isMinor: true, cell: ({ sizeInBytes }) => bytes(sizeInBytes) },
 ];
 
+const stuckColumn: Column<WaitingRecord> = {
+  id: 'stuck',
+  title: 'Stuck',
+  cell: ({ stuckReason }) => (
+    <span class="long" title={visibleLine(stuckReason ?? '')}>
+      {visibleLine(stuckReason ?? '–')}
+    </span>
+  ),
+};
+
 interface Decision {
   readonly action: 'deliver' | 'drop';
   readonly record: WaitingRecord;
@@ -62,17 +75,25 @@ interface Decision {
 
 export function PendingRecords({ topic, mayWrite }: { topic: string; mayWrite: boolean }) {
   const [decision, setDecision] = useState<Decision | null>(null);
-  const { data, error, reload } = useApi<{ records: readonly WaitingRecord[] }>(['topics', topic, 'waiting'], {
+  const { data, error, reload } = useApi<WaitingRecords>(['topics', topic, 'waiting'], {
     everyMs: refreshMs,
   });
+  const shownColumns = data?.records.some(({ stuckReason }) => stuckReason !== null) ? [...columns, stuckColumn] : columns;
+  const stuck = data?.stuck ?? [];
   return (
     <>
+      {stuck.slice(0, maxStuckPartitions).map(({ partition, reason, isListed }) => (
+        <p key={partition} class="note warn">
+          Partition {partition} is stuck{isListed ? '' : ', and its records are not listed'}: {visibleLine(reason)}
+        </p>
+      ))}
+      {stuck.length > maxStuckPartitions && <p class="quiet">{stuck.length} partitions are stuck in total.</p>}
       <Table
         label="Pending records"
-        columns={mayWrite ? [...columns, actionsColumn(setDecision)] : columns}
+        columns={mayWrite ? [...shownColumns, actionsColumn(setDecision)] : shownColumns}
         rows={data?.records ?? null}
         keyOf={({ partition, offset }) => `${partition}:${offset}`}
-        empty="There are no pending records."
+        empty={stuck.length === 0 ? 'There are no pending records.' : 'No pending records can be listed.'}
         error={error}
       />
       {data?.records.length === maxRecords && <p class="quiet">Showing the first {maxRecords}.</p>}

@@ -21,7 +21,7 @@ import {
   wholeOf,
   type TopicState,
 } from '@jackdaw/http';
-import type { TopicDetail, TopicRow, WaitingRecord } from '../contract.ts';
+import type { TopicDetail, TopicRow, WaitingRecords } from '../contract.ts';
 import type { ClusterStats } from '../stats/cluster-stats.ts';
 import type { ConsoleHost, TopicSettings } from '../host.ts';
 import type { Call, Route } from '../http/call.ts';
@@ -161,11 +161,13 @@ function stateOf({ partitions }: TopicState, { minInsyncReplicas }: TopicSetting
 /** The maximum number of pending records to return, which is as many as the page shows. */
 const maxPendingRecords = 100;
 
-async function listPendingRecords(call: Call): Promise<{ readonly records: readonly WaitingRecord[] }> {
-  const { name } = topicOf(call, call.name);
-  return {
-    records: await call.withClient((cluster) => listScheduledRecords(cluster, { topic: name, limit: maxPendingRecords })),
-  };
+async function listPendingRecords(call: Call): Promise<WaitingRecords> {
+  const { name: topic } = topicOf(call, call.name);
+  const stuck: WaitingRecords['stuck'][number][] = [];
+  const records = await call.withClient((cluster) =>
+    listScheduledRecords(cluster, { topic, limit: maxPendingRecords, onStuck: (partition) => stuck.push(partition) }),
+  );
+  return { records, stuck };
 }
 
 async function alterPendingRecord(call: Call): Promise<{ readonly partition: number; readonly offset: number }> {

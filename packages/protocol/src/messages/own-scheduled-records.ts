@@ -14,7 +14,7 @@ export const listScheduledRecordsRequest = message(
   {
     /** Null selects all schedule topic partitions that this broker leads and the client is authorized to describe. */
     topics: nullable(array({ name: string, partitions: array(int32) })),
-    /** The maximum number of records per partition. */
+    /** The maximum number of records per partition. 0 asks only for `stuckReason`; release 0.3.0 treats it as 1. */
     limit: int32,
     timeoutMs: int32,
   },
@@ -45,8 +45,14 @@ export const listScheduledRecordsResponse = message(
           attempt: int32,
           /** The combined size of the key, value and headers. */
           sizeInBytes: int32,
+          /** The bytes of an id that is not printable text, in hexadecimal. */
+          deliverIdHex: tagged(0, withDefault(nullable(string), null)),
+          /** Why the record was not delivered when it was due. */
+          stuckReason: tagged(1, withDefault(nullable(string), null)),
         }),
-        /** The number of all pending records, whatever the limit. −1 from an older broker. */
+        /** Why some due records are not being delivered. It can accompany an error. Release 0.3.0 never sets it. */
+        stuckReason: tagged(0, withDefault(nullable(string), null)),
+        /** The number of all pending records, not only those listed. −1 if the limit is 0, and from an older broker. */
         pendingCount: tagged(1, withDefault(int64, -1)),
       }),
     }),

@@ -42,7 +42,13 @@ function row(name: string, work: (cluster: SchedulingCluster) => void, replicas 
 function write(cluster: SchedulingCluster, value: string, partition = 0): void {
   cluster.sweep.run(200);
   cluster.produce(
-    sources.map((topic) => ({ topic, partition, key, value, headers: topic === 'later' ? scheduleHeaders('1h', 'orders') : [] })),
+    sources.map((topic) => ({
+      topic,
+      partition: topic === 'later' ? 0 : partition,
+      key,
+      value,
+      headers: topic === 'later' ? scheduleHeaders('1h', 'orders') : [],
+    })),
   );
 }
 
@@ -154,7 +160,9 @@ row('DeleteRecords', (cluster) => {
 });
 
 row('Adding partitions to the topic', (cluster) => {
-  grow(cluster, sources, 2);
+  const [rejected] = cluster.sweep.withClient('add', (client) => createPartitions(client, [{ name: 'later', partitions: 2 }]));
+  assert.match(rejected?.error?.message ?? '', /Cannot add partitions to the schedule topic later/);
+  grow(cluster, ['retry', 'delayed'], 2);
   write(cluster, 'second', 1);
   assert.deepEqual(cluster.values('delayed', 1), []);
   expectDelivery(cluster, ['first'], ['delayed']);

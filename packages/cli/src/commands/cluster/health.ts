@@ -4,8 +4,21 @@
  * A cluster is healthy if every broker is up with no failed disk, there is a controller, and every partition has a leader, a
  * full ISR and at least min.insync.replicas in sync. Replicas still being added by a reassignment are ignored. A quorum that
  * cannot lose a voter is healthy, but causes a warning. With `--exit-code`, an unhealthy cluster makes the command fail.
+ *
+ * Stuck schedules are reported but do not make the cluster unhealthy, so that one client's record cannot stop a rolling restart.
  */
-import { describeCluster, describeQuorum, quorumRisk, storageFanOut, type BrokerStorage, type Cluster } from '@jackdaw/client';
+import {
+  describeCluster,
+  describeQuorum,
+  KafkaError,
+  listStuckSchedules,
+  quorumRisk,
+  storageFanOut,
+  UnsupportedError,
+  type BrokerStorage,
+  type Cluster,
+  type StuckSchedule,
+} from '@jackdaw/client';
 import { settingsOfBrokers } from '../../broker-settings.ts';
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
@@ -30,6 +43,8 @@ interface Health {
   readonly brokersToStart: readonly number[];
   readonly underReplicated: readonly string[];
   readonly underMinIsr: readonly string[];
+  /** Null if none were found but a broker did not respond. */
+  readonly stuckSchedules: readonly StuckSchedule[] | null;
   /** Enabled settings that relax security and are meant only for the duration of a migration. */
   readonly openDoors: readonly PermissiveSetting[];
   /** The metadata quorum's voters. Empty if the user is not authorized to describe the quorum. */
@@ -101,6 +116,7 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     brokersToStart,
     underReplicated,
     underMinIsr,
+    stuckSchedules: await findStuckSchedules(cluster),
     openDoors: await findPermissiveSettings(cluster),
     voters,
     warnings: risk === null ? [] : [risk],
@@ -110,6 +126,19 @@ async function readHealth(cluster: Cluster): Promise<Health> {
 async function votersOf(cluster: Cluster): Promise<number[]> {
   const quorum = await describeQuorum(cluster).catch(() => null);
   return quorum?.voters.map(({ replicaId }) => replicaId) ?? [];
+}
+
+async function findStuckSchedules(cluster: Cluster): Promise<StuckSchedule[] | null> {
+  const silent: number[] = [];
+  try {
+    const stuck = await listStuckSchedules(cluster, (nodeId) => silent.push(nodeId));
+    return stuck.length === 0 && silent.length > 0 ? null : stuck;
+  } catch (error) {
+    // Apache Kafka has no schedules, and neither does a cluster below `jackdaw.version` 2.
+    const isUnsupported =
+      error instanceof UnsupportedError || (error instanceof KafkaError && error.codeName === 'UNSUPPORTED_VERSION');
+    return isUnsupported ? [] : null;
+  }
 }
 
 /** The settings that relax security, each with a description of what it permits. */
@@ -148,6 +177,13 @@ async function failedDisksOn(cluster: Cluster, brokers: readonly number[]): Prom
 /** The maximum number of partitions named in text output. JSON output lists all of them. */
 const shownPartitions = 10;
 
+function stuckFacts(stuck: Health['stuckSchedules']): (readonly [name: string, value: string, tone: 'warn' | 'bad'])[] {
+  if (stuck === null) return [['Stuck schedules', 'unknown: not every broker responded', 'warn']];
+  const lines = stuck.slice(0, shownPartitions).map(({ topic, partition, reason }) => `${topic}-${partition}: ${reason}`);
+  if (stuck.length > shownPartitions) lines.push(`and ${stuck.length - shownPartitions} more`);
+  return lines.map((line) => ['Stuck schedule', line, 'bad']);
+}
+
 function toSheet(health: Health): Sheet {
   const list = (names: readonly (string | number)[]): string => {
     const more = names.length > shownPartitions ? ` and ${names.length - shownPartitions} more` : '';
@@ -171,6 +207,7 @@ function toSheet(health: Health): Sheet {
           ['Without leader', list(health.leaderless), health.leaderless.length > 0 ? 'bad' : 'plain'],
           ['Under-replicated', list(health.underReplicated), health.underReplicated.length > 0 ? 'warn' : 'plain'],
           ['Under min ISR', list(health.underMinIsr), health.underMinIsr.length > 0 ? 'bad' : 'plain'],
+          ...stuckFacts(health.stuckSchedules),
           ...health.warnings.map((warning) => ['At risk', warning, 'warn'] as const),
         ],
         paint,

@@ -1,14 +1,18 @@
 /**
- * `jackdaw schedule list`: lists pending scheduled records in order of due time.
+ * `jackdaw schedule list`: lists pending scheduled records in order of due time, and warns about stuck partitions.
  */
-import { listScheduledRecords } from '@jackdaw/client';
+import { listScheduledRecords, type ScheduledRecord, type StuckSchedule } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
+import { exitCodes } from '../../failure.ts';
 import { expectTopic } from '../../find-topic.ts';
 import { integer } from '../../input/options.ts';
+import { escapeControls, type Column } from '../../output/table.ts';
 import { SilentBrokers } from '../../silent-brokers.ts';
 
 const defaultLimit = 100;
 const maxLimit = 10_000;
+
+const stuckColumn: Column<ScheduledRecord> = { header: 'STUCK', value: (row) => row.stuckReason, tone: () => 'bad' };
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -20,8 +24,13 @@ export const command = defineCommand({
     const cluster = await context.connect();
     if (topic !== undefined) await expectTopic(cluster, topic);
     const silent = new SilentBrokers();
-    const params = { limit, onSilent: silent.onSilent, ...(topic !== undefined && { topic }) };
-    const rows = await listScheduledRecords(cluster, params);
+    const stuck: (StuckSchedule & { readonly isListed: boolean })[] = [];
+    const rows = await listScheduledRecords(cluster, {
+      limit,
+      onSilent: silent.onSilent,
+      onStuck: (partition) => stuck.push(partition),
+      ...(topic !== undefined && { topic }),
+    });
     await context.out.listing({
       rows,
       columns: [
@@ -29,14 +38,20 @@ export const command = defineCommand({
         { header: 'RECORD', align: 'right', value: (row) => `${row.partition}:${row.offset}` },
         { header: 'DUE', value: (row) => new Date(row.dueMs).toISOString() },
         { header: 'TARGET', value: (row) => (row.target === '' ? '(dead letters)' : row.target) },
-        { header: 'DELIVER-ID', value: (row) => row.deliverId ?? '-' },
+        { header: 'DELIVER-ID', value: (row) => (row.deliverIdHex === null ? row.deliverId : `0x${row.deliverIdHex}`) },
         { header: 'TRY', align: 'right', value: (row) => (row.attempt === 0 ? '-' : row.attempt) },
         { header: 'BYTES', align: 'right', value: (row) => row.sizeInBytes },
+        ...(rows.some((row) => row.stuckReason !== null) ? [stuckColumn] : []),
       ],
       name: (row) => `${row.partition}:${row.offset}`,
-      whenEmpty: topic === undefined ? 'no pending records' : `no pending records in ${topic}`,
+      ...(stuck.length === 0 && { whenEmpty: topic === undefined ? 'no pending records' : `no pending records in ${topic}` }),
     });
     if (rows.length === limit) context.out.note(`showing the first ${limit}; use --limit to see more`);
-    return silent.report(context.out, 'the pending records of the partitions that they lead');
+    for (const { topic: name, partition, reason, isListed } of stuck) {
+      const omitted = isListed ? '' : ', and the output omits its records';
+      context.out.warn(`${name}-${partition} is stuck${omitted}: ${escapeControls(reason)}`);
+    }
+    const exitCode = silent.report(context.out, 'the pending records of the partitions that they lead');
+    return stuck.every(({ isListed }) => isListed) ? exitCode : exitCodes.partial;
   },
 });

@@ -1,0 +1,67 @@
+/**
+ * Reads binary `deliver-id`s from the records while the leader replays a partition, because the control batches hold only a lossy
+ * text for them. Batches whose ids are all text are not decoded.
+ */
+import type { Offset } from '@jackdaw/base';
+import { batchBaseOffset, batchSizeInBytes, eachBatch, isControlBatch, RecordCursor } from '@jackdaw/protocol';
+import { exactIdKey, maxScheduleHeaderBytes, replacementCharacter, scanHeaders } from '@jackdaw/schedule';
+import type { ScheduleLeaderOptions } from './scheduling-broker.ts';
+
+const lossyMarker = Buffer.from(replacementCharacter);
+
+export class BinaryIds {
+  readonly #options: ScheduleLeaderOptions;
+  /** Whether a control batch since the last client batch has a lossy id. That batch's records may be in a later chunk. */
+  #isNextBatchLossy = false;
+
+  constructor(options: ScheduleLeaderOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the exact key of each binary id from `fromOffset` on, by offset. Chunks must be passed in log order. */
+  async read(chunks: readonly Uint8Array[], fromOffset: Offset): Promise<ReadonlyMap<Offset, string>> {
+    const batches: Uint8Array[] = [];
+    let isLossy = this.#isNextBatchLossy;
+    for (const chunk of chunks) {
+      if (!isLossy && !hasLossyMarker(chunk)) continue;
+      for (const position of eachBatch(chunk)) {
+        if (batchBaseOffset(chunk, position) < fromOffset) continue;
+        const batch = chunk.subarray(position, position + batchSizeInBytes(chunk, position));
+        const isControl = isControlBatch(batch, 0);
+        if (!isControl && isLossy) batches.push(batch);
+        isLossy = isControl && (isLossy || hasLossyMarker(batch));
+      }
+    }
+    const keys = new Map<Offset, string>();
+    if (batches.length > 0) await this.#readKeys(batches, keys);
+    this.#isNextBatchLossy = isLossy;
+    return keys;
+  }
+
+  #readKeys(batches: readonly Uint8Array[], keys: Map<Offset, string>): Promise<void> {
+    const { replica, broker } = this.#options;
+    const { maxDecompressedMessageBytes } = broker.topicConfigs.of(replica.topicName);
+    return broker.copier.read({ user: 'binary ids', source: replica.topicName, maxRecordBytes: 0 }, async () => {
+      for (const batch of batches) {
+        const baseOffset = batchBaseOffset(batch, 0);
+        await broker.copier
+          .withRecords(batch, maxDecompressedMessageBytes, (records) => addKeys(records, baseOffset, keys))
+          // A batch that cannot be decoded keeps its lossy ids, and must not keep the others from loading.
+          .catch((error: unknown) => broker.onError(replica.topicName, error));
+      }
+    });
+  }
+}
+
+function hasLossyMarker({ buffer, byteOffset, length }: Uint8Array): boolean {
+  return Buffer.from(buffer, byteOffset, length).includes(lossyMarker);
+}
+
+function addKeys(records: Uint8Array, baseOffset: Offset, keys: Map<Offset, string>): void {
+  for (const cursor = new RecordCursor(records); !cursor.isAtEnd();) {
+    cursor.advance();
+    const id = scanHeaders(cursor).headers.find(({ key }) => key === 'deliver-id')?.value ?? null;
+    const key = id === null || id.length > maxScheduleHeaderBytes ? null : exactIdKey(id);
+    if (key !== null) keys.set(baseOffset + cursor.offsetDelta, key);
+  }
+}

@@ -1,0 +1,68 @@
+/** Tests that a `deliver-id` is compared as bytes, and that a cancellation or replacement reaches the partition of its record. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { apis, listScheduledRecords, TransactionalProducer } from '@jackdaw/client';
+import { ErrorCode } from '@jackdaw/protocol';
+import { startCluster } from '@jackdaw/testing';
+
+function record(hexId: string, value: string | null) {
+  const headers = Object.entries({ 'deliver-after': '1h', 'deliver-to': 'orders' }).map(([key, text]) => {
+    return { key, value: Buffer.from(text) };
+  });
+  headers.push({ key: 'deliver-id', value: Buffer.from(hexId, 'hex') });
+  return { value: value === null ? null : Buffer.from(value), headers };
+}
+
+async function cluster(context: TestContext, partitions = 1) {
+  const jackdaw = await startCluster({ topics: ['orders'] });
+  context.after(() => jackdaw.stop());
+  await jackdaw.createTopic('later', { partitions, configs: { 'jackdaw.schedule.enable': 'true', 'compression.type': 'gzip' } });
+  return jackdaw;
+}
+
+test('binary ids are compared as bytes, also in a transaction and after a restart', async (context) => {
+  const jackdaw = await cluster(context);
+  // All but the last two decode to U+FFFD, and those differ only in a byte order mark.
+  const ids = ['80', '81', '82', 'ff', 'efbfbd', 'efbbbf61', '61'];
+  await jackdaw.produce(
+    'later',
+    ids.map((id) => record(id, 'v')),
+  );
+  await jackdaw.produce('later', [record('81', null), record('80', 'replacement')]);
+  const client = await jackdaw.client();
+  const producer = await TransactionalProducer.open(client, { transactionalId: 'billing' });
+  producer.begin();
+  await producer.send({ topic: 'later', ...record('82', null) });
+  await producer.commit();
+  const listed = async (): Promise<(string | null)[]> => {
+    const records = await listScheduledRecords(client, { topic: 'later', limit: 100 });
+    return records.map(({ deliverId, deliverIdHex }) => deliverIdHex ?? deliverId);
+  };
+  const expected = ['ff', 'efbfbd', 'efbbbf61', 'a', '80'];
+  await jackdaw.waitFor('the transaction marker', async () => !(await listed()).includes('82'));
+  assert.deepEqual(await listed(), expected);
+  await jackdaw.broker(1).kill();
+  await jackdaw.broker(1).start();
+  assert.deepEqual(await listed(), expected);
+});
+
+test('a record with an id needs a key if the topic has several partitions', async (context) => {
+  const jackdaw = await cluster(context, 3);
+  for (const value of ['v', null]) {
+    await assert.rejects(jackdaw.produce('later', [record('61', value)]), /needs a key, because later has 3 partitions/);
+    await jackdaw.produce('later', [{ ...record('61', value), key: 'a' }]);
+  }
+  assert.deepEqual(await listScheduledRecords(await jackdaw.client(), { topic: 'later', limit: 1 }), []);
+});
+
+test('partitions can be added to a retry topic, but not to a schedule topic', async (context) => {
+  const jackdaw = await cluster(context);
+  await jackdaw.createTopic('retries', { configs: { 'jackdaw.retry.to': 'orders', 'jackdaw.retry.delays': '1s' } });
+  const topics = ['retries', 'later'].map((name) => ({ name, count: 2, assignments: null }));
+  const client = await jackdaw.client();
+  const { results } = await client.callNode(1, apis.createPartitions, { topics, timeoutMs: 10_000, validateOnly: false });
+  assert.deepEqual(
+    results.map(({ errorCode }) => errorCode),
+    [ErrorCode.NONE, ErrorCode.POLICY_VIOLATION],
+  );
+});
