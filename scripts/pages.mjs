@@ -21,8 +21,11 @@ const { outputFiles, metafile } = await build({
   minify: true,
   format: 'esm',
   target: ['chrome115', 'firefox115', 'safari16.4'],
-  jsx: 'automatic',
-  jsxImportSource: 'preact',
+  // Calls of createElement are smaller than those of the automatic JSX runtime, which the pages' tsconfig.json would select.
+  tsconfigRaw: {},
+  jsxFactory: 'createElement',
+  jsxFragment: 'Fragment',
+  inject: [join(from, 'jsx-factory.ts')],
   legalComments: 'none',
   logLevel: 'warning',
   metafile: true,
