@@ -13,6 +13,20 @@ const to = join(root, 'packages/console/dist/pages');
 /** The list of the console's source files, from which scripts/licenses.mjs collects the licenses. */
 const inputsFile = join(root, 'packages/console/dist/pages-inputs.json');
 
+/**
+ * The charts show neither uPlot's legend nor its title, which are its only text outside the canvas. This drops their styles.
+ * @type {import('esbuild').Plugin}
+ */
+const withoutChartTextStyles = {
+  name: 'without-chart-text-styles',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /uPlot\.min\.css$/ }, ({ path }) => {
+      const rules = readFileSync(path, 'utf8').split(/(?<=\})/);
+      const used = rules.filter((rule) => !/^\.u-(legend|inline|series|title)\b/.test(rule));
+      return { contents: used.join('').replace(/font-family:[^;]*;/, ''), loader: 'css' };
+    }),
+};
+
 const { outputFiles, metafile } = await build({
   entryPoints: { app: join(from, 'main.tsx'), style: join(from, 'styles/app.css') },
   outdir: to,
@@ -26,6 +40,7 @@ const { outputFiles, metafile } = await build({
   jsxFactory: 'createElement',
   jsxFragment: 'Fragment',
   inject: [join(from, 'jsx-factory.ts')],
+  plugins: [withoutChartTextStyles],
   legalComments: 'none',
   logLevel: 'warning',
   metafile: true,
