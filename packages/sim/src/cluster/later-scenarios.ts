@@ -90,9 +90,16 @@ const retries: Scenario = (prng) =>
 /** The fault injection points that make a leader wait for each batch to be replicated before it sends the next. */
 export const batchByBatch: readonly string[] = ['broker: one batch in a push', 'broker: small window of a replication stream'];
 
+/**
+ * In most of these runs nothing is due while the faults last. Otherwise a new leader would append a delivery round before the
+ * producer retries, and the retry would never follow its orphans directly.
+ */
 const cutAppends: Scenario = (prng) => {
-  const workload = prng.chance(0.75) ? { schedulers: prng.between(1, 2) } : { hasRetries: true };
-  return { ...changeOf(prng, workload, strikes(prng, 'fail-in-append', harmless)), always: batchByBatch };
+  const faults = strikes(prng, 'fail-in-append', harmless);
+  const schedulers = prng.between(1, 2);
+  if (prng.chance(0.25)) return { ...changeOf(prng, { schedulers, hasRetries: true }, faults), always: batchByBatch };
+  // Overriding the faults leaves out the clock jumps.
+  return { ...changeOf(prng, { schedulers, extraScheduleDelayMs: 5_000 }, faults), faults, always: batchByBatch };
 };
 
 export const laterScenarios: readonly Scenario[] = [

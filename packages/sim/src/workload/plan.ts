@@ -33,6 +33,8 @@ export interface WorkloadPlan {
   readonly changesDelay?: boolean;
   /** The number of clients that write to a schedule topic. Half of them use transactions. */
   readonly schedulers?: number;
+  /** Added to the delay of every scheduled record. Default: 0. */
+  readonly extraScheduleDelayMs?: number;
   /** Whether to run the payments workload, which uses a retry topic. */
   readonly hasRetries?: boolean;
   readonly hasEndObserver: boolean;

@@ -77,7 +77,7 @@ export class Scheduler {
 
   async #send(producer: { send(record: ProducerRecord): Promise<unknown> }, afterMs: number): Promise<void> {
     const ticket = `${this.#client.name}-${this.#written++}`;
-    await producer.send(this.#record(ticket, afterMs));
+    await producer.send(this.#record(ticket, afterMs + (this.#context.plan.workload.extraScheduleDelayMs ?? 0)));
     this.#acknowledged.add(ticket);
   }
 
