@@ -105,6 +105,8 @@ export class SchedulePartition {
   readonly #cancelled = new Set<Offset>();
   /** The undelivered records that their targets have rejected. */
   readonly #failures = new Map<Offset, DeliveryFailure>();
+  /** The first offset that was replayed. Notes often name lower ones, which are not worth searching for. */
+  #firstOffset = Infinity;
   #idBytes = 0;
   #discardsSinceSweep = 0;
   #allowance: { records: number; atMs: number } = { records: 0, atMs: -Infinity };
@@ -172,6 +174,7 @@ export class SchedulePartition {
   replay(chunk: Uint8Array, fromOffset: Offset, exactIds?: ReadonlyMap<Offset, string>): void {
     for (const position of eachBatch(chunk)) {
       if (batchBaseOffset(chunk, position) < fromOffset) continue;
+      this.#firstOffset = Math.min(this.#firstOffset, batchBaseOffset(chunk, position));
       const batch = chunk.subarray(position, position + batchSizeInBytes(chunk, position));
       if (!isControlBatch(batch, 0)) this.#written.onData(batch, exactIds);
       else if (batchProducerId(batch, 0) >= 0) this.#written.onMarker(batch);
@@ -455,7 +458,8 @@ export class SchedulePartition {
    * orphaned notes. The offset of a made-up record may belong to a real record for another target, which must stay pending.
    */
   #remove(route: OpenRoute, offsets: readonly Offset[]): Set<Offset> {
-    const remaining = new Set(offsets);
+    const candidates = offsets.filter((offset) => offset >= this.#firstOffset);
+    const remaining = new Set(candidates);
     this.#removeFrom(route, remaining);
     // Release 0.3.0 put all dead letters on one route, whatever their writer.
     for (const other of remaining.size > 0 ? this.#routes.values() : []) {
@@ -472,7 +476,7 @@ export class SchedulePartition {
       for (const one of candidates) if (!same.has(one)) remaining.delete(one);
     }
     // A record that was replaced or cancelled after it was taken is in the round, but must not return from it.
-    return new Set(offsets.filter((offset) => !remaining.has(offset) && !this.#gone.delete(offset)));
+    return new Set(candidates.filter((offset) => !remaining.has(offset) && !this.#gone.delete(offset)));
   }
 
   /** Removes the records from the route, and deletes the offsets that it found from `remaining`. */

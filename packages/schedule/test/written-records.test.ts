@@ -131,9 +131,9 @@ test('the log does not start between a transactional cancellation and the later 
 });
 
 /**
- * A broker of release 0.3.0 wrote this segment. Its log was cut inside the batch at offsets 2 to 5, which was then produced again.
- * The broker made up records at offsets 6 to 9. The first replaced the record at offset 2, which has an id. The others made it send
- * offset 7 to the wrong target, dead-letter offset 8, and deliver offset 9 early.
+ * A broker of release 0.3.0 wrote this segment. Its log was cut inside a batch of four records, which was then produced again at
+ * offsets 2 to 5. The broker made up records at offsets 6 to 9. The first replaced the record at offset 2, which has an id. The
+ * others made it send offset 7 to the wrong target, dead-letter offset 8, and deliver offset 9 early.
  */
 test('D16: the records that release 0.3.0 lost or misdirected after an orphaned note are pending again', () => {
   const state = new SchedulePartition(limits);
