@@ -18,7 +18,7 @@ export interface ShareMembershipOptions {
 
 export interface AssignmentByLeader {
   readonly byLeader: ReadonlyMap<number, readonly SharedPartition[]>;
-  /** False if the cached metadata has no leader for some assigned partition. */
+  /** False if the cached metadata has no leader for some partition. */
   readonly isComplete: boolean;
 }
 
@@ -63,19 +63,27 @@ export class ShareMembership {
     });
   }
 
-  /** Groups the assigned partitions by their cached leader. */
-  leaders(): AssignmentByLeader {
+  /**
+   * Groups partitions by their cached leader: either the assigned ones, or all partitions of the assigned topics. Leaders do not
+   * enforce the assignment, which only spreads the members.
+   */
+  leaders(scope: 'assigned partitions' | 'assigned topics' = 'assigned partitions'): AssignmentByLeader {
+    const assigned = this.partitions;
     const byLeader = new Map<number, SharedPartition[]>();
-    let found = 0;
-    for (const sharePartition of this.partitions) {
+    let isComplete = assigned.length === this.#assigned.length;
+    for (const sharePartition of scope === 'assigned topics' ? this.#allPartitionsOf(assigned) : assigned) {
       const leader = this.#cluster.cachedLeaderOf(sharePartition.topic, sharePartition.partition);
-      if (leader === undefined) continue;
-      const partitions = byLeader.get(leader) ?? [];
-      partitions.push(sharePartition);
-      byLeader.set(leader, partitions);
-      found++;
+      if (leader === undefined) isComplete = false;
+      else if (byLeader.get(leader)?.push(sharePartition) === undefined) byLeader.set(leader, [sharePartition]);
     }
-    return { byLeader, isComplete: found === this.#assigned.length };
+    return { byLeader, isComplete };
+  }
+
+  #allPartitionsOf(assigned: readonly SharedPartition[]): SharedPartition[] {
+    return [...new Map(assigned.map(({ topic, topicId }) => [topic, topicId]))].flatMap(
+      ([topic, topicId]) =>
+        this.#cluster.cachedTopic(topic)?.partitions.map(({ partition }) => ({ topic, topicId, partition })) ?? [],
+    );
   }
 
   /** Sends a heartbeat now, unless one is in flight, and keeps sending them until `stop`. The first one joins the group. */

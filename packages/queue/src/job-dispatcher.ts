@@ -5,7 +5,8 @@
  * state. It runs at the end of the event-loop turn, so that jobs that finish together are acknowledged together.
  */
 import { setRepeating, type Timer } from '@jackdaw/base';
-import { queueNames, ShareMembership, type Cluster, type SharedPartition } from '@jackdaw/client';
+import { isRetriable, KafkaError, queueNames, ShareMembership, type Cluster, type SharedPartition } from '@jackdaw/client';
+import { ErrorCode } from '@jackdaw/protocol';
 import { CrashIsolation } from './crash-isolation.ts';
 import type { HeldJob, JobOutcome } from './held-job.ts';
 import { LeaderSession, type FetchPlan } from './leader-session.ts';
@@ -105,7 +106,9 @@ export class JobDispatcher {
       this.#joinNotBeforeMs = nowMs + joinBackoffMs;
       this.#membership.heartbeatNow();
     }
-    const { byLeader, isComplete } = this.#membership.leaders();
+    // Fetch from every partition. Otherwise the jobs in a busy worker's partitions would wait while others are idle, and those of
+    // a crashed worker would wait for its session to time out.
+    const { byLeader, isComplete } = this.#membership.leaders('assigned topics');
     if (!isComplete) this.#refreshMetadata(nowMs);
     if (this.#isolation.isPaused(nowMs)) return;
     const leaders = Array.from(byLeader, ([nodeId, partitions]) => this.#leaderState(nodeId, partitions, nowMs));
@@ -151,7 +154,10 @@ export class JobDispatcher {
     const { cluster, queue, problems } = this.#options;
     const { groupId, topic } = queueNames(queue);
     const onProblem = (error: unknown): void => {
-      problems.onFailure(error);
+      // An added partition has no share state until the coordinator notices it, which a heartbeat prompts.
+      const mayBeNewPartition = error instanceof KafkaError && error.code === ErrorCode.INVALID_REQUEST;
+      if (mayBeNewPartition) this.#membership.heartbeatNow();
+      problems.onFailure(error, mayBeNewPartition || isRetriable(error));
       // The partitions may have a new leader.
       cluster.forgetTopic(topic);
     };

@@ -24,9 +24,9 @@ export class ProblemReporter {
     this.#onError = onError;
   }
 
-  /** Reports a failure, unless it is retriable and recent. */
-  onFailure(error: unknown): void {
-    if (!isRetriable(error)) return this.report(error);
+  /** Reports a failure, unless it may be transient and has not lasted long. */
+  onFailure(error: unknown, mayBeTransient = isRetriable(error)): void {
+    if (!mayBeTransient) return this.report(error);
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#lastRetriableMs > outageGapMs) this.#outageStartMs = nowMs;
     this.#lastRetriableMs = nowMs;

@@ -5,17 +5,17 @@ import { Cluster, KafkaError, Producer, queueNames, type ClientOptions } from '@
 import { ErrorCode } from '@jackdaw/protocol';
 import type { AddOptions, QueueOptions } from './api.ts';
 import { checkOptionNames, checkQueueName, checkSignal, shown } from './check-arguments.ts';
+import { CheckedTopic } from './checked-topic.ts';
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
 import { findJobTopic, findScheduleTopic } from './find-topic.ts';
-import { JobPartitioner } from './job-partitioner.ts';
 import { encodeData, encodeHeaders, type JobHeader } from './job-record.ts';
 import { unlessAborted } from './unless-aborted.ts';
 
 interface Connected {
   readonly cluster: Cluster;
   readonly producer: Producer;
-  readonly immediate: JobPartitioner;
-  readonly delayed: JobPartitioner;
+  readonly immediate: CheckedTopic;
+  readonly delayed: CheckedTopic;
 }
 
 interface EncodedJob {
@@ -82,10 +82,10 @@ export class Queue<Data = unknown> {
 
   async #send({ value, headers, isDelayed }: EncodedJob, signal: AbortSignal | undefined): Promise<void> {
     const { producer, immediate, delayed } = await (this.#connecting ??= this.#connect());
-    const { topic, partition } = await (isDelayed ? delayed : immediate).next();
+    const { name: topic } = await (isDelayed ? delayed : immediate).get();
     signal?.throwIfAborted();
     try {
-      await producer.send({ topic, partition, value, headers });
+      await producer.send({ topic, value, headers });
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== ErrorCode.MESSAGE_TOO_LARGE) throw error;
       const remedy = `Store the data elsewhere and add a reference to it, or raise max.message.bytes of ${topic}, up to 16 MiB.`;
@@ -101,11 +101,12 @@ export class Queue<Data = unknown> {
       this.#connecting = undefined;
       throw error;
     });
+    const { clock } = cluster.options.platform;
     return {
       cluster,
       producer: new Producer(cluster, { maxRequestSizeBytes, deliveryTimeoutMs, autoCreateTopics: false }),
-      immediate: new JobPartitioner(cluster, () => findJobTopic(cluster, this.name)),
-      delayed: new JobPartitioner(cluster, () => findScheduleTopic(cluster, this.name)),
+      immediate: new CheckedTopic(clock, () => findJobTopic(cluster, this.name)),
+      delayed: new CheckedTopic(clock, () => findScheduleTopic(cluster, this.name)),
     };
   }
 }

@@ -17,7 +17,10 @@ test("when a leader dies, its running job's signal is aborted, and every job sti
   };
   const worker = work(handler, { concurrency: 10 });
   t.after(() => cluster.stop());
-  await Promise.all(numbers(3).map((i) => queue.add(i)));
+  await cluster.produce(
+    name,
+    numbers(3).map((partition) => ({ partition, value: String(partition) })),
+  );
   await until('each partition has a running job', () => stuck.length === 3);
   await cluster.broker(await cluster.waitForLeader(name, 0)).kill();
   await Promise.all(numbers(200).map((i) => queue.add(3 + i)));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { deleteTopics, listTopics, Producer } from '@jackdaw/client';
+import { createPartitions, deleteTopics, listTopics, Producer } from '@jackdaw/client';
 import { freePorts, startCluster } from '@jackdaw/testing';
 import { Queue, RejectJobError, Worker, type Job } from '../src/index.ts';
 import { gate, numbers, shortLocks, sorted, startQueue } from './start-queue.ts';
@@ -82,8 +82,11 @@ await describe('jobs', { concurrency: true }, async () => {
     }),
 
     test('a busy worker acquires no more jobs than it has slots, so another worker gets all the rest', async (t) => {
-      const { queue, work, until } = await startQueue<number>(t, cluster);
-      await Promise.all(numbers(50).map((i) => queue.add(i)));
+      const { name, work, until } = await startQueue<number>(t, cluster, { partitions: 4 });
+      await cluster.produce(
+        name,
+        numbers(50).map((i) => ({ partition: i % 4, value: String(i) })),
+      );
       const held: number[] = [];
       const { opened, open } = gate();
       t.after(open);
@@ -149,8 +152,11 @@ await describe('jobs', { concurrency: true }, async () => {
     }),
 
     test('a job that crashes its worker is dead-lettered without the jobs that ran beside it', async (t) => {
-      const { queue, work, deadLetters, until } = await startQueue<number>(t, cluster, { partitions: 3 });
-      await Promise.all(numbers(9).map((i) => queue.add(i)));
+      const { name, work, deadLetters, until } = await startQueue<number>(t, cluster, { partitions: 3 });
+      await cluster.produce(
+        name,
+        numbers(9).map((i) => ({ partition: i % 3, value: String(i) })),
+      );
       const done = new Set<number>();
       const startWorker = () => {
         const worker: Worker<number> = work(
@@ -170,6 +176,20 @@ await describe('jobs', { concurrency: true }, async () => {
       startWorker();
       assert.deepEqual(await deadLetters(1), ['4']);
       await until('the other jobs are done', () => done.size === 8);
+    }),
+
+    test('a worker picks up added partitions without reporting a problem', async (t) => {
+      const { name, work, until, errors } = await startQueue<number>(t, cluster);
+      const done: number[] = [];
+      work(({ data }) => done.push(data));
+      await cluster.produce(name, ['0']);
+      await until('the first job runs', () => done.length === 1);
+      const client = await cluster.client();
+      await createPartitions(client, [{ name, partitions: 2 }]);
+      await client.topic(name, { isFresh: true });
+      await cluster.produce(name, [{ partition: 1, value: '1' }]);
+      await until('the job in the new partition runs', () => done.length === 2);
+      assert.deepEqual(errors, []);
     }),
 
     test('a failing onError does not stop the job from being retried', async (t) => {

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 import { Prng } from '@jackdaw/base';
-import { Consumer, fetchShareOffsets, listOffsets, queueNames } from '@jackdaw/client';
+import { Consumer, fetchShareOffsets, queueNames } from '@jackdaw/client';
 import { Queue } from '@jackdaw/queue';
 import { FaultCluster } from '../cluster.ts';
 import { NodeProcess } from '../node-process.ts';
@@ -39,7 +39,8 @@ const workerProgram = fileURLToPath(new URL('./worker-program.js', import.meta.u
 /** Jobs are added at 1,000 per second at most, so that the run sees many kills. */
 const jobsPerStep = 100;
 const stepMs = 100;
-const timeoutMs = 180_000;
+const partitionCount = 6;
+const timeoutMs = 90_000;
 const random = new Prng(seed);
 const counts = { brokerKills: 0, workerKills: 0, workerCrashes: 0 };
 
@@ -110,19 +111,23 @@ async function readDeadLetters(cluster: FaultCluster): Promise<Set<number>> {
   return jobs;
 }
 
-/** Returns true once the share group has moved past the end of every partition. */
-async function isDrained(cluster: FaultCluster): Promise<boolean> {
-  const client = await cluster.client();
-  const starts = await fetchShareOffsets(client, groupId);
-  const queries = (await cluster.partitions(topic)).map(({ partition }) => ({ topic, partition, at: 'latest' }) as const);
-  const ends = await listOffsets(client, queries);
-  return ends.every(({ partition, offset }) =>
-    starts.some((start) => start.partition === partition && start.startOffset === offset),
-  );
+async function hasNoLag(cluster: FaultCluster): Promise<boolean> {
+  const offsets = await fetchShareOffsets(await cluster.client(), groupId);
+  return offsets.length === partitionCount && offsets.every(({ lag }) => lag === 0);
 }
 
 async function run(cluster: FaultCluster): Promise<string[]> {
-  const create = ['queue', 'create', name, '--partitions', '6', '--backoff', '200ms', '-b', cluster.bootstrap.join()];
+  const create = [
+    'queue',
+    'create',
+    name,
+    '--partitions',
+    String(partitionCount),
+    '--backoff',
+    '200ms',
+    '-b',
+    cluster.bootstrap.join(),
+  ];
   await promisify(execFile)(process.execPath, [cli, ...create]);
   const workers = Array.from({ length: workerCount }, (_, i) => superviseWorker(cluster, i + 1));
   const ending = new AbortController();
@@ -131,7 +136,7 @@ async function run(cluster: FaultCluster): Promise<string[]> {
   const all = Array.from({ length: jobCount }, (_, job) => job);
   const isSettled = async () => {
     const known = new Set([...completedBy(workers), ...(await readDeadLetters(cluster))]);
-    return (all.every((job) => known.has(job)) && (await isDrained(cluster))) || undefined;
+    return (all.every((job) => known.has(job)) && (await hasNoLag(cluster))) || undefined;
   };
   const problems: string[] = await waitFor('the end of all jobs', isSettled, timeoutMs).then(
     () => [],
