@@ -7,7 +7,7 @@ import { api } from '../api.ts';
 import type { Draft } from '../schema.ts';
 import { array, int16, int32, int64, message, string } from '../schema.ts';
 
-const key = 20_007;
+const key = 20_008;
 
 export const describeShareBacklogRequest = message(
   { name: 'DescribeShareBacklogRequest', key, versions: [0, 0], flexibleFrom: 0 },
