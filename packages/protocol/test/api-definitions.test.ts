@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey, apiDefinitions, isSupportedVersion } from '../src/apis.ts';
+import * as messages from '../src/messages/exports.ts';
 
 test('the request and response of each API share its key and version range', () => {
   for (const [key, { name, request, response, flexibleFrom }] of apiDefinitions) {
@@ -17,6 +18,13 @@ test('the request and response of each API share its key and version range', () 
     assert.equal(response.flexibleFrom, flexibleFrom);
   }
   assert.deepEqual([...apiDefinitions.keys()], Object.values(ApiKey));
+});
+
+test('no two requests share an API key, including the inter-broker ones', () => {
+  const requests = Object.entries(messages).filter(([name]) => name.endsWith('Request'));
+  const keys = requests.map(([, request]) => (request as { key: number }).key);
+  assert.ok(keys.includes(20_000));
+  assert.deepEqual(keys, [...new Set(keys)]);
 });
 
 test('Produce is advertised from version 0 but served from version 3', () => {
