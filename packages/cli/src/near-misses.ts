@@ -108,7 +108,7 @@ type Option = readonly string[];
 
 async function knownOptions(command: readonly string[], options: readonly Option[]): Promise<readonly Option[]> {
   const known = await optionNames(command);
-  return options.filter(([option = '']) => known.includes(option.replace(/^--?|=.*$/gs, '')));
+  return options.filter(([option = '']) => known.includes(option.replace(/^--?|=.*/gs, '')));
 }
 
 function isValidCommand(argv: readonly string[]): Promise<boolean> {

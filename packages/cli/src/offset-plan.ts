@@ -118,7 +118,9 @@ export function readPlanFile(file: string): Map<string, PlannedOffset> {
   const lines = readTextFile(file).split(/\r\n|\r|\n/);
   lines.forEach((line, i) => {
     if (/^[\s,;]*$/.test(line)) return;
-    const match = /^\s*"?([A-Za-z0-9._-]+)"?\s*[,;\t]\s*"?(\d+)"?\s*[,;\t]\s*"?(\d+)"?[\s,;]*$/.exec(line);
+    const match = /^\s*"?([A-Za-z0-9._-]+)"?(?:\s*[,;]|[^\S\t]*\t)\s*"?(\d+)"?(?:\s*[,;]|[^\S\t]*\t)\s*"?(\d+)"?[\s,;]*$/.exec(
+      line,
+    );
     if (match === null) throw new UsageError(`--from-file: line ${i + 1} is not topic,partition,offset: ${line.slice(0, 80)}`);
     const row = { topic: match[1] as string, partition: Number(match[2]), offset: Number(match[3]) };
     plan.set(partitionKey(row.topic, row.partition), row);

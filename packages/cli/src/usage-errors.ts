@@ -26,7 +26,7 @@ export async function explainParseFailure(failure: ParseFailure, argv: readonly 
   }
   const nearest = nearestName(name, await optionNames(argv));
   const hint = nearest === undefined ? helpHint(words) : `did you mean --${nearest}?`;
-  return new UsageError(`unknown option ${asOption.replace(/=.*$/s, '')}`, hint);
+  return new UsageError(`unknown option ${asOption.replace(/=.*/s, '')}`, hint);
 }
 
 /** Explains a command line that names no valid command. */
@@ -71,7 +71,7 @@ export function exampleHint(argv: readonly string[]): string | undefined {
 }
 
 function optionWord(word: string): string {
-  return word.replace(/^--?(no-)?/, '').replace(/=.*$/s, '');
+  return word.replace(/^--?(no-)?/, '').replace(/=.*/s, '');
 }
 
 function helpHint(words: readonly string[]): string {

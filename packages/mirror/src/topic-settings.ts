@@ -4,12 +4,8 @@
  */
 import type { ConfigEntry } from '@jackdaw/client';
 
-const clusterSpecific = new RegExp(
-  [
-    '^(mirror|remote|local|confluent|leader|follower)[.]',
-    '^(min[.]insync[.]replicas|unclean[.]leader[.]election[.]enable)$',
-  ].join('|'),
-);
+const clusterSpecific =
+  /^(mirror|remote|local|confluent|leader|follower)\.|^(min\.insync\.replicas|unclean\.leader\.election\.enable)$/;
 
 /** Configs that are copied even if the source topic inherits them from its brokers, because the local default may differ. */
 const always: ReadonlySet<string> = new Set([

@@ -72,7 +72,7 @@ function escaped(text: string): string {
   return text
     .replaceAll(/[,+"\\<>;=#]/g, String.raw`\$&`)
     .replaceAll('\0', String.raw`\00`)
-    .replaceAll(/^[ \r]+|[ \r]+$/g, (blanks) => blanks.replaceAll(/./gs, String.raw`\$&`));
+    .replaceAll(/^[ \r]+|(?<![ \r])[ \r]+$/g, (blanks) => blanks.replaceAll(/./gs, String.raw`\$&`));
 }
 
 function utf16(bytes: Buffer): string {

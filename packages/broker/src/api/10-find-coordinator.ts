@@ -47,7 +47,7 @@ const findsCoordinator: Rule = {
 };
 
 /** A share coordinator key has the form `group:topicId:partition`. */
-const shareKeyPattern = /^.*\S.*:[\w-]{22}:\d{1,10}$/s;
+const shareKeyPattern = /^\s*\S.*:[\w-]{22}:\d{1,10}$/s;
 
 interface Coordinator {
   readonly errorCode: ErrorCode;

@@ -59,7 +59,7 @@ const otherNames: readonly RegExp[] = [
   /^KAFKA_(INTER_BROKER|CONTROLLER|ZOOKEEPER)_(USER|USERS|PASSWORD|PASSWORDS|CLIENT_ID|CLIENT_SECRET|PROTOCOL)$/,
   /^JACKDAW_(BOOTSTRAP_SERVERS?|SCHEMA_REGISTRY|DEV_DIR|PROFILE|CONFIG|CONFIG_FILE|HOME|VERSION|TEST_.*)$/,
   // Kubernetes and legacy Docker links inject these into every container for a service named "kafka" or "jackdaw…".
-  /^(KAFKA|JACKDAW)(_.*)?_(SERVICE_(HOST|PORT)(_.*)?|PORT_\d+_(TCP|UDP)(_.*)?)$/,
+  /^(KAFKA|JACKDAW)(_.*)?_(SERVICE_(HOST|PORT)(_.*)?|PORT_\d+_(TCP|UDP)(_.*)?)$/s,
 ];
 
 /**

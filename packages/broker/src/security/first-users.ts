@@ -40,7 +40,7 @@ export function readFirstUsers(fs: Fs, directory: string): readonly AccessRecord
 }
 
 async function firstUserOf(text: string): Promise<AccessRecord> {
-  const [, mechanismName = '', inner = null] = /^\s*([^=]*)=\[(.*)\]\s*$/.exec(text) ?? [];
+  const [, mechanismName = '', inner = null] = /^([^=]*)=\[(.*)\]$/.exec(text.trim()) ?? [];
   if (inner === null) throw new RangeError('--add-scram: write SCRAM-SHA-256=[name=alice,password=…]');
   if (!Object.hasOwn(scramMechanisms, mechanismName))
     throw new RangeError(
@@ -94,7 +94,7 @@ function fieldsOf(inner: string): ReadonlyMap<string, string> {
 function bytesOf(fields: ReadonlyMap<string, string>, key: string): Buffer {
   const text = fields.get(key) ?? '';
   const bytes = Buffer.from(text, 'base64');
-  if (bytes.length === 0 || bytes.toString('base64').replace(/=+$/, '') !== text.replace(/=+$/, ''))
+  if (bytes.length === 0 || bytes.toString('base64').replace(/(?<!=)=+$/, '') !== text.replace(/(?<!=)=+$/, ''))
     throw new RangeError(`--add-scram: ${key} is not valid base64`);
   return bytes;
 }

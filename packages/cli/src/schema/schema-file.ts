@@ -69,7 +69,7 @@ function typeNamed(name: string): string {
 }
 
 function referenceIn(given: string): SentSchema['references'][number] {
-  const [, name, subject, version] = /^(.+?)=(.+):(\d+)$/.exec(given) ?? [];
+  const [, name, subject, version] = /^([^=]+)=(.+):(\d+)$/.exec(given) ?? [];
   if (name !== undefined && subject !== undefined) return { name, subject, version: Number(version) };
   throw new UsageError(`--reference: "${given}" is not name=subject:version`, 'such as com.example.Address=address-value:1');
 }

@@ -43,7 +43,7 @@ export function parsePropertyValue(text: string): ParsedValue {
   const joined = joinedLines(text);
   // A path such as C:\data cannot have come from a properties file, so take it literally.
   if (windowsPathIn(joined) !== null) return { ok: true, value: joined };
-  const value = unescape(joined.replaceAll(/^[ \t\f]+|[\r\n]+$/g, ''));
+  const value = unescape(joined.replaceAll(/^[ \t\f]+|(?<![\r\n])[\r\n]+$/g, ''));
   return value === null ? { ok: false, error: brokenEscape } : { ok: true, value };
 }
 

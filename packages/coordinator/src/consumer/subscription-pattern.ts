@@ -33,7 +33,8 @@ export function compilePattern(text: string): SubscriptionPattern | { readonly e
   }
 }
 
-const token = /\\[pP](?:\{[^}]*\}|.)|\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\{(\d+)(?:(,)(\d*))?\}|[\s\S]/gu;
+/** Closing brackets are optional, so that the rest of the text is not scanned again for each unclosed one. */
+const token = /\\Q(?:[^\\]|\\(?!E))*|\\[pP](?:\{[^}]*\}?|.)|\\.|\[\^?\]?(?:\\[\s\S]|[^\]\\])*\]?|\{(\d+)(?:(,)(\d*))?\}|[\s\S]/gu;
 
 /** Estimates the compiled pattern's size. The result for an invalid pattern is arbitrary, but the compiler rejects it anyway. */
 function expandedSize(text: string): number {
@@ -62,6 +63,7 @@ function expandedSize(text: string): number {
  */
 function sizeOfToken(part: string, ignoresCase: boolean): number {
   if (part.length === 1) return 1;
+  if (part.startsWith('\\Q')) return part.length;
   const unicodeClasses = part.match(/\\p/giu)?.length ?? 0;
   const wideRanges = ignoresCase ? (part.match(/-(?:\\x\{|\P{ASCII})/gu)?.length ?? 0) : 0;
   return Math.max(1, 10 * unicodeClasses + 1_000 * wideRanges);

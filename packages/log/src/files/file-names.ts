@@ -93,7 +93,7 @@ export interface PartitionDirectoryName {
 /** Parses a partition directory's name. Returns null for any other name. */
 export function parsePartitionDirectory(name: string): PartitionDirectoryName | null {
   const kind = directoryKind(name);
-  if (kind !== 'live' && !/^\S+-\S+\.\S+$/.test(name)) return null;
+  if (kind !== 'live' && !/^\S[^\s-]*-\S[^\s.]*\.\S+$/.test(name)) return null;
   const base = kind === 'live' ? name : name.slice(0, name.lastIndexOf('.'));
   // Accept only legal topic names. A name such as `copy of orders-0` would break the checkpoint format.
   const match = /^([\w.-]{1,249})-(0|[1-9]\d{0,9})$/.exec(base);

@@ -73,7 +73,7 @@ export function expectSameOwner(
 function parseProperties(text: string): Map<string, string> {
   const values = new Map<string, string>();
   for (const line of text.split(/\r?\n/)) {
-    const match = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]\s*(.*)$/.exec(line);
+    const match = /^\s*([^#!\s=:][^\s=:]*)\s*[=:]\s*(\S.*)?$/.exec(line);
     if (match !== null) values.set(match[1] ?? '', (match[2] ?? '').replaceAll(/\\(.)/g, '$1'));
   }
   return values;

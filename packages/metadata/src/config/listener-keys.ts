@@ -21,6 +21,9 @@ export const saslMechanismNames: ReadonlySet<string> = new Set([
 /** Matches the configs that can be set per listener. */
 const perListenerKeyPattern = /^(ssl\.|sasl\.|principal\.builder\.class$|connections\.max\.reauth\.ms$|max\.connection)/;
 
+/** Longer than any mechanism and config name together. Trying every dot of a long name would take quadratic time. */
+const maxSuffixLength = 200;
+
 export interface ListenerKey {
   /** The listener name in lowercase. */
   readonly listener: string;
@@ -33,8 +36,9 @@ export interface ListenerKey {
 export function listenerKeyOf(name: string): ListenerKey | null {
   const lower = name.toLowerCase();
   if (!lower.startsWith(listenerKeyPrefix)) return null;
+  const firstDot = lower.indexOf('.', Math.max(listenerKeyPrefix.length + 1, lower.length - maxSuffixLength));
   // Listener names may contain dots, so take the shortest name that is followed by a known config.
-  for (let dot = lower.indexOf('.', listenerKeyPrefix.length + 1); dot >= 0; dot = lower.indexOf('.', dot + 1)) {
+  for (let dot = firstDot; dot >= 0; dot = lower.indexOf('.', dot + 1)) {
     const listener = lower.slice(listenerKeyPrefix.length, dot);
     const rest = lower.slice(dot + 1);
     const mechanism = rest.slice(0, Math.max(0, rest.indexOf('.')));

@@ -42,7 +42,7 @@ export function canonicalConfigText(key: ConfigKey, text: string): string {
 
 export function splitList(text: string): string[] {
   const trimmed = text.trim();
-  return trimmed === '' ? [] : trimmed.split(/\s*,\s*/);
+  return trimmed === '' ? [] : trimmed.split(',').map((item) => item.trim());
 }
 
 function parseByType(key: ConfigKey, text: string): ParsedConfigValue {
@@ -90,7 +90,7 @@ function parseInteger(text: string): bigint | null {
 }
 
 function parseDouble(text: string): number | null {
-  return /^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(text) ? Number(text) : null;
+  return /^[+-]?(\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d+)?$/.test(text) ? Number(text) : null;
 }
 
 /** Formats a double like Java, which appends ".0" to whole numbers. */

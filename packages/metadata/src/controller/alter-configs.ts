@@ -1,6 +1,6 @@
 /**
  * AlterConfigs (33) replaces a resource's overrides. IncrementalAlterConfigs (44) sets, deletes, appends to or subtracts from
- * individual ones. Each resource changes atomically, and a request's changes are written as one Raft entry.
+ * individual ones. Each resource changes atomically, but a large request is split (see `large-requests.ts`).
  *
  * BROKER_LOGGER resources never reach the controller, because each broker keeps its own log levels.
  */
@@ -172,7 +172,8 @@ function storedValue(resourceType: number, name: string, value: string | null): 
 }
 
 function alteredList(items: readonly string[], given: readonly string[], isAppending: boolean): readonly string[] {
-  if (!isAppending) return items.filter((item) => !given.includes(item));
-  const added = given.filter((item, i) => !items.includes(item) && given.indexOf(item) === i);
-  return [...items, ...added];
+  const changed = new Set(given);
+  if (!isAppending) return items.filter((item) => !changed.has(item));
+  for (const item of items) changed.delete(item);
+  return [...items, ...changed];
 }

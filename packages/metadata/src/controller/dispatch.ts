@@ -60,7 +60,7 @@ import {
 import { deleteTopics, failedDeleteTopics } from './delete-topics.ts';
 import { electLeaders, failedElectLeaders } from './elect-leaders.ts';
 import { failedImportUsers, importUsers } from './import-users.ts';
-import { creationInParts, deletionInParts, electionInParts, type RequestSplitter } from './large-requests.ts';
+import { alterationInParts, creationInParts, deletionInParts, electionInParts, type RequestSplitter } from './large-requests.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 import { failedRegisterFirstUsers, registerFirstUsers } from './register-first-users.ts';
 import { failedUnregisterBroker, prepareUnregistration, unregisterBroker } from './unregister-broker.ts';
@@ -80,10 +80,13 @@ export interface Operation {
 export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Operation>([
   [ApiKey.CreateTopics, divided(atomic<CreateTopicsRequest>(createTopics, failedCreateTopics), creationInParts)],
   [ApiKey.DeleteTopics, divided(atomic<DeleteTopicsRequest>(deleteTopics, failedDeleteTopics), deletionInParts)],
-  [ApiKey.AlterConfigs, atomic<AlterConfigsRequest>(alterConfigs, failedAlterConfigs)],
+  [ApiKey.AlterConfigs, divided(atomic<AlterConfigsRequest>(alterConfigs, failedAlterConfigs), alterationInParts)],
   [ApiKey.CreatePartitions, atomic<CreatePartitionsRequest>(createPartitions, failedCreatePartitions)],
   [ApiKey.ElectLeaders, divided(divisible<ElectLeadersRequest>(electLeaders, failedElectLeaders), electionInParts)],
-  [ApiKey.IncrementalAlterConfigs, atomic<IncrementalAlterConfigsRequest>(incrementalAlterConfigs, failedAlterConfigs)],
+  [
+    ApiKey.IncrementalAlterConfigs,
+    divided(atomic<IncrementalAlterConfigsRequest>(incrementalAlterConfigs, failedAlterConfigs), alterationInParts),
+  ],
   [
     ApiKey.AlterPartitionReassignments,
     atomic<AlterPartitionReassignmentsRequest>(alterPartitionReassignments, failedAlterPartitionReassignments),

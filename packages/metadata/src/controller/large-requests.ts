@@ -1,10 +1,14 @@
 /**
- * Splits requests that name thousands of topics into smaller ones. Each is committed and applied separately, so other requests
- * can run in between. As in Kafka, a topic is always created atomically with all its partitions.
+ * Splits requests that name thousands of topics, or have many long configs, into smaller ones. Each is committed and applied
+ * separately, so other requests can run in between. As in Kafka, a topic is always created atomically with all its partitions,
+ * and a resource's configs change atomically.
  */
 
+import { expectDefined } from '@jackdaw/base';
 import {
   ErrorCode,
+  type AlterConfigsRequest,
+  type AlterConfigsResponseDraft,
   type CreateTopicsRequest,
   type CreateTopicsResponseDraft,
   type DeleteTopicsRequest,
@@ -14,6 +18,7 @@ import {
 } from '@jackdaw/protocol';
 import type { ConfigView } from '../config/config-view.ts';
 import type { MetadataImage } from '../image.ts';
+import { configKey, type ConfigResource } from '../image-parts.ts';
 import type { PartitionRegistration } from '../partition-registration.ts';
 import { unifyCollisionChars } from '../topic-name.ts';
 import { partitionCountOf } from './create-topics.ts';
@@ -30,6 +35,17 @@ export interface RequestSplitter<Request, Response> {
 
 /** The maximum number of small topics that are created or deleted in one step. */
 const maxTopicsAtOnce = 50;
+/** The maximum number of resources with short configs that are altered in one step. */
+const maxResourcesAtOnce = 200;
+/** Configs of this length weigh as much as one more topic or resource, because a step must validate them. */
+const configCharactersPerWeight = 1_024;
+
+type Configs = AlterConfigsRequest['resources'][number]['configs'];
+
+function weightOfConfigs(configs: Configs): number {
+  const characters = configs.reduce((sum, { name, value }) => sum + name.length + (value?.length ?? 0), 0);
+  return Math.floor(characters / configCharactersPerWeight);
+}
 
 export const creationInParts: RequestSplitter<CreateTopicsRequest, CreateTopicsResponseDraft> = {
   divide: (_image, request, view) => {
@@ -40,12 +56,35 @@ export const creationInParts: RequestSplitter<CreateTopicsRequest, CreateTopicsR
     if (total > maxPartitionsPerRequest) return [request];
     // Keep duplicate and colliding names in the same part, so that the conflict is detected.
     const keyOf = ({ name }: { name: string }): string => unifyCollisionChars(name).toLowerCase();
-    return inParts(request.topics, { keyOf, weightOf: countOf, maxWeight: maxTopicsAtOnce }).map((topics) => ({
+    const weightOf = (topic: CreateTopicsRequest['topics'][number]): number =>
+      Math.max(1, countOf(topic)) + weightOfConfigs(topic.configs);
+    return inParts(request.topics, { keyOf, weightOf, maxWeight: maxTopicsAtOnce }).map((topics) => ({
       ...request,
       topics,
     }));
   },
   join: (responses) => ({ throttleTimeMs: 0, topics: responses.flatMap(({ topics }) => topics) }),
+};
+
+const resourceKeyOf = ({ resourceType, resourceName }: ConfigResource): string => configKey(resourceType, resourceName);
+
+/** Splits both AlterConfigs and IncrementalAlterConfigs. */
+export const alterationInParts: RequestSplitter<AlterConfigsRequest, AlterConfigsResponseDraft> = {
+  divide: (image, request) => {
+    const weightOf = ({ resourceType, resourceName, configs }: AlterConfigsRequest['resources'][number]): number => {
+      // The resource's other overrides are validated again.
+      const stored = Array.from(image.overridesOf(resourceType, resourceName), ([name, value]) => ({ name, value }));
+      return 1 + weightOfConfigs(configs) + weightOfConfigs(stored);
+    };
+    const parts = inParts(request.resources, { keyOf: resourceKeyOf, weightOf, maxWeight: maxResourcesAtOnce });
+    return parts.map((resources) => ({ ...request, resources }));
+  },
+  // The broker matches results to resources by position.
+  join: (parts, { resources }) => {
+    const results = new Map(parts.flatMap(({ responses }) => responses).map((result) => [resourceKeyOf(result), result]));
+    const responses = resources.map((one) => expectDefined(results.get(resourceKeyOf(one)), 'every resource has a result'));
+    return { throttleTimeMs: 0, responses };
+  },
 };
 
 export const deletionInParts: RequestSplitter<DeleteTopicsRequest, DeleteTopicsResponseDraft> = {

@@ -198,7 +198,8 @@ function defaultOf(json: JsonObject, { type }: AvroSchema): Json | undefined {
   const value = json.get('default');
   if ((type !== 'float' && type !== 'double') || typeof value !== 'string') return value;
   const number = value.trim().replace(/(?<=[\d.])[dDfF]$/, '');
-  if (/^[+-]?(NaN|Infinity|(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?)$/.test(number)) return Number(number.replace(/^[+-](?=NaN)/, ''));
+  if (/^[+-]?(NaN|Infinity|(\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d+)?)$/.test(number))
+    return Number(number.replace(/^[+-](?=NaN)/, ''));
   throw new InvalidSchemaError(`the default ${excerpt(value)} is not a number`);
 }
 

@@ -21,7 +21,7 @@ export function resolveUri(base: string, reference: string): string {
 
 /** Removes dot segments, so that `a/./b/../c` becomes `a/c`. */
 function withoutDots(path: string): string {
-  const [, beforeQuery = '', rest = ''] = /^([^?#]*)(.*)$/s.exec(path) ?? [];
+  const [, beforeQuery = '', rest = ''] = /^([^?#]*)(.*)/s.exec(path) ?? [];
   const kept: string[] = [];
   const parts = beforeQuery.split('/');
   for (const [i, part] of parts.entries()) {

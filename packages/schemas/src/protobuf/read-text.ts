@@ -211,7 +211,7 @@ function flatOptions(flat: Readonly<Record<string, unknown>> | undefined): Optio
   if (flat === undefined) return undefined;
   const options = new Map<string, OptionValue>();
   for (const [path, value] of Object.entries(flat)) {
-    const [, name = path, rest = ''] = /^(\([^)]*\)|[^.]*)\.?(.*)$/.exec(path) ?? [];
+    const [, name = path, rest = ''] = /^(\([^)]*\)|[^.]*)\.?(.*)/s.exec(path) ?? [];
     const whole = (options.get(name) ?? {}) as Record<string, unknown>;
     options.set(name, (rest === '' ? value : protobuf.util.setProperty(whole, rest, value as object)) as OptionValue);
   }

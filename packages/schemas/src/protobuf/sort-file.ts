@@ -29,7 +29,7 @@ function sortMessage(message: ProtoMessage): ProtoMessage {
   const places = new Map(old.map((index, place) => [index, place]));
   // Maps and groups are printed with the fields, so their nested types come first.
   const groups = new Set(
-    field.filter(({ type }) => type === 'TYPE_GROUP').map(({ typeName = '' }) => typeName.replace(/.*\./, '')),
+    field.filter(({ type }) => type === 'TYPE_GROUP').map(({ typeName = '' }) => typeName.slice(typeName.lastIndexOf('.') + 1)),
   );
   const isOfField = (one: ProtoMessage): boolean => isMapEntry(one) || groups.has(one.name);
   const nestedType = [...message.nestedType.filter(isOfField), ...message.nestedType.filter((one) => !isOfField(one))];

@@ -104,7 +104,7 @@ function expectUserName(name: string): void {
 
 function expectHosts(hosts: readonly string[]): void {
   const wrong = hosts.find(
-    (host) => !/^([A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*)$/.test(host),
+    (host) => !/^([A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?|[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*)$/.test(host),
   );
   if (wrong !== undefined) throw new UsageError(`--host: "${wrong}" is not a valid host name or IP address`);
   const repeatedHost = hosts.find((host, i) => hosts.indexOf(host) !== i);

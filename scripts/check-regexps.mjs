@@ -1,0 +1,89 @@
+/**
+ * Fails if a regular expression in the product can take more than linear time, such as `/\s*,/` on a long run of spaces. Clients
+ * control most of the text that a broker matches, and a match blocks the event loop. `npm run lint` runs this.
+ *
+ * The analyser, scslre, finds quantifiers that can exchange a repeated character, or rescan it from each start position. It
+ * misses attacks that repeat a longer string, such as `/<a.*>/` on `<a<a<a`.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { analyse } from 'scslre';
+import { isCallExpression, isNewExpression, isRegularExpressionLiteral } from 'typescript/unstable/ast';
+import { createVirtualFileSystem } from 'typescript/unstable/fs';
+import { API } from 'typescript/unstable/sync';
+
+/** The files that may call `RegExp`, whose argument cannot be analysed, with the reason why that is safe. */
+const constructedPatterns = new Map([
+  ['base/src/duration.ts', 'the text has at most 100 characters'],
+  ['base/src/timestamp.ts', 'the text has at most 150 characters'],
+  ['broker/src/security/principal-mapping.ts', "the patterns are from the operator's config file"],
+  ['broker/src/security/scram-exchange.ts', 'the patterns are anchored, and no field can contain its separator'],
+  ['cli/src/input/quantities.ts', "the pattern is from the user's command line"],
+  ['cli/src/input/record-reader.ts', "the pattern is from the user's command line"],
+  ['cli/src/output/table.ts', 'the pattern has no quantifier'],
+  ['client/src/record-search.ts', 'the pattern has no quantifier'],
+  ['client/src/security/config-providers.ts', "the pattern is from the operator's config file"],
+  ['client/src/security/jaas.ts', 'it copies a literal'],
+  ['schemas/src/data/exact-json.ts', 'the pattern is anchored, and its two character classes are disjoint'],
+]);
+
+const packages = fileURLToPath(new URL('../packages/', import.meta.url));
+const virtualRoot = process.platform === 'win32' ? 'c:/regexps' : '/regexps';
+
+/** Returns the product's source files, relative to `packages`. The simulator reads only its own output. */
+function productFiles() {
+  const folders = readdirSync(packages).flatMap((name) => (name === 'sim' ? [] : [`${name}/src`]));
+  return [...folders, 'console/pages'].flatMap((folder) =>
+    readdirSync(packages + folder, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /\.tsx?$/.test(path))
+      .map((path) => `${folder}/${path.replaceAll('\\', '/')}`),
+  );
+}
+
+/** @param {string} literal */
+function problemOf(literal) {
+  const end = literal.lastIndexOf('/');
+  const [report] = analyse({ source: literal.slice(1, end), flags: literal.slice(end + 1) }, { maxReports: 1 }).reports;
+  if (report === undefined) return null;
+  const remedy = report.type === 'Move' ? 'anchor it' : 'make its quantifiers match different characters';
+  return `${literal} takes super-linear time on repeated ${JSON.stringify(report.character.pick)}; ${remedy}`;
+}
+
+const files = productFiles();
+const configPath = `${virtualRoot}/tsconfig.json`;
+const fs = createVirtualFileSystem({
+  ...Object.fromEntries(files.map((path) => [`${virtualRoot}/${path}`, readFileSync(packages + path, 'utf8')])),
+  [configPath]: JSON.stringify({ compilerOptions: { noResolve: true, noLib: true, types: [], jsx: 'preserve' }, files }),
+});
+const api = new API({ fs });
+const project = api.updateSnapshot({ openProjects: [configPath] }).getProject(configPath);
+const unusedExceptions = new Set(constructedPatterns.keys());
+/** @type {string[]} */
+const problems = [];
+let literalCount = 0;
+for (const path of files) {
+  const tree = project?.program.getSourceFile(`${virtualRoot}/${path}`);
+  if (tree === undefined) throw new Error(`the compiler did not parse ${path}`);
+  /** @param {import('typescript/unstable/ast').Node} node */
+  const visit = (node) => {
+    let problem = null;
+    if (isRegularExpressionLiteral(node)) {
+      literalCount++;
+      problem = problemOf(node.text);
+    } else if ((isNewExpression(node) || isCallExpression(node)) && node.expression.getText(tree) === 'RegExp') {
+      unusedExceptions.delete(path);
+      if (!constructedPatterns.has(path)) problem = 'use a literal, or give a reason in scripts/check-regexps.mjs';
+    }
+    if (problem !== null) {
+      problems.push(`packages/${path}:${tree.getLineAndCharacterOfPosition(node.getStart(tree)).line + 1}: ${problem}`);
+    }
+    node.forEachChild(visit);
+  };
+  visit(tree);
+}
+api.close();
+
+for (const path of unusedExceptions) problems.push(`packages/${path} no longer calls RegExp; remove its exception`);
+if (literalCount === 0) problems.push('no regular expression was found');
+for (const problem of problems) console.error(problem);
+process.exitCode = problems.length === 0 ? 0 : 1;
