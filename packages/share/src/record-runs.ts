@@ -68,11 +68,6 @@ export class RecordRuns {
     return this.#endOffset;
   }
 
-  /** The number of records between the start and end offsets, in any state. */
-  get size(): number {
-    return this.#endOffset - this.#startOffset;
-  }
-
   get all(): readonly Run[] {
     return this.#runs;
   }

@@ -136,7 +136,17 @@ export class SharePartition {
   /** Returns the offset at which to read for the next fetch, or null if the record lock limit is reached. */
   nextOffset(nowMs: number): Offset | null {
     for (const run of this.#runs.all) if (isAvailable(run, nowMs)) return run.firstOffset;
-    return this.#runs.size < this.#settings().partitionMaxRecordLocks ? this.#runs.endOffset : null;
+    return this.#locksInUse() < this.#settings().partitionMaxRecordLocks ? this.#runs.endOffset : null;
+  }
+
+  /**
+   * Returns how much of the record lock limit is used. Kafka counts every record after the start offset, so one slow record stops
+   * the partition. Here a range of complete records counts as one, which bounds the state just as well.
+   */
+  #locksInUse(): number {
+    let count = 0;
+    for (const { state, firstOffset, lastOffset } of this.#runs.all) count += isDone(state) ? 1 : lastOffset - firstOffset + 1;
+    return count;
   }
 
   /** The next time at which a lock expires or a release backoff ends, or null if there is none. */
@@ -156,7 +166,7 @@ export class SharePartition {
     const { fromOffset, batches } = request;
     const acquired: AcquiredRecords[] = [];
     const settings = this.#settings();
-    const room = settings.partitionMaxRecordLocks - this.#runs.size;
+    const room = settings.partitionMaxRecordLocks - this.#locksInUse();
     const lastAllowed = room > 0 ? Infinity : this.#runs.endOffset - 1;
     let left = Math.min(request.maxRecords, room > 0 ? room : Math.max(0, this.#runs.endOffset - fromOffset));
     // The first record is always delivered, so that every partition makes progress and its state can drain.

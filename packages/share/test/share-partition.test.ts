@@ -193,6 +193,26 @@ describe('records of a share partition', () => {
     assert.deepEqual(counts, [10, 10, 10, 5, 1]);
   });
 
+  it('that are slow do not stop the partition, until the complete ones are too fragmented', () => {
+    const deliveredBehindSlowRecord = (typeOf: (offset: number) => number) => {
+      const partition = sharePartition({ partitionMaxRecordLocks: 20 });
+      const takeOne = (memberId: string) => take(partition, memberId, { maxRecords: 1, isRecordLimit: true })[0]?.firstOffset;
+      takeOne('slow');
+      for (let first = takeOne('a'); first !== undefined; first = takeOne('a')) {
+        partition.onWritten(ack(partition, 'a', { first, type: typeOf(first) }), true);
+      }
+      return partition.endOffset;
+    };
+    assert.equal(
+      deliveredBehindSlowRecord(() => accept),
+      100,
+    );
+    assert.equal(
+      deliveredBehindSlowRecord((offset) => (offset % 2 === 0 ? accept : reject)),
+      20,
+    );
+  });
+
   it('on their last attempt never join a response that has records of another partition', () => {
     const partition = sharePartition({ deliveryCountLimit: 3 });
     const counts = [0, 30_000, 60_000].map((nowMs) => {
