@@ -8,6 +8,7 @@ import { errorMessageOf } from '@jackdaw/base';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { textOf, type Json } from '../json-schema/json-value.ts';
+import { toRe2Syntax } from '../json-schema/re2-syntax.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError, pathText } from './invalid-data-error.ts';
 import { flatSchema, stepKeyword, valuesKeyword } from './json-schema-flat.ts';
@@ -149,7 +150,7 @@ function linearPattern(pattern: string, steps: Steps): { test: (text: string) =>
 
 function compilePattern(pattern: string): RE2JS | null {
   try {
-    return RE2JS.compile(pattern);
+    return RE2JS.compile(toRe2Syntax(pattern));
   } catch (error) {
     if (!(error instanceof RE2JSSyntaxException)) throw error;
     return null;

@@ -4,6 +4,7 @@
  * remove.
  */
 import { RE2JS, RE2JSSyntaxException } from 're2js';
+import { toRe2Syntax } from './re2-syntax.ts';
 import type { Compare, Pair } from './comparison.ts';
 import { isAllowed, type Difference } from './differences.ts';
 import type { ArraySchema, ObjectSchema, Rest, Schema } from './model.ts';
@@ -88,7 +89,7 @@ function matches(pattern: string, name: string, { spend }: Compare): boolean {
   if (pattern.length > maxPatternSize || repeated > maxPatternSize) return false;
   spend(pattern.length * repeated);
   try {
-    return RE2JS.compile(pattern).matcher(name).find();
+    return RE2JS.compile(toRe2Syntax(pattern)).matcher(name).find();
   } catch (error) {
     if (!(error instanceof RE2JSSyntaxException)) throw error;
     return false;

@@ -69,6 +69,28 @@ describe('the JSON Schema data codec', () => {
     assert.throws(() => words.encode(`${'a'.repeat(100_000)}b`), invalidData(/must match pattern/));
   });
 
+  it('checks patterns with Unicode escapes', () => {
+    const cases = [
+      [String.raw`^[\u0041-\u005A]+$`, 'AZ'],
+      [String.raw`^\u{1F600}$`, '\u{1F600}'],
+      [String.raw`^[\uD83D\uDE00-\uD83D\uDE02]$`, '\u{1F601}'],
+      [String.raw`^\\u0041$`, String.raw`\u0041`],
+    ];
+    for (const [pattern, valid] of cases) {
+      codec({ pattern }).encode(valid);
+      assert.throws(() => codec({ pattern }).encode('!!'), invalidData(/must match pattern/), pattern);
+    }
+  });
+
+  it('skips the patterns that the manual exempts', () => {
+    const patterns = ['^(?=a)', '(?<=a)b', String.raw`^(a)\1$`, '^a{1,1001}$', '^(a{1,63}b){1,16}$', 'a'.repeat(1_001)];
+    const others = [String.raw`\cA`, String.raw`[\b]`, '^[^]$', String.raw`\p{Letter}`, String.raw`\p{Script=Greek}`];
+    for (const pattern of [...patterns, ...others]) assert.doesNotThrow(() => codec({ pattern }).encode('!!'), pattern);
+    for (const pattern of ['^a{1,1000}$', '^(a{1,63}b){1,15}$', String.raw`\p{L}`, '(?<name>a)']) {
+      assert.throws(() => codec({ pattern }).encode('!!'), invalidData(/must match pattern/), pattern);
+    }
+  });
+
   it('throws InvalidDataError for corrupt bytes', () => {
     const bytes = (text: string) => Buffer.from(`\0\0\0\0\u0003${text}`, 'latin1');
     for (const text of ['', '{', '{"a":1', '\u00ff', '['.repeat(100_000), `${'['.repeat(100_000)}${']'.repeat(100_000)}`]) {
