@@ -12,6 +12,7 @@ import {
   deleteTopics,
   listOffsets,
   listScheduledRecords,
+  type Cluster,
 } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
@@ -85,6 +86,36 @@ test('pending records of a delayed topic are mirrored, and stay pending after pr
   ]);
   assert.deepEqual(await target.values('delayed', { count: 2 }), ['one', 'two']);
 });
+
+const setDelay = (cluster: Cluster, name: string, delayMs: number) =>
+  alterConfigs(cluster, { type: 'topic', name }, [{ key: 'jackdaw.delivery.delay.ms', value: `${delayMs}`, operation: 'set' }]);
+
+for (const [change, initialMs] of [
+  ['set', 0],
+  ['raised', 1],
+] as const) {
+  test(`the copy hides what the source hides before it learns that the delay was ${change}`, async (context) => {
+    const { source, target, from, to } = await twoBrokers(context);
+    const topics = ['changed', 'unchanged'];
+    for (const topic of topics) {
+      await source.createTopic(topic, { configs: { ...delayed, 'jackdaw.delivery.delay.ms': `${initialMs}` } });
+    }
+    await source.produce('changed', ['visible']);
+    await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'refresh.interval.ms': '600000' });
+    await until('the first record', async () => (await endOf(to, 'changed')) === 1);
+    await setDelay(from, 'changed', 3_600_000);
+    await source.produce('changed', ['hidden']);
+    // Later records of the other topic show that the mirror had time to copy and show the hidden one.
+    for (const end of [1, 2]) {
+      await source.produce('unchanged', ['later']);
+      await until('a later record', async () => (await endOf(to, 'unchanged')) === end);
+    }
+    assert.equal(await endOf(to, 'changed'), 1);
+
+    await setDelay(from, 'changed', initialMs);
+    assert.deepEqual(await target.values('changed', { count: 2 }), ['visible', 'hidden']);
+  });
+}
 
 test('fetching pending records requires CLUSTER_ACTION, and a mirror without it rejects the topic', async (context) => {
   const guarded = { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' };

@@ -1,6 +1,10 @@
 /**
- * Mirrors the partitions that this broker leads for one mirror. It keeps at most one fetch in flight per source broker, and
- * appends the fetched batches.
+ * Mirrors the partitions that this broker leads for one mirror. It fetches from each source broker, and appends the fetched
+ * batches.
+ *
+ * A copy never shows a record that the source hides, although a change of the delivery delay is copied only later. A partition
+ * without a local delay fetches only visible records. One with a delay fetches all of them, and follows the source's visible
+ * end. The two kinds need separate fetches, so up to two are in flight per source broker.
  */
 import { assert, errorMessageOf, grouped, Slices, type Timer } from '@jackdaw/base';
 import {
@@ -51,12 +55,12 @@ const recheckMs = 30_000;
 const offsetsDeadlineMs = 5_000;
 /** After this long without a response, the source's log may have changed, so the last batch is compared again. */
 const trustedMs = 10_000;
-const lane = 'mirror';
 
 export class Copier {
   readonly #options: CopierOptions;
   readonly #copies = new Map<CopiedPartition, PartitionCopy>();
-  readonly #busyNodes = new Set<number>();
+  /** The fetches in flight, by `fetchKey`. */
+  readonly #inFlight = new Set<string>();
   readonly #closing = new AbortController();
   #cluster: Cluster | null = null;
   readonly #limit: ReadLimit;
@@ -195,21 +199,24 @@ export class Copier {
       else nextMs = Math.min(nextMs, copy.backoffUntilMs - nowMs);
     }
     await this.#fetchMissingMetadata(cluster, ready);
-    const byLeader = new Map<number, Map<string, PartitionCopy>>();
+    const byFetch = new Map<string, FetchTarget & { readonly copies: Map<string, PartitionCopy> }>();
     const staleTopics = new Set<string>();
     for (const copy of ready) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const leader = this.#leaderOf(cluster, copy, staleTopics);
-      if (leader === null || this.#busyNodes.has(leader)) continue;
-      const ofLeader = byLeader.get(leader) ?? new Map<string, PartitionCopy>();
-      byLeader.set(leader, ofLeader);
+      if (leader === null) continue;
+      const target = { leader, withDelayed: copy.partition.isDelayed };
+      const key = fetchKey(target);
+      if (this.#inFlight.has(key)) continue;
+      const fetch = byFetch.get(key) ?? { ...target, copies: new Map<string, PartitionCopy>() };
+      byFetch.set(key, fetch);
       // Two local topics may mirror the same source topic. They are fetched in turn.
       const source = partitionKey(copy.partition.sourceTopic, copy.partition.partition);
-      if (!ofLeader.has(source)) ofLeader.set(source, copy);
+      if (!fetch.copies.has(source)) fetch.copies.set(source, copy);
     }
-    for (const [leader, copies] of byLeader) {
+    for (const { leader, withDelayed, copies } of byFetch.values()) {
       const waitMs = Math.max(minWaitMs, maxWaitMs / Math.ceil(copies.size / maxPartitions));
-      void this.#fetch(cluster, { leader, copies: [...copies.values()].slice(0, maxPartitions), waitMs });
+      void this.#fetch(cluster, { leader, withDelayed, copies: [...copies.values()].slice(0, maxPartitions), waitMs });
     }
     // Forgetting a topic earlier would hide the leaders of its remaining partitions.
     for (const topic of staleTopics) cluster.forgetTopic(topic);
@@ -263,9 +270,11 @@ export class Copier {
     else if (partition.end !== null) this.#finish(copy);
   }
 
-  async #fetch(cluster: Cluster, { leader, copies, waitMs }: FetchPlan): Promise<void> {
-    assert(!this.#busyNodes.has(leader), 'a source broker has at most one fetch in flight', leader);
-    this.#busyNodes.add(leader);
+  async #fetch(cluster: Cluster, { leader, withDelayed, copies, waitMs }: FetchPlan): Promise<void> {
+    const key = fetchKey({ leader, withDelayed });
+    assert(!this.#inFlight.has(key), 'a source broker has at most one fetch of each kind in flight', leader);
+    this.#inFlight.add(key);
+    const lane = withDelayed ? 'mirror with delays' : 'mirror';
     for (const copy of copies) {
       assert(!copy.isFetching, 'a partition is in at most one fetch', copy.partition.topic);
       copy.isFetching = true;
@@ -285,12 +294,17 @@ export class Copier {
       const response = await cluster.callLeader(
         leader,
         apis.fetch,
-        { maxWaitMs: waitMs, minBytes: 1, maxBytes: most, isolationLevel: 0, withDelayed: true, topics },
+        { maxWaitMs: waitMs, minBytes: 1, maxBytes: most, isolationLevel: 0, withDelayed, topics },
         { lane, watch: { topics: names, hasMoved, maxWaitMs: waitMs }, ...(hasIds ? {} : { maxVersion: 12 }) },
       );
       if (response.errorCode !== 0) throw new KafkaError(response.errorCode);
-      const failed = await this.#appendResponse(response, copyOf);
+      const failed = await this.#appendResponse(response, copyOf, withDelayed);
       for (const [copy, code] of failed) await this.#onError(cluster, copy, code);
+      if (withDelayed)
+        await this.#followVisibleEnds(
+          cluster,
+          prepared.filter((copy) => !failed.has(copy)),
+        );
       await this.#checkEndOffsets(cluster, prepared);
       // Back off if the source returned an empty response without waiting, to avoid a busy loop.
       const hasNothing = response.responses.every((topic) =>
@@ -308,7 +322,7 @@ export class Copier {
       }
     } finally {
       for (const copy of copies) copy.isFetching = false;
-      this.#busyNodes.delete(leader);
+      this.#inFlight.delete(key);
       this.#wakeUp();
     }
   }
@@ -331,7 +345,7 @@ export class Copier {
   }
 
   /** Appends the fetched batches. Returns the partitions that failed, with their error codes. */
-  async #appendResponse(response: FetchResponse, copyOf: FindCopy): Promise<Map<PartitionCopy, number>> {
+  async #appendResponse(response: FetchResponse, copyOf: FindCopy, withDelayed: boolean): Promise<Map<PartitionCopy, number>> {
     const failed = new Map<PartitionCopy, number>();
     const slices = this.#slices();
     for (const topic of response.responses) {
@@ -339,6 +353,8 @@ export class Copier {
         if (slices.isOver) await new Promise<void>(slices.next);
         const copy = copyOf(topic, part.partitionIndex);
         if (copy === undefined || !this.#has(copy)) continue;
+        // The local delay was removed during the fetch, so nothing would hide the records.
+        if (withDelayed && !copy.partition.isDelayed) continue;
         const bytes = part.records?.length ?? 0;
         this.#limit.onRead(bytes);
         if (part.errorCode === ErrorCode.NONE) copy.lastResponseMs = this.#nowMs();
@@ -397,17 +413,28 @@ export class Copier {
     }
   }
 
+  /** Lets delayed partitions show the records that have become visible at the source. */
+  async #followVisibleEnds(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
+    const pending = copies.filter(
+      (copy) => copy.progress.problem === null && copy.sourceVisibleEnd < copy.partition.logEndOffset,
+    );
+    if (pending.length === 0) return;
+    const ends = await listOffsets(cluster, pending.map(latestOffsetQuery), { deadlineMs: offsetsDeadlineMs });
+    for (const [i, copy] of pending.entries()) {
+      const end = ends[i]?.offset;
+      if (!this.#has(copy) || end === undefined) continue;
+      copy.sourceVisibleEnd = end;
+      copy.partition.onSourceVisibleEnd(end);
+    }
+  }
+
   /** Gets the source's end offsets, to finish partitions that have caught up and to stop those whose source has lost records. */
   async #checkEndOffsets(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
     const mayEnd = (copy: PartitionCopy): boolean =>
       copy.seemsComplete && copy.partition.end === 'when complete' && !copy.awaitsTransaction(this.#nowMs());
     const toCheck = copies.filter((copy) => mayEnd(copy) || copy.mayLackRecords);
     if (toCheck.length === 0) return;
-    const queries = toCheck.map(({ partition: { sourceTopic: topic, partition } }) => ({
-      topic,
-      partition,
-      at: 'latest' as const,
-    }));
+    const queries = toCheck.map(latestOffsetQuery);
     const ends = await listOffsets(cluster, queries, { withDelayed: true, deadlineMs: offsetsDeadlineMs });
     const slices = this.#slices();
     for (const [i, copy] of toCheck.entries()) {
@@ -481,8 +508,13 @@ export class Copier {
   }
 }
 
-interface FetchPlan {
+interface FetchTarget {
   readonly leader: number;
+  /** Whether the fetch includes the records that the source still hides. */
+  readonly withDelayed: boolean;
+}
+
+interface FetchPlan extends FetchTarget {
   readonly copies: readonly PartitionCopy[];
   readonly waitMs: number;
 }
@@ -517,6 +549,14 @@ function permanentErrorOf({ errorCode }: TopicMetadata): string | null {
         ? null
         : `the source cluster returned ${errorName(errorCode)}`;
   }
+}
+
+function fetchKey({ leader, withDelayed }: FetchTarget): string {
+  return `${leader}/${withDelayed}`;
+}
+
+function latestOffsetQuery({ partition: { sourceTopic: topic, partition } }: PartitionCopy) {
+  return { topic, partition, at: 'latest' as const };
 }
 
 function partitionKey(topic: string, partition: number): string {

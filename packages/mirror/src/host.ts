@@ -20,6 +20,8 @@ export interface CopiedPartition {
   readonly end: 'when complete' | 'now' | null;
   /** Whether the topic is compacted, in which case the source may have rewritten batches that were already copied. */
   readonly isCompacted: boolean;
+  /** Whether the local topic has a delivery delay. If not, every appended record becomes visible. */
+  readonly isDelayed: boolean;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;
@@ -32,6 +34,8 @@ export interface CopiedPartition {
   append(batches: Uint8Array): void;
   /** Invokes the callback once all records below `endOffset` are replicated, or when this broker loses leadership. */
   whenReplicated(endOffset: number, callback: () => void): void;
+  /** Reports the end that the source's consumers can see. A delayed partition shows no record beyond it until it is promoted. */
+  onSourceVisibleEnd(offset: number): void;
   /** Advances the log start offset to match the source's, but not beyond what consumers can see here. */
   deleteBefore(offset: number): void;
   /**

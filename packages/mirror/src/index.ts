@@ -9,3 +9,4 @@ export { MetadataCopier, type MetadataCopierOptions } from './metadata-copier.ts
 export { isSelected, type Selection } from './names.ts';
 export type { CopyProgress } from './partition-copy.ts';
 export type { NewMirroredTopic, LocalOffset, PartitionProgress, TargetCluster, TargetTopic } from './target.ts';
+export { settingsToCopy, skippedSettings } from './topic-settings.ts';

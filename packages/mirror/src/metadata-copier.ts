@@ -22,7 +22,7 @@ import type { Connect, MirrorHost } from './host.ts';
 import { isSelected } from './names.ts';
 import { OffsetCopier } from './offset-copier.ts';
 import type { NewMirroredTopic, TargetCluster } from './target.ts';
-import { settingChanges, settingsToCopy } from './topic-settings.ts';
+import { isClusterSpecific, settingChanges, settingsToCopy, skippedSettings } from './topic-settings.ts';
 
 export interface MetadataCopierOptions {
   readonly definition: () => MirrorDefinition;
@@ -40,6 +40,7 @@ const endingMs = 200;
  * event loop.
  */
 const maxTopicsAtOnce = 100;
+const maxReportedConfigs = 100;
 
 export class MetadataCopier {
   readonly #options: MetadataCopierOptions;
@@ -122,6 +123,7 @@ export class MetadataCopier {
     const selected = all.filter(
       ({ name, isInternal, errorCode }) => errorCode === 0 && !isInternal && isSelected(name, definition.topics),
     );
+    const unsupported = new Set<string>();
     for (let start = 0; start < selected.length && !this.#isClosed; start += maxTopicsAtOnce) {
       const topics = selected.slice(start, start + maxTopicsAtOnce);
       const described = await describeConfigs(
@@ -134,6 +136,7 @@ export class MetadataCopier {
         const configs = described[i];
         if (configs === undefined || configs.error !== undefined) continue;
         const settings = settingsToCopy(configs.entries, (name, value) => target.isSetting(name, value));
+        for (const key of skippedSettings(configs.entries, settings)) if (!isClusterSpecific(key)) unsupported.add(key);
         const name = definition.prefix + topic.name;
         const here = target.topic(name);
         if (here === null) created.push(newTopic(definition, { name, topic, settings }));
@@ -142,6 +145,10 @@ export class MetadataCopier {
         }
       }
       if (created.length > 0 && !this.#isClosed) await this.#reportingErrors(() => target.createTopics(created));
+    }
+    if (unsupported.size > 0) {
+      const names = [...unsupported].toSorted().slice(0, maxReportedConfigs).join(', ');
+      this.#report(`these topic configs are not copied, because this cluster does not accept them or their values: ${names}`);
     }
   }
 

@@ -65,6 +65,8 @@ export class PartitionCopy {
   backoffUntilMs = 0;
   /** The time of the last successful fetch response. */
   lastResponseMs = Number.NEGATIVE_INFINITY;
+  /** The end that the source's consumers can see. It is tracked only for a delayed partition. */
+  sourceVisibleEnd = 0;
   #sourceEnd = -1;
   #timestamp = -1;
   #problem: string | null = null;

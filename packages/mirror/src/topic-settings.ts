@@ -1,11 +1,10 @@
 /**
- * Selects the topic configs to copy from the source. Configs for the minimum ISR, leader election and replication throttles are
- * not copied, because they depend on the cluster.
+ * Selects the topic configs to copy from the source. Configs for the minimum ISR, leader election, replication throttles, tiered
+ * storage and mirroring are not copied, because they depend on the cluster. Neither are those that this cluster does not accept.
  */
 import type { ConfigEntry } from '@jackdaw/client';
 
-const clusterSpecific =
-  /^(mirror|remote|local|confluent|leader|follower)\.|^(min\.insync\.replicas|unclean\.leader\.election\.enable)$/;
+const clusterSpecific = /^(mirror|remote|local|leader|follower)\.|^(min\.insync\.replicas|unclean\.leader\.election\.enable)$/;
 
 /** Configs that are copied even if the source topic inherits them from its brokers, because the local default may differ. */
 const always: ReadonlySet<string> = new Set([
@@ -22,10 +21,23 @@ export function settingsToCopy(
 ): Map<string, string> {
   const settings = new Map<string, string>();
   for (const { name, value, source } of entries) {
-    const isMeant = source === 'topic' || (always.has(name) && source !== 'default');
-    if (value !== null && isMeant && !clusterSpecific.test(name) && isSetting(name, value)) settings.set(name, value);
+    if (value !== null && isChosen(name, source) && !isClusterSpecific(name) && isSetting(name, value)) settings.set(name, value);
   }
   return settings;
+}
+
+/** Returns the names of the source topic's configs that are not among the `copied` ones. */
+export function skippedSettings(entries: readonly ConfigEntry[], copied: ReadonlyMap<string, string>): string[] {
+  return entries.filter(({ name, source }) => isChosen(name, source) && !copied.has(name)).map(({ name }) => name);
+}
+
+export function isClusterSpecific(name: string): boolean {
+  return clusterSpecific.test(name);
+}
+
+/** Whether an operator chose the value, on the topic or as a broker default that matters. */
+function isChosen(name: string, source: ConfigEntry['source']): boolean {
+  return source === 'topic' || (always.has(name) && source !== 'default');
 }
 
 /** Returns the changes that give a topic the desired configs. Cluster-specific configs are left alone. */
@@ -35,6 +47,6 @@ export function settingChanges(
 ): Map<string, string | null> {
   const changes = new Map<string, string | null>();
   for (const [name, value] of desired) if (before.get(name) !== value) changes.set(name, value);
-  for (const name of before.keys()) if (!desired.has(name) && !clusterSpecific.test(name)) changes.set(name, null);
+  for (const name of before.keys()) if (!desired.has(name) && !isClusterSpecific(name)) changes.set(name, null);
   return changes;
 }

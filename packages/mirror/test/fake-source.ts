@@ -19,6 +19,8 @@ export class FakePartition implements CopiedPartition {
   mayAppend = true;
   end: CopiedPartition['end'] = null;
   isCompacted = false;
+  readonly isDelayed = false;
+  sourceVisibleEnd = 0;
   logStartOffset = 0;
   logEndOffset = 0;
   /** The replicated offset, or null if replication is instantaneous. */
@@ -49,6 +51,9 @@ export class FakePartition implements CopiedPartition {
   }
   whenReplicated(_endOffset: number, callback: () => void): void {
     callback();
+  }
+  onSourceVisibleEnd(offset: number): void {
+    this.sourceVisibleEnd = offset;
   }
   deleteBefore(offset: number): void {
     this.logStartOffset = Math.min(offset, this.highWatermark);

@@ -74,6 +74,10 @@ export class MirrorPartition implements CopiedPartition {
     return this.#options.isCompacted();
   }
 
+  get isDelayed(): boolean {
+    return this.#options.replica.bounds.canHideRecords;
+  }
+
   get logStartOffset(): number {
     return this.#options.replica.bounds.logStartOffset;
   }
@@ -119,6 +123,10 @@ export class MirrorPartition implements CopiedPartition {
 
   whenReplicated(endOffset: number, callback: () => void): void {
     this.#options.leader.whenReplicated(endOffset, callback);
+  }
+
+  onSourceVisibleEnd(offset: number): void {
+    this.#options.replica.visibility.onSourceVisibleEnd(offset);
   }
 
   deleteBefore(offset: number): void {

@@ -186,6 +186,7 @@ export class ReplicaCore {
       clock: platform.clock,
       scheduler: platform.scheduler,
       timers: platform.scheduler,
+      isMirrored: (topicName) => this.topicConfigs.of(topicName).mirrored !== null,
       deliveryDelayMs: (topicName) => this.topicConfigs.of(topicName).deliveryDelayMs,
       logConfig: (topicName) => this.topicConfigs.logConfigOf(topicName),
       minInsyncReplicas: (topicName) => this.topicConfigs.of(topicName).minInsyncReplicas,

@@ -16,6 +16,7 @@ export interface DeliveryDelayOptions {
   readonly dueOffsets: DueOffsets;
   /** Returns the topic's delivery delay, or 0 if it has none. */
   readonly delayMsOf: (topicName: string) => number;
+  readonly isMirrored: (topicName: string) => boolean;
   /** Called on a follower when it has persisted a due offset to report to its leader. */
   readonly onStored: (partition: Partition) => void;
 }
@@ -34,6 +35,8 @@ export class DeliveryDelay implements Visibility {
   readonly #exposed = new ExposedEnd();
   /** Null if the topic has no delay. */
   #active: ActiveDelay | null = null;
+  /** While the topic is mirrored, no record is due before the source shows it, because the source's delay may have grown. */
+  #sourceVisibleEnd: Offset = 0;
 
   constructor(partition: Partition, options: DeliveryDelayOptions) {
     this.#partition = partition;
@@ -68,6 +71,12 @@ export class DeliveryDelay implements Visibility {
     const { logEndOffset, highWatermark } = this.#partition.bounds;
     this.#exposed.onLeaderPush(ends, logEndOffset);
     this.#active?.end.learn(ends ?? { dueOffset: logEndOffset, visibleOffset: highWatermark });
+  }
+
+  onSourceVisibleEnd(offset: Offset): void {
+    if (offset <= this.#sourceVisibleEnd) return;
+    this.#sourceVisibleEnd = offset;
+    this.#active?.search.restart();
   }
 
   beforeRoleChange(): void {
@@ -122,7 +131,9 @@ export class DeliveryDelay implements Visibility {
       leader.onLocalProgress(clock.monotonicMs());
       partition.notifyHighWatermark();
     };
-    return { end, search: new DueSearch({ partition, end, clock, timers, onFound }), abort: () => void (isAborted = true) };
+    const maxDueOffset = (): Offset => (this.#options.isMirrored(partition.topicName) ? this.#sourceVisibleEnd : Infinity);
+    const search = new DueSearch({ partition, end, clock, timers, maxDueOffset, onFound });
+    return { end, search, abort: () => void (isAborted = true) };
   }
 
   #takeRole({ end, search }: ActiveDelay, inherited?: Offset): void {

@@ -12,6 +12,8 @@ export interface DueSearchOptions {
   readonly end: Pick<DelayedEnd, 'dueOffset' | 'needsSearch'>;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** Returns the offset from which records are not due, even if their delay has elapsed. */
+  readonly maxDueOffset: () => Offset;
   /** Called with the end of the due records, unless the leader or the delay changed during the search. */
   readonly onFound: (leader: PartitionLeader, dueOffset: Offset) => void;
 }
@@ -69,7 +71,7 @@ export class DueSearch {
   async #search(leader: PartitionLeader): Promise<void> {
     const { partition, timers, onFound } = this.#options;
     const delayMs = this.#delayMs;
-    const found = await this.#find(leader);
+    const found = this.#limited(await this.#find(leader));
     if (this.#isClosed) return;
     const isCurrent = partition.leader === leader && this.#delayMs === delayMs;
     if (isCurrent && found !== null) onFound(leader, found.offset);
@@ -77,6 +79,13 @@ export class DueSearch {
     if (!isCurrent || found?.nextAtMs === null) this.maybeStart();
     else if (found === null) this.#timer = timers.setTimer(retryMs, () => this.restart());
     else this.#searchAt(found.nextAtMs);
+  }
+
+  /** Holds back the records from `maxDueOffset` on. The next search finds out whether that limit has been lifted. */
+  #limited(found: DueRecords | null): DueRecords | null {
+    const { clock, maxDueOffset } = this.#options;
+    const offset = maxDueOffset();
+    return found === null || found.offset <= offset ? found : { offset, nextAtMs: clock.wallMs() + retryMs };
   }
 
   /** Returns null if a read fails. */

@@ -36,6 +36,7 @@ export interface ReplicaManagerOptions {
   readonly logConfig: (topicName: string) => LogConfig;
   /** Returns the topic's delivery delay, or 0 if it has none. */
   readonly deliveryDelayMs: (topicName: string) => number;
+  readonly isMirrored: (topicName: string) => boolean;
   readonly minInsyncReplicas: (topicName: string) => number;
   readonly replicaLagTimeMaxMs: () => number;
   readonly broker: (id: NodeId, partition: Partition) => BrokerState | undefined;
@@ -94,8 +95,8 @@ export class ReplicaManager implements PartitionHost {
     this.#slices = new Slices('directories of partitions', options);
     this.#incoming = new IncomingReplicaLimiter(options);
     this.#dueOffsets = new DueOffsets(options);
-    const { clock, timers, deliveryDelayMs: delayMsOf, followerDurable: onStored } = options;
-    this.#delayOptions = { clock, timers, dueOffsets: this.#dueOffsets, delayMsOf, onStored };
+    const { clock, timers, deliveryDelayMs: delayMsOf, isMirrored, followerDurable: onStored } = options;
+    this.#delayOptions = { clock, timers, dueOffsets: this.#dueOffsets, delayMsOf, isMirrored, onStored };
   }
 
   get clock(): Clock {

@@ -16,6 +16,8 @@ export interface Visibility {
   onConfig(): void;
   /** Called for each push from the leader, after its batches are appended. */
   onLeaderPush(ends: DeliveryEnds | null): void;
+  /** Called on the leader of a mirrored partition with the end that the source's consumers can see. */
+  onSourceVisibleEnd(offset: Offset): void;
   beforeRoleChange(): void;
   afterRoleChange(): void;
   onHighWatermark(): void;
@@ -33,6 +35,7 @@ export const fullVisibility: Visibility = {
   storedDueOffset: 0,
   onConfig: ignore,
   onLeaderPush: ignore,
+  onSourceVisibleEnd: ignore,
   beforeRoleChange: ignore,
   afterRoleChange: ignore,
   onHighWatermark: ignore,

@@ -54,6 +54,7 @@ async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Pr
     scheduler: { defer: (callback) => void setImmediate(callback) },
     timers: { setTimer: () => ({ cancel: () => undefined }) },
     deliveryDelayMs: () => 0,
+    isMirrored: () => false,
     logConfig: () => defaultLogConfig,
     minInsyncReplicas: () => 1,
     replicaLagTimeMaxMs: () => 1_000,

@@ -1,8 +1,9 @@
 /**
- * Previews which topics a mirror would copy, and which it cannot, without changing anything.
+ * Previews which topics a mirror would copy, and which topics and configs it cannot, without changing anything.
  */
-import { fetchBatches, listOffsets, listTopics, type Cluster, type TopicMetadata } from '@jackdaw/client';
-import { isSelected, type Selection } from '@jackdaw/mirror';
+import { describeConfigs, fetchBatches, listOffsets, listTopics, type Cluster, type TopicMetadata } from '@jackdaw/client';
+import { validateTopicConfig } from '@jackdaw/metadata';
+import { isSelected, settingsToCopy, skippedSettings, type Selection } from '@jackdaw/mirror';
 import { batchMagic } from '@jackdaw/protocol';
 
 export interface PreviewedTopic {
@@ -11,6 +12,8 @@ export interface PreviewedTopic {
   readonly partitions: number;
   /** The reason why the topic cannot be copied, or null if it can. */
   readonly obstacle: string | null;
+  /** The names of the source topic's configs that the copy will not have. */
+  readonly skippedConfigs: readonly string[];
 }
 
 export interface PreviewOptions {
@@ -27,8 +30,15 @@ export async function preview(source: Cluster, target: Cluster, { topics, prefix
   const previews: PreviewedTopic[] = [];
   for (const topic of selected) {
     const nameHere = prefix + topic.name;
-    const obstacle = here.has(nameHere) ? 'this cluster already has a topic with this name' : await oldFormat(source, topic);
-    previews.push({ name: topic.name, nameHere, partitions: topic.partitions.length, obstacle });
+    const [configs] = await describeConfigs(source, [{ type: 'topic', name: topic.name }]);
+    const entries = configs?.entries ?? [];
+    const copied = settingsToCopy(entries, (name, value) => validateTopicConfig(name, value) === null);
+    const undescribed = configs?.error === undefined ? null : `its configs cannot be described: ${configs.error.message}`;
+    const obstacle = here.has(nameHere)
+      ? 'this cluster already has a topic with this name'
+      : (undescribed ?? (await oldFormat(source, topic)));
+    const skippedConfigs = skippedSettings(entries, copied);
+    previews.push({ name: topic.name, nameHere, partitions: topic.partitions.length, obstacle, skippedConfigs });
   }
   return previews;
 }

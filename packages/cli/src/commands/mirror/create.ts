@@ -79,6 +79,10 @@ function given(name: string, value: string): [string, string][] {
   return value === '' ? [] : [[name, value]];
 }
 
+function notCopied({ obstacle, skippedConfigs }: PreviewedTopic): string | null {
+  return obstacle ?? (skippedConfigs.length === 0 ? null : `configs: ${skippedConfigs.join(', ')}`);
+}
+
 function listingOf(rows: readonly PreviewedTopic[]): Listing<PreviewedTopic> {
   return {
     rows,
@@ -86,7 +90,7 @@ function listingOf(rows: readonly PreviewedTopic[]): Listing<PreviewedTopic> {
       { header: 'TOPIC', value: ({ name }) => name },
       { header: 'HERE', value: ({ nameHere }) => nameHere },
       { header: 'PARTITIONS', align: 'right', value: ({ partitions }) => partitions },
-      { header: 'NOT COPIED', value: ({ obstacle }) => obstacle, tone: () => 'warn' },
+      { header: 'NOT COPIED', value: notCopied, tone: () => 'warn' },
     ],
     name: ({ name }) => name,
     whenEmpty: 'the source has no matching topics yet',
