@@ -64,6 +64,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^topics that a broker auto-creates/, 'broker/maxPending/topic-creation.ts'],
   [/^new partitions in one request/, 'metadata/maxPartitionsPerRequest'],
   [/^value of a configuration/, 'metadata/maxConfigValueLength'],
+  [/^resources whose configs a request changes/, 'metadata/maxResourcesAtOnce'],
   [/^non-voting nodes/, 'raft/maxObservers'],
   [/^groups$/, 'coordinator/maxGroups'],
   [/^size of a regular expression/, 'coordinator/maxPatternSize'],
