@@ -121,7 +121,7 @@ const wrappers = `Many clients are built on librdkafka. See the row of confluent
 
 const settings = `## What to configure
 
-Clients need only the bootstrap servers, with one exception: kafka-python 1.4 and 2.0 do not retry by default. Set \`retries=5\`,
+Most clients need only the bootstrap servers. For librdkafka's transactions, see below. kafka-python 1.4 and 2.0 do not retry by default. Set \`retries=5\`,
 as with Apache Kafka, so that they survive a leader change.
 
 ## Transactions with librdkafka
@@ -134,6 +134,10 @@ To avoid it, Jackdaw keeps listing a stopped broker to librdkafka clients for 60
 (\`jackdaw.fenced.broker.listing.ms\`). Leaders and coordinators still move at once. During that time \`kcat -L\` counts the
 stopped broker, and \`list_consumer_groups\` reports an error for it; \`jackdaw broker list\` and other clients show the
 real state.
+
+**Set \`metadata.recovery.strategy=none\` on transactional producers.** By default, librdkafka drops all known brokers and
+bootstraps again when it believes that all are down, which can expose the same bug. During a rolling restart it can come to
+believe that while only one is.
 
 The hang is still possible if the broker stays down for longer and the producer sends no offsets in the meantime. Raise
 the setting before long maintenance. A client that overrides both \`client.software.name\` and \`client.software.version\`
