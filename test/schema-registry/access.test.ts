@@ -18,7 +18,7 @@ before(async () => {
     },
   });
   const client = await cluster.client();
-  for (const name of ['boss', 'writer', 'reader', 'guest']) {
+  for (const name of ['boss', 'writer', 'reader']) {
     await setPassword(client, name, { password: `${name}-secret`, mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });
   }
   const on = (user: string, operation: Acl['operation']): Acl => ({
@@ -32,7 +32,11 @@ before(async () => {
   });
   const acls = [on('writer', 'WRITE'), on('writer', 'ALTER_CONFIGS'), on('reader', 'READ')];
   for (const { error } of await createAcls(client, acls)) assert.equal(error, undefined);
-  await cluster.waitFor('the users', async () => (await as('guest', ['GET', '/'])) === 200);
+  // Brokers apply metadata in order, so one that knows a user who was created last also knows the ACLs.
+  await setPassword(client, 'guest', { password: 'guest-secret', mechanisms: ['SCRAM-SHA-256'], iterations: 4_096 });
+  for (const broker of [1, 2, 3]) {
+    await cluster.waitFor('the users', async () => (await as('guest', ['GET', '/'], { broker })) === 200);
+  }
 });
 after(() => cluster.stop());
 

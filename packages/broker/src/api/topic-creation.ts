@@ -76,7 +76,7 @@ export class TopicCreation {
       const hasLeader = await whenImageShows(
         broker,
         (image) => hasLeaders(image, topic.name),
-        broker.clock.monotonicMs() + waitMs,
+        broker.clock.monotonicMs() + controllerTimeoutMs,
       );
       return hasLeader ? null : 'it has no leader yet';
     } catch (error) {
