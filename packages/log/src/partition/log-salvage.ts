@@ -25,6 +25,7 @@ import { isPlausible } from '../segment/batch-scanner.ts';
 import { offsetCountOf } from '../segment/damage-search.ts';
 import { readIntactBatches, withNext, type FilePart } from '../segment/intact-batches.ts';
 import { maxRelativeOffset } from '../segment/offset-index.ts';
+import { readSavedOffsetIndex } from '../segment/saved-offset-indexes.ts';
 import { readSavedTransactions } from '../segment/saved-transactions.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
 import { abortedWithin, abortMarkerFor, type OffsetRange } from './lost-markers.ts';
@@ -61,7 +62,8 @@ export async function salvageLog(log: MaintainedLog, leaderEpoch: LeaderEpoch, i
   skipTo(log, endOffset, { lost, aborted, isReplicated });
   await log.flush();
   const unusableBytes = unusable.map(({ bytes }) => bytes);
-  if (lost.length > 0) keepDamagedBytes(log.current.segments.active, unusableBytes);
+  if (lost.length > 0 || unusable.some(({ kind }) => kind === 'damaged'))
+    keepDamagedBytes(log.current.segments.active, unusableBytes);
   await removeSalvage(fs, directory.path);
   return { lost };
 }
@@ -98,7 +100,7 @@ async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): As
   let nextOffset = log.logEndOffset;
   let nextJournaled = 0;
   let followsDamage = false;
-  for await (const { kind, bytes } of salvagedParts(fs, directory.path)) {
+  for await (const { kind, bytes } of salvagedParts(fs, directory.path, syncedOffset)) {
     if (kind !== 'batch') {
       unusable.push({ kind, bytes });
       followsDamage = kind === 'damaged';
@@ -118,11 +120,12 @@ async function* recoverableBatches(log: MaintainedLog, unusable: FilePart[]): As
   yield* journaled.slice(nextJournaled);
 }
 
-async function* salvagedParts(fs: Fs, directory: string): AsyncGenerator<FilePart, void> {
+async function* salvagedParts(fs: Fs, directory: string, syncedOffset: Offset): AsyncGenerator<FilePart, void> {
   for (const origin of listSalvagedSegments(fs, directory)) {
+    const offsetIndex = readSavedOffsetIndex(fs, directory, origin.baseOffset);
     const file = fs.open(salvagePath(directory, origin), 'read');
     try {
-      yield* readIntactBatches({ fs, file, sizeBytes: fs.size(file), ...origin });
+      yield* readIntactBatches({ fs, file, sizeBytes: fs.size(file), offsetIndex, syncedOffset, ...origin });
     } finally {
       fs.close(file);
     }

@@ -10,8 +10,9 @@ import { batchBaseOffset, batchLastOffset, leaderEpochPosition, noLeaderEpoch } 
 import { CompactedFile } from '../compaction/compacted-file.ts';
 import { replaceSegments } from '../compaction/segment-swap.ts';
 import { isTransientError, readSmallFile, StorageError, writeFully } from '../disk/fs.ts';
-import { damagedSuffix } from '../files/file-names.ts';
+import { damagedSuffix, offsetIndexSuffix } from '../files/file-names.ts';
 import { readIntactBatches } from '../segment/intact-batches.ts';
+import { OffsetIndex } from '../segment/offset-index.ts';
 import type { Segment } from '../segment/segment.ts';
 import { abortedWithin, abortMarkerFor, type OffsetRange } from './lost-markers.ts';
 import type { OpenLog } from './open-log.ts';
@@ -73,7 +74,10 @@ async function copyIntactBatches(
   };
   await segment.acquire();
   try {
-    for await (const { kind, bytes } of readIntactBatches(segment.indexedLog())) {
+    // The index in memory may have been rebuilt, and then ends at the damage.
+    const saved = readSmallFile(segment.context.fs, segment.path(offsetIndexSuffix));
+    const offsetIndex = saved === null ? null : new OffsetIndex(segment.baseOffset, saved);
+    for await (const { kind, bytes } of readIntactBatches({ ...segment.indexedLog(), offsetIndex })) {
       if (kind !== 'batch' || batchLastOffset(bytes, 0) >= endOffset) {
         unusable.push(bytes);
         continue;

@@ -13,7 +13,9 @@ import { batchBaseOffset, batchLastOffset, batchLeaderEpoch } from '@jackdaw/pro
 import { join } from 'node:path';
 import { BatchChain, type BatchLocation } from './batch-chain.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
-import { examineDamage, findValidBatch } from '../segment/damage-search.ts';
+import { examineDamage } from '../segment/damage-search.ts';
+import { hasValidBatch } from '../segment/next-batch.ts';
+import { saveOffsetIndex } from '../segment/saved-offset-indexes.ts';
 import { AbortedTransactionLoader } from './aborted-transactions.ts';
 import { findEmptiedSegments, finishDeletions, recreateFirstSegment, recreateMissingSegments } from './missing-segments.ts';
 import { saveTransactionIndex } from '../segment/saved-transactions.ts';
@@ -321,7 +323,7 @@ class Loader {
       if (segment === undefined) break;
       if (!chain.canContinueWith(segment)) {
         if (chain.suspect !== null) return chain.suspect;
-        this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasValidBatch(segment, 0));
+        this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasValidBatch(segment.indexedLog(), 0));
         if (this.#report.wasCutInTheMiddle) this.#options.onDamage?.();
         this.#dropFrom(index, this.#wasSynced(chain.nextOffset));
         break;
@@ -339,7 +341,7 @@ class Loader {
       const isCovered = this.#isCovered(segment.indexes.nextOffset);
       // Corruption counts even in the last batch or if the journal has a copy, since later records may have been acknowledged.
       const isTorn = (await examineDamage(segment.indexedLog(), end)).kind === 'torn';
-      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasValidBatch(segment, end))));
+      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasValidBatch(segment.indexedLog(), end))));
       if (this.#report.wasCutInTheMiddle) {
         sometimes('log: damage in the middle found by recovery');
         this.#options.onDamage?.();
@@ -498,9 +500,10 @@ class Loader {
   #dropFrom(index: number, isKept = false): void {
     const { fs, directory } = this.#options.context;
     // Include the preceding segment, which is about to be truncated.
-    if (isKept)
-      for (const { baseOffset } of this.#segments.all.slice(Math.max(0, index - 1)))
-        saveTransactionIndex(fs, directory.path, baseOffset);
+    for (const { baseOffset } of isKept ? this.#segments.all.slice(Math.max(0, index - 1)) : []) {
+      saveTransactionIndex(fs, directory.path, baseOffset);
+      saveOffsetIndex(fs, directory.path, baseOffset);
+    }
     const dropped = this.#segments.removeFrom(index).toReversed();
     for (const segment of dropped) {
       this.#report.deletedSegments++;
@@ -530,8 +533,4 @@ class Loader {
     this.#producers.endOffset = logStartOffset;
     this.#segments.endOffset = logStartOffset;
   }
-}
-
-async function hasValidBatch(segment: Segment, from: BytePosition): Promise<boolean> {
-  return (await findValidBatch(segment.indexedLog(), from)) !== null;
 }

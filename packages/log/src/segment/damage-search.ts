@@ -1,14 +1,10 @@
 /**
  * Examines the place in a segment file where a scan stopped: whether the bytes are damaged or a torn write, whether the batch can
  * be reconstructed, and where the next valid batch starts (B3).
- *
- * The length in a damaged header cannot be trusted, so the bytes after it are searched one by one for a plausible header, and
- * only those candidates have their CRC checked.
  */
 
-import type { BytePosition, Offset } from '@jackdaw/base';
+import type { BytePosition } from '@jackdaw/base';
 import {
-  batchBaseOffset,
   batchCrc,
   batchLastOffsetDelta,
   batchMagic,
@@ -19,20 +15,8 @@ import {
   isControlBatch,
 } from '@jackdaw/protocol';
 import { findFlippedBit, flipBit, hasUnwrittenSector, singleBitVariants } from '../disk/bit-errors.ts';
-import { readFully, type FileHandle, type Fs } from '../disk/fs.ts';
-import { scanBatches } from './batch-scanner.ts';
-import { maxRelativeOffset } from './offset-index.ts';
-
-/** A segment file, or a salvaged copy of its tail. */
-export interface BatchFile {
-  readonly fs: Fs;
-  readonly file: FileHandle;
-  /** The offset at which the first batch should start. */
-  readonly baseOffset: Offset;
-  readonly sizeBytes: BytePosition;
-  /** For a copy, the position of its first byte in the original segment, which determines the sector boundaries. Default: 0. */
-  readonly originalPosition?: BytePosition;
-}
+import { readFully } from '../disk/fs.ts';
+import { findNextBatch, type BatchFile } from './next-batch.ts';
 
 export type Damage =
   /** The records are intact. `bytes` is the whole batch, with a correct length, magic and CRC. */
@@ -46,7 +30,6 @@ const lengthEnd = 12;
 const magicPosition = 16;
 const crcPosition = 17;
 const crcEnd = 21;
-const windowBytes = 1 << 20;
 /** A larger batch with a damaged header is not reconstructed. */
 const maxExaminedBytes = 16 << 20;
 /** A transaction marker has 78 bytes. At this size, fewer than one correction in two million is wrong. */
@@ -54,8 +37,6 @@ const maxCorrectedBytes = 256;
 const markerBytes = 78;
 /** The number of coordinator epochs to try when reconstructing a corrupt marker. */
 const triedCoordinatorEpochs = 1024;
-/** The maximum number of candidate headers that one search verifies. Random data contains almost none. */
-const maxCandidates = 1000;
 
 /** Examines the batch at `position`, which a scan has rejected. */
 export async function examineDamage(source: BatchFile, position: BytePosition): Promise<Damage> {
@@ -66,14 +47,14 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
   const lengths = [claimedBytes, ...singleBitVariants(claimedBytes - lengthEnd, 32).map((length) => length + lengthEnd)];
   const early = withValidCrc(bytes, lengths);
   if (early !== null) return { kind: 'repaired', bytes: early, nextPosition: position + early.length };
-  const nextPosition = await nextBatchAfter(source, position, claimedBytes);
+  const { position: nextPosition, hasSkippedBatches } = await findNextBatch(source, position, bytes);
   const unusable = bytes.slice(0, nextPosition - position);
   const repaired = withValidCrc(unusable, [nextPosition - position]) ?? correctedMarker(unusable) ?? rebuiltMarker(unusable);
   if (repaired !== null) return { kind: 'repaired', bytes: repaired, nextPosition };
   const isComplete = batchMagic(bytes, 0) === 2 && claimedBytes >= headerBytes && claimedBytes <= nextPosition - position;
   const batch = isComplete ? unusable.subarray(0, claimedBytes) : unusable;
   const isOneBit = isComplete && findFlippedBit(batch.subarray(crcEnd), batchCrc(batch, 0)) !== null;
-  const endsEarly = !isComplete && nextPosition === source.sizeBytes;
+  const endsEarly = !isComplete && !hasSkippedBatches && nextPosition === source.sizeBytes;
   const isTorn = !isOneBit && (endsEarly || hasUnwrittenSector(batch, (source.originalPosition ?? 0) + position));
   return { kind: isTorn ? 'torn' : 'damaged', bytes: unusable, nextPosition };
 }
@@ -136,55 +117,4 @@ function rebuiltMarker(bytes: Uint8Array): Uint8Array | null {
     }
   }
   return null;
-}
-
-/**
- * Returns the position of the next batch. Prefers the header's length to a search, which could mistake a record value for a
- * batch.
- */
-async function nextBatchAfter(source: BatchFile, position: BytePosition, claimedBytes: number): Promise<BytePosition> {
-  const claimedEnd = position + claimedBytes;
-  const isPossible = claimedBytes >= headerBytes && claimedEnd <= source.sizeBytes;
-  if (isPossible && (claimedEnd === source.sizeBytes || (await isValidBatchAt(source, claimedEnd)))) return claimedEnd;
-  return (await findValidBatch(source, position + 1)) ?? source.sizeBytes;
-}
-
-/** The position of the first valid batch at or after `from`, or of the last candidate if the search gives up. */
-export async function findValidBatch(source: BatchFile, from: BytePosition): Promise<BytePosition | null> {
-  const window = new Uint8Array(Math.min(windowBytes, Math.max(0, source.sizeBytes - from)));
-  let candidates = 0;
-  for (let start = from; source.sizeBytes - start >= headerBytes;) {
-    const filled = await readFully(source.fs, source.file, window, start);
-    if (filled < headerBytes) return null;
-    for (let at = 0; at + headerBytes <= filled; at++) {
-      if (!isCandidate(source, window, { at, leftBytes: source.sizeBytes - start - at })) continue;
-      if ((await isValidBatchAt(source, start + at)) || ++candidates === maxCandidates) return start + at;
-    }
-    start += filled - headerBytes + 1;
-  }
-  return null;
-}
-
-function isCandidate({ baseOffset }: BatchFile, bytes: Uint8Array, location: { at: number; leftBytes: number }): boolean {
-  const { at, leftBytes } = location;
-  if (batchMagic(bytes, at) !== 2) return false;
-  const sizeBytes = batchSizeInBytes(bytes, at);
-  const relativeOffset: Offset = batchBaseOffset(bytes, at) - baseOffset;
-  return (
-    sizeBytes >= headerBytes &&
-    sizeBytes <= leftBytes &&
-    relativeOffset >= 0 &&
-    relativeOffset <= maxRelativeOffset &&
-    batchLastOffsetDelta(bytes, at) >= 0
-  );
-}
-
-/** Whether a batch with a valid CRC starts at `position`. */
-export async function isValidBatchAt({ fs, file, sizeBytes }: BatchFile, position: BytePosition): Promise<boolean> {
-  let isSound = false;
-  await scanBatches(fs, file, { start: position, end: sizeBytes, verifyCrc: true }, () => {
-    isSound = true;
-    return false;
-  });
-  return isSound;
 }

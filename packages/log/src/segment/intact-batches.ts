@@ -8,7 +8,8 @@ import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffsetDelta, batchSizeInBytes } from '@jackdaw/protocol';
 import { readFully } from '../disk/fs.ts';
 import { scanBatches } from './batch-scanner.ts';
-import { examineDamage, type BatchFile } from './damage-search.ts';
+import { examineDamage } from './damage-search.ts';
+import type { BatchFile } from './next-batch.ts';
 import { maxRelativeOffset } from './offset-index.ts';
 
 export interface FilePart {

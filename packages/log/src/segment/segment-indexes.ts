@@ -9,7 +9,7 @@ import { sometimes } from '@jackdaw/base';
 import type { BytePosition, Offset } from '@jackdaw/base';
 import { batchBaseOffset, batchLastOffset, batchMaxTimestamp, batchSizeInBytes } from '@jackdaw/protocol';
 import { isPlausible, scanBatches, scanHeadersNow } from './batch-scanner.ts';
-import { isValidBatchAt } from './damage-search.ts';
+import { isValidBatchAt } from './next-batch.ts';
 import { offsetIndexSuffix, timeIndexSuffix } from '../files/file-names.ts';
 import { readFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { maxRelativeOffset, OffsetIndex, type IndexEntry } from './offset-index.ts';
