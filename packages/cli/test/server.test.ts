@@ -111,3 +111,12 @@ test('a port in use is reported with the config key that sets it', async (contex
     assert.match(stderr, new RegExp(`error: PORT_IN_USE: port ${port} \\(${expected.source}`));
   }
 });
+
+test('an unreadable meta.properties is reported with a remedy that keeps the data', async (context) => {
+  const directory = temporaryDirectory(context);
+  writeFileSync(join(directory, 'meta.properties'), Buffer.alloc(100));
+  const sets = ['admin.port=-1', 'listeners=A://127.0.0.1:0', `log.dirs=${directory}`].flatMap((setting) => ['--set', setting]);
+  const { code, stderr } = await jackdaw(['server', 'start', ...sets]);
+  assert.equal(code, 1, stderr);
+  assert.match(stderr, /meta\.properties is invalid.*\nhint: .*delete only that file/);
+});

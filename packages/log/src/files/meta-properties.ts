@@ -17,7 +17,10 @@ export interface MetaProperties {
   directoryId: string;
 }
 
-/** Returns null if the directory has not been formatted. Throws a `corrupt` StorageError if the file is invalid. */
+/**
+ * Returns null if the directory has not been formatted. Throws a `corrupt` StorageError, caused by a SyntaxError, if the file is
+ * invalid.
+ */
 export function readMetaProperties(fs: Fs, directory: string): MetaProperties | null {
   const path = join(directory, metaPropertiesFile);
   const bytes = readSmallFile(fs, path);
@@ -29,7 +32,7 @@ export function readMetaProperties(fs: Fs, directory: string): MetaProperties | 
   const isValid = values.get('version') === '1' && Number.isInteger(nodeId);
   if (!isValid || clusterId === undefined || !isPlainText(clusterId) || directoryId === undefined || !isUuid(directoryId)) {
     const message = `${path} is invalid: expected version 1 with cluster.id, node.id and directory.id`;
-    throw new StorageError('corrupt', path, message);
+    throw new StorageError('corrupt', path, message, new SyntaxError(message));
   }
   return { clusterId, nodeId, directoryId };
 }

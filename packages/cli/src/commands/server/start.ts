@@ -112,7 +112,9 @@ function explainStart(error: unknown, config: BrokerConfig): unknown {
     return new CommandError('NO_PERMISSION', message, { hint, cause: error });
   }
   const kind = error.name === 'StorageError' && 'kind' in error ? String(error.kind) : kindOfSystemError(code);
-  const known = kind === 'corrupt' && basename(path) === 'raft' ? damagedQuorum : storageFailures.get(kind);
+  const isDamagedIdentity = error.cause instanceof SyntaxError && basename(path) === 'meta.properties';
+  const damaged = isDamagedIdentity ? damagedIdentity : basename(path) === 'raft' ? damagedQuorum : undefined;
+  const known = (kind === 'corrupt' ? damaged : undefined) ?? storageFailures.get(kind);
   return known === undefined ? error : new CommandError(known.code, message, { hint: known.hint, cause: error });
 }
 
@@ -143,6 +145,12 @@ const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new
   ['io', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
   ['notFound', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
 ]);
+
+/** An unreadable `meta.properties` keeps the error code of earlier releases, but has its own remedy. */
+const damagedIdentity = {
+  code: 'FOREIGN_DIRECTORY',
+  hint: "if this directory is this node's, delete only that file and start again: the file is recreated and the data is kept",
+};
 
 /** The error code and hint for a corrupt `raft` directory, whose contents can be recovered from the other voters. */
 const damagedQuorum = {
