@@ -208,6 +208,7 @@ async function follow(input: Uint8Array): Promise<Outcome> {
     },
     append: (_partition, bytes) => void log.appendAsFollower(bytes),
     onTruncated: () => undefined,
+    onWrongStart: () => undefined,
     mayTruncate: (_partition, plan) => !plan.isBelowHighWatermark,
     onFailure: (_partition, error) => void failures.push(error instanceof Error ? error : new Error(String(error))),
     onStreamEnd: () => undefined,

@@ -171,6 +171,7 @@ export class ReplicaCore {
         },
         onTruncated: (partition, plan) => log.onTruncated(partition, plan),
         mayTruncate: (partition, plan) => this.#mayTruncate(partition, plan),
+        onWrongStart: (partition, leaderStartOffset) => this.replicas.onWrongStart(partition, leaderStartOffset),
         onFailure: (partition, error) => log.onFollowFailure(partition, error),
         onStreamEnd: (leaderId, reason) =>
           log.warnRateLimited({ leaderId, reason }, `replication stream to broker ${leaderId} ended`),

@@ -200,6 +200,15 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       );
   }
 
+  onWrongStart(partition: Partition, leaderStartOffset: number): void {
+    this.#loggers
+      .of('replicas')
+      .warn(
+        { ...idsOf(partition), logStartOffset: partition.bounds.logStartOffset, leaderStartOffset },
+        "log-start-offset-checkpoint is ahead of the leader's log start offset, and may be an old copy: the log is fetched again",
+      );
+  }
+
   onLastCopy(partition: Partition): void {
     const what =
       partition.role.kind === 'leader'

@@ -52,6 +52,8 @@ export interface LeaderLinkOptions {
   readonly onTruncated: (partition: Partition, plan: Truncation) => void;
   /** Whether the truncation is allowed. If not, the replica keeps its log and stops following (A6). */
   readonly mayTruncate: (partition: Partition, plan: Truncation) => boolean;
+  /** The replica's unconfirmed log start offset is above the leader's, so it hides records that were never deleted. */
+  readonly onWrongStart: (partition: Partition, leaderStartOffset: number) => void;
   readonly onFailure: (partition: Partition, error: unknown) => void;
   readonly onStreamEnd: (leaderId: NodeId, reason: string) => void;
   /** Returns the throttle time after receiving these bytes for a partition, or 0. */
@@ -244,8 +246,10 @@ export class LeaderLink {
     }
     const isOver = push.error !== ErrorCode.NONE || push.diverging !== null;
     if (isOver) this.#byHandle.delete(push.handle);
+    const isStartWrong = this.#checkStart(fetch.partition, push);
     try {
-      if (push.diverging !== null) this.#truncate(fetch, fetch.follower.planTruncation(push.diverging));
+      if (isStartWrong && isOver) this.#reopenLater(fetch);
+      else if (push.diverging !== null) this.#truncate(fetch, fetch.follower.planTruncation(push.diverging));
       else if (push.error === ErrorCode.OFFSET_OUT_OF_RANGE) this.#truncateOutOfRange(fetch, push);
       else if (push.error !== ErrorCode.NONE) this.#reopenLater(fetch);
       else this.#onData(fetch, push);
@@ -255,6 +259,19 @@ export class LeaderLink {
       this.#options.onFailure(fetch.partition, error);
       this.#reopenLater(fetch);
     }
+  }
+
+  /**
+   * Compares an unconfirmed log start offset with the leader's, and returns true if it is wrong. Any other start offset may be
+   * ahead of the leader's, because each replica applies retention by itself.
+   */
+  #checkStart(partition: Partition, { error, logStartOffset }: PartitionPush): boolean {
+    const { log } = partition;
+    if (log?.hasUnconfirmedStart !== true || (error !== ErrorCode.NONE && error !== ErrorCode.OFFSET_OUT_OF_RANGE)) return false;
+    const isWrong = logStartOffset < log.logStartOffset;
+    if (isWrong) this.#options.onWrongStart(partition, logStartOffset);
+    else log.confirmStart();
+    return isWrong;
   }
 
   #truncateOutOfRange(fetch: Fetch, push: PartitionPush): void {

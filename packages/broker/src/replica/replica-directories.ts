@@ -202,6 +202,7 @@ export function failureOfDisk({ name, desired }: Partition, { failed, directoryI
  */
 export function truncateCorruptLog(replica: Partition, log: PartitionLog): void {
   const from = replica.damagedFrom ?? log.logStartOffset;
+  if (log.hasUnconfirmedStart) log.truncateFullyAndStartAt(0);
   truncateIfCompacted(log);
   if (from > log.logStartOffset) log.truncateTo(from);
   if (from <= log.logStartOffset || log.logEndOffset > from) log.truncateFullyAndStartAt(log.logStartOffset);

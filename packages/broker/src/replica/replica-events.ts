@@ -13,6 +13,8 @@ export interface ReplicaEvents {
   onFailure(partition: PartitionName, error: unknown): void;
   /** A batch on disk failed its CRC check. Reported only if its offset is lower than any reported before (B3). */
   onCorrupt(partition: Partition, offset: Offset): void;
+  /** The checkpointed log start offset is above the leader's, and nothing confirms it. */
+  onWrongStart(partition: Partition, leaderStartOffset: Offset): void;
   /** Recovery truncated the log at corruption, and the partition has no leader to fetch from yet. */
   onAwaitingElection(partition: Partition): void;
   /** The log is corrupt, and no other replica can lead. */

@@ -242,6 +242,13 @@ export class ReplicaManager implements PartitionHost {
     this.#options.directoryMayDiffer(localReplica);
   }
 
+  /** Gives up a follower's log like a corrupt one. As leader, it would impose its log start offset on every replica. */
+  onWrongStart(localReplica: Partition, leaderStartOffset: Offset): void {
+    if (!localReplica.markCorrupt(leaderStartOffset)) return;
+    this.#options.events.onWrongStart(localReplica, leaderStartOffset);
+    this.#options.directoryMayDiffer(localReplica);
+  }
+
   /**
    * Handles a corrupt replica that the controller cannot replace as leader. If it is the only possible leader and only leader
    * epochs are corrupt, they are repaired. Corrupt batches that no other replica has are dropped. Any other corruption
@@ -503,6 +510,7 @@ export class ReplicaManager implements PartitionHost {
   }
 
   #becomeLeader(localReplica: Partition, log: PartitionLog, state: PartitionState): void {
+    if (localReplica.damagedFrom === null) log.confirmStart();
     this.#options.unfollow(localReplica);
     this.#formerLeaders.add(localReplica);
     const leader = new PartitionLeader({

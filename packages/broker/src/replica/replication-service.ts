@@ -24,7 +24,7 @@ export interface ReplicationServiceOptions {
   readonly leader: Pick<FollowerStreamOptions, 'readBytes' | 'pushBytes' | 'find' | 'onPosition' | 'onBytesSent' | 'throttle'>;
   readonly follower: Pick<
     LeaderLinkOptions,
-    'maxRetryMs' | 'append' | 'onTruncated' | 'mayTruncate' | 'onFailure' | 'onStreamEnd' | 'pauseAfter'
+    'maxRetryMs' | 'append' | 'onTruncated' | 'mayTruncate' | 'onWrongStart' | 'onFailure' | 'onStreamEnd' | 'pauseAfter'
   >;
 }
 

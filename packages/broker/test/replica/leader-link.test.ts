@@ -1,10 +1,11 @@
 /** Tests when a follower reports its position: immediately, or in a batch if many syncs are pending. */
+import { ErrorCode } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PartitionFollower } from '@jackdaw/replication';
 import type { Partition } from '../../src/replica/partition.ts';
 import { fullVisibility } from '../../src/replica/visibility.ts';
-import { LeaderLink, maxOpensInMessage } from '../../src/replica/leader-link.ts';
+import { LeaderLink, type TransportEvents, maxOpensInMessage } from '../../src/replica/leader-link.ts';
 import type { FollowerMessage } from '../../src/rpc/messages.ts';
 
 function newLink(partitions: number) {
@@ -12,6 +13,8 @@ function newLink(partitions: number) {
   const written: FollowerMessage[] = [];
   const deferred: (() => void)[] = [];
   const timers = new Set<() => void>();
+  const connections: TransportEvents[] = [];
+  const wrongStarts: number[] = [];
   const link = new LeaderLink({
     scheduler: {
       defer: (callback) => void deferred.push(callback),
@@ -23,10 +26,14 @@ function newLink(partitions: number) {
     leaderId: 1,
     maxRetryMs: 1_000,
     hello: () => ({ clusterId: 'c', brokerId: 2, brokerEpoch: 1 }),
-    connect: () => ({ write: (message) => void written.push(message), cancel: () => undefined }),
+    connect: (events) => {
+      connections.push(events);
+      return { write: (message) => void written.push(message), cancel: () => undefined };
+    },
     append: () => undefined,
     onTruncated: () => undefined,
     mayTruncate: () => true,
+    onWrongStart: (_, leaderStartOffset) => void wrongStarts.push(leaderStartOffset),
     onFailure: () => undefined,
     onStreamEnd: () => undefined,
     pauseAfter: () => 0,
@@ -51,7 +58,7 @@ function newLink(partitions: number) {
   };
   turn();
   written.length = 0;
-  return { link, localReplicas: replicas, state, written, timers, turn, fire };
+  return { link, localReplicas: replicas, state, written, timers, turn, fire, connections, wrongStarts };
 }
 
 /** Returns the handles whose positions each message reported. */
@@ -110,4 +117,17 @@ test('closing a link cancels its timers', () => {
   link.onDurable(replicas[0] as Partition);
   link.close();
   assert.equal(timers.size, 0);
+});
+
+test("an unconfirmed log start offset is wrong if it is above the leader's, and is confirmed otherwise", () => {
+  for (const leaderStartOffset of [0, 50]) {
+    const { localReplicas: replicas, connections, wrongStarts } = newLink(1);
+    const log = { logStartOffset: 50, hasUnconfirmedStart: true, confirmStart: () => (log.hasUnconfirmedStart = false) };
+    Object.assign(replicas[0] as Partition, { log });
+    const bounds = { logStartOffset: leaderStartOffset, highWatermark: 80, logEndOffset: 80 };
+    connections[0]?.onPush([
+      { handle: 1, error: ErrorCode.NONE, ...bounds, diverging: null, batches: [], producers: null, delivery: null },
+    ]);
+    assert.deepEqual([wrongStarts, log.hasUnconfirmedStart], leaderStartOffset === 0 ? [[0], true] : [[], false]);
+  }
 });

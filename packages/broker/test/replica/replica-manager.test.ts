@@ -69,6 +69,7 @@ async function start({ fs, clock }: Disk, servedEpoch: number | null = null): Pr
     servedEpoch: () => servedEpoch,
     directoryMayDiffer: () => undefined,
     events: {
+      onWrongStart: () => undefined,
       onAwaitingElection: () => undefined,
       onBecameLeader: () => undefined,
       onBecameFollower: () => undefined,

@@ -4,11 +4,11 @@
  * A directory fails as a unit: the first I/O error takes it and all its logs offline, and nothing more is written to it (B9).
  */
 
-import { Slices, sometimes } from '@jackdaw/base';
+import { expectDefined, Slices, sometimes } from '@jackdaw/base';
 import { utf8Encode, type Clock, type EventLoop, type Offset } from '@jackdaw/base';
 import { basename, join } from 'node:path';
 import { CheckpointWriter } from '../files/checkpoint-writer.ts';
-import { lacksChecksum, readOffsetCheckpoint, type OffsetCheckpoint } from '../files/checkpoint-file.ts';
+import { lacksChecksum, readOffsetCheckpoint, type OffsetCheckpoint, type StoredOffsets } from '../files/checkpoint-file.ts';
 import type { DamageListener } from '../files/damaged-file.ts';
 import { lockDirectory, type DirectoryLock, type Processes } from './directory-lock.ts';
 import {
@@ -75,6 +75,8 @@ const withoutCheckpoint = {
     'it is ignored; the leaders supply the due offsets, and unreplicated partitions compute them from the current delay',
 } as const;
 
+type CheckpointName = keyof typeof withoutCheckpoint;
+
 /** A checkpoint with at least this many entries is serialized in a separate event-loop turn. */
 const longCheckpoint = 1_000;
 
@@ -113,6 +115,7 @@ export class LogDirectory {
   pendingCreations = 0;
   readonly #options: LogDirectoryOptions;
   readonly #lock: DirectoryLock;
+  readonly #checkpoints = new Map<CheckpointName, StoredOffsets & { readonly writer: CheckpointWriter }>();
   readonly #recoveryPointWriter: CheckpointWriter;
   readonly #logStartWriter: CheckpointWriter;
   readonly #highWatermarkWriter: CheckpointWriter;
@@ -145,21 +148,16 @@ export class LogDirectory {
       this.previousBrokerEpoch = marker.brokerEpoch;
       this.hadFailed = fs.stat(join(path, failureMarkerFile)) !== null;
       this.hadOlderWriter = [recoveryPointFile, highWatermarkFile].some((name) => lacksChecksum(fs, join(path, name)));
-      this.recoveryPoints = this.#readCheckpoint(recoveryPointFile);
-      this.logStartOffsets = this.#readCheckpoint(logStartOffsetFile);
-      this.highWatermarks = this.#readCheckpoint(highWatermarkFile);
-      this.compactedOffsets = this.#readCheckpoint(compactedOffsetFile);
-      this.dueOffsets = this.#readCheckpoint(dueOffsetFile);
+      [this.recoveryPoints, this.#recoveryPointWriter] = this.#openCheckpoint(recoveryPointFile);
+      [this.logStartOffsets, this.#logStartWriter] = this.#openCheckpoint(logStartOffsetFile);
+      [this.highWatermarks, this.#highWatermarkWriter] = this.#openCheckpoint(highWatermarkFile);
+      [this.compactedOffsets, this.#compactedWriter] = this.#openCheckpoint(compactedOffsetFile);
+      [this.dueOffsets, this.#dueWriter] = this.#openCheckpoint(dueOffsetFile);
       this.journaled = this.wasCleanlyShutDown ? noJournal : readJournal(fs, path, options.onDamagedFile);
     } catch (error) {
       this.#lock.release();
       throw error;
     }
-    this.#recoveryPointWriter = new CheckpointWriter(fs, join(path, recoveryPointFile), this.recoveryPoints);
-    this.#logStartWriter = new CheckpointWriter(fs, join(path, logStartOffsetFile), this.logStartOffsets);
-    this.#highWatermarkWriter = new CheckpointWriter(fs, join(path, highWatermarkFile), this.highWatermarks);
-    this.#compactedWriter = new CheckpointWriter(fs, join(path, compactedOffsetFile), this.compactedOffsets);
-    this.#dueWriter = new CheckpointWriter(fs, join(path, dueOffsetFile), this.dueOffsets);
     this.space = new SpaceGuard({ fs, path, minFreeBytes: options.minFreeBytes ?? (() => 0) });
     this.journal = new SyncJournal({
       fs,
@@ -177,13 +175,56 @@ export class LogDirectory {
     });
   }
 
-  #readCheckpoint(name: keyof typeof withoutCheckpoint): OffsetCheckpoint {
+  #openCheckpoint(name: CheckpointName): [OffsetCheckpoint, CheckpointWriter] {
     const path = join(this.path, name);
-    return readOffsetCheckpoint(this.#options.fs, path, (problem) => {
+    const found = readOffsetCheckpoint(this.#options.fs, path, (problem) => {
       sometimes('log: damaged checkpoint ignored');
       this.damagedCheckpoints.add(name);
       this.#options.onDamagedFile?.({ path, problem, consequence: withoutCheckpoint[name] });
     });
+    const writer = new CheckpointWriter(this.#options.fs, path, { ...found, offsets: new Map(found.offsets) }, (logName) => {
+      const log = this.logs.get(logName) ?? this.copies.get(logName);
+      // Writing the topic id would vouch for the offset.
+      return name === logStartOffsetFile && log?.hasUnconfirmedStart === true ? undefined : log?.topicId;
+    });
+    this.#checkpoints.set(name, { ...found, writer });
+    return [found.offsets, writer];
+  }
+
+  /** Whether the log start offset that was read at startup is known to belong to this log's topic. */
+  isLogStartIdentified(name: string): boolean {
+    return this.#checkpoints.get(logStartOffsetFile)?.topicIds.has(name) === true;
+  }
+
+  /**
+   * Drops the checkpoint entries that were written for another topic with this log's name. Call this before an existing log is
+   * opened. `onLostState` is called before the evidence is removed.
+   */
+  async dropStaleEntries({ name, topicId }: { name: string; topicId: string }, onLostState?: () => void): Promise<void> {
+    for (const [file, { offsets, writer }] of this.#checkpoints) {
+      const problem = this.#whyStale(file, name, topicId);
+      if (problem === null) continue;
+      offsets.delete(name);
+      this.damagedCheckpoints.add(file);
+      this.#options.onDamagedFile?.({
+        path: join(this.path, file),
+        problem: `its entry for ${name} ${problem}`,
+        consequence: withoutCheckpoint[file],
+      });
+      if (this.hasLostState) onLostState?.();
+      await this.#guarded(() => writer.forget(name));
+    }
+  }
+
+  #whyStale(file: CheckpointName, name: string, topicId: string): string | null {
+    const { offsets, topicIds } = expectDefined(this.#checkpoints.get(file), 'every checkpoint has been read');
+    const offset = offsets.get(name) ?? 0;
+    const writtenFor = topicIds.get(name);
+    if (offset === 0 || topicId === '' || writtenFor === topicId) return null;
+    if (writtenFor !== undefined) return `belongs to topic id ${writtenFor}, not to ${topicId}`;
+    // After a clean shutdown, the recovery point is the log end offset.
+    const endOffset = this.wasCleanlyShutDown ? (this.recoveryPoints.get(name) ?? offset) : offset;
+    return file === logStartOffsetFile && offset > endOffset ? `is beyond the log end offset ${endOffset}` : null;
   }
 
   /** Whether corruption may have lost records, log start offsets or due offsets in this directory. */

@@ -7,6 +7,9 @@
  *
  * The last entry of an offset checkpoint is `#crc32c 0 -<checksum>`. Kafka reads it as a partition that it does not host, and
  * older Jackdaw releases skip negative offsets. Both drop the entry when they rewrite the file, so the checksum is never stale.
+ *
+ * In the same way, an entry `#topic-id:<id> 0 -1` gives the topic id of the entries that follow it. Entries name only the
+ * topic, so an old copy of the file would otherwise apply to a topic that has been recreated since.
  */
 
 import { utf8Decode, utf8Encode } from '@jackdaw/base';
@@ -17,6 +20,7 @@ import { readSmallFile, writeFully, type FileHandle, type Fs } from '../disk/fs.
 const currentVersion = 0;
 /** The topic field of the checksum entry. It is not a legal topic name. */
 const checksumName = '#crc32c';
+const topicIdPrefix = '#topic-id:';
 
 /** Replaces the file's content durably, off the event loop. */
 export async function replaceFile(fs: Fs, path: string, content: Uint8Array): Promise<void> {
@@ -81,20 +85,35 @@ export function readCheckpoint(fs: Fs, path: string, fieldsPerLine: number): str
 /** Maps `<topic>-<partition>` to an offset. */
 export type OffsetCheckpoint = Map<string, number>;
 
-/** Reads Kafka's OffsetCheckpointFile format. If the file is corrupt, calls `onDamage` and returns an empty map. */
-export function readOffsetCheckpoint(fs: Fs, path: string, onDamage?: (problem: string) => void): OffsetCheckpoint {
+/** Maps `<topic>-<partition>` to the id of the topic that an entry was written for. */
+export type CheckpointTopicIds = ReadonlyMap<string, string>;
+
+export interface StoredOffsets {
+  readonly offsets: OffsetCheckpoint;
+  /** Empty if Kafka or an older release wrote the file. */
+  readonly topicIds: CheckpointTopicIds;
+}
+
+/** Reads Kafka's OffsetCheckpointFile format. If the file is corrupt, calls `onDamage` and returns no entries. */
+export function readOffsetCheckpoint(fs: Fs, path: string, onDamage?: (problem: string) => void): StoredOffsets {
   const offsets: OffsetCheckpoint = new Map();
+  const topicIds = new Map<string, string>();
   const entries = readCheckpoint(fs, path, 3);
   if (entries === null && fs.stat(path) !== null) onDamage?.('it cannot be parsed');
   if (entries !== null && !hasValidChecksum(entries)) {
     onDamage?.('its checksum does not match');
-    return offsets;
+    return { offsets, topicIds };
   }
-  for (const [topicName, partition, offset] of entries ?? []) {
+  let topicId: string | null = null;
+  for (const [topicName = '', partition, offset] of entries ?? []) {
+    if (topicName.startsWith(topicIdPrefix)) topicId = topicName.slice(topicIdPrefix.length);
     const value = Number(offset);
-    if (Number.isSafeInteger(value) && value >= 0) offsets.set(`${topicName}-${partition}`, value);
+    if (!Number.isSafeInteger(value) || value < 0) continue;
+    const name = `${topicName}-${partition}`;
+    offsets.set(name, value);
+    if (topicId !== null) topicIds.set(name, topicId);
   }
-  return offsets;
+  return { offsets, topicIds };
 }
 
 /** Whether the file is an offset checkpoint that Kafka or an older release wrote. */
@@ -116,11 +135,18 @@ function checksumLine(lines: readonly string[]): string {
   return `${checksumName} 0 -${String(crc32c(utf8Encode(lines.join('\n'))) + 1).padStart(10, '0')}`;
 }
 
-export function encodeOffsetCheckpoint(offsets: OffsetCheckpoint): Uint8Array {
-  const lines: string[] = [];
+export function encodeOffsetCheckpoint(offsets: OffsetCheckpoint, topicIds: CheckpointTopicIds = new Map()): Uint8Array {
+  // Entries without a topic id must come first.
+  const byTopicId = new Map<string, string[]>([['', []]]);
   for (const [name, offset] of offsets) {
     const dash = name.lastIndexOf('-');
-    lines.push(`${name.slice(0, dash)} ${name.slice(dash + 1)} ${offset}`);
+    const topicId = topicIds.get(name) ?? '';
+    const group = byTopicId.get(topicId) ?? [];
+    group.push(`${name.slice(0, dash)} ${name.slice(dash + 1)} ${offset}`);
+    byTopicId.set(topicId, group);
   }
+  const lines = [...byTopicId].flatMap(([topicId, group]) =>
+    topicId === '' ? group : [`${topicIdPrefix}${topicId} 0 -1`, ...group],
+  );
   return encodeCheckpoint([...lines, checksumLine(lines)]);
 }

@@ -11,7 +11,13 @@
 
 import type { Offset } from '@jackdaw/base';
 import { dirname } from 'node:path';
-import { encodeOffsetCheckpoint, replaceFileNow, type OffsetCheckpoint } from './checkpoint-file.ts';
+import {
+  encodeOffsetCheckpoint,
+  replaceFileNow,
+  type CheckpointTopicIds,
+  type OffsetCheckpoint,
+  type StoredOffsets,
+} from './checkpoint-file.ts';
 import { writeFully, type Fs } from '../disk/fs.ts';
 
 /** Produces the content to write. Called again if a synchronous write happens before the content is in place. */
@@ -25,18 +31,26 @@ export class CheckpointWriter {
   #isOnDisk = false;
   /** The entries in the file, or those that it will have once the current write completes. */
   #entries: ReadonlyMap<string, Offset>;
+  #topicIds: CheckpointTopicIds;
+  readonly #topicIdOf: (name: string) => string | undefined;
   #previous: Promise<void> = Promise.resolve();
 
-  /** `found` is the content that was read from the file at startup. */
-  constructor(fs: Fs, path: string, found: OffsetCheckpoint) {
+  /** `found` is the content that was read from the file at startup. `topicIdOf` identifies the log that has a name now. */
+  constructor(fs: Fs, path: string, found: StoredOffsets, topicIdOf: (name: string) => string | undefined = () => undefined) {
     this.#fs = fs;
     this.#path = path;
-    this.#entries = found;
+    this.#entries = found.offsets;
+    this.#topicIds = found.topicIds;
+    this.#topicIdOf = topicIdOf;
   }
 
   /** Queues a write. `content` is evaluated when the write starts, and writes run one at a time. */
   write(content: Content): Promise<void> {
-    const next = this.#previous.catch(() => {}).then(() => this.#replace(content));
+    return this.#enqueue(content, this.#topicIdOf);
+  }
+
+  #enqueue(content: Content, topicIdOf: (name: string) => string | undefined): Promise<void> {
+    const next = this.#previous.catch(() => {}).then(() => this.#replace(content, topicIdOf));
     this.#previous = next;
     return next;
   }
@@ -48,7 +62,11 @@ export class CheckpointWriter {
 
   /** Synchronously updates one entry. The other entries keep their last written values, which are still safe. */
   writeOneNow(name: string, offset: Offset): void {
-    this.#writeNow(new Map(this.#entries).set(name, offset));
+    const content = new Map(this.#entries).set(name, offset);
+    this.#writeNow(
+      content,
+      topicIdsOf(content, (other) => (other === name ? this.#topicIdOf(name) : this.#topicIds.get(other))),
+    );
   }
 
   /** Synchronously lowers one entry to `limit` if it is higher. Any write in progress restarts. */
@@ -57,11 +75,12 @@ export class CheckpointWriter {
     else this.#generation++;
   }
 
-  #writeNow(content: OffsetCheckpoint): void {
+  #writeNow(content: OffsetCheckpoint, topicIds: CheckpointTopicIds): void {
     this.#generation++;
     this.#isOnDisk = false;
-    replaceFileNow(this.#fs, this.#path, encodeOffsetCheckpoint(content));
+    replaceFileNow(this.#fs, this.#path, encodeOffsetCheckpoint(content, topicIds));
     this.#entries = content;
+    this.#topicIds = topicIds;
     this.#isOnDisk = true;
   }
 
@@ -70,21 +89,19 @@ export class CheckpointWriter {
     // Wait first, because a write in progress may add the entry.
     await this.#previous.catch(() => {});
     if ((this.#entries.get(name) ?? 0) === 0) return;
-    await this.write(() => {
-      const others = new Map(this.#entries);
-      others.delete(name);
-      return others;
-    });
+    const others = (): OffsetCheckpoint => new Map([...this.#entries].filter(([other]) => other !== name));
+    await this.#enqueue(others, (other) => this.#topicIds.get(other));
   }
 
-  async #replace(content: Content): Promise<void> {
+  async #replace(content: Content, topicIdOf: (name: string) => string | undefined): Promise<void> {
     const temporary = `${this.#path}.tmp`;
     for (;;) {
       const generation = this.#generation;
       const made = content();
       const entries = made instanceof Promise ? await made : made;
-      if (this.#isOnDisk && areEqual(this.#entries, entries)) return;
-      const bytes = encodeOffsetCheckpoint(entries);
+      const topicIds = topicIdsOf(entries, topicIdOf);
+      if (this.#isOnDisk && areEqual(this.#entries, entries) && areEqual(this.#topicIds, topicIds)) return;
+      const bytes = encodeOffsetCheckpoint(entries, topicIds);
       const file = this.#fs.open(temporary, 'write');
       try {
         this.#fs.truncate(file, 0);
@@ -97,6 +114,7 @@ export class CheckpointWriter {
       this.#isOnDisk = false;
       this.#fs.rename(temporary, this.#path);
       this.#entries = entries;
+      this.#topicIds = topicIds;
       await this.#fs.syncDirectory(dirname(this.#path));
       if (generation === this.#generation) this.#isOnDisk = true;
       return;
@@ -104,8 +122,17 @@ export class CheckpointWriter {
   }
 }
 
-function areEqual(one: ReadonlyMap<string, Offset>, other: ReadonlyMap<string, Offset>): boolean {
+function topicIdsOf(entries: OffsetCheckpoint, topicIdOf: (name: string) => string | undefined): CheckpointTopicIds {
+  const topicIds = new Map<string, string>();
+  for (const name of entries.keys()) {
+    const topicId = topicIdOf(name);
+    if (topicId !== undefined) topicIds.set(name, topicId);
+  }
+  return topicIds;
+}
+
+function areEqual<T>(one: ReadonlyMap<string, T>, other: ReadonlyMap<string, T>): boolean {
   if (one.size !== other.size) return false;
-  for (const [name, offset] of one) if (other.get(name) !== offset) return false;
+  for (const [name, value] of one) if (other.get(name) !== value) return false;
   return true;
 }

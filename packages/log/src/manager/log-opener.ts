@@ -35,9 +35,10 @@ export class LogOpener {
   }
 
   /** Rejects with StorageError. */
-  open(directory: LogDirectory, { path, ...log }: LogToOpen): Promise<PartitionLog> {
+  async open(directory: LogDirectory, { path, ...log }: LogToOpen): Promise<PartitionLog> {
     const { fs, clock, maxProducerIdExpirationMs, codecs, onSynced } = this.#options;
     const { name } = log;
+    if (!log.isNew) await directory.dropStaleEntries(log, this.#options.onDamage);
     return PartitionLog.open({
       fs,
       clock,
@@ -50,6 +51,7 @@ export class LogOpener {
       recoveryPoint: log.isNew ? 0 : (directory.recoveryPoints.get(name) ?? 0),
       highWatermark: log.isNew ? 0 : (directory.highWatermarks.get(name) ?? 0),
       logStartOffset: log.isNew ? 0 : (directory.logStartOffsets.get(name) ?? 0),
+      isLogStartIdentified: directory.isLogStartIdentified(name),
       compactedOffset: log.isNew ? 0 : (directory.compactedOffsets.get(name) ?? 0),
       hadCleanShutdown: log.isNew || directory.wasCleanlyShutDown,
       hadOlderWriter: directory.hadOlderWriter,

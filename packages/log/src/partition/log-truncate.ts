@@ -94,6 +94,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   context.directory.syncNow();
   log.epochs.clear();
   segments.startOffset = offset;
+  segments.hasUnconfirmedStart = false;
   segments.endOffset = offset;
   segments.corruptOffset = null;
   durable.startAt(offset);

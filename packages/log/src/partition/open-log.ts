@@ -216,6 +216,7 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
     logStartOffset,
     onDamage,
     journaled,
+    isLogStartIdentified: options.isLogStartIdentified ?? true,
     hadOlderWriter: options.hadOlderWriter ?? false,
     highWatermark: config.flushMode === 'durable' ? (options.highWatermark ?? 0) : 0,
     context: { fs, directory, openSegments, indexIntervalBytes: config.indexIntervalBytes, onDamagedFile: options.onDamagedFile },

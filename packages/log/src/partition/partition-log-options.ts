@@ -23,6 +23,8 @@ export interface PartitionLogOptions {
   /** The saved high watermark. With `flushMode` `durable`, every record below it was once on disk. */
   highWatermark?: Offset;
   logStartOffset: Offset;
+  /** False if the checkpoint does not say which topic id `logStartOffset` was written for. Default: true. */
+  isLogStartIdentified?: boolean;
   /** The offset from the cleaner checkpoint. Default: 0. */
   compactedOffset?: Offset;
   hadCleanShutdown: boolean;

@@ -337,6 +337,16 @@ export class PartitionLog implements Flushable {
     return ErrorCode.NONE;
   }
 
+  /** True if the log start offset may belong to an earlier topic with this name. See `confirmStart`. */
+  get hasUnconfirmedStart(): boolean {
+    return this.current.segments.hasUnconfirmedStart;
+  }
+
+  /** Call this once the leader's log starts no earlier than this one, or this replica leads. */
+  confirmStart(): void {
+    this.current.segments.hasUnconfirmedStart = false;
+  }
+
   /** Starts a new segment at the log end, unless the active one is empty. Throws StorageError. */
   roll(nowMs: number): void {
     this.current.status.change(() => rollAt(this.current, this.logEndOffset, nowMs));

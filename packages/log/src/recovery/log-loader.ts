@@ -58,6 +58,8 @@ export interface LoadOptions {
   highWatermark: Offset;
   /** The checkpointed log start offset. Records below it count as deleted even if they are still on disk. */
   logStartOffset: Offset;
+  /** False if the checkpoint does not say which topic id `logStartOffset` was written for. */
+  isLogStartIdentified: boolean;
   /** `producer.id.expiration.ms`. */
   producerExpirationMs: () => number;
   /** The offset range that the journal will replay into this log after it is opened. */
@@ -190,6 +192,7 @@ class Loader {
   #findStart(): void {
     const segments = this.#segments;
     const startOffset = Math.max(this.#options.logStartOffset, segments.at(0)?.baseOffset ?? 0);
+    segments.hasUnconfirmedStart = !this.#options.isLogStartIdentified && startOffset > (segments.at(0)?.baseOffset ?? 0);
     // Only segments below the log start offset remain, so the rest were removed externally (B13).
     if (segments.count > 0 && segments.endOffset < startOffset) this.#dropAll(startOffset);
     if (segments.count === 0) this.#startEmpty(startOffset);

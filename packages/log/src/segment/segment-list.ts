@@ -20,6 +20,8 @@ export class SegmentList {
   readonly firstMarker: FirstSegmentMarker;
   /** The log start offset. Records below it are hidden even if still on disk. Only a truncation can lower it (B14). */
   startOffset: Offset = 0;
+  /** True while only a checkpoint entry without a topic id supports `startOffset`, and no leader has confirmed it. */
+  hasUnconfirmedStart = false;
   /** Next offset to write. */
   endOffset: Offset = 0;
   /** The offset up to which the log has been compacted. */

@@ -18,8 +18,8 @@ function newWriter() {
     renames++;
     rename(from, to);
   };
-  const end = (): number | undefined => readOffsetCheckpoint(fs, path).get('orders-0');
-  return { fs, writer: new CheckpointWriter(fs, path, new Map()), end, renames: () => renames };
+  const end = (): number | undefined => readOffsetCheckpoint(fs, path).offsets.get('orders-0');
+  return { fs, writer: new CheckpointWriter(fs, path, { offsets: new Map(), topicIds: new Map() }), end, renames: () => renames };
 }
 
 test('an unchanged checkpoint is not rewritten', async () => {
@@ -67,7 +67,7 @@ test('forget removes the entry from disk, even if a write in progress includes i
   await writer.forget('orders-0');
   assert.equal(end(), undefined);
   await waiting;
-  const next = new CheckpointWriter(fs, path, of(7));
+  const next = new CheckpointWriter(fs, path, { offsets: of(7), topicIds: new Map() });
   await next.forget('payments-0');
   await next.forget('orders-0');
   assert.equal(end(), undefined);
@@ -78,7 +78,7 @@ test('forget removes the entry from disk, even if a write in progress includes i
 
 test('synchronous and asynchronous writes use different temporary files', async () => {
   const fs = new MemoryFs();
-  const writer = new CheckpointWriter(fs, '/points', new Map());
+  const writer = new CheckpointWriter(fs, '/points', { offsets: new Map(), topicIds: new Map() });
   fs.holdSyncs = true;
   const waiting = writer.write(() => new Map([['a-0', 1]]));
   await new Promise((resolve) => setImmediate(resolve));
@@ -86,12 +86,12 @@ test('synchronous and asynchronous writes use different temporary files', async 
   fs.holdSyncs = false;
   fs.releaseSyncs();
   await waiting;
-  assert.ok(readOffsetCheckpoint(fs, '/points').has('a-0'));
+  assert.ok(readOffsetCheckpoint(fs, '/points').offsets.has('a-0'));
 });
 
 test('writeOneNow changes one entry and keeps the others', async () => {
   const { fs, writer } = newWriter();
   await writer.write(() => new Map(Array.from({ length: 3 }, (_none, i) => [`orders-${i}`, 5])));
   writer.writeOneNow('orders-1', 2);
-  assert.deepEqual([...readOffsetCheckpoint(fs, path).values()], [5, 2, 5]);
+  assert.deepEqual([...readOffsetCheckpoint(fs, path).offsets.values()], [5, 2, 5]);
 });

@@ -215,7 +215,7 @@ test('B2: a recreated log does not inherit the checkpoint entries of the old one
   await manager.checkpointHighWatermarks(() => 20);
   const inCheckpoints = () =>
     ['recovery-point', 'log-start', 'replication'].map(
-      (name) => readOffsetCheckpoint(fs, `/data/${name}-offset-checkpoint`).size,
+      (name) => readOffsetCheckpoint(fs, `/data/${name}-offset-checkpoint`).offsets.size,
     );
   assert.deepEqual(inCheckpoints(), [1, 1, 1]);
   await manager.remove(logOf(manager, 'orders'));
@@ -310,7 +310,7 @@ test('B9: a failed sync takes every log of its directory offline and no log of a
 
 test('a truncation across segments lowers the checkpointed recovery point first', async () => {
   const { fs, log } = await openWithSegments();
-  const onDisk = () => readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0');
+  const onDisk = () => readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').offsets.get('orders-0');
   assert.equal(onDisk(), 20);
   log.truncateTo(5);
   // This is the truncated segment's base offset, so recovery will scan the whole segment.
@@ -322,7 +322,7 @@ test('a truncation within the active segment lowers the recovery point, so that 
   const { segmentCount } = log;
   log.truncateTo(19);
   assert.equal(log.segmentCount, segmentCount);
-  const saved = readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0') ?? Infinity;
+  const saved = readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').offsets.get('orders-0') ?? Infinity;
   assert.ok(saved <= log.logEndOffset, `the log ends at ${log.logEndOffset}, but its recovery point is ${saved}`);
 });
 
@@ -350,7 +350,7 @@ test('a synchronous checkpoint is not overwritten by an older one in progress', 
   fs.holdSyncs = false;
   fs.releaseSyncs();
   await waiting;
-  assert.equal(readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0'), 4);
+  assert.equal(readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').offsets.get('orders-0'), 4);
 });
 
 test('B2: a truncation followed by a roll also lowers a recovery point that is still being written', async () => {
@@ -373,7 +373,7 @@ test('B2: a truncation followed by a roll also lowers a recovery point that is s
   fs.releaseSyncs();
   await waiting;
   // The whole truncated segment must be recovered, because the truncation is not synced yet.
-  assert.equal(readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-0'), 3);
+  assert.equal(readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').offsets.get('orders-0'), 3);
 });
 
 test('B6: lowering one recovery point does not advance another past uncheckpointed epochs (seed 2512)', async () => {
@@ -384,7 +384,7 @@ test('B6: lowering one recovery point does not advance another past uncheckpoint
   await manager.checkpointRecoveryPoints();
   append(other, batchOf(['b']), 4);
   await other.flush();
-  const onDisk = () => readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-1');
+  const onDisk = () => readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').offsets.get('orders-1');
   log.truncateTo(1);
   assert.equal(onDisk(), 1, 'epoch 4 begins there');
   await manager.checkpointRecoveryPoints();
@@ -406,7 +406,7 @@ test('B2: lowering one checkpointed recovery point leaves the others unchanged',
   append(other, batchOfSize(300));
   await other.flush();
   log.truncateTo(5);
-  const onDisk = () => readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').get('orders-1');
+  const onDisk = () => readOffsetCheckpoint(fs, '/data/recovery-point-offset-checkpoint').offsets.get('orders-1');
   assert.equal(onDisk(), 20);
   other.truncateTo(21);
   fs.holdSyncs = true;

@@ -229,7 +229,7 @@ test('B7: a late recovery point checkpoint in the source directory does not affe
   assert.equal((await move(manager, log)).kind, 'moved');
   await log.flush();
   await two?.checkpointRecoveryPoints();
-  const checkpointed = () => readOffsetCheckpoint(fs, '/two/recovery-point-offset-checkpoint').get('orders-0') ?? 0;
+  const checkpointed = () => readOffsetCheckpoint(fs, '/two/recovery-point-offset-checkpoint').offsets.get('orders-0') ?? 0;
   assert.equal(checkpointed(), 50);
   held.release();
   await writing;
@@ -251,7 +251,7 @@ test('B14: a late log start offset checkpoint in the source directory does not a
   assert.equal((await move(manager, log)).kind, 'moved');
   log.advanceLogStartOffset(10, 20);
   await two?.checkpointLogStartOffsets();
-  const checkpointed = () => readOffsetCheckpoint(fs, '/two/log-start-offset-checkpoint').get('orders-0') ?? 0;
+  const checkpointed = () => readOffsetCheckpoint(fs, '/two/log-start-offset-checkpoint').offsets.get('orders-0') ?? 0;
   assert.equal(checkpointed(), 10);
   held.release();
   await writing;

@@ -81,7 +81,7 @@ test('no flipped bit changes an offset in a checkpoint', () => {
   for (let bit = 0; bit < bytes.length * 8; bit++) {
     disk.flipBit('/points', bit);
     let isReported = false;
-    const read = readOffsetCheckpoint(disk, '/points', () => (isReported = true));
+    const read = readOffsetCheckpoint(disk, '/points', () => (isReported = true)).offsets;
     assert.deepEqual(read, isReported ? new Map() : offsets, `bit ${bit}`);
     disk.flipBit('/points', bit);
   }
@@ -90,7 +90,7 @@ test('no flipped bit changes an offset in a checkpoint', () => {
 test('a checkpoint without a checksum, from Kafka or an older release, is accepted', () => {
   const disk = new MemoryFs();
   putFile(disk, '/points', encodeCheckpoint(['orders 0 900']));
-  assert.deepEqual([...readOffsetCheckpoint(disk, '/points', assert.fail)], [['orders-0', 900]]);
+  assert.deepEqual([...readOffsetCheckpoint(disk, '/points', assert.fail).offsets], [['orders-0', 900]]);
 });
 
 test('an unreadable partition keeps its records from the journal until an operator has repaired it', async () => {
