@@ -3,22 +3,14 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { freePorts } from '@jackdaw/testing';
 
 const program = fileURLToPath(new URL('../../bin/jackdaw.js', import.meta.url));
 const healthCheck = fileURLToPath(new URL('../../../../deploy/healthcheck.mjs', import.meta.url));
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  return port;
-}
 
 function check(pid: number): Promise<{ code: number | null; text: string }> {
   return new Promise((resolve) => {
@@ -32,7 +24,7 @@ const needsProc = existsSync('/proc/self/cmdline') ? {} : { skip: 'this system h
 
 test('the health check uses the admin port from the broker config file', needsProc, async (context) => {
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-health-'));
-  const port = await freePort();
+  const port = (await freePorts(1))[0] as number;
   const lines = ['listeners=PLAINTEXT://127.0.0.1:0', `admin.port=${port}`, `log.dirs=${directory.replaceAll('\\', '/')}/data`];
   writeFileSync(join(directory, 'broker.properties'), lines.join('\n'));
   const broker = spawn(process.execPath, [program, 'server', 'start', '-c', 'broker.properties'], { cwd: directory });

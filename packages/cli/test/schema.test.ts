@@ -3,11 +3,10 @@
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { freePorts, startCluster, type TestCluster } from '@jackdaw/testing';
 import { jackdaw, type Finished } from './jackdaw-process.ts';
 
 let cluster: TestCluster;
@@ -19,7 +18,7 @@ function avro(...fields: readonly object[]): string {
 }
 
 before(async () => {
-  port = await freePort();
+  port = (await freePorts(1))[0] as number;
   cluster = await startCluster({ brokers: 1, config: { 'schema.registry.port': port } });
   for (const [name, text] of [
     ['order.avsc', avro()],
@@ -35,16 +34,6 @@ after(async () => {
   await cluster.stop();
   rmSync(directory, { recursive: true, force: true });
 });
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.listen(0, '127.0.0.1', () => {
-      const { port: found } = server.address() as AddressInfo;
-      server.close(() => resolve(found));
-    });
-  });
-}
 
 function run(command: string, input?: string): Promise<Finished> {
   const args = [...command.replaceAll('DIR', directory).split(' '), '-b', cluster.bootstrapServers];
@@ -102,7 +91,7 @@ test('schema commands support JSON output and reading a schema from standard inp
 test('--schema-registry selects the registry, and an unreachable one gives exit code 3', async () => {
   const named = await jackdaw(['schema', 'list', '-o', 'name', '--schema-registry', `127.0.0.1:${port}`, '-b', '127.0.0.1:1']);
   assert.match(named.stdout, /notes-value/);
-  const { stderr, code } = await run(`schema list --schema-registry http://127.0.0.1:${await freePort()}`);
+  const { stderr, code } = await run(`schema list --schema-registry http://127.0.0.1:${(await freePorts(1))[0] as number}`);
   assert.match(stderr, /^error: CANNOT_CONNECT: the schema registry at .* cannot be reached/);
   assert.equal(code, 3);
 });

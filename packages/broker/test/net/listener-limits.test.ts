@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { freePorts, startSecured } from '../security/secured-brokers.ts';
+import { freePorts } from '@jackdaw/testing';
+import { startSecured } from '../security/secured-brokers.ts';
 
 async function connected(context: TestContext, port: number): Promise<Socket> {
   const socket = connect(port, '127.0.0.1').on('error', () => undefined);

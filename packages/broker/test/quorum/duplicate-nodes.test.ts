@@ -7,11 +7,11 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { freePorts } from '@jackdaw/testing';
 import { startBroker, type Broker } from '../../src/node/broker.ts';
 import type { BrokerServices } from '../../src/api/broker-services.ts';
 import { loadConfig } from '../../src/load-config.ts';
 import { createLogger } from '../../src/logging/logger.ts';
-import { freePorts } from '../security/secured-brokers.ts';
 
 interface Started {
   readonly broker: Broker;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { test } from 'node:test';
+import { freePorts } from '@jackdaw/testing';
 import type { RaftFrame } from '../../src/rpc/raft-codec.ts';
 import type { PartitionPush } from '../../src/rpc/push-codec.ts';
 import { createGrpcNetwork } from '../../src/rpc/grpc-network.ts';
@@ -75,16 +76,6 @@ async function withServer(
     channel.close();
     await server.close();
   }
-}
-
-/** Returns a port that nothing listens on. */
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
 }
 
 test('an accepted stream opens before its first message, and its headers reach the handler', async () => {
@@ -177,7 +168,7 @@ test('closing a server ends its streams, even if the peers keep them open', asyn
 });
 
 test('streams and calls to a closed port are reported as refused', async () => {
-  const channel = network.channel(`127.0.0.1:${await freePort()}`, 'control');
+  const channel = network.channel(`127.0.0.1:${(await freePorts(1))[0] as number}`, 'control');
   const events = new Events();
   channel.open(rpcMethods.raftLink, {}, events);
   await events.until('end');

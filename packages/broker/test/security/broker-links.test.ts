@@ -3,21 +3,13 @@ import assert from 'node:assert/strict';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { test, type TestContext } from 'node:test';
 import { Cluster, createTopics, describeCluster } from '@jackdaw/client';
+import { freePorts } from '@jackdaw/testing';
 import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
 import { createGrpcNetwork } from '../../src/rpc/grpc-network.ts';
 import type { LinkSecurity } from '../../src/rpc/link-security.ts';
 import type { RpcMethod } from '../../src/rpc/rpc-network.ts';
 import { rpcMethods } from '../../src/rpc/services.ts';
-import {
-  authority,
-  certificateOf,
-  days,
-  freePorts,
-  loopback,
-  startSecured,
-  tlsSettings,
-  type Secured,
-} from './secured-brokers.ts';
+import { authority, certificateOf, days, loopback, startSecured, tlsSettings, type Secured } from './secured-brokers.ts';
 
 interface Started {
   readonly nodes: readonly Secured[];

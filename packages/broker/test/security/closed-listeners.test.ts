@@ -4,10 +4,11 @@ import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
+import { freePorts } from '@jackdaw/testing';
 import { loadConfig } from '../../src/load-config.ts';
 import { isLoopbackHost } from '../../src/config/endpoints.ts';
 import { RawClient } from './raw-client.ts';
-import { authority, freePorts, startSecured, tlsSettings } from './secured-brokers.ts';
+import { authority, startSecured, tlsSettings } from './secured-brokers.ts';
 
 /** ApiVersions v0, which unauthenticated clients may send. */
 const apiVersions = Buffer.from('0000000a00120000000000080000', 'hex');

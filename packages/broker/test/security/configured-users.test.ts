@@ -10,9 +10,10 @@ import { test, type TestContext } from 'node:test';
 import { Prng } from '@jackdaw/base';
 import { Cluster, deleteUser, listUsers, setPassword, updateFeatures, type User } from '@jackdaw/client';
 import { encodeRecordBatch, jackdawVersionFeature, supportedFeatures, type MetadataRecord } from '@jackdaw/metadata';
+import { freePorts } from '@jackdaw/testing';
 import { openLevelDatabase } from '../../src/database/level-database.ts';
 import { RaftStore } from '../../src/quorum/raft-store.ts';
-import { freePorts, startSecured, type Secured } from './secured-brokers.ts';
+import { startSecured, type Secured } from './secured-brokers.ts';
 
 const mechanism = 'SCRAM-SHA-256';
 const clusterId = 'first-users';

@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { issueCertificate, type IssuedCertificate } from '@jackdaw/pki';
-import { authority, certificateOf, days, freePorts, loopback, startSecured, tlsSettings } from './secured-brokers.ts';
+import { freePorts } from '@jackdaw/testing';
+import { authority, certificateOf, days, loopback, startSecured, tlsSettings } from './secured-brokers.ts';
 
 const apiVersions = Buffer.from('0000000a00120000000000080000', 'hex');
 const metadata = Buffer.from('0000000e0003000100000008000000000000', 'hex');

@@ -8,7 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, createAcls, createTopics, deleteAcls, listAcls, Producer, type Acl, type ClientOptions } from '@jackdaw/client';
-import { freePorts, startSecured, type Secured } from './secured-brokers.ts';
+import { freePorts } from '@jackdaw/testing';
+import { startSecured, type Secured } from './secured-brokers.ts';
 
 const ids = [1, 2, 3] as const;
 const line = 'org.apache.kafka.common.security.plain.PlainLoginModule required';

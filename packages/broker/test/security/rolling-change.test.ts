@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, Consumer, createTopics, Producer, type ClientOptions } from '@jackdaw/client';
-import { authority, freePorts, startSecured, tlsSettings, type Secured } from './secured-brokers.ts';
+import { freePorts } from '@jackdaw/testing';
+import { authority, startSecured, tlsSettings, type Secured } from './secured-brokers.ts';
 
 const ids = [1, 2, 3] as const;
 const line = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="s3cret";';

@@ -1,6 +1,5 @@
 /** Test helpers that start brokers with TLS and SASL, using generated certificates, free ports and a captured log. */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
@@ -58,18 +57,4 @@ export async function startSecured(context: TestContext, settings: Readonly<Reco
   await broker.whenReady;
   const lines = (text: string): string[] => log.split('\n').filter((line) => line.includes(text));
   return { broker, bootstrapServers: `127.0.0.1:${broker.port}`, lines };
-}
-
-/** Ports that were free a moment ago. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer();
-      await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
-      return server;
-    }),
-  );
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
 }

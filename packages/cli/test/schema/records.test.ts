@@ -1,11 +1,10 @@
 /** Tests `produce` with a schema and automatic decoding in `consume`, as in Confluent's Avro console tools. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { freePorts, startCluster, type TestCluster } from '@jackdaw/testing';
 import { jackdaw, type Finished } from '../jackdaw-process.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'jackdaw-schemas-'));
@@ -19,7 +18,7 @@ let cluster: TestCluster;
 
 before(async () => {
   // The command reads the port from the broker config, so the broker cannot use an ephemeral one.
-  const port = await freePort();
+  const port = (await freePorts(1))[0] as number;
   cluster = await startCluster({ brokers: 1, config: { 'schema.registry.port': port } });
 });
 after(async () => {
@@ -77,11 +76,3 @@ test('a line that violates the schema is reported with its field, and later line
   const unknown = await run(['produce', 'strict', '--value-schema', 'missing.avsc'], '');
   assert.match(unknown.stderr, /--value-schema: file not found: missing\.avsc/);
 });
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
