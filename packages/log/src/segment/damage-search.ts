@@ -47,14 +47,16 @@ export async function examineDamage(source: BatchFile, position: BytePosition): 
   const lengths = [claimedBytes, ...singleBitVariants(claimedBytes - lengthEnd, 32).map((length) => length + lengthEnd)];
   const early = withValidCrc(bytes, lengths);
   if (early !== null) return { kind: 'repaired', bytes: early, nextPosition: position + early.length };
-  const { position: nextPosition, hasSkippedBatches } = await findNextBatch(source, position, bytes);
+  const { position: nextPosition, firstSkipped } = await findNextBatch(source, position, bytes);
   const unusable = bytes.slice(0, nextPosition - position);
   const repaired = withValidCrc(unusable, [nextPosition - position]) ?? correctedMarker(unusable) ?? rebuiltMarker(unusable);
   if (repaired !== null) return { kind: 'repaired', bytes: repaired, nextPosition };
+  // A torn write is recognized by the bytes up to the first valid batch, whether or not that batch is used.
+  const invalidEnd = firstSkipped ?? nextPosition;
   const isComplete = batchMagic(bytes, 0) === 2 && claimedBytes >= headerBytes && claimedBytes <= nextPosition - position;
-  const batch = isComplete ? unusable.subarray(0, claimedBytes) : unusable;
+  const batch = unusable.subarray(0, isComplete ? claimedBytes : invalidEnd - position);
   const isOneBit = isComplete && findFlippedBit(batch.subarray(crcEnd), batchCrc(batch, 0)) !== null;
-  const endsEarly = !isComplete && !hasSkippedBatches && nextPosition === source.sizeBytes;
+  const endsEarly = !isComplete && invalidEnd === source.sizeBytes;
   const isTorn = !isOneBit && (endsEarly || hasUnwrittenSector(batch, (source.originalPosition ?? 0) + position));
   return { kind: isTorn ? 'torn' : 'damaged', bytes: unusable, nextPosition };
 }

@@ -32,8 +32,8 @@ export interface BatchFile {
 export interface NextBatch {
   /** The size of the file if no batch follows. */
   readonly position: BytePosition;
-  /** True if valid batches before `position` were skipped, because nothing shows that they belong to the log. */
-  readonly hasSkippedBatches: boolean;
+  /** The first valid batch before `position`, which was skipped because nothing shows that it belongs to the log. */
+  readonly firstSkipped: BytePosition | null;
 }
 
 interface Run {
@@ -62,13 +62,13 @@ export async function findNextBatch(source: BatchFile, position: BytePosition, d
     const header = await readHeader(source, claimedEnd);
     const isConsecutive =
       header.length === headerBytes && isPlausible(header, 0) && startsAt(header, batchLastOffset(damaged, 0) + 1);
-    if (isConsecutive || (await isBoundary(source, claimedEnd))) return { position: claimedEnd, hasSkippedBatches: false };
+    if (isConsecutive || (await isBoundary(source, claimedEnd))) return { position: claimedEnd, firstSkipped: null };
   }
   const { sizeBytes, endsWithRecord } = followRecords(damaged);
   const recordsEnd = position + sizeBytes;
-  if (endsWithRecord && (await isBoundary(source, recordsEnd))) return { position: recordsEnd, hasSkippedBatches: false };
+  if (endsWithRecord && (await isBoundary(source, recordsEnd))) return { position: recordsEnd, firstSkipped: null };
   const next = await findConfirmedRun(source, recordsEnd);
-  return { position: next, hasSkippedBatches: await hasValidBatch({ ...source, sizeBytes: next }, recordsEnd) };
+  return { position: next, firstSkipped: await findValidBatch({ ...source, sizeBytes: next }, recordsEnd) };
 }
 
 /**
@@ -134,11 +134,15 @@ async function isBoundary(source: BatchFile, position: BytePosition): Promise<bo
 
 /** Whether a batch with a valid CRC starts at or after `from`, even inside a record. Also true if the search gives up. */
 export async function hasValidBatch(source: BatchFile, from: BytePosition): Promise<boolean> {
+  return (await findValidBatch(source, from)) !== null;
+}
+
+async function findValidBatch(source: BatchFile, from: BytePosition): Promise<BytePosition | null> {
   let count = 0;
   for await (const position of candidates(source, from)) {
-    if ((await isValidBatchAt(source, position)) || ++count === maxCandidates) return true;
+    if ((await isValidBatchAt(source, position)) || ++count === maxCandidates) return position;
   }
-  return false;
+  return null;
 }
 
 /** Yields the positions of plausible batch headers. Random data contains almost none. */
