@@ -15,6 +15,8 @@ export const transactionIndexSuffix = '.txnindex';
 export const transactionChecksumSuffix = '.txnindex.crc';
 /** Jackdaw-specific: an empty marker file that indicates that the segment has a transaction index. */
 export const hasAbortsSuffix = '.hasaborts';
+/** Jackdaw-specific: holds the size of a closed segment. */
+export const sizeSuffix = '.size';
 /** Jackdaw-specific: holds the bytes of corrupt batches, for an operator to inspect. */
 export const damagedSuffix = '.damaged';
 /** Jackdaw-specific: holds data truncated from a corrupt log, until the broker knows whether another replica has it. */
@@ -54,6 +56,7 @@ export const failureMarkerFile = '.jackdaw-failed';
 
 /** All suffixes of a segment's files. `.log` comes last, so that it is renamed or removed last. */
 export const segmentSuffixes = [
+  sizeSuffix,
   hasAbortsSuffix,
   offsetIndexSuffix,
   timeIndexSuffix,

@@ -17,7 +17,14 @@ import { examineDamage } from '../segment/damage-search.ts';
 import { hasValidBatch } from '../segment/next-batch.ts';
 import { saveOffsetIndex } from '../segment/saved-offset-indexes.ts';
 import { AbortedTransactionLoader } from './aborted-transactions.ts';
-import { findEmptiedSegments, finishDeletions, recreateFirstSegment, recreateMissingSegments } from './missing-segments.ts';
+import {
+  findEmptiedSegments,
+  findResizedSegments,
+  finishDeletions,
+  forgetSizes,
+  recreateFirstSegment,
+  recreateMissingSegments,
+} from './missing-segments.ts';
 import { saveTransactionIndex } from '../segment/saved-transactions.ts';
 import { readSyncedOffset, salvagePath, saveSegmentEnd, saveSyncedOffset } from '../files/salvage-files.ts';
 import {
@@ -94,7 +101,7 @@ class Loader {
   readonly #aborted = new AbortedTransactionLoader();
   /** The positions at which recovery has decided to truncate segments. */
   readonly #ends = new Map<Segment, BytePosition>();
-  /** The sealed segments that have lost all their records. The log is truncated at the first of them. */
+  /** The sealed segments that have lost their records or changed size. The log is truncated at the first of them. */
   #emptied: readonly Segment[] = [];
   #epochsInFile: readonly EpochEntry[] = [];
   #unconfirmedEpoch: LeaderEpoch | null = null;
@@ -238,6 +245,13 @@ class Loader {
         consequence: 'the log is fetched again from that offset; if there is no other replica, the remaining segments are kept',
       });
     }
+    // Kafka and older releases compact and truncate segments without updating their size files.
+    if (this.#options.hadOlderWriter) forgetSizes(this.#segments.all);
+    const resized = findResizedSegments(this.#segments.all, {
+      startOffset: logStartOffset,
+      endOffset: this.#options.recoveryPoint,
+    });
+    this.#emptied = [...this.#emptied, ...resized].sort((a, b) => a.baseOffset - b.baseOffset);
   }
 
   /**
@@ -304,6 +318,8 @@ class Loader {
       sometimes('log: batch proved wrong by a later one');
       this.#ends.set(suspect.segment, suspect.position);
     }
+    // The crash may have changed these segments. Their sizes are saved again with their indexes.
+    forgetSizes(this.#segments.all.slice(firstWalked));
     this.#segments.endOffset = this.#segments.active.indexes.nextOffset;
     this.#segments.active.becomeActive(this.#segments.active.indexes);
     this.#producers.endOffset = this.#segments.endOffset;
@@ -334,7 +350,7 @@ class Loader {
       this.#takeSnapshotAt(index);
       const end = await this.#walk(segment, chain);
       if (end < segment.sizeBytes && chain.suspect !== null) return chain.suspect;
-      if (this.#emptied.includes(segment)) {
+      if (end === segment.sizeBytes && this.#emptied.includes(segment)) {
         this.#cutAtEmptied(index);
         break;
       }

@@ -1,5 +1,5 @@
 /**
- * Finds closed segments whose `.log` file is missing or empty although they had records.
+ * Finds closed segments whose `.log` file is missing or empty although they had records, or no longer has its recorded size.
  *
  * A missing first segment would otherwise pass for retention: the log start offset would rise, and the followers would delete
  * their intact copies. A missing later one may have held the marker that aborts earlier records.
@@ -20,10 +20,12 @@ import {
   offsetOfFileName,
   segmentFileName,
   segmentSuffixes,
+  sizeSuffix,
   timeIndexSuffix,
 } from '../files/file-names.ts';
 import { saveSyncedOffset } from '../files/salvage-files.ts';
 import { Segment, type SegmentContext } from '../segment/segment.ts';
+import { readSizeFile } from '../segment/size-file.ts';
 
 /** The offsets that the checkpoints and the journal say the log holds. */
 export interface SyncedRange {
@@ -97,6 +99,30 @@ export function findEmptiedSegments(segments: readonly Segment[], synced: Synced
     const hadAborts = context.fs.stat(join(context.directory.path, segmentFileName(baseOffset, hasAbortsSuffix))) !== null;
     return !isCompact || hadAborts || hasIndexEntries(context, baseOffset);
   });
+}
+
+/** Reports and returns the closed segments within `synced` that are not empty and differ from their recorded size. */
+export function findResizedSegments(segments: readonly Segment[], synced: SyncedRange): Segment[] {
+  return segments.filter((segment, index) => {
+    const { context, sizeBytes } = segment;
+    const endOffset = segments[index + 1]?.baseOffset ?? Infinity;
+    if (sizeBytes === 0 || endOffset <= synced.startOffset || endOffset > synced.endOffset) return false;
+    const recorded = readSizeFile(context.fs, segment.path(sizeSuffix));
+    if (recorded === null || recorded === sizeBytes) return false;
+    context.onDamagedFile?.({
+      path: segment.path(logSuffix),
+      problem: `it has ${sizeBytes} bytes, but had ${recorded} when it was closed`,
+      consequence: 'the log is fetched again; if there is no other replica, the remaining records are kept',
+    });
+    return true;
+  });
+}
+
+/** Durably removes the segments' size files. Throws StorageError. */
+export function forgetSizes(segments: readonly Segment[]): void {
+  const stale = segments.filter((segment) => segment.context.fs.stat(segment.path(sizeSuffix)) !== null);
+  for (const segment of stale) segment.context.fs.unlink(segment.path(sizeSuffix));
+  stale[0]?.context.directory.syncNow();
 }
 
 function hasIndexEntries({ fs, directory }: SegmentContext, base: Offset): boolean {

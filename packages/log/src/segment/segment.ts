@@ -13,6 +13,7 @@ import {
   logSuffix,
   offsetIndexSuffix,
   segmentFileName,
+  sizeSuffix,
   timeIndexSuffix,
   transactionChecksumSuffix,
   transactionIndexSuffix,
@@ -24,6 +25,7 @@ import { type AbortedTransaction, encodeTransactionIndex, transactionIndexChecks
 import { maxRelativeOffset } from './offset-index.ts';
 import type { OpenSegments } from './open-segments.ts';
 import { loadIndexes, rebuildIndexes, SegmentIndexes, type IndexedLog } from './segment-indexes.ts';
+import { writeSizeFile } from './size-file.ts';
 
 /** What all segments of a log share. */
 export interface SegmentContext {
@@ -287,6 +289,7 @@ export class Segment {
 
   /** Truncates the file at a batch boundary. `indexes` must describe the remaining batches. */
   truncateTo(position: BytePosition, indexes: SegmentIndexes): void {
+    this.context.fs.unlink(this.path(sizeSuffix));
     this.context.fs.truncate(this.file(), position);
     this.hasUnsyncedTruncation = true;
     this.#mayGrowBack = true;
@@ -321,6 +324,7 @@ export class Segment {
       // These come last: recovery takes a time index as proof that the transaction index was saved.
       await this.#saveFile(offsetIndexSuffix, indexes.offsets.toBytes().slice());
       await this.#saveFile(timeIndexSuffix, indexes.times.toBytes().slice());
+      if (!this.isActive && !this.#isDeleted) writeSizeFile(fs, this.path(sizeSuffix), this.#sizeBytes);
     } catch (error) {
       this.hasUnsavedIndexes = true;
       if (!this.#isDeleted) throw error;

@@ -99,7 +99,7 @@ async function crashAndCheck(seed: number, mode: CrashMode): Promise<{ damaged: 
   }));
   const hadJournal = (fs.stat(`/data/${journalFiles[0]}`)?.sizeBytes ?? 0) > 4_096;
   fs.crash(mode, prng);
-  manager = await open(fs);
+  manager = await open(fs, { onDamagedFile: ({ problem }) => assert.doesNotMatch(problem, /when it was closed/) });
   await check(manager, claims, seed);
   const damaged = manager.damagedLogs;
   await manager.shutdown({ brokerEpoch: 1 });

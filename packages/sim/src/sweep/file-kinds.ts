@@ -21,6 +21,7 @@ export const fileKinds: ReadonlyMap<string, FileKind> = new Map([
   ['.timeindex', required(/^\d{20}\.timeindex$/)],
   ['.txnindex', required(/^\d{20}\.txnindex$/)],
   ['.txnindex.crc', required(/^\d{20}\.txnindex\.crc$/)],
+  ['.size', optional(/^\d{20}\.size$/)],
   ['.hasaborts', optional(/^\d{20}\.hasaborts$/)],
   ['.snapshot', required(/^\d{20}\.snapshot$/)],
   ['.log.swap', required(/^\d{20}\.log\.swap$/)],
