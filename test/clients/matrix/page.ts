@@ -121,7 +121,8 @@ const wrappers = `Many clients are built on librdkafka. See the row of confluent
 
 const settings = `## What to configure
 
-Most clients need only the bootstrap servers. For librdkafka's transactions, see below. kafka-python 1.4 and 2.0 do not retry by default. Set \`retries=5\`,
+Most clients need only the bootstrap servers. For librdkafka's transactions, see below.
+kafka-python 1.4 and 2.0 do not retry by default. Set \`retries=5\`,
 as with Apache Kafka, so that they survive a leader change.
 
 ## Transactions with librdkafka
