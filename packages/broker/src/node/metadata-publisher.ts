@@ -111,10 +111,12 @@ export class MetadataPublisher {
   }
 
   #publishDeletions(delta: MetadataDelta): void {
-    const { replicas, groups, shareStates, traffic } = this.#options.broker;
+    const { replicas, groups, shareStates, traffic, topicConfigs } = this.#options.broker;
     for (const topic of delta.deletedTopics.values()) {
       for (const partition of topic.partitions.keys()) replicas.remove(topic.id, partition, 'deleted');
       traffic.forget(topic.name);
+      // A deletion removes the topic's configs without reporting them as changed.
+      topicConfigs.forget(topic.name);
     }
     if (delta.deletedTopics.size === 0) return;
     groups.onTopicsDeleted([...delta.deletedTopics.values()].map(({ id, name }) => ({ topicId: id, name })));
