@@ -7,7 +7,7 @@ import { startCluster } from '../src/index.ts';
 const configsByTopic = {
   small: { 'max.message.bytes': '200' },
   compacted: { 'cleanup.policy': 'compact' },
-  delayed: { 'jackdaw.delivery.delay.ms': '600000' },
+  delayed: { 'jackdaw.delivery.delay.ms': '600000', 'message.timestamp.type': 'LogAppendTime' },
   scheduled: { 'jackdaw.schedule.enable': 'true' },
   validated: { 'confluent.value.schema.validation': 'true' },
 };
