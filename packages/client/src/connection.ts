@@ -62,6 +62,7 @@ export class Connection {
   /** Keyed by API key. Empty until version negotiation completes. */
   #versions: ReadonlyMap<number, VersionRange> = new Map();
   #isRetired = false;
+  #abandonTokenWait: (() => void) | undefined;
   /** The error that closed the connection. Set once. */
   #closedBy: Error | undefined;
 
@@ -88,7 +89,7 @@ export class Connection {
     signal?.addEventListener('abort', onAbort, { once: true });
     try {
       await connection.#negotiate();
-      if (options.sasl !== undefined) connection.#setSessionLifetime(await authenticate(connection, options.sasl));
+      await connection.#authenticate();
       return connection;
     } catch (error) {
       connection.close();
@@ -110,16 +111,32 @@ export class Connection {
   /** Starts a new SASL session on this connection. No request may be sent until it resolves. A failure closes the connection. */
   async reauthenticate(): Promise<void> {
     try {
-      if (this.#options.sasl !== undefined) this.#setSessionLifetime(await authenticate(this, this.#options.sasl));
+      await this.#authenticate();
     } catch {
       // The next request opens a new connection, which reports the error if it persists.
       this.close();
     }
   }
 
-  #setSessionLifetime(lifetimeMs: number): void {
+  async #authenticate(): Promise<void> {
+    const { sasl } = this.#options;
+    if (sasl === undefined) return;
+    const login = sasl.mechanism === 'OAUTHBEARER' ? { ...sasl, token: () => this.#waitForToken(sasl.token) } : sasl;
+    const lifetimeMs = await authenticate(this, login);
     const nowMs = this.#options.platform.clock.monotonicMs();
     this.#reauthenticateAtMs = lifetimeMs > 0 ? nowMs + lifetimeMs * usableSessionFraction : Infinity;
+  }
+
+  /** The application's callback may never settle, so the wait ends after the request timeout or when the connection closes. */
+  #waitForToken(token: () => Promise<string>): Promise<string> {
+    const { platform, requestTimeoutMs } = this.#options;
+    const timer = platform.scheduler.setTimer(requestTimeoutMs, () => this.close());
+    return new Promise<string>((resolve, reject) => {
+      const message = `cannot log in to ${this.address}: the SASL token callback did not return in time`;
+      this.#abandonTokenWait = () => reject(new ConnectionError(this.address, message));
+      if (this.#closedBy === undefined) token().then(resolve, reject);
+      else reject(this.#closedBy);
+    }).finally(() => timer.cancel());
   }
 
   get pendingRequests(): number {
@@ -239,6 +256,7 @@ export class Connection {
       pending.reject(error);
     }
     this.#pending.clear();
+    this.#abandonTokenWait?.();
   }
 
   /**

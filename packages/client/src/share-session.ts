@@ -161,6 +161,7 @@ export class ShareSession {
     const response = await this.#cluster.callLeader(this.#nodeId, apis.shareAcknowledge, draft, { lane, watch });
     expectSuccess(response.errorCode, response.errorMessage);
     this.#epoch++;
+    if (response.acquisitionLockTimeoutMs > 0) this.lockTimeoutMs = response.acquisitionLockTimeoutMs;
     const errors = new Map<string, Error>();
     const names = new Map(
       [...acknowledgements.values()].map(({ sharePartition }) => [sharePartition.topicId, sharePartition.topic]),

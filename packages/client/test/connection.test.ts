@@ -116,3 +116,23 @@ test('a non-Kafka server, a refused connection and an unresponsive server cause 
   await assert.rejects(open(silent.address, { connectTimeoutMs: 50 }), /did not respond to ApiVersions within 50 ms/);
   await silent.close();
 });
+
+test('a token callback that never settles is abandoned after the request timeout, or when the client closes', async (t) => {
+  const broker = await startFakeBroker(({ header, respond }) => {
+    const apiKeys = [{ apiKey: ApiKey.SaslHandshake, minVersion: 1, maxVersion: 1 }];
+    respond(header.apiKey === ApiKey.ApiVersions ? { errorCode: 0, apiKeys } : { errorCode: 0, mechanisms: ['OAUTHBEARER'] });
+    return true;
+  });
+  t.after(() => broker.close());
+  const expected = { name: 'ConnectionError', message: /the SASL token callback did not return in time/ };
+  const never = new Promise<string>(() => {});
+  await assert.rejects(
+    open(broker.address, { requestTimeoutMs: 1_000, sasl: { mechanism: 'OAUTHBEARER', token: () => never } }),
+    expected,
+  );
+
+  const closing = new AbortController();
+  const sasl = { mechanism: 'OAUTHBEARER', token: () => (closing.abort(), never) } as const;
+  const options = resolveOptions({ bootstrapServers: broker.address, requestTimeoutMs: 3_600_000, sasl });
+  await assert.rejects(Connection.open(parseAddress(broker.address), options, closing.signal), expected);
+});
