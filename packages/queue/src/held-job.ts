@@ -3,19 +3,25 @@ import type { AcknowledgeType, AcquiredRecord } from '@jackdaw/client';
 
 export type JobOutcome = Exclude<AcknowledgeType, 'renew'>;
 
+interface Lock {
+  /** When the lock was acquired or last renewed. */
+  readonly sinceMs: number;
+  /** The group's lock duration at that time. */
+  readonly durationMs: number;
+}
+
 export class HeldJob {
   readonly acquired: AcquiredRecord;
-  /** When the lock was acquired or last renewed. */
-  lockedAtMs: number;
+  lock: Lock;
   /** Null while the handler is running. */
   outcome: JobOutcome | null = null;
   #lostBecause: Error | undefined;
   /** Created on first use, because most handlers never look at their signal. */
   #controller: AbortController | undefined;
 
-  constructor(acquired: AcquiredRecord, nowMs: number) {
+  constructor(acquired: AcquiredRecord, lock: Lock) {
     this.acquired = acquired;
-    this.lockedAtMs = nowMs;
+    this.lock = lock;
   }
 
   /** Identifies the record, which may be acquired again while an earlier attempt is still running. */

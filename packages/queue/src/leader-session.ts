@@ -97,14 +97,17 @@ export class LeaderSession {
 
   /** Queues the lock renewals that are due, and gives up locks that have expired. */
   checkLocks(): void {
-    const { lockTimeoutMs } = this.#session;
     const nowMs = this.#nowMs();
-    const jobs = [...this.#held.values()];
-    for (const job of jobs) {
-      if (job.outcome === null && nowMs - job.lockedAtMs >= lockTimeoutMs * renewalFraction) this.#unsent.add(job);
+    const expired: HeldJob[] = [];
+    for (const job of this.#held.values()) {
+      const usedFraction = (nowMs - job.lock.sinceMs) / job.lock.durationMs;
+      if (usedFraction >= 1) expired.push(job);
+      else if (usedFraction >= renewalFraction && job.outcome === null) this.#unsent.add(job);
     }
-    const expired = jobs.filter((job) => nowMs - job.lockedAtMs >= lockTimeoutMs);
-    this.#loseLocks(expired, `not renewed within ${lockTimeoutMs} ms, because the event loop was blocked or the broker was slow`);
+    this.#loseLocks(
+      expired,
+      'not renewed in time, because the event loop was blocked, or the broker was slow or enforced a quota',
+    );
   }
 
   /** Returns whether a fetch of these partitions can carry everything that is unsent. */
@@ -165,7 +168,7 @@ export class LeaderSession {
   }
 
   #hold(acquired: AcquiredRecord): HeldJob {
-    const job = new HeldJob(acquired, this.#nowMs());
+    const job = new HeldJob(acquired, { sinceMs: this.#nowMs(), durationMs: this.#session.lockTimeoutMs });
     const earlierAttempt = this.#held.get(job.key);
     if (earlierAttempt !== undefined) this.#loseLocks([earlierAttempt], 'the broker has delivered the job again');
     this.#held.set(job.key, job);
@@ -177,7 +180,7 @@ export class LeaderSession {
     for (const { job, acquired, type } of acknowledgements) {
       if (!this.holds(job)) continue;
       const error = errors.get(partitionKey(acquired.record.topic, acquired.record.partition));
-      if (error === undefined && type === 'renew') job.lockedAtMs = sentAtMs;
+      if (error === undefined && type === 'renew') job.lock = { sinceMs: sentAtMs, durationMs: this.#session.lockTimeoutMs };
       else if (error === undefined) this.#forget(job);
       else if (error instanceof KafkaError && unpersistedErrors.has(error.code)) {
         this.#unsent.add(job);

@@ -47,6 +47,7 @@ export class Queue<Data = unknown> {
 
   /** Adds a job, and resolves to its id once all in-sync replicas have stored it. Concurrent calls are sent in batches. */
   async add(data: Data, options: AddOptions = {}): Promise<string> {
+    if (arguments.length > 2) throw new TypeError('add takes the data and the options. A job has no name; put it in the data.');
     checkOptionNames(options, 'add', addOptionNames);
     const { delay = 0, signal } = options;
     checkSignal(signal);

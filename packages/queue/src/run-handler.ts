@@ -32,8 +32,18 @@ export async function runHandler<Data>(
   try {
     await handler(job);
     return 'accept';
-  } catch (error) {
-    onError(error instanceof Error ? error : new Error(`The handler threw ${shown(error)}`, { cause: error }), job);
+  } catch (thrown) {
+    const error = toError(thrown);
+    onError(error, job);
     return error instanceof RejectJobError ? 'reject' : 'release';
+  }
+}
+
+/** A handler can throw anything, including a revoked proxy, on which even `instanceof` throws. */
+function toError(thrown: unknown): Error {
+  try {
+    return thrown instanceof Error ? thrown : new Error(`The handler threw ${shown(thrown)}`, { cause: thrown });
+  } catch {
+    return new Error('The handler threw a value that cannot be inspected');
   }
 }

@@ -48,6 +48,7 @@ test('add rejects data that JSON would change silently, and invalid options', as
     await assert.rejects(queue.add(1, { delay } as never), /The delay .* is not valid/);
   }
   await assert.rejects(queue.add(1, { priority: 1 } as never), /add has no option 'priority'/);
+  await assert.rejects(queue.add(...(['resize', {}, { delay: '1h' }] as unknown as [string])), /A job has no name/);
   await assert.rejects(queue.add('resize', 'data' as never), /options of add must be an object/);
   await assert.rejects(queue.add(1, { headers: { 'deliver-to': 'other' } }), /reserved/);
   await assert.rejects(queue.add(1, { headers: { tries: 1 } } as never), /must be a string/);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createPartitions, deleteTopics, listTopics, Producer } from '@jackdaw/client';
+import { alterConfigs, createPartitions, deleteTopics, listTopics, Producer } from '@jackdaw/client';
 import { freePorts, startCluster } from '@jackdaw/testing';
 import { Queue, RejectJobError, Worker, type Job } from '../src/index.ts';
 import { gate, numbers, shortLocks, sorted, startQueue } from './start-queue.ts';
@@ -176,6 +176,35 @@ await describe('jobs', { concurrency: true }, async () => {
       startWorker();
       assert.deepEqual(await deadLetters(1), ['4']);
       await until('the other jobs are done', () => done.size === 8);
+    }),
+
+    test('a lock is still renewed after the lock duration is lowered', async (t) => {
+      const group = { 'share.record.lock.duration.ms': '12000' };
+      const { name, queue, work, until, errors } = await startQueue<string>(t, cluster, { group });
+      const attempts: number[] = [];
+      const worker = work(({ attempt, signal }) => (attempts.push(attempt), sleep(7_500, undefined, { signal })));
+      await queue.add('long');
+      await until('the job starts', () => attempts.length > 0);
+      const change = { key: 'share.record.lock.duration.ms', value: '3000', operation: 'set' } as const;
+      await alterConfigs(await cluster.client(), { type: 'group', name }, [change]);
+      await worker.close();
+      assert.deepEqual([attempts, errors], [[1], []]);
+    }),
+
+    test('a handler may throw any value', async (t) => {
+      const { queue, work, until, errors } = await startQueue<string>(t, cluster);
+      const { proxy, revoke } = Proxy.revocable({}, {});
+      revoke();
+      const values: unknown[] = ['text', undefined, proxy];
+      work(({ attempt }) => {
+        if (attempt <= values.length) throw values[attempt - 1];
+      });
+      await queue.add('job');
+      await until('three attempts fail', () => errors.length === 3);
+      assert.deepEqual(
+        errors.map((text) => text.replace('The handler threw ', '')),
+        ["'text'", 'undefined', 'a value that cannot be inspected'],
+      );
     }),
 
     test('a worker picks up added partitions without reporting a problem', async (t) => {

@@ -40,7 +40,7 @@ test('idle leaders share the slots, and a leader with a backlog takes them all w
 });
 
 function jobOnAttempt(deliveryCount: number) {
-  return new HeldJob({ record: { deliveryCount } } as never, 0);
+  return new HeldJob({ record: { deliveryCount } } as never, { sinceMs: 0, durationMs: 30_000 });
 }
 
 test('only the last two attempts pause the worker, until they are acknowledged', () => {
