@@ -208,6 +208,9 @@ describe('redrive', { concurrency: true }, () => {
     assert.match(problems[0]?.reason ?? '', /cannot be read/);
     await cluster.produce('web', ['b']);
     await rejectJobs(cluster, 'web', 1);
+    for (const body of [{ dryRun: true }, { records: [] }, { ranges: [{ partition: 0, from: 0, to: 1, offset: 0 }] }])
+      assert.equal(await api.errorOf('POST', path, body), '400 BAD_REQUEST');
+    assert.equal(await api.errorOf('POST', `${path}?dry-run=1`, {}), '400 BAD_REQUEST');
     assert.equal((await api.send<RedriveResult>('POST', path, { ranges, topics: ['web'] })).sent, 1);
     const { count, records } = await api.get<DeadLetterList>('/topics/dlq.web/dead-letters');
     assert.deepEqual([count, records.map(({ preview }) => preview)], [2, [null, 'b']]);

@@ -28,6 +28,8 @@ function list(call: Call): Promise<DeadLetterList> {
 async function redriveSelection(call: Call): Promise<RedriveResult> {
   const { body, query, rights, producers, scope, stats } = call;
   const fields = fieldsOf(body);
+  expectOnly(fields, ['ranges', 'topics'], '. For a dry run, add ?dryRun=1 to the URL');
+  expectOnly(Object.fromEntries(query), ['dryRun']);
   const requested = listIn(fields, 'ranges', rangeOf) ?? null;
   const allowedTopics = listIn(fields, 'topics', topicNameOf);
   await stats.whenListed();
@@ -76,6 +78,13 @@ function firstOffsets(all: readonly DeadLetterRange[], limit: number): { ranges:
   return { ranges, hasMore: room < 0 };
 }
 
+/** A redrive sends everything by default, so a misspelled field must not be ignored. */
+function expectOnly(fields: Fields, names: readonly string[], advice = ''): void {
+  const unknown = Object.keys(fields).find((name) => !names.includes(name));
+  if (unknown !== undefined)
+    throw badRequest(`unknown field ${JSON.stringify(unknown.slice(0, 80))}; the fields are ${names.join(', ')}${advice}`);
+}
+
 function listIn<T>(fields: Fields, name: string, parse: (item: unknown) => T): T[] | undefined {
   const items = fields[name];
   if (items === undefined) return undefined;
@@ -86,6 +95,7 @@ function listIn<T>(fields: Fields, name: string, parse: (item: unknown) => T): T
 
 function rangeOf(item: unknown): DeadLetterRange {
   const fields = fieldsOf(item, 'a range');
+  expectOnly(fields, ['partition', 'from', 'to']);
   const from = wholeOf(fields, 'from', wholeNumbers);
   return {
     partition: wholeOf(fields, 'partition', wholeNumbers),
