@@ -1,7 +1,7 @@
 /** Tests a queue's counts in the CLI, the console API and the metrics, before workers have fetched and with a broker down. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { alterShareOffsets, apis, deleteRecords, describeShareBacklog, ShareConsumer } from '@jackdaw/client';
+import { alterShareOffsets, apis, createAcls, deleteRecords, describeShareBacklog, ShareConsumer } from '@jackdaw/client';
 import type { GroupDetail, GroupRow, Page } from '@jackdaw/console';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { ApiClient } from '../console-api/api-client.ts';
@@ -113,4 +113,17 @@ test('the counts of an offline partition are unknown, and the others are still s
   const survivor = (leader % 3) + 1;
   await cluster.waitFor('the list names the partition', async () => (await rowOf('fragile', survivor))?.offline === 1);
   assert.equal((await ApiClient.of(cluster, survivor).get<GroupDetail>('/groups/fragile')).lag, null);
+});
+
+test('a queue whose dead-letter topic is hidden by ACLs is listed, with an unknown count', async (context) => {
+  const config = { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' };
+  const secured = await startCluster({ config });
+  context.after(() => secured.stop());
+  assert.equal((await runJackdaw(secured, 'queue create jobs')).code, 0);
+  const deny = { patternType: 'LITERAL', principal: 'User:ANONYMOUS', host: '*', operation: 'ALL', permission: 'DENY' } as const;
+  await createAcls(await secured.client(), [{ ...deny, resourceType: 'TOPIC', resourceName: 'dlq.jobs' }]);
+  await secured.waitFor('the count is unknown', async () => {
+    const { code, stderr } = await runJackdaw(secured, 'queue status');
+    return code === 4 && stderr.includes('jobs: DEAD unknown');
+  });
 });

@@ -7,6 +7,7 @@ import {
   describeShareBacklog,
   describeShareGroup,
   findTopic,
+  listGroups,
   listTopics,
   queueNames,
   redriveLogOf,
@@ -34,10 +35,18 @@ export interface QueueStatus extends Readonly<Record<CountName, number | null>> 
   readonly unknown: readonly UnknownCounts[];
 }
 
-/** Lists the topics that have a queue's dead-letter topic, unless their group is known not to use it. */
+/**
+ * Lists the topics that have another part of a queue, unless their group is known not to use the queue's dead-letter topic. Any
+ * part counts, because ACLs may hide the others.
+ */
 export async function listQueues(cluster: Cluster): Promise<string[]> {
   const topics = new Set((await listTopics(cluster)).map(({ name }) => name));
-  const candidates = [...topics].filter((name) => topics.has(queueNames(name).deadLetterTopic));
+  const listed = await listGroups(cluster, { onSilent: () => undefined });
+  const shareGroups = new Set(listed.filter(({ type }) => type.toLowerCase() === 'share').map(({ groupId }) => groupId));
+  const candidates = [...topics].filter((name) => {
+    const { deadLetterTopic, scheduleTopic, groupId } = queueNames(name);
+    return topics.has(deadLetterTopic) || topics.has(scheduleTopic) || shareGroups.has(groupId);
+  });
   const groups = candidates.map((name) => ({ type: 'group', name: queueNames(name).groupId }) as const);
   const configs = await describeConfigs(cluster, groups, { keys: [deadLetterTopicKey] });
   return candidates.filter(

@@ -36,7 +36,7 @@ export const command = defineCommand({
         ...Array.from(headers, ([count, header]) => columnOf(count, header)),
       ],
       name: (row) => row.name,
-      whenEmpty: 'no queues; create one with `jackdaw queue create NAME`',
+      whenEmpty: 'found no queues, but ACLs can hide them; try `jackdaw queue status NAME`, or `jackdaw queue create NAME`',
     });
     for (const row of rows) {
       for (const { counts, reason, isFailure } of row.unknown) {
