@@ -102,3 +102,11 @@ test('a user who may only describe the topic does not see the reason', async (co
   ]);
   assert.match((await reasons(client))[0] ?? '', /^delivery has failed; the reason requires WRITE/);
 });
+
+test('a rejected record is delivered to its target while the dead-letter topic is missing', async (context) => {
+  const { jackdaw, client } = await stuckCluster(context, {}, { 'jackdaw.schedule.dead.letter.topic': 'dlq.missing' });
+  await jackdaw.waitFor('both reasons', async () => /MESSAGE_TOO_LARGE.*dlq.missing/.test((await reasons(client)).join()));
+  await setConfig(client, 'orders', 'max.message.bytes', '100000');
+  assert.deepEqual(await jackdaw.values('orders', { count: 1, timeoutMs: 60_000 }), [large]);
+  await jackdaw.waitFor('the end of the delivery', async () => (await reasons(client)).length === 0);
+});

@@ -47,6 +47,17 @@ export const deliveryRows: Rows = {
     await deliverNow(tenants.admin, 'red.later');
     assert.deepEqual(await cluster.values('dlq.red.later', { count: 1 }), ['revoked']);
     assert.deepEqual(await cluster.values('blue.inbox'), ['allowed']);
+
+    // Without WRITE on the dead-letter topic either, the record waits for its target.
+    await create(tenants, blue, { 'dlq.blue.later': takesDeadLetters });
+    await create(tenants, red, { 'red.kept': { ...schedule, 'jackdaw.schedule.dead.letter.topic': 'dlq.blue.later' } });
+    await grant(write);
+    await red.produce('red.kept', 'restored', later('blue.inbox'));
+    await revoke(write);
+    await deliverNow(tenants.admin, 'red.kept');
+    await logged(tenants, 'cannot write to the dead-letter topic dlq.blue.later');
+    await grant(write);
+    assert.deepEqual(await cluster.values('blue.inbox', { count: 2 }), ['allowed', 'restored']);
   },
 
   'Send a record back to `jackdaw.retry.to`': async (tenants) => {
@@ -85,7 +96,7 @@ export const deliveryRows: Rows = {
     await logged(tenants, 'denied: User:red from 127.0.0.1: WRITE on TOPIC dlq.blue.pay');
     await cluster.waitFor('the dead letter waits', async () => {
       const [waiting] = await listScheduledRecords(red.kafka, { topic: 'red.pay.retry', limit: 1 });
-      return waiting?.target === '';
+      return waiting?.stuckReason?.includes('cannot write to the dead-letter topic') === true;
     });
     // A denied writer does not block the dead letters of other writers.
     await grant(allow('blue', 'WRITE', 'TOPIC:red.pay.retry'));

@@ -105,6 +105,8 @@ export class SchedulePartition {
   readonly #cancelled = new Set<Offset>();
   /** The undelivered records that their targets have rejected. */
   readonly #failures = new Map<Offset, DeliveryFailure>();
+  /** The rejected records that have returned to their targets, each with the reason why it could not be dead-lettered. */
+  readonly #deadLetterProblems = new Map<Offset, string>();
   /** The first offset that was replayed. Notes often name lower ones, which are not worth searching for. */
   #firstOffset = Infinity;
   #idBytes = 0;
@@ -136,7 +138,8 @@ export class SchedulePartition {
    * evenly among the records.
    */
   *sizes(): Generator<readonly [writer: Writer, bytes: number]> {
-    const sharedBytes = this.#idBytes + offsetEntryBytes * this.#gone.size + failureBytes * this.#failures.size;
+    const offsetEntries = this.#gone.size + this.#deadLetterProblems.size;
+    const sharedBytes = this.#idBytes + offsetEntryBytes * offsetEntries + failureBytes * this.#failures.size;
     const bytesPerRecord = recordBytes + sharedBytes / Math.max(1, this.waiting + this.#gone.size);
     for (const { name, heap, taken } of this.#routes.values()) {
       yield [name.writer, routeBytes + (heap.size + taken.length) * bytesPerRecord];
@@ -159,11 +162,18 @@ export class SchedulePartition {
       this.#prune(route);
       if (route.blockedReason !== null && hasRecords(route)) return route.blockedReason;
     }
-    if (this.#hasDeadLetterTopic) return null;
-    const [failure] = this.#failures.values();
-    if (failure === undefined) return null;
-    const count = this.#failures.size;
-    return `${count} rejected ${count === 1 ? 'record is' : 'records are'} being retried: ${failure.reason}`;
+    const retried = this.#hasDeadLetterTopic ? this.#deadLetterProblems : this.#failures;
+    const [offset] = retried.keys();
+    if (offset === undefined) return null;
+    const count = retried.size;
+    return `${count} rejected ${count === 1 ? 'record is' : 'records are'} being retried: ${this.#stuckReasonOf(offset)}`;
+  }
+
+  /** Explains the record's latest rejection, and why it is not a dead letter. Returns null if it was never rejected. */
+  #stuckReasonOf(offset: Offset): string | null {
+    const deadLetterProblem = this.#deadLetterProblems.get(offset);
+    const reasons = [this.#failures.get(offset)?.reason, this.#hasDeadLetterTopic ? deadLetterProblem : undefined];
+    return reasons.filter((reason) => reason !== undefined).join('; ') || null;
   }
 
   get #hasDeadLetterTopic(): boolean {
@@ -243,6 +253,29 @@ export class SchedulePartition {
     route.blockedReason = blockedReason;
   }
 
+  /**
+   * Releases a dead-letter route whose topic cannot be written. Its rejected records return to their targets, a round's worth at
+   * a time. Records that have no retries left have no target, so they wait until `notBeforeMs`.
+   */
+  releaseDeadLetters({ name }: Route, notBeforeMs: number, problem: string): void {
+    const route = this.#routes.get(keyOf(name));
+    if (route === undefined) return;
+    const rejected = new Map<Offset, DeliveryFailure>();
+    for (const { offset } of waitingIn(route)) {
+      if (rejected.size === Math.min(this.#options.recordsPerRound, this.#failures.size)) break;
+      const failure = this.#failures.get(offset);
+      if (failure !== undefined) rejected.set(offset, failure);
+    }
+    this.#removeFrom(route, new Set(rejected.keys()));
+    for (const [offset, failure] of rejected) this.#retryAtTarget(offset, failure, problem);
+    this.release(route, rejected.size > 0 ? -Infinity : notBeforeMs, problem);
+  }
+
+  #retryAtTarget(offset: Offset, { writer, target, retryAtMs }: DeliveryFailure, deadLetterProblem: string): void {
+    this.#deadLetterProblems.set(offset, deadLetterProblem);
+    this.#routeOf({ writer, target }).heap.push({ offset, dueMs: retryAtMs });
+  }
+
   /** Returns the next pending records in due order, excluding those in flight. */
   soonest(limit: number, nowMs = -Infinity): WaitingRecord[] {
     let found: WaitingRecord[] = [];
@@ -253,8 +286,9 @@ export class SchedulePartition {
         if (count === limit || record.dueMs > latestMs) break;
         if (this.#gone.has(record.offset)) continue;
         const blockedReason = record.dueMs <= nowMs ? route.blockedReason : null;
-        const reasons = [this.#failures.get(record.offset)?.reason ?? null, blockedReason].filter((reason) => reason !== null);
-        const stuckReason = reasons.length === 0 ? null : reasons.join('; ');
+        // What blocks a target now supersedes its earlier rejection of the record.
+        const rejection = route.name.target !== '' && blockedReason !== null ? null : this.#stuckReasonOf(record.offset);
+        const stuckReason = [rejection, blockedReason].filter((reason) => reason !== null).join('; ') || null;
         found.push({ ...record, target: route.name.target, id: this.#idOf.get(record.offset) ?? null, stuckReason });
         count++;
       }
@@ -365,7 +399,11 @@ export class SchedulePartition {
       if (offsets.length === 0) continue;
       const half = Math.ceil(offsets.length / 2);
       if (name.target === '') {
-        for (const offset of offsets) route.heap.push({ offset, dueMs: atMs + deadLetterBackoffMs });
+        for (const offset of offsets) {
+          const failure = this.#failures.get(offset);
+          if (isFinal && failure !== undefined) this.#retryAtTarget(offset, failure, reason);
+          else route.heap.push({ offset, dueMs: atMs + deadLetterBackoffMs });
+        }
       } else if (!isFinal) route.retryGroups.push(offsets);
       else if (offsets.length > 1) route.retryGroups.push(offsets.slice(0, half), offsets.slice(half));
       else for (const offset of offsets) this.#onRejected(name, { offset, dueMs: atMs }, reason);
@@ -392,6 +430,10 @@ export class SchedulePartition {
   #onHastened({ offsets, atMs }: HastenedNote): void {
     const selected = new Set(offsets);
     for (const { heap } of this.#routes.values()) heap.hasten(selected, atMs);
+    for (const offset of selected) {
+      const failure = this.#failures.get(offset);
+      if (failure !== undefined) this.#failures.set(offset, { ...failure, retryAtMs: Math.min(failure.retryAtMs, atMs) });
+    }
   }
 
   #onCancelled({ offsets }: CancelledNote): void {
@@ -420,14 +462,16 @@ export class SchedulePartition {
   #forget(offset: Offset): void {
     this.#forgetId(offset);
     this.#failures.delete(offset);
+    this.#deadLetterProblems.delete(offset);
   }
 
   /** A rejected record keeps its id, and its writer, whose ACLs also apply to the dead-letter topic. */
   #onRejected({ writer, target }: RouteName, { offset, dueMs }: PendingRecord, reason: string): void {
-    const failure = { target, reason, count: (this.#failures.get(offset)?.count ?? 0) + 1 };
+    const count = (this.#failures.get(offset)?.count ?? 0) + 1;
+    const failure = { writer, target, reason, count, retryAtMs: dueMs + redeliveryBackoffMs(count) };
     this.#failures.set(offset, failure);
     if (this.#hasDeadLetterTopic) this.#routeOf({ writer, target: '' }).heap.push({ dueMs, offset });
-    else this.#routeOf({ writer, target }).heap.push({ dueMs: dueMs + redeliveryBackoffMs(failure), offset });
+    else this.#routeOf({ writer, target }).heap.push({ dueMs: failure.retryAtMs, offset });
   }
 
   // Routes --------------------------------------------------------------------------------------------------------

@@ -219,6 +219,36 @@ test('without a dead-letter topic, a rejected record is retried with a growing b
   }
 });
 
+test('a rejected record returns to its target while the dead-letter topic cannot be written', () => {
+  const log = new Log();
+  // These records have no retries left, and fill a round of the dead-letter route.
+  log.schedule([plan(0, { target: '' }), plan(0, { target: '' }), plan(0, { target: '' })]);
+  const offset = log.schedule([plan(0)]);
+  log.note({ kind: 'failed', route: { writer, target: 'orders' }, atMs: 5, offsets: [offset], reason: 'denied' });
+  const leader = new Leader(log);
+  for (const nowMs of [10, 20]) leader.state.releaseDeadLetters(leader.next(nowMs)?.route ?? assert.fail(), 5_000, 'no ACL');
+  const expected = { offset, dueMs: 1_005, target: 'orders', id: null, stuckReason: 'denied; no ACL' };
+  assert.deepEqual(leader.state.soonest(10).at(-1), expected);
+  assert.equal(leader.next(1_004), null);
+  runRound(log, leader, 1_005, false);
+  for (const { state } of [leader, new Leader(log)])
+    assert.deepEqual([state.waiting, state.find(new Set([offset])).size], [3, 0]);
+});
+
+test('a record that the dead-letter topic rejects returns to its target, at once on request', () => {
+  const log = new Log();
+  const offset = log.schedule([plan(0)]);
+  const leader = new Leader(log);
+  runRound(log, leader, 0, true);
+  runRound(log, leader, 10, true);
+  assert.match(leader.state.stuckReason ?? '', /^1 rejected record is being retried/);
+  assert.equal(leader.next(20), null);
+  log.append(encodeDecision('hastened', [offset], 20));
+  assert.equal(new Leader(log).next(20)?.route.name.target, 'orders');
+  runRound(log, leader, 20, false);
+  for (const { state } of [leader, new Leader(log)]) assert.deepEqual([state.undelivered, state.stuckReason], [0, null]);
+});
+
 test('a dead letter is not sent to its target again after the dead-letter topic has been unset', () => {
   const log = new Log();
   log.schedule([plan(0)]);
@@ -400,7 +430,9 @@ for (let seed = 1; seed <= 20; seed++) {
     const step = (): void => {
       const work = leader.next(nowMs);
       if (work === null) return;
-      if (chance(10)) leader.state.release(work.route, nowMs + random.below(20));
+      if (work.kind === 'begin' && work.route.name.target === '' && chance(30))
+        leader.state.releaseDeadLetters(work.route, nowMs + random.below(20), 'no ACL');
+      else if (chance(10)) leader.state.release(work.route, nowMs + random.below(20));
       else if (work.kind === 'begin') {
         const kept = work.offsets.slice(0, 1 + random.below(work.offsets.length));
         log.note(roundOf({ ...work, offsets: kept }, nowMs, (sequence += 10)));

@@ -41,6 +41,8 @@ export interface Backoff {
   readonly delayMs: number;
   /** The reason to show to operators, or null if the problem is probably about to pass. */
   readonly stuckReason: string | null;
+  /** Set if the route's dead-letter topic cannot be written, so that its records should return to their targets. */
+  readonly deadLetterProblem?: string;
 }
 
 type SendOutcome = { readonly kind: 'delivered' } | { readonly kind: 'rejected'; readonly rejection: Rejection };
@@ -98,7 +100,8 @@ export class DeliveryRounds {
     const found = await findTarget(route.name, this.#options);
     if (found.kind === 'later') {
       broker.onBlocked(replica.topicName, found.reason);
-      return { delayMs: blockedRetryMs, stuckReason: found.reason };
+      const backoff = { delayMs: blockedRetryMs, stuckReason: found.reason };
+      return route.name.target === '' ? { ...backoff, deadLetterProblem: found.reason } : backoff;
     }
     const atMs = broker.clock.wallMs();
     if (found.kind === 'never')

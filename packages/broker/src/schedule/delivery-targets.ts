@@ -24,7 +24,8 @@ export type FoundTarget =
   /** The records go to the dead-letter topic. */
   | { readonly kind: 'never'; readonly reason: string };
 
-export async function findTarget(route: RouteName, { replica, broker }: ScheduleLeaderOptions): Promise<FoundTarget> {
+export async function findTarget(route: RouteName, options: ScheduleLeaderOptions): Promise<FoundTarget> {
+  const { replica, broker } = options;
   const deadLetterTopic = broker.topicConfigs.scheduledOf(replica.topicName)?.deadLetterTopic ?? '';
   const { image, topicConfigs, mayWrite } = broker;
   if (route.target === '') {
@@ -48,8 +49,10 @@ export async function findTarget(route: RouteName, { replica, broker }: Schedule
     return { kind: 'found', topic: route.target, topicId, partitions: partitions.size, partition: null, maxMessageBytes };
   }
   const reason = `cannot deliver to ${route.target}: ${rejectionReason ?? 'the topic does not exist'}`;
-  // Without a dead-letter topic, keep waiting: the target may still be created, or the permission granted.
-  return { kind: deadLetterTopic === '' ? 'later' : 'never', reason };
+  // Without a writable dead-letter topic, keep waiting: the target may still be created, or the permission granted.
+  if (deadLetterTopic === '') return { kind: 'later', reason };
+  const deadLetters = await findTarget({ writer: route.writer, target: '' }, options);
+  return deadLetters.kind === 'found' ? { kind: 'never', reason } : { kind: 'later', reason: `${reason}; ${deadLetters.reason}` };
 }
 
 /** Returns the reason why a topic cannot be a delivery target, or null. Authorization is checked separately. */

@@ -282,7 +282,11 @@ export class ScheduleLeader implements LeaderTask {
     }
     this.#running--;
     // On success, the control record in the log determines the next step.
-    if (backoff !== null) this.#state.release(work.route, broker.clock.wallMs() + backoff.delayMs, backoff.stuckReason);
+    if (backoff !== null) {
+      const notBeforeMs = broker.clock.wallMs() + backoff.delayMs;
+      if (backoff.deadLetterProblem === undefined) this.#state.release(work.route, notBeforeMs, backoff.stuckReason);
+      else this.#state.releaseDeadLetters(work.route, notBeforeMs, backoff.deadLetterProblem);
+    }
     this.#wakeUp();
   }
 
