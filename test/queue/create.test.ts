@@ -30,6 +30,7 @@ test('a queue gets its topics and group config, and a rerun creates only what is
     'errors.deadletterqueue.topic.name': 'dlq.images',
     'share.auto.offset.reset': 'earliest',
     'share.delivery.count.limit': '3',
+    'share.isolation.level': 'read_committed',
     'share.record.lock.duration.ms': '20000',
     'share.release.backoff.mode': 'exponential',
     'share.release.backoff.ms': '1000',
@@ -52,6 +53,11 @@ test('a queue gets its topics and group config, and a rerun creates only what is
   assert.equal((await configsOf('group', 'images'))['share.delivery.count.limit'], '3');
 });
 
+test('a backoff of more than a minute is within the default bound', async () => {
+  assert.equal((await create('patient --backoff 10m --max-backoff 1h')).code, 0);
+  assert.equal((await configsOf('group', 'patient'))['share.release.backoff.max.ms'], '3600000');
+});
+
 test('an existing topic keeps its retention, with a warning', async () => {
   await cluster.createTopic('short', { configs: { 'retention.ms': '3600000' } });
   const { code, stderr } = await create('short');
@@ -68,6 +74,9 @@ test('nothing is created in a dry run, after a conflict or with an invalid optio
     ['compacted', '', 1, /cleanup.policy is compact, not delete/],
     ['consumed', '', 1, /is a consumer group/],
     ['locked', '--lock-duration 2h', 1, /group locked: .*share.record.lock.duration.ms/],
+    ['once', '--attempts 1', 1, /must be at least 2/],
+    ['often', '--attempts 11', 1, /range 2 to 10 .*group.share.max.delivery.count.limit/s],
+    ['slow', '--max-backoff 2d', 1, /is 172800000, but the limit is 86400000.*group.share.max.release.backoff.ms/],
     ['unitless', '--retention 7', 2, /with a unit/],
     ['images.schedule', '', 2, /".schedule" is reserved/],
   ] as const;

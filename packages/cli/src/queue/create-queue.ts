@@ -192,6 +192,14 @@ function isConfig({ key }: { readonly key: string }): boolean {
 function expectDone<T extends Outcome>({ type, name }: ConfigResource, outcome: T | undefined): T {
   if (outcome === undefined) throw new CommandError('UNKNOWN_SERVER_ERROR', `the response has no result for ${type} ${name}`);
   if (outcome.error === undefined) return outcome;
-  const { code, message, hint } = describeFailure(outcome.error);
+  const { code, message, hint: generalHint } = describeFailure(outcome.error);
+  const hint = boundsHint(message) ?? generalHint;
   throw new CommandError(code, `${type} ${name}: ${message}`, { ...(hint !== undefined && { hint }), cause: outcome.error });
+}
+
+/** Kafka's error for a group config that is out of range does not name the broker configs that set the range. */
+function boundsHint(message: string): string | undefined {
+  const setting = /share\.([a-z.]+) must be in the range/.exec(message)?.[1];
+  if (setting === undefined) return undefined;
+  return `choose a value in that range, or change the broker configs group.share.min.${setting} and group.share.max.${setting}`;
 }

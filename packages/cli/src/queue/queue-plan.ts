@@ -125,6 +125,7 @@ function groupSettings(deadLetterTopic: string, options: QueueOptions, { isJackd
   ];
   return [
     required('share.auto.offset.reset', 'earliest'),
+    preferred('share.isolation.level', 'read_committed'),
     required(deadLetterTopicKey, deadLetterTopic),
     required('errors.deadletterqueue.copy.record.enable', true),
     ...ifChosen('share.delivery.count.limit', options.attempts),

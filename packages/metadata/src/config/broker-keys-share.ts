@@ -27,7 +27,7 @@ group.share.max.partition.max.record.locks int 4000 2000..10000 ro medium
   Upper bound for the group config share.partition.max.record.locks.
 group.share.max.record.lock.duration.ms int 60000 30000..3600000 ro medium
   Upper bound for the group config share.record.lock.duration.ms.
-group.share.max.release.backoff.ms int 60000 >=0 ro medium
+group.share.max.release.backoff.ms int 86400000 >=0 ro medium
   Upper bound for the backoff before a released record is redelivered.
 group.share.max.session.timeout.ms int 60000 >=1 ro medium
   Upper bound for the group config share.session.timeout.ms.

@@ -24,6 +24,9 @@ export type LimitedGroupKey = (typeof limitedGroupKeys)[number];
 
 const kinds = ['consumer', 'share'] as const;
 
+const backoffKeys = ['share.release.backoff.ms', 'share.release.backoff.max.ms'];
+const backoffBoundKey = 'group.share.max.release.backoff.ms';
+
 const deadLetterTopic = 'errors.deadletterqueue.topic.name';
 
 /** Returns the broker config for a group config's default or bound, such as `group.share.min.session.timeout.ms`. */
@@ -50,6 +53,11 @@ export function checkGroupLimits({ overrides, changes }: GroupChange, view: Conf
     if (!isLimited(name) || text === null) continue;
     const [value, min, max] = [Number(text), view.number(groupBrokerKey(name, 'min')), view.number(groupBrokerKey(name, 'max'))];
     if (value < min || value > max) return `${name} must be in the range ${min} to ${max} inclusive.`;
+  }
+  for (const name of backoffKeys) {
+    const [value, max] = [Number(changes.get(name) ?? 0), view.number(backoffBoundKey)];
+    if (value > max)
+      return `${name} is ${value}, but the limit is ${max}. Lower it, or raise the broker config ${backoffBoundKey}.`;
   }
   for (const kind of kinds) {
     const [session, heartbeat] = [`${kind}.session.timeout.ms`, `${kind}.heartbeat.interval.ms`] as const;

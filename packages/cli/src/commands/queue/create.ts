@@ -11,6 +11,9 @@ import type { Output } from '../../output/output.ts';
 import { createMissing, inspectQueue, type InspectedQueue, type QueueResource } from '../../queue/create-queue.ts';
 import { checkQueueName, partitionsKey, replicationFactorKey, unlimited } from '../../queue/queue-plan.ts';
 
+/** The brokers' configs set the bounds, so the broker checks them. */
+const anyAttempts = { min: 0, max: 2 ** 31 - 1 };
+
 export const command = defineCommand({
   build: (yargs) =>
     yargs
@@ -26,7 +29,7 @@ export const command = defineCommand({
         }),
         alias: 'r',
       })
-      .option('attempts', integer('attempts', 'Deliveries of a job before it is a dead letter; default 5', { min: 2, max: 25 }))
+      .option('attempts', integer('attempts', 'Deliveries of a job before it is a dead letter; default 5', anyAttempts))
       .option('backoff', duration('backoff', 'The delay before the first retry, which then doubles; default 2s, 0 for none'))
       .option('max-backoff', duration('max-backoff', 'The longest delay before a retry; default 1m'))
       .option('lock-duration', duration('lock-duration', 'How long a worker has to finish or renew a job; default 30s'))
