@@ -10,6 +10,7 @@
 export interface LeaderState {
   /** False while a request is in flight or the leader is backing off. */
   readonly isReady: boolean;
+  readonly partitions: readonly unknown[];
   readonly hasBacklog: boolean;
   readonly fetchedAtMs: number;
   /** True if handlers are running for this leader's jobs. Their outcomes cannot be sent during a poll. */
@@ -40,7 +41,9 @@ export function planFetches<Leader extends LeaderState>(
 ): PlannedFetch<Leader>[] {
   const free = idle - reserved;
   if (free <= 0 || (isSequential && reserved > 0)) return [];
-  const ready = leaders.filter(({ isReady }) => isReady).toSorted((a, b) => (a.fetchedAtMs < b.fetchedAtMs ? -1 : 1));
+  // A leader with more partitions gets more turns, so that all partitions advance at a similar rate.
+  const urgency = ({ fetchedAtMs, partitions }: Leader): number => (nowMs - fetchedAtMs) * partitions.length;
+  const ready = leaders.filter(({ isReady }) => isReady).toSorted((a, b) => (urgency(a) > urgency(b) ? -1 : 1));
   const pollMs = ({ hasRunningJobs }: Leader): number => (hasRunningJobs ? shortPollMs : longPollMs);
   if (leaders.length === 1) return ready.map((leader) => ({ leader, maxRecords: free, maxWaitMs: pollMs(leader) }));
   if (leaders.some(({ hasBacklog }) => hasBacklog)) {

@@ -9,11 +9,12 @@ import { HeldJob } from '../src/held-job.ts';
 import { planFetches } from '../src/plan-fetches.ts';
 import { ProblemReporter } from '../src/problem-reporter.ts';
 
-const idleLeader = { isReady: true, hasBacklog: false, fetchedAtMs: 0, hasRunningJobs: false };
+const idleLeader = { isReady: true, partitions: [0], hasBacklog: false, fetchedAtMs: 0, hasRunningJobs: false };
 
 test('fetches never ask for more than the free slots, and sequential ones never overlap', () => {
   const leader = fc.record({
     isReady: fc.boolean(),
+    partitions: fc.array(fc.nat(), { minLength: 1 }),
     hasBacklog: fc.boolean(),
     fetchedAtMs: fc.nat(100),
     hasRunningJobs: fc.boolean(),
@@ -37,6 +38,17 @@ test('idle leaders share the slots, and a leader with a backlog takes them all w
   const busy = [idleLeader, { ...idleLeader, hasBacklog: true, fetchedAtMs: 9 }];
   assert.deepEqual(summary(busy, 10), ['1: 20 in 0']);
   assert.deepEqual(summary(busy, 30), ['0: 20 in 0']);
+});
+
+test('leaders with a backlog get turns in proportion to their partitions', () => {
+  const leaders = [[0], [1, 2, 3]].map((partitions) => ({ ...idleLeader, hasBacklog: true, partitions, turns: 0 }));
+  for (let nowMs = 1; nowMs <= 300; nowMs++) {
+    for (const { leader } of planFetches(leaders, { idle: 20, reserved: 0, isSequential: false }, nowMs)) {
+      Object.assign(leader, { fetchedAtMs: nowMs, turns: leader.turns + 1 });
+    }
+  }
+  const [few = 0, many = 0] = leaders.map(({ turns }) => turns);
+  assert.ok(few >= 75 && many >= 2 * few, `${few} and ${many}`);
 });
 
 function jobOnAttempt(deliveryCount: number) {

@@ -116,6 +116,19 @@ async function hasNoLag(cluster: FaultCluster): Promise<boolean> {
   return offsets.length === partitionCount && offsets.every(({ lag }) => lag === 0);
 }
 
+/** Waits for as long as jobs keep finishing, because a slow machine builds up a backlog. */
+async function waitForAllJobs(cluster: FaultCluster, workers: readonly SupervisedWorker[]): Promise<void> {
+  for (let finished = 0; finished < jobCount; await sleep(1_000)) {
+    const before = finished;
+    const countIfMore = async () => {
+      const { size } = new Set([...completedBy(workers), ...(await readDeadLetters(cluster))]);
+      return size > before ? size : undefined;
+    };
+    finished = await waitFor(`progress after ${before} jobs`, countIfMore, timeoutMs);
+  }
+  await waitFor('a lag of 0', async () => (await hasNoLag(cluster)) || undefined, timeoutMs);
+}
+
 async function run(cluster: FaultCluster): Promise<string[]> {
   const create = [
     'queue',
@@ -133,19 +146,14 @@ async function run(cluster: FaultCluster): Promise<string[]> {
   const ending = new AbortController();
   const adding = addJobs(cluster).finally(() => ending.abort());
   await Promise.all([adding, killWorkers(workers, ending.signal), killBrokers(cluster, ending.signal)]);
-  const all = Array.from({ length: jobCount }, (_, job) => job);
-  const isSettled = async () => {
-    const known = new Set([...completedBy(workers), ...(await readDeadLetters(cluster))]);
-    return (all.every((job) => known.has(job)) && (await hasNoLag(cluster))) || undefined;
-  };
-  const problems: string[] = await waitFor('the end of all jobs', isSettled, timeoutMs).then(
-    () => [],
+  const problems = await waitForAllJobs(cluster, workers).then(
+    (): string[] => [],
     (error: unknown) => [String(error)],
   );
   await Promise.all(workers.map(({ stop }) => stop()));
   const runs = completedBy(workers);
   const [completed, dead] = [new Set(runs), await readDeadLetters(cluster)];
-  for (const job of all) {
+  for (let job = 0; job < jobCount; job++) {
     const behavior = behaviorOf(job);
     const mustBeDead = behavior === 'crashes' || behavior === 'rejects';
     if (mustBeDead ? dead.has(job) : completed.has(job)) continue;
