@@ -36,7 +36,13 @@ export function replayRecord(
       if (decoded.value !== null && !state.groups.has(decoded.key.groupId)) loadSimpleGroup(state, decoded.key.groupId);
       if (transaction === null || decoded.value === null) loadOffset(state, decoded.key, decoded.value);
       else {
-        const offset = { key: decoded.key, value: decoded.value, order: state.offsets.nextOrder(), isInLog: true };
+        const offset = {
+          key: decoded.key,
+          value: decoded.value,
+          order: state.offsets.nextOrder(),
+          isInLog: true,
+          replaced: null,
+        };
         sometimes('transactions: pending offset loaded');
         state.transactions.add(transaction, offset);
       }

@@ -78,7 +78,7 @@ export function offsetDelete(state: ShardState, { request, reply }: DeleteOffset
     const results = partitions.map(({ partitionIndex }) => {
       const key = { groupId: request.groupId, topic: name, partition: partitionIndex };
       const errorCode = offsetDeleteError(state, group, key);
-      if (errorCode === ErrorCode.NONE && hasOffset(state, key)) offsets.push(key);
+      if (errorCode === ErrorCode.NONE && (hasOffset(state, key) || state.transactions.isOpen(key))) offsets.push(key);
       return { partitionIndex, errorCode };
     });
     response.topics.push({ name, partitions: results });

@@ -13,11 +13,13 @@ import type { Reply } from '../shard-api.ts';
 import { type Call, createGroup, hasRoomForGroup, type ShardState } from '../shard-state.ts';
 import type { EndOfTransaction } from '../types.ts';
 import type { CommittedOffset, OffsetKey } from './offset-store.ts';
-import type { OpenTransaction, TransactionalOffset } from './transactional-offsets.ts';
+import { lastInLog, type OpenTransaction, type TransactionalOffset } from './transactional-offsets.ts';
 
 export type TransactionalCommitCall = Call<TxnOffsetCommitRequest, TxnOffsetCommitResponse>;
 
 const topicIdVersion = 6;
+/** Older clients get ILLEGAL_GENERATION instead of GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319). */
+const groupErrorsVersion = 6;
 
 type RequestPartition = TxnOffsetCommitRequest['topics'][number]['partitions'][number];
 type ResponsePartition = TxnOffsetCommitResponse['topics'][number]['partitions'][number];
@@ -33,9 +35,9 @@ export function transactionalCommit(state: ShardState, call: TransactionalCommit
   const response: TxnOffsetCommitResponse = { throttleTimeMs: 0, topics: [] };
   const accepted = request.topics.flatMap((topic) => acceptTopic(state, topic, call, response));
   const error = shardError === ErrorCode.NONE ? validate(state, call, accepted) : shardError;
-  const writes = error === ErrorCode.NONE ? accepted : [];
+  for (const { result } of accepted) result.errorCode = error;
+  const writes = error === ErrorCode.NONE ? rejectAboveLimit(state, request.groupId, accepted) : [];
   if (writes.length === 0) {
-    for (const { result } of accepted) result.errorCode = error;
     reply(response);
     return;
   }
@@ -86,22 +88,33 @@ function valueOf({ wallMs }: ShardState, partition: RequestPartition, topicId: s
 /** Returns 0, or an error that applies to the whole commit. */
 function validate(state: ShardState, { request, context }: TransactionalCommitCall, accepted: readonly Accepted[]): ErrorCode {
   const { groupId, generationIdOrMemberEpoch: generationId } = request;
+  if (groupId === '') return ErrorCode.INVALID_GROUP_ID;
   if (state.appends.size >= maxPendingAppends) {
     state.onEvent({ kind: 'limit-reached', limit: 'maxPendingAppends', groupId });
     return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
   }
   const group = state.groups.get(groupId);
+  const hasGroupErrors = context.apiVersion >= groupErrorsVersion;
   if (group === undefined) {
-    if (generationId >= 0) return ErrorCode.ILLEGAL_GENERATION;
+    if (generationId >= 0) return hasGroupErrors ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;
     return hasRoomForGroup(state, groupId) ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION;
-  }
-  if (state.offsets.entryCount(groupId) >= maxOffsetsPerGroup) {
-    state.onEvent({ kind: 'limit-reached', limit: 'maxOffsetsPerGroup', groupId });
-    return ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
   }
   const partitions = (): { topicId: string; partition: number }[] =>
     accepted.map(({ key, value }) => ({ topicId: value.topicId, partition: key.partition }));
-  return group.acceptCommit({ ...request, apiVersion: context.apiVersion, isTransactional: true, partitions });
+  const error = group.acceptCommit({ ...request, apiVersion: context.apiVersion, isTransactional: true, partitions });
+  return error === ErrorCode.STALE_MEMBER_EPOCH && !hasGroupErrors ? ErrorCode.ILLEGAL_GENERATION : error;
+}
+
+/** Rejects the new partitions that the group has no room for, and returns the others. */
+function rejectAboveLimit(state: ShardState, groupId: string, accepted: readonly Accepted[]): Accepted[] {
+  const writes: Accepted[] = [];
+  let room = maxOffsetsPerGroup - state.offsets.entryCount(groupId);
+  for (const write of accepted) {
+    if (state.offsets.entry(write.key) !== null || room-- > 0) writes.push(write);
+    else write.result.errorCode = ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
+  }
+  if (writes.length < accepted.length) state.onEvent({ kind: 'limit-reached', limit: 'maxOffsetsPerGroup', groupId });
+  return writes;
 }
 
 interface Submission {
@@ -115,7 +128,7 @@ function submit(state: ShardState, request: TxnOffsetCommitRequest, { writes, on
   // Encode first, so that an encoding error leaves no write pending.
   const records = writes.map(({ key, value }) => offsetCommitRecord(key, value));
   const offsets = writes.map(({ key, value }): TransactionalOffset => {
-    return { key, value, order: state.offsets.nextOrder(), isInLog: false };
+    return { key, value, order: state.offsets.nextOrder(), isInLog: false, replaced: null };
   });
   for (const offset of offsets) state.transactions.add({ producerId, producerEpoch }, offset);
   state.appends.submit({
@@ -124,7 +137,10 @@ function submit(state: ShardState, request: TxnOffsetCommitRequest, { writes, on
     onCommitted: () => {
       const group = state.groups.get(groupId) ?? createGroup(state, groupId);
       group.isCommitted = true;
-      for (const offset of offsets) offset.isInLog = true;
+      for (const offset of offsets) {
+        offset.isInLog = true;
+        offset.replaced = null;
+      }
     },
     onFailed: () => {
       for (const offset of offsets) state.transactions.remove(producerId, offset);
@@ -150,7 +166,11 @@ export function endOffsetsOfTransaction(state: ShardState, end: EndOfTransaction
     records: [],
     transaction: { producerId, producerEpoch, marker },
     onCommitted: () => {
-      for (const offset of pending) offsets.endWrite(offset, { isCommitted: offset.isInLog });
+      for (const offset of pending) {
+        // The offset's append may have failed since the marker was submitted.
+        const written = lastInLog(offset);
+        offsets.endWrite(written ?? offset, { isCommitted: written !== null });
+      }
       if (transaction !== null) state.transactions.finishEnd(transaction, { isInLog: true });
       if (end.isCommit) emitCommitEvents(state, transaction);
     },

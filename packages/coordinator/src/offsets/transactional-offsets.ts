@@ -11,6 +11,8 @@ export interface TransactionalOffset extends OffsetWrite {
   readonly value: CommittedOffset;
   /** False until the offset's append has been committed. */
   isInLog: boolean;
+  /** The transaction's previous offset for this key, which applies again if this append fails. Null once it has succeeded. */
+  replaced: TransactionalOffset | null;
 }
 
 export interface OpenTransaction {
@@ -45,7 +47,9 @@ export class TransactionalOffsets {
     let transaction = this.#open.get(producerId);
     if (transaction === undefined) this.#open.set(producerId, (transaction = { producerId, producerEpoch, offsets: new Map() }));
     transaction.producerEpoch = Math.max(transaction.producerEpoch, producerEpoch);
-    this.#put(transaction, nameOf(offset.key), offset);
+    const name = nameOf(offset.key);
+    if (!offset.isInLog) offset.replaced = transaction.offsets.get(name) ?? null;
+    this.#put(transaction, name, offset);
   }
 
   /** Replaces or deletes one offset of a transaction. */
@@ -65,13 +69,14 @@ export class TransactionalOffsets {
     else this.#sizes.set(key.groupId, bytes);
   }
 
-  /** Removes an offset whose append failed. */
+  /** Removes an offset whose append failed, and restores the one that the transaction wrote before it. */
   remove(producerId: number, offset: TransactionalOffset): void {
-    const transaction = this.#open.get(producerId);
     const name = nameOf(offset.key);
-    if (transaction?.offsets.get(name) !== offset) return;
-    this.#put(transaction, name, null);
-    if (transaction.offsets.size === 0) this.#open.delete(producerId);
+    const open = this.#open.get(producerId);
+    const transaction = [open, ...this.#ending].find((candidate) => candidate?.offsets.get(name) === offset);
+    if (transaction === undefined) return;
+    this.#put(transaction, name, lastInLog(offset));
+    if (open?.offsets.size === 0) this.#open.delete(producerId);
   }
 
   /** Called when a marker is submitted. Later offsets belong to the producer's next transaction. Returns null if none is open. */
@@ -93,6 +98,9 @@ export class TransactionalOffsets {
     const next = this.#open.get(transaction.producerId);
     for (const [name, offset] of next?.offsets ?? []) {
       this.#count(offset, -1);
+      let first = offset;
+      while (first.replaced !== null) first = first.replaced;
+      if (!first.isInLog) first.replaced = transaction.offsets.get(name) ?? null;
       this.#put(transaction, name, offset);
     }
     this.#open.set(transaction.producerId, transaction);
@@ -104,6 +112,10 @@ export class TransactionalOffsets {
     for (const transaction of this.#all()) {
       const offset = transaction.offsets.get(name);
       if (offset !== undefined && offset.order < order) this.#put(transaction, name, null);
+      // The failure of a later append must not restore a deleted offset.
+      for (let later = offset ?? null; later !== null; later = later.replaced) {
+        if (later.replaced !== null && later.replaced.order < order) later.replaced = null;
+      }
     }
   }
 
@@ -136,6 +148,13 @@ export class TransactionalOffsets {
     yield* this.#ending;
     yield* this.#open.values();
   }
+}
+
+/** Returns the offset if it is in the log, or else the newest of those that it replaced that is. */
+export function lastInLog(offset: TransactionalOffset): TransactionalOffset | null {
+  let candidate: TransactionalOffset | null = offset;
+  while (candidate !== null && !candidate.isInLog) candidate = candidate.replaced;
+  return candidate;
 }
 
 function nameOf({ groupId, topic, partition }: OffsetKey): string {
