@@ -253,9 +253,12 @@ export class DeadLetterWriter {
     // Delivered records are committed, even if a new leader's high watermark has not reached them yet.
     const maxOffset = bounds.logEndOffset;
     const read = await reader.read(leader, { fetchOffset: firstOffset, maxOffset, maxBytes: maxReadBytes, minOneBatch: true });
-    // Retry after the repair, because another replica may have the keys and values.
-    if (!isError(read) && read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);
-    if (isError(read) || read.kind !== 'data' || read.nextOffset <= firstOffset) {
+    // Retry after the repair, or leave the records to the next leader, because another replica may have the keys and values.
+    if (isError(read)) throw new Error(`${replica.name} could not be read (${errorName(read)})`);
+    if (read.kind === 'corrupt') throw new Error(`${replica.name} is corrupt at offset ${read.baseOffset}`);
+    // Retention may have run during the read.
+    if (read.kind === 'outOfRange' && firstOffset < bounds.logStartOffset) return await this.#originals(ranges, maxBytes);
+    if (read.kind !== 'data' || read.nextOffset <= firstOffset) {
       // The other ranges may still be readable.
       return { records, endOffset: lastOfFirstRange + 1 };
     }

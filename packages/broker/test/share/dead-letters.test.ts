@@ -1,7 +1,8 @@
 /** Tests that rejected records reach the group's dead-letter topic, despite errors and leader changes. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ErrorCode } from '@jackdaw/protocol';
+import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
+import { PeerError } from '../../src/peers/peer-client.ts';
 import { ShareBroker, type TestMember } from './share-broker.ts';
 
 const reject = [3];
@@ -23,6 +24,14 @@ function open(broker: ShareBroker): void {
 }
 
 const settled = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
+
+/** Advances the clock through the writer's backoffs until this many dead-letter records have been written. */
+async function whenWritten(broker: ShareBroker, count: number): Promise<void> {
+  while (broker.deadLetters.letters.length < count) {
+    await settled();
+    broker.timers.advance(100);
+  }
+}
 
 describe('dead-letter records', () => {
   it('have headers with the original position and the reason', async () => {
@@ -157,11 +166,64 @@ describe('dead-letter records', () => {
     await member.acknowledge([{ firstOffset: 3, lastOffset: 3, acknowledgeTypes: reject }]);
     while (read.mock.callCount() === 0) await settled();
     read.mock.restore();
-    while (broker.deadLetters.letters.length === 0) {
-      await settled();
-      broker.timers.advance(100);
-    }
+    await whenWritten(broker, 1);
     assert.equal(broker.deadLetters.letters[0]?.value?.length, 10);
+  });
+
+  it('are not written without their values when the read of the originals fails', async (t) => {
+    for (const errorCode of [ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.NOT_LEADER_OR_FOLLOWER]) {
+      const { broker, member } = await opened();
+      const { reader } = broker.services.replicas.getById('', 0) ?? assert.fail();
+      t.mock.method(reader, 'read', () => errorCode, { times: 1 });
+      await member.acknowledge([{ firstOffset: 3, lastOffset: 3, acknowledgeTypes: reject }]);
+      await whenWritten(broker, 1);
+      assert.equal(broker.deadLetters.letters[0]?.value?.length, 10);
+    }
+  });
+
+  it('keep the values that are still in the log when retention deletes others during the read', async (t) => {
+    const { broker, member } = await opened();
+    const { reader, log } = broker.services.replicas.getById('', 0) ?? assert.fail();
+    const deleteRecords = (): object => {
+      Object.assign(log ?? assert.fail(), { logStartOffset: 1 });
+      return { kind: 'outOfRange' };
+    };
+    t.mock.method(reader, 'read', deleteRecords, { times: 1 });
+    await member.acknowledge([{ firstOffset: 0, lastOffset: 2, acknowledgeTypes: reject }]);
+    await whenWritten(broker, 3);
+    assert.deepEqual(
+      broker.deadLetters.letters.map(({ value }) => value?.length),
+      [undefined, 10, 10],
+    );
+  });
+
+  it('are written without values if the originals are gone or cannot be decoded', async (t) => {
+    const undecodable = encodeBatch({ records: [{ key: null, value: new Uint8Array(10) }] });
+    // The attributes now say gzip, but the records are not compressed.
+    undecodable[22] = 1;
+    const data = { kind: 'data', chunks: [undecodable], sizeBytes: undecodable.length, nextOffset: 1 };
+    for (const read of [{ kind: 'outOfRange' }, data]) {
+      const { broker, member } = await opened();
+      const { reader } = broker.services.replicas.getById('', 0) ?? assert.fail();
+      t.mock.method(reader, 'read', () => read, { times: 1 });
+      await member.acknowledge([{ firstOffset: 0, lastOffset: 2, acknowledgeTypes: [3, 1, 3] }]);
+      await whenWritten(broker, 2);
+      assert.deepEqual(
+        broker.deadLetters.letters.map(({ headers, value }) => [headers['offset'], value?.length]),
+        [
+          ['0', undefined],
+          ['2', 10],
+        ],
+      );
+    }
+  });
+
+  it('keep their sequence numbers after a lost connection, and get a new producer id after a fatal error', async () => {
+    const { broker, member } = await opened();
+    broker.deadLetters.errorCodes.push(new PeerError(ErrorCode.NETWORK_EXCEPTION, 'closed'), ErrorCode.UNKNOWN_PRODUCER_ID);
+    await member.acknowledge([{ firstOffset: 0, lastOffset: 9, acknowledgeTypes: reject }]);
+    await whenWritten(broker, 10);
+    assert.deepEqual(broker.deadLetters.requests, ['100:0', '100:0', '101:0']);
   });
 
   it('wait until the topic is enabled for dead letters', async () => {

@@ -22,8 +22,8 @@ export interface DeadLetterRecord {
 }
 
 export class MemoryOffice {
-  /** The error codes for the next requests. Later requests succeed. */
-  readonly errorCodes: number[] = [];
+  /** The error codes for the next requests, or the errors that they fail with. Later requests succeed. */
+  readonly errorCodes: (number | Error)[] = [];
   readonly letters: DeadLetterRecord[] = [];
   /** The reported reasons why dead-letter records are blocked. */
   readonly reasons: string[] = [];
@@ -63,6 +63,7 @@ export class MemoryOffice {
     const records = topicData[0]?.partitionData[0]?.records as Uint8Array;
     this.requests.push(`${batchProducerId(records, 0)}:${batchBaseSequence(records, 0)}`);
     const errorCode = this.errorCodes.shift() ?? ErrorCode.NONE;
+    if (errorCode instanceof Error) return Promise.reject(errorCode);
     if (errorCode === ErrorCode.NONE) {
       for (const { value, headers } of decodeRecords(records, nodeCodecs, { maxDecompressedBytes: 1 << 20 })) {
         const texts = headers.map(({ key, value: text }) => [
