@@ -11,6 +11,7 @@ export const slowTests = [
   'dist/test/console/operator',
   'dist/test/console/dead-letters',
   'dist/test/queue/status',
+  'dist/test/schema-registry/corrupt-topic',
   'dist/test/console/records',
   'dist/test/console/event-source',
   'dist/test/docs/commands',

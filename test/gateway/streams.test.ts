@@ -10,7 +10,7 @@ let cluster: TestCluster;
 before(async () => {
   cluster = await startCluster({
     brokers: 3,
-    topics: { orders: { partitions: 6 }, letters: {}, odd: {} },
+    topics: { orders: { partitions: 6 }, letters: {}, odd: {}, checked: {} },
     config: { 'schema.registry.port': 0 },
   });
 });
@@ -75,6 +75,29 @@ test('a thousand records in one request get their responses in order', async () 
     .split('\r\n')
     .map((line) => (JSON.parse(line) as ProduceResult).offset);
   assert.deepEqual([status, offsets], [200, Array.from({ length: 1_000 }, (_, i) => i)]);
+});
+
+test('an invalid record is rejected without being written, and the stream continues', async () => {
+  const invalid: [object, number, RegExp][] = [
+    [{ vaule: { type: 'STRING', data: 'a' } }, 400, /Unrecognized field: .?vaule/],
+    [{ value: { type: 'STRING', dta: 'a' } }, 400, /Unrecognized field: .?dta.? of value/],
+    [{ headers: [{ name: 'h', val: 'AA==' }] }, 400, /Unrecognized field: .?val.? in a header/],
+    [{ headers: [{ value: 'AA==' }] }, 400, /a header needs a name/],
+    [{ headers: Array.from({ length: 10_001 }, () => ({ name: 'h' })) }, 413, /more than \d+ headers/],
+    [{ timestamp: 'yesterday' }, 400, /invalid timestamp .?yesterday/],
+  ];
+  const records = [...invalid.map(([record]) => record), { value: { type: 'STRING', data: 'valid' } }];
+  const body = records.map((record) => JSON.stringify(record)).join('');
+  const { text } = await HttpClient.of(cluster).request('POST', await recordsPath('checked'), { body, type: plainJson });
+  const results = text
+    .trim()
+    .split('\r\n')
+    .map((line) => JSON.parse(line) as ProduceResult);
+  for (const [index, [, code, message]] of invalid.entries()) {
+    assert.match(results[index]?.message ?? '', message);
+    assert.equal(results[index]?.error_code, code);
+  }
+  assert.deepEqual(await cluster.values('checked'), ['valid']);
 });
 
 test('a produce stream with a wrong cluster id or an empty body is rejected', async () => {

@@ -1,8 +1,12 @@
-/** Tests the schema registry in a cluster with older brokers, where it serves reads but cannot register schemas. */
+/**
+ * Tests how the schema registry reaches the leader of `_schemas`, also when a call fails. In a cluster with older brokers, it
+ * serves reads but cannot register schemas.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeBatch, ErrorCode } from '@jackdaw/protocol';
 import { nodeCodecs } from '../../src/codecs/codecs.ts';
+import { PeerError } from '../../src/peers/peer-client.ts';
 import { systemPlatform } from '../../src/platform/system-platform.ts';
 import { newRegistry, type BrokerRegistryOptions } from '../../src/registry/registry-host.ts';
 
@@ -15,7 +19,8 @@ const record = {
 };
 
 /** Creates broker 1's registry, with broker 2 leading `_schemas`. Calls to other brokers are recorded. */
-function registryAt(level: number, { hasBacklog = false } = {}) {
+function registryAt(level: number, { hasBacklog = false, lostResponses = 0 } = {}) {
+  let forwarded = 0;
   const asked: string[] = [];
   const offsets: number[] = [];
   const response = (offset: number) =>
@@ -45,6 +50,8 @@ function registryAt(level: number, { hasBacklog = false } = {}) {
       call: (brokerId: number, { apiKey }: { apiKey: number }, { request }: { request: { offset: number } }) => {
         asked.push(`${apiKey} of ${brokerId}`);
         offsets.push(request.offset);
+        if (apiKey === 20_003 && forwarded++ < lostResponses)
+          return Promise.reject(new PeerError(ErrorCode.NETWORK_EXCEPTION, 'closed'));
         return apiKey === 20_002 ? response(request.offset) : Promise.resolve({ status: 200, text: Buffer.from('{"id":8}') });
       },
     },
@@ -80,4 +87,17 @@ test('a backlog is read from the local replica, and the rest from the leader', a
   const { registry, offsets } = registryAt(2, { hasBacklog: true });
   assert.equal((await registry.latestOf('orders-value', caller))?.id, 7);
   assert.deepEqual(offsets, [1]);
+});
+
+test('a forwarded registration is retried if its response is lost', async () => {
+  const { registry, asked } = registryAt(2, { lostResponses: 1 });
+  assert.equal(await registry.idFor('notes-value', schema, caller), 8);
+  assert.equal(asked.filter((call) => call === '20003 of 2').length, 2);
+});
+
+test('a forwarded deletion is not retried if its response is lost, because it may have been applied', async () => {
+  const { registry, asked } = registryAt(2, { lostResponses: 1 });
+  const { status, text } = await registry.execute({ method: 'DELETE', url: '/subjects/orders-value', body: undefined }, caller);
+  assert.deepEqual([status, (JSON.parse(text) as { error_code: number }).error_code], [500, 50_003]);
+  assert.equal(asked.filter((call) => call === '20003 of 2').length, 1);
 });

@@ -1,6 +1,7 @@
 /** Tests multiple log directories on separate disks that fail, before or after startup, and return. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock, Prng } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { StorageError, type Fs } from '../../src/disk/fs.ts';
 import { defaultLogConfig } from '../../src/log-config.ts';
@@ -175,4 +176,37 @@ test('new logs go to the directory with the fewest logs, weighted by disk size',
     ]),
     'small',
   );
+});
+
+test('B9: a disk that fails during retention goes offline, and retention continues on the other disk', async () => {
+  const fs = new MemoryFs();
+  const clock = new ManualClock(0, startMs);
+  const manager = await openSeveral(fs, { clock });
+  const logs = [await written(manager, keyOf('a'), 'on one'), await written(manager, keyOf('b'), 'on two')];
+  clock.advance(2 * defaultLogConfig.retentionMs);
+  fs.deadPaths.add('/one');
+  await manager.runRetention(clock.wallMs(), (log) => log.logEndOffset);
+  assert.deepEqual(
+    logs.map(({ isOffline }) => isOffline),
+    [true, false],
+  );
+  assert.equal(logs[1]?.logStartOffset, 1);
+});
+
+test('in page-cache mode, a record survives a power loss once flush.ms has elapsed', async () => {
+  const config = { ...defaultLogConfig, flushMode: 'pageCache', flushMs: 1_000 } as const;
+  for (const [elapsedMs, survivors] of [
+    [999, 0],
+    [1_000, 1],
+  ] as const) {
+    const fs = new MemoryFs();
+    const manager = await openSeveral(fs.mount(), {}, config);
+    fs.syncDirectoryNow('/');
+    append(await manager.getOrCreate(keyOf('a'), config), batchOf(['one']));
+    await manager.runFlush(elapsedMs);
+    // An in-memory sync takes only a few turns of the event loop.
+    for (let turn = 0; turn < 50; turn++) await nextTurn();
+    fs.crash('loseUnsynced', new Prng(1));
+    assert.equal((await openSeveral(fs, {}, config)).get('a', 0)?.logEndOffset ?? 0, survivors, `after ${elapsedMs} ms`);
+  }
 });

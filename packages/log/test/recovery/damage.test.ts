@@ -7,6 +7,7 @@ import { batchBaseOffset, batchRecordsCount, eachBatch } from '@jackdaw/protocol
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { test } from 'node:test';
+import { StorageError } from '../../src/disk/fs.ts';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import { encodeCheckpoint, encodeOffsetCheckpoint, readOffsetCheckpoint } from '../../src/files/checkpoint-file.ts';
 import { readJournal } from '../../src/journal/found-journal.ts';
@@ -133,6 +134,65 @@ test('salvage recovers the later segments, even if the broker crashes before it'
   assert.deepEqual(await log.upkeep.salvage(1), { lost: [{ firstOffset: 2, lastOffset: 2 }] });
   assert.deepEqual(await offsetsOf(log), upTo(12, 2));
   assert.ok(!log.upkeep.hasSalvage && !disk.list('/data/t0-0').some((name) => name.endsWith('.salvage')));
+});
+
+/** Opens a log of twelve batches after a crash. Recovery has truncated it at the third, which is corrupt. */
+async function withSalvage() {
+  const { disk, config } = await withSegments();
+  disk.crash('loseUnsynced', new Prng(1));
+  disk.flipBit(firstSegment, ((positionsIn(disk, firstSegment)[2] ?? 0) + 90) * 8);
+  const restart = async (): Promise<PartitionLog> => {
+    disk.crash('loseUnsynced', new Prng(1));
+    return logOf((await open(disk, config)).manager, 't0');
+  };
+  return { disk, log: await restart(), restart };
+}
+
+test('B9: a disk error during salvage takes the log offline, and the next startup still recovers the batches', async () => {
+  for (const operation of ['read', 'write', 'sync'] as const) {
+    const { disk, log, restart } = await withSalvage();
+    disk.failing.add(operation);
+    await assert.rejects(log.upkeep.salvage(1), StorageError, operation);
+    assert.ok(log.isOffline, operation);
+    disk.failing.clear();
+    const reopened = await restart();
+    await reopened.upkeep.salvage(1);
+    assert.deepEqual(await offsetsOf(reopened), upTo(12, 2), operation);
+  }
+});
+
+test('a salvage that fills the disk leaves the log online, and can be retried', async () => {
+  const { disk, log } = await withSalvage();
+  disk.capacityBytes = disk.usedBytes + 1_000;
+  await assert.rejects(log.upkeep.salvage(1), { kind: 'noSpace' });
+  assert.deepEqual([log.isOffline, log.upkeep.hasSalvage], [false, true]);
+  disk.capacityBytes = Infinity;
+  await log.upkeep.salvage(1);
+  assert.deepEqual(await offsetsOf(log), upTo(12, 2));
+});
+
+test('discarded salvage does not come back after a crash', async () => {
+  const { log, restart } = await withSalvage();
+  assert.equal(await log.upkeep.salvageableEndOffset(), 12);
+  await log.upkeep.discardSalvage();
+  append(log, batchOf(['from the new leader']), 1);
+  await log.flush();
+  const reopened = await restart();
+  assert.deepEqual([await reopened.upkeep.salvageableEndOffset(), await offsetsOf(reopened)], [3, upTo(3)]);
+});
+
+test('B9: a disk error during a repair takes the log offline, and loses no intact batch', async () => {
+  const { disk, manager, config } = await withSegments();
+  const log = logOf(manager, 't0');
+  disk.flipBit(firstSegment, ((positionsIn(disk, firstSegment)[2] ?? 0) + 90) * 8);
+  disk.failing.add('write');
+  await assert.rejects(log.upkeep.repair(2), StorageError);
+  assert.ok(log.isOffline);
+  disk.failing.clear();
+  disk.crash('loseUnsynced', new Prng(1));
+  const reopened = logOf((await open(disk, config)).manager, 't0');
+  await reopened.upkeep.salvage(1);
+  assert.deepEqual(await offsetsOf(reopened), upTo(12, 2));
 });
 
 /** Crashes with three durable batches of three records each. Returns the position of the last batch. */
