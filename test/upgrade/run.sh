@@ -177,10 +177,10 @@ if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
   wait "${pids[3]}" || true
   start "$old" 3
   for _ in $(seq 150); do
-    if grep -q 'rejected the registration' "$work/broker-3.log"; then break; fi
+    if grep -q 'the registration of broker 3: UNSUPPORTED_VERSION' "$work/broker-3.log"; then break; fi
     sleep 0.2
   done
-  grep -q 'rejected the registration of broker 3: UNSUPPORTED_VERSION' "$work/broker-3.log" ||
+  grep -q 'the registration of broker 3: UNSUPPORTED_VERSION' "$work/broker-3.log" ||
     fail "a broker of $release was not rejected after the feature level was raised"
   kill -9 "${pids[3]}"
   wait "${pids[3]}" 2> /dev/null || true
