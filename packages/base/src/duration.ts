@@ -85,6 +85,8 @@ function plainTerms(text: string): Term[] | ValidationError {
     if (unit === 'M') return `is ambiguous: M can mean minutes or months; write ${amount}m for minutes, or use days`;
     const name = unit.toLowerCase();
     if (!nanosPerUnit.has(name) && !calendarUnit.test(name)) return notADuration;
+    // Besides catching typos, this bounds the cost of parsing a duration.
+    if (terms.some(([, earlier]) => isSameUnit(earlier, name))) return `repeats the unit ${unit}; use each unit at most once`;
     terms.push([amount, name]);
     rest = rest.slice(matched.length);
   }
@@ -96,6 +98,12 @@ function plainTerms(text: string): Term[] | ValidationError {
   const clock = /^(?:(\d+)\.)?(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$/.exec(rest);
   if (clock === null) return notADuration;
   return [...terms, ...['d', 'h', 'm', 's'].map((unit, index): Term => [clock[index + 1] ?? '0', unit])];
+}
+
+function isSameUnit(one: string, other: string): boolean {
+  const nanos = nanosPerUnit.get(one);
+  // Months and years have no length, and differ in their first letter.
+  return nanos === nanosPerUnit.get(other) && (nanos !== undefined || one[0] === other[0]);
 }
 
 function sumMs(terms: readonly Term[]): number | ValidationError {

@@ -33,6 +33,7 @@ test('an ambiguous or malformed duration is rejected with its cause', () => {
     [/a comma can separate/, '1,500', '1,5h', '1,500 ms'],
     [/hours and minutes, or minutes and seconds/, '1:30', '1 day, 1:30'],
     [/has no unit/, '1.5', '1h30', '300.0'],
+    [/repeats the unit/, '1h1h', '1h 5m 2 hours', '0y 0 years', '1h'.repeat(50)],
     [/is negative/, '-5', '-5s', 'PT-5M', '-PT5M', '-1 day, 23:55:00'],
     [/is too long/, '9999999999999d', 'P9999999999999D', '9'.repeat(30)],
     [/is not a duration/, '', 's', 'P', 'PT', 'P1DT', 'P5S', '5x', '1e3', '0:60:00', '5m,', '5m and', '1 500', 'soon', 'NaN'],

@@ -21,6 +21,7 @@ export {
   type Writer,
 } from './notes.ts';
 export { exactIdKey, replacementCharacter, showId } from './deliver-id.ts';
+export { DueTimeCache } from './due-time-cache.ts';
 export { attemptOf, maxScheduleHeaderBytes, planRecord, type SchedulePlan, type ScheduleSettings } from './plan-record.ts';
 export { SchedulePartition, type Route, type WaitingRecord, type Work } from './schedule-partition.ts';
 export { plannedBytes } from './memory-estimate.ts';

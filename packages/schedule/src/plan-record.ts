@@ -4,7 +4,7 @@
 import { utf8Decode, type ValidationError, expectDefined } from '@jackdaw/base';
 import type { DecodedRecord, RecordHeader } from '@jackdaw/protocol';
 import { idText } from './deliver-id.ts';
-import { dueAfter, dueAt } from './due-time.ts';
+import { DueTimeCache } from './due-time-cache.ts';
 import type { PlannedRecord } from './notes.ts';
 
 /** The scheduling config of a topic. */
@@ -25,8 +25,14 @@ const maxIdLength = 200;
 
 type GivenRecord = Pick<DecodedRecord, 'value' | 'headers'>;
 
-export function planRecord(record: GivenRecord, settings: ScheduleSettings, nowMs: number): SchedulePlan {
-  return settings.kind === 'retry' ? planRetry(record, settings, nowMs) : planDelivery(record, nowMs);
+/** The records of a batch share `dueTimes`, which must have been created with the same `nowMs`. */
+export function planRecord(
+  record: GivenRecord,
+  settings: ScheduleSettings,
+  nowMs: number,
+  dueTimes = new DueTimeCache(nowMs),
+): SchedulePlan {
+  return settings.kind === 'retry' ? planRetry(record, settings, nowMs) : planDelivery(record, dueTimes);
 }
 
 function planRetry(
@@ -47,7 +53,7 @@ export function attemptOf(headers: readonly RecordHeader[]): number {
   return /^\d{1,6}$/.test(text) ? Number(text) : 0;
 }
 
-function planDelivery({ value, headers }: GivenRecord, nowMs: number): SchedulePlan {
+function planDelivery({ value, headers }: GivenRecord, dueTimes: DueTimeCache): SchedulePlan {
   for (const name of scheduleHeaders) {
     const length = valueOf(headers, name)?.length ?? 0;
     if (length > maxScheduleHeaderBytes) return `${name} has ${length} bytes, but the limit is ${maxScheduleHeaderBytes}`;
@@ -68,7 +74,7 @@ function planDelivery({ value, headers }: GivenRecord, nowMs: number): ScheduleP
   const target = textOf(headers, 'deliver-to') ?? '';
   if (target === '') return 'the record has no deliver-to header with its target topic';
   const dueMs =
-    at === null ? dueAfter(expectDefined(after, 'a record without deliver-at has deliver-after'), nowMs) : dueAt(at, nowMs);
+    at === null ? dueTimes.after(expectDefined(after, 'a record without deliver-at has deliver-after')) : dueTimes.at(at);
   return typeof dueMs === 'string' ? dueMs : { dueMs, target, id };
 }
 

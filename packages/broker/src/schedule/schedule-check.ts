@@ -14,8 +14,10 @@ import {
   type RecordError,
 } from '@jackdaw/protocol';
 import {
+  DueTimeCache,
   encodeWritten,
   headerCountProblem,
+  maxScheduleHeaderBytes,
   plannedBytes,
   planRecord,
   scanHeaders,
@@ -26,6 +28,7 @@ import { rejected, type CheckResult, type ValidatedBatch } from '../append/appen
 import { to } from '../security/access-guard.ts';
 import { principalText } from '../security/principal.ts';
 import { targetProblem } from './delivery-targets.ts';
+import { exceededLimit, planningCostBytes, type PlanningWork } from './planning-limits.ts';
 import type { SchedulingBroker } from './scheduling-broker.ts';
 
 interface PlanningContext {
@@ -35,22 +38,25 @@ interface PlanningContext {
   readonly tryReserve: (batch: Pick<ValidatedBatch, 'replica' | 'progress'>, writer: Writer, bytes: number) => string | null;
 }
 
-/** Ids and targets are stored uncompressed ahead of the batch, so their total length is limited. */
-const maxPlannedTextLength = 4 * 1024 * 1024;
-/** The cost of planning one record, expressed as the number of bytes that take as long to validate. */
-const recordCostBytes = 256;
-
 /** Returns the control batch to append ahead of the records, or the reason to reject them. */
-export function planSchedules(
+export function planSchedules(batch: ValidatedBatch, context: PlanningContext): CheckResult {
+  const spent: PlanningWork = { headerBytes: 0, slowParses: 0, targets: 0, textLength: 0 };
+  const result = planBatch(batch, context, spent);
+  batch.work.addCost(planningCostBytes(batch.valid.recordsCount, spent));
+  return result;
+}
+
+/** Adds its work to `spent`, even if it rejects the batch. */
+function planBatch(
   { topicName, config, records: received, origin, work, replica, valid, progress }: ValidatedBatch,
   { broker, settings, tryReserve }: PlanningContext,
+  spent: PlanningWork,
 ): CheckResult {
   if (origin.kind !== 'client') {
     return rejected(ErrorCode.INVALID_REQUEST, `${topicName} is a schedule topic, and only clients can write to it`);
   }
   const { access } = origin;
   const { principal, remoteAddress } = origin.connection;
-  work.addCost(valid.recordsCount * recordCostBytes);
   const records = uncompressedRecords(received, work, { maxDecompressedBytes: config.maxDecompressedMessageBytes });
   const batch = valid.batches;
   const nowMs = broker.clock.wallMs();
@@ -59,12 +65,15 @@ export function planSchedules(
   const targets = new Map<string, string | null>([['', null]]);
   let mayWriteDeadLetters = settings.deadLetterTopic === '';
   const partitionCount = broker.image().topicByName(topicName)?.partitions.size ?? 1;
-  let textLength = 0;
+  const dueTimes = new DueTimeCache(nowMs);
   const cursor = new RecordCursor(records);
   for (let batchIndex = 0; !cursor.isAtEnd() && errors.length < maxRecordErrors; batchIndex++) {
     cursor.advance();
-    const plan =
-      headerCountProblem(cursor) ?? planRecord({ value: cursor.value(), headers: scanHeaders(cursor).headers }, settings, nowMs);
+    const { headers } = scanHeaders(cursor);
+    const plan = headerCountProblem(cursor) ?? planRecord({ value: cursor.value(), headers }, settings, nowMs, dueTimes);
+    // An oversized value is never decoded.
+    for (const { value } of headers) spent.headerBytes += Math.min(value?.length ?? 0, maxScheduleHeaderBytes);
+    spent.slowParses = dueTimes.slowParseCount;
     const target = typeof plan === 'string' ? '' : plan.target;
     const isDeadLetter = typeof plan !== 'string' && plan.target === '' && plan.dueMs >= 0;
     if (isDeadLetter && !mayWriteDeadLetters) {
@@ -77,6 +86,7 @@ export function planSchedules(
       mayWriteDeadLetters = true;
     }
     if (!targets.has(target)) {
+      spent.targets++;
       const problem = targetProblem(target, broker);
       // Report the authorization error first, so that an unauthorized client learns nothing about the topic.
       if (!access.allows(to('WRITE', 'TOPIC'), target)) {
@@ -93,11 +103,9 @@ export function planSchedules(
       const reason = `a record with a deliver-id needs a key, because ${topicName} has ${partitionCount} partitions`;
       errors.push({ batchIndex, message: `${reason} and ids apply within one partition; use the id as the key` });
     }
-    textLength += (plan.id?.length ?? 0) + (target === planned.at(-1)?.target ? 0 : target.length);
-    if (textLength > maxPlannedTextLength) {
-      const tooLong = `deliver-id and deliver-to total more than ${maxPlannedTextLength} characters; send smaller batches`;
-      return rejected(ErrorCode.MESSAGE_TOO_LARGE, tooLong);
-    }
+    spent.textLength += (plan.id?.length ?? 0) + (target === planned.at(-1)?.target ? 0 : target.length);
+    const tooLarge = exceededLimit(spent);
+    if (tooLarge !== null) return rejected(ErrorCode.MESSAGE_TOO_LARGE, tooLarge);
     planned.push(plan);
   }
   const [first] = errors;
