@@ -75,3 +75,30 @@ test('a newly registered schema is accepted by every broker, and so are tombston
   }
   await cluster.produce('orders', [{ key: 'gone', value: null }]);
 });
+
+test('repeated schema id headers are accepted only if they are equal', async () => {
+  const { body } = await requestRegistry(cluster, ['GET', '/subjects/orders-value/versions/1']);
+  const registered = `01${(body as { readonly guid: string }).guid.replaceAll('-', '')}`;
+  const produce = (...values: string[]) => {
+    const headers = values.map((hex) => ({ key: '__value_schema_id', value: Buffer.from(hex, 'hex') }));
+    return cluster.produce('orders', [{ value: 'data', headers }]);
+  };
+  await produce(registered, registered);
+  await assert.rejects(produce(registered, `01${'07'.repeat(16)}`), /__value_schema_id headers that differ/);
+  await assert.rejects(produce(registered, ''), /__value_schema_id headers that differ/);
+});
+
+test('every partition leader stops accepting a permanently deleted schema', async () => {
+  await cluster.createTopic('retired', { configs: checked, partitions: 3 });
+  const { body } = await requestRegistry(cluster, ['POST', '/subjects/retired-value/versions'], { body: recordWith(1, 'Old') });
+  const value = withSchema((body as { readonly id: number }).id);
+  const isRejected = (partition: number): Promise<boolean> =>
+    cluster.produce('retired', [{ partition, value }]).then(
+      () => false,
+      (error: Error) => error.message.includes('not registered'),
+    );
+  for (const partition of [0, 1, 2]) await cluster.produce('retired', [{ partition, value }]);
+  await requestRegistry(cluster, ['DELETE', '/subjects/retired-value']);
+  await requestRegistry(cluster, ['DELETE', '/subjects/retired-value?permanent=true']);
+  for (const partition of [0, 1, 2]) await cluster.waitFor('a rejection', () => isRejected(partition), 10_000);
+});

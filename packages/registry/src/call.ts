@@ -22,7 +22,7 @@ export interface ReadRoute {
   readonly path: string;
   /** Returns the response body. */
   readonly read: (state: RegistryState, call: Call) => unknown;
-  /** Set if the response never changes. The topic is then read only if the cached state has no result. */
+  /** Set if only a permanent deletion changes the response. A recent cached state then suffices, if it has a result. */
   readonly isImmutable?: true;
 }
 

@@ -2,11 +2,12 @@
  * The interface through which the registry accesses its broker: the `_schemas` topic, its leader, and authorization. The broker
  * package implements it.
  */
-import type { EventLoop } from '@jackdaw/base';
+import type { EventLoop, Timers } from '@jackdaw/base';
 import type { RegistryRecord } from '@jackdaw/schemas';
 import type { SchemaWork, WorkResult } from './schema-work.ts';
 
 export interface RegistryHost extends EventLoop {
+  readonly timers: Timers;
   /**
    * Reads committed records of `_schemas`, starting at an offset. The leader first waits until everything that was in its log
    * at the time of the call is committed, and `isEnd` is set once that point is reached.

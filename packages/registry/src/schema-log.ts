@@ -61,6 +61,7 @@ export class SchemaLog {
   #isRunning = false;
   /** Whether the state includes uncommitted records. */
   #isAhead = false;
+  #syncedAtMs: number | null = null;
   #sizes: Sizes | null = null;
   #reads: Read[] = [];
   #writes: Write[] = [];
@@ -71,9 +72,14 @@ export class SchemaLog {
     this.#state = newState();
   }
 
-  /** The state as of the last read, for looking up immutable data such as ids. Null while it includes uncommitted records. */
+  /** The state as of the last read. Null until the topic has been fully read, and while it includes uncommitted records. */
   get known(): RegistryState | null {
-    return this.#isAhead ? null : this.#state;
+    return this.#isAhead || this.#syncedAtMs === null ? null : this.#state;
+  }
+
+  /** The state includes everything that was committed before this monotonic time. Null until the topic has been fully read. */
+  get syncedAtMs(): number | null {
+    return this.#syncedAtMs;
   }
 
   /** The sizes of the last fully loaded and committed state, or null before the first load. */
@@ -129,7 +135,9 @@ export class SchemaLog {
       const writes = this.#writes.splice(0, maxWritesPerCommit);
       this.#reads = [];
       try {
+        const startMs = this.#host.clock.monotonicMs();
         await this.#catchUp();
+        this.#syncedAtMs = startMs;
       } catch (error) {
         for (const { reject } of [...reads, ...writes]) reject(storeError(error));
         continue;
@@ -245,6 +253,7 @@ export class SchemaLog {
   #resetState(): void {
     this.#state = this.#newState();
     this.#next = 0;
+    this.#syncedAtMs = null;
     this.#isAhead = false;
   }
 }

@@ -41,6 +41,7 @@ import { settingRoutes } from './routes/settings.ts';
 import { subjectRoutes } from './routes/subjects.ts';
 import { NotLeaderError, SchemaLog } from './schema-log.ts';
 import { withinSizeLimit } from './size-limit.ts';
+import { StateRefresher } from './state-refresher.ts';
 import { storedSchemaOf } from './stored-schema.ts';
 
 /** A schema to register. */
@@ -81,14 +82,15 @@ const jsonTypes = /^(application\/(vnd\.schemaregistry(\.v1)?\+json|json|octet-s
 export class SchemaRegistry {
   readonly #host: RegistryHost;
   readonly #log: SchemaLog;
+  readonly #refresher: StateRefresher;
   readonly #deferred = new DeferredSchemas();
   #registrations = 0;
-  #isRefreshing = false;
 
   constructor(host: RegistryHost, formats: Formats) {
     this.#host = host;
     const used = host.work === undefined ? formats : this.#deferred.formats(formats);
     this.#log = new SchemaLog(host, () => new RegistryState({ ...used, md5 }));
+    this.#refresher = new StateRefresher(host, this.#log);
   }
 
   /** `authenticate` calls `serve` with the caller and the request's scope, or rejects with an `ApiError`. */
@@ -141,10 +143,7 @@ export class SchemaRegistry {
 
   /** Starts catching up with the topic in the background. If the topic is unavailable, the cached state is kept. */
   refresh(): void {
-    if (this.#isRefreshing) return;
-    this.#isRefreshing = true;
-    const end = (): void => void (this.#isRefreshing = false);
-    this.readAll().then(end, end);
+    this.#refresher.refresh();
   }
 
   /** Returns statistics as of the last read or write, or null until the topic has been fully read. */
@@ -156,7 +155,10 @@ export class SchemaRegistry {
   /** Looks up a schema by id, and returns null if it is not registered. Rejects with status 403 if the caller may not read it. */
   schemaOf(id: number, caller: Caller): Promise<StoredSchema | null> {
     const find = (state: RegistryState): StoredSchema | null => storedSchemaOf(state, versionWithId(state, id, ''), caller);
-    return audited(caller, async () => this.#fromKnownState(find) ?? this.#log.read(find));
+    return audited(caller, async () => {
+      await this.#refresher.whenFresh();
+      return this.#fromKnownState(find) ?? this.#log.read(find);
+    });
   }
 
   /**
@@ -170,14 +172,19 @@ export class SchemaRegistry {
     });
   }
 
-  /** Whether the schema with this id or GUID is registered under a matching subject. Soft-deleted versions count. */
-  async isRegistered(schema: number | string, matchesSubject: (subject: string) => boolean): Promise<boolean> {
+  /**
+   * Whether the schema with this id or GUID is registered under a matching subject. Soft-deleted versions count. Every schema
+   * that was registered before the monotonic time `asOfMs` is found, so lookups with the same time share one read of the topic.
+   */
+  async isRegistered(schema: number | string, matchesSubject: (subject: string) => boolean, asOfMs: number): Promise<boolean> {
     const isThere = (state: RegistryState): boolean => {
       const ids = typeof schema === 'number' ? [{ context: defaultContext, id: schema }] : idsOfGuid(state, schema).ids;
       return ids.some(({ context, id }) => state.withId(context, id).some(({ subject }) => matchesSubject(subject)));
     };
-    const { known } = this.#log;
-    return (known !== null && isThere(known)) || this.#log.read(isThere);
+    await this.#refresher.whenFresh();
+    const { known, syncedAtMs } = this.#log;
+    if (known === null || syncedAtMs === null) return this.#log.read(isThere);
+    return isThere(known) || (syncedAtMs <= asOfMs && this.#log.read(isThere));
   }
 
   /**
@@ -236,8 +243,12 @@ export class SchemaRegistry {
 
   async #read(route: ReadRoute, call: Call, scope: RequestScope | undefined): Promise<unknown> {
     const readState = (state: RegistryState): unknown => during(workOf(route), () => route.read(state, call));
-    const known = route.isImmutable === true ? this.#fromKnownState(readState) : null;
-    if (known !== null) return known;
+    if (route.isImmutable === true) {
+      const refreshed = this.#refresher.whenFresh();
+      if (refreshed !== null) await (scope?.resumeAfter(refreshed) ?? refreshed);
+      const known = this.#fromKnownState(readState);
+      if (known !== null) return known;
+    }
     const body = await (scope === undefined ? this.#log.read(readState) : this.#readInTurn(scope, readState));
     return isSteps(body) ? this.#log.finish(body, scope?.owner) : body;
   }

@@ -32,6 +32,8 @@ export class MemoryBrokers {
   leader = 0;
   /** If set, each append is committed only when the promise returned by this function resolves. */
   commit: (() => Promise<void>) | null = null;
+  /** If set, reads of the topic return this instead. */
+  outage: (() => Promise<never>) | null = null;
   readOnlyReason: string | null = null;
   /** Call counts and reported errors. */
   readonly calls = { read: 0, forward: 0, work: 0, errors: [] as unknown[] };
@@ -84,6 +86,15 @@ export class MemoryBrokers {
     return parsed((await this.#registries[0]!.execute({ method: 'POST', url, body }, this.caller)).text);
   }
 
+  registry(index: number): SchemaRegistry {
+    return this.#registries[index]!;
+  }
+
+  /** Advances the registries' clock, and returns the new time. */
+  advance(ms: number): number {
+    return (this.#nowMs += ms);
+  }
+
   /** Appends committed records, as another writer would. */
   append(...records: readonly RegistryRecord[]): void {
     this.records.push(...records);
@@ -127,6 +138,7 @@ export class MemoryBrokers {
       },
       clock: { monotonicMs: () => (this.#nowMs += this.clockStepMs), wallMs: () => 0 },
       scheduler: { defer: (next) => void setImmediate(next) },
+      timers,
       read: (from) => this.#read(from),
       leadership: () => (this.leader === index ? 'here' : this.leader < 0 ? null : 'elsewhere'),
       append: (records, at) => {
@@ -153,6 +165,7 @@ export class MemoryBrokers {
 
   #read(from: number): ReturnType<RegistryHost['read']> {
     this.calls.read++;
+    if (this.outage !== null) return this.outage();
     if (from > this.records.length) return Promise.resolve(null);
     // Return only a few records per read, as a real log would.
     const next = Math.min(from + 7, Math.max(from, this.#committed));

@@ -158,3 +158,42 @@ test('a recreated topic is reread from the start', async () => {
     assert.deepEqual(await brokers.get('/subjects'), []);
   });
 });
+
+test('every kind of lookup by id sees a permanent deletion through another broker within a second', async () => {
+  await withBrokers(4, async (brokers) => {
+    await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
+    const lookUp = async (): Promise<boolean[]> => [
+      (await brokers.get('/schemas/ids/1', { broker: 1 })) !== 40403,
+      await brokers.registry(2).isRegistered(1, () => true, brokers.advance(0)),
+      (await brokers.registry(3).schemaOf(1, brokers.caller)) !== null,
+    ];
+    assert.deepEqual(await lookUp(), [true, true, true]);
+    await brokers.send('DELETE', '/subjects/s');
+    await brokers.send('DELETE', '/subjects/s?permanent=true');
+    brokers.advance(1_000);
+    assert.deepEqual(await lookUp(), [false, false, false]);
+  });
+});
+
+test('cached ids are still served while reads of the topic fail or hang', async () => {
+  await withBrokers(1, async (brokers) => {
+    await brokers.send('POST', '/subjects/s/versions', { schema: 'a' });
+    for (const outage of [() => Promise.reject(new Error('no leader')), () => new Promise<never>(() => undefined)]) {
+      brokers.outage = outage;
+      brokers.advance(60_000);
+      assert.equal(await brokers.get('/schemas/ids/1/schema'), 'a');
+      assert.equal(await brokers.registry(0).isRegistered(1, () => true, brokers.advance(0)), true);
+    }
+  });
+});
+
+test('the unknown ids of one request share a read of the topic, and a later request reads it again', async () => {
+  await withBrokers(1, async (brokers) => {
+    const requestMs = brokers.advance(0);
+    brokers.advance(1);
+    for (let id = 1; id <= 100; id++) assert.equal(await brokers.registry(0).isRegistered(id, () => true, requestMs), false);
+    assert.equal(brokers.calls.read, 1);
+    brokers.append(schemaRecord('s', 7));
+    assert.equal(await brokers.registry(0).isRegistered(7, () => true, brokers.advance(0)), true);
+  });
+});

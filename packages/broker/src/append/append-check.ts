@@ -29,6 +29,11 @@ export interface IncomingBatch {
   readonly work: AppendWork;
 }
 
+export interface DeferredBatch extends IncomingBatch {
+  /** The monotonic time at which the request was deferred. All of its batches have the same one. */
+  readonly deferredAtMs: number;
+}
+
 export interface ValidatedBatch extends IncomingBatch {
   /** The partition, which this broker leads. */
   readonly replica: Partition;
@@ -52,7 +57,7 @@ export type AppendCheck =
   /** Rejects every batch with INVALID_REQUEST and this message. */
   | { readonly kind: 'readOnly'; readonly messageFor: (topicName: string) => string }
   /** Runs first, and may wait. The batch has not been validated yet, and a validation error takes precedence over the result. */
-  | { readonly kind: 'async'; readonly run: (batch: IncomingBatch) => Promise<CheckResult> }
+  | { readonly kind: 'async'; readonly run: (batch: DeferredBatch) => Promise<CheckResult> }
   /** Runs after validation. No await separates it from the append, unless the batch is the first of a transaction. */
   | { readonly kind: 'sync'; readonly run: (batch: ValidatedBatch) => CheckResult };
 

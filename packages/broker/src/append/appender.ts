@@ -8,7 +8,7 @@
  */
 import { buggify } from '@jackdaw/base';
 import { ErrorCode, isError, type ProduceRequest } from '@jackdaw/protocol';
-import { findTopic } from '../replica/topic-lookup.ts';
+import { findLeaderPartition, findTopic } from '../replica/topic-lookup.ts';
 import { sleep } from '../time/sleep.ts';
 import { appendBatch } from './append-batch.ts';
 import type { AppendOrigin, CheckResult } from './append-check.ts';
@@ -69,8 +69,9 @@ export class Appender {
   }
 
   async #defer(request: AppendRequest, batches: readonly PartitionBatch[], topics: readonly TopicResult[]): Promise<void> {
+    const deferredAtMs = this.#broker.clock.monotonicMs();
     const appendAll = async (): Promise<{ completion: Promise<void> | null }> => {
-      for (const batch of batches) await appendDeferred(request, batch);
+      for (const batch of batches) await appendDeferred(request, batch, deferredAtMs);
       // Wrap the promise, so that the connection's next request does not wait for this one's replication.
       return { completion: complete(request, topics) };
     };
@@ -98,7 +99,7 @@ function tryAppendNow(request: AppendRequest, batch: PartitionBatch): boolean {
   }
 }
 
-async function appendDeferred(request: AppendRequest, batch: PartitionBatch): Promise<void> {
+async function appendDeferred(request: AppendRequest, batch: PartitionBatch, deferredAtMs: number): Promise<void> {
   const { broker, body, origin, work } = request;
   const { records, result } = batch;
   const topicName = batch.topic.name;
@@ -107,11 +108,13 @@ async function appendDeferred(request: AppendRequest, batch: PartitionBatch): Pr
   const isAbandoned = origin.kind === 'client' && origin.connection.isClosed && body.acks !== 0;
   const message = isAbandoned ? 'the connection was closed' : work.limitMessage;
   if (message !== null) return result.fail(ErrorCode.REQUEST_TIMED_OUT, message);
+  // `appendBatch` rejects a batch for a partition that this broker does not lead, so do not decompress or check it first.
+  if (isError(findLeaderPartition(broker, batch.topic, result.index))) return appendBatch(request, batch, noResults);
   await work.withDecompressed(records, broker.topicConfigs.of(topicName).maxDecompressedMessageBytes, async () => {
     const config = broker.topicConfigs.of(topicName);
     const asyncResults: CheckResult[] = [];
     for (const check of broker.checks.of(topicName, config, origin)) {
-      if (check.kind === 'async') asyncResults.push(await check.run({ topicName, config, records, origin, work }));
+      if (check.kind === 'async') asyncResults.push(await check.run({ topicName, config, records, origin, work, deferredAtMs }));
     }
     appendBatch(request, batch, asyncResults);
   });

@@ -59,6 +59,7 @@ export function newRegistry(options: BrokerRegistryOptions): SchemaRegistry {
 class BrokerRegistryHost implements RegistryHost {
   readonly clock: EventLoop['clock'];
   readonly scheduler: EventLoop['scheduler'];
+  readonly timers: Timers;
   readonly maxSizeBytes: number;
   readonly #options: BrokerRegistryOptions;
   readonly #thread: TaskThread<SchemaWork, WorkResult>;
@@ -70,6 +71,7 @@ class BrokerRegistryHost implements RegistryHost {
     this.maxSizeBytes = options.maxSizeBytes;
     this.clock = options.clock;
     this.scheduler = options.scheduler;
+    this.timers = options.timers;
     this.#thread = new TaskThread({
       clock: options.clock,
       timers: options.timers,

@@ -4,7 +4,7 @@
  *
  * The registry may have to read `_schemas` first, so the check is asynchronous.
  */
-import { errorMessageOf, Slices, utf8Decode, type EventLoop } from '@jackdaw/base';
+import { errorMessageOf, Slices, utf8Encode, type EventLoop } from '@jackdaw/base';
 import type { TopicConfig } from '@jackdaw/metadata';
 import {
   CorruptCompressedError,
@@ -18,14 +18,18 @@ import {
   type RecordError,
 } from '@jackdaw/protocol';
 import type { SchemaRegistry } from '@jackdaw/registry';
-import { accepted, rejected, type CheckResult, type IncomingBatch } from '../append/append-check.ts';
+import { accepted, rejected, type CheckResult, type DeferredBatch, type IncomingBatch } from '../append/append-check.ts';
 
-/** Each unknown id costs a request to the leader of `_schemas`. The first one is enough to reject the batch. */
+/** The first unknown id is enough to reject the batch, so only a few are reported. */
 const maxUnknownSchemas = 10;
 const recordsPerClockCheck = 256;
+const schemaHeaders = { key: utf8Encode('__key_schema_id'), value: utf8Encode('__value_schema_id') };
+
+/** A schema id, the GUID that newer serializers put in a header, or the reason why the record names no single schema. */
+type NamedSchema = number | string | { readonly problem: string };
 
 export async function checkSchemas(
-  batch: IncomingBatch,
+  batch: DeferredBatch,
   loadRegistry: () => Promise<SchemaRegistry>,
   loop: EventLoop,
 ): Promise<CheckResult> {
@@ -43,11 +47,16 @@ export async function checkSchemas(
       }
       for (const { name, matchesSubject, isKnown } of parts) {
         const schema = schemaNamedBy(cursor, name);
-        if (schema === '') errors.push({ batchIndex, message: `the ${name} does not begin with a zero byte and a schema id` });
-        if (schema === '' || schema === null) continue;
+        if (schema === null) continue;
+        if (typeof schema === 'object') {
+          errors.push({ batchIndex, message: schema.problem });
+          continue;
+        }
         if (!isKnown.has(schema)) {
-          isKnown.set(schema, await registry.isRegistered(schema, matchesSubject));
+          isKnown.set(schema, await registry.isRegistered(schema, matchesSubject, batch.deferredAtMs));
           if (isKnown.get(schema) === false) unknownSchemas++;
+          // A lookup scans the subjects that share the schema, which can be many.
+          if (slices.isOver) await new Promise<void>(slices.next);
         }
         if (isKnown.get(schema) === true) continue;
         errors.push({
@@ -105,36 +114,45 @@ function* recordsIn({ records, config, work }: IncomingBatch): Generator<RecordC
   }
 }
 
-/**
- * Returns the schema id, or the GUID that newer serializers put in a header. Returns '' if there is neither, and null for null
- * data.
- */
-function schemaNamedBy(cursor: RecordCursor, part: 'key' | 'value'): number | string | null {
+/** Returns null for null data, which needs no schema. */
+function schemaNamedBy(cursor: RecordCursor, part: 'key' | 'value'): NamedSchema | null {
   const data = cursor[part]();
   if (data === null) return null;
-  const header = headerValue(cursor, part === 'key' ? '__key_schema_id' : '__value_schema_id');
+  const header = headerValue(cursor, schemaHeaders[part]);
+  // Deserializers disagree on which of several headers applies.
+  if (header === 'conflicting') return { problem: `the record has __${part}_schema_id headers that differ; send only one` };
   if (header !== null && header.length === 17 && header[0] === 1) {
     const hex = Buffer.from(header.subarray(1)).toString('hex');
     return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
   }
-  if (data.length < 5 || data[0] !== 0) return '';
+  if (data.length < 5 || data[0] !== 0) return { problem: `the ${part} does not begin with a zero byte and a schema id` };
   return new DataView(data.buffer, data.byteOffset, data.byteLength).getInt32(1);
 }
 
 /**
- * Returns the value of the first header with this ASCII name. It allocates nothing for other headers, which can number
- * millions.
+ * Returns the value that all headers with this name share, or null if there are none. A null value counts as empty. It allocates
+ * nothing for further headers, which can number millions.
  */
-function headerValue({ bytes, headersCount, headersPosition, recordEnd }: RecordCursor, name: string): Uint8Array | null {
-  const reader = { bytes, position: headersPosition, end: recordEnd };
+function headerValue(cursor: RecordCursor, name: Uint8Array): Uint8Array | 'conflicting' | null {
+  const { bytes, headersCount } = cursor;
+  const reader = { bytes, position: cursor.headersPosition, end: cursor.recordEnd };
+  let first: Uint8Array | null = null;
   for (let index = 0; index < headersCount; index++) {
     const keyLength = readVarint(reader);
-    const isMatch =
-      keyLength === name.length && utf8Decode(bytes.subarray(reader.position, reader.position + keyLength)) === name;
+    const isMatch = keyLength === name.length && hasBytesAt(bytes, reader.position, name);
     reader.position += keyLength;
-    const valueLength = readVarint(reader);
-    if (isMatch) return valueLength < 0 ? null : bytes.subarray(reader.position, reader.position + valueLength);
-    reader.position += Math.max(valueLength, 0);
+    const valueLength = Math.max(readVarint(reader), 0);
+    if (isMatch) {
+      if (first === null) first = bytes.subarray(reader.position, reader.position + valueLength);
+      else if (valueLength !== first.length || !hasBytesAt(bytes, reader.position, first)) return 'conflicting';
+    }
+    reader.position += valueLength;
   }
-  return null;
+  return first;
+}
+
+function hasBytesAt(bytes: Uint8Array, position: number, expected: Uint8Array): boolean {
+  let index = 0;
+  while (index < expected.length && bytes[position + index] === expected[index]) index++;
+  return index === expected.length;
 }
