@@ -37,6 +37,7 @@ test('a queue gets its topics and group config, and a rerun creates only what is
   });
   assert.equal((await configsOf('topic', 'images.schedule'))['jackdaw.schedule.dead.letter.topic'], 'dlq.images');
   assert.equal((await configsOf('topic', 'dlq.images'))['retention.ms'], '-1');
+  assert.equal((await configsOf('topic', 'dlq.images'))['max.message.bytes'], '8388608');
 
   await deleteTopics(client, ['images.schedule']);
   const rerun = JSON.parse((await create('images -o json')).stdout) as { name: string; status: string }[];

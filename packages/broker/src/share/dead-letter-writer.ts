@@ -69,6 +69,8 @@ const maxBackoffMs = 5_000;
 const timeoutMs = 10_000;
 /** The maximum size of one read from the source log. */
 const maxReadBytes = 1 << 20;
+/** Only a single large record makes a larger batch, even if the topic would accept one. Consumers must read whole batches. */
+const targetBatchBytes = 1024 * 1024;
 
 /**
  * After these errors the batch may have been written or may succeed later, so it is resent unchanged. After other errors, a new
@@ -213,7 +215,7 @@ export class DeadLetterWriter {
         maxBytes - batchHeaderBytes,
       );
       sizeBytes += sizeOf(content);
-      if (sizeBytes > maxBytes && records.length > 0) break;
+      if (sizeBytes > Math.min(maxBytes, targetBatchBytes) && records.length > 0) break;
       records.push({ ...content, timestamp });
     }
     return records;
@@ -277,7 +279,8 @@ export class DeadLetterWriter {
         if (original === null) continue;
         copiedBytes += sizeOf(original);
         copiedHeaders += original.headers === null ? 0 : cursor.headersCount;
-        if (records.size > 0 && (copiedBytes > maxBytes || copiedHeaders > maxCopiedHeaders)) return offset;
+        if (records.size > 0 && (copiedBytes > Math.min(maxBytes, targetBatchBytes) || copiedHeaders > maxCopiedHeaders))
+          return offset;
         records.set(offset, original);
       }
       return null;

@@ -47,6 +47,8 @@ export const replicationFactorKey = 'replication factor';
 export const deadLetterTopicKey = 'errors.deadletterqueue.topic.name';
 export const unlimited = -1;
 const defaultRetentionMs = 14 * 86_400_000;
+/** A dead letter is uncompressed and has extra headers, so it can be much larger than its job. */
+const maxDeadLetterBytes = 8 * 1024 * 1024;
 const maxTopicNameLength = 249;
 
 /** Throws unless the name is usable for all of the queue's topics, and cannot collide with those of another queue. */
@@ -85,6 +87,7 @@ export function planQueue(name: string, options: QueueOptions, context: PlanCont
     ...common,
     chosen('retention.ms', options.deadLetterRetentionMs, unlimited),
     required('errors.deadletterqueue.group.enable', true),
+    preferred('max.message.bytes', maxDeadLetterBytes),
   ];
   const redriveLog = [
     preferred(partitionsKey, 1),
