@@ -88,6 +88,12 @@ export class Producer {
     this.#cluster.closeLane(this.#sender.lane);
   }
 
+  /** Stops sending at once. The promises of records that are still queued never settle. */
+  abandon(): void {
+    this.#isClosed = true;
+    this.#sender.stop();
+  }
+
   #append(record: ProducerRecord, topic: TopicMetadata): Promise<Delivery> {
     return new Promise((resolve, reject) => {
       const pending = toPending(record, this.#platform.clock.wallMs(), { resolve, reject });

@@ -55,6 +55,6 @@ export interface WorkerOptions<Data = unknown> extends QueueOptions {
 }
 
 export interface CloseOptions {
-  /** Stops waiting for running jobs: their signals are aborted, and other workers can take them. */
+  /** Ends the wait. A worker aborts its running jobs, which are then retried. A queue rejects its pending `add` calls. */
   readonly signal?: AbortSignal | undefined;
 }

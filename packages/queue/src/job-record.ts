@@ -1,6 +1,6 @@
 /** The record format of a job: the data as JSON in the value, and the id in a header. Any Kafka producer can write one. */
 import { errorMessageOf } from '@jackdaw/base';
-import type { SharedRecord } from '@jackdaw/client';
+import type { AcquiredRecord } from '@jackdaw/client';
 import { shown } from './check-arguments.ts';
 
 export interface JobHeader {
@@ -17,6 +17,7 @@ export interface DecodedJob {
 const idHeader = 'job-id';
 /** Headers that this library or the brokers interpret. */
 const reservedHeaders = /^(job-id$|deliver-(at|after|to|id)$|__dlq\.)/;
+const lossyClasses = [Map, Set, Promise, ArrayBuffer, Error, Date];
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true });
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
@@ -33,16 +34,18 @@ export function encodeData(data: unknown): string {
 }
 
 /** `JSON.stringify` would silently turn these values into `null` or `{}`. */
-function rejectLossyValues(key: string, value: unknown): unknown {
+function rejectLossyValues(this: Readonly<Record<string, unknown>>, key: string, converted: unknown): unknown {
+  // An invalid Date has already been converted to null.
+  const value = converted === null ? this[key] : converted;
   const isLossy =
     typeof value === 'number'
       ? !Number.isFinite(value)
-      : value instanceof Map || value instanceof Set || value instanceof Promise || value instanceof ArrayBuffer;
+      : typeof value === 'object' && lossyClasses.some((lossyClass) => value instanceof lossyClass);
   if (isLossy)
     throw new TypeError(
       `${key === '' ? 'it' : shown(key)} is ${shown(value)}. Convert it to a string, an array or a plain object.`,
     );
-  return value;
+  return converted;
 }
 
 export function encodeHeaders(id: string, headers: unknown = {}): JobHeader[] {
@@ -59,7 +62,8 @@ export function encodeHeaders(id: string, headers: unknown = {}): JobHeader[] {
 }
 
 /** Throws if the value is not JSON. A record without an id header is identified by its position. */
-export function decodeJob({ topic, partition, offset, value, headers }: SharedRecord): DecodedJob {
+export function decodeJob({ record, sharePartition }: AcquiredRecord): DecodedJob {
+  const { partition, offset, value, headers } = record;
   if (value === null) throw new SyntaxError('the value is null');
   const data: unknown = JSON.parse(strictUtf8.decode(value));
   let id = '';
@@ -69,5 +73,5 @@ export function decodeJob({ topic, partition, offset, value, headers }: SharedRe
     if (header.key === idHeader) id = text;
     else if (!reservedHeaders.test(header.key)) entries.push([header.key, text]);
   }
-  return { id: id === '' ? `${topic}:${partition}:${offset}` : id, data, headers: Object.fromEntries(entries) };
+  return { id: id === '' ? `${sharePartition.topicId}:${partition}:${offset}` : id, data, headers: Object.fromEntries(entries) };
 }

@@ -1,22 +1,15 @@
 /** The producing side of a queue. */
 import { randomUUID } from 'node:crypto';
 import { parseDuration } from '@jackdaw/base';
-import { Cluster, KafkaError, Producer, queueNames, type ClientOptions } from '@jackdaw/client';
+import { Cluster, KafkaError, Producer, queueNames } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
-import type { AddOptions, QueueOptions } from './api.ts';
+import type { AddOptions, CloseOptions, QueueOptions } from './api.ts';
 import { checkOptionNames, checkQueueName, checkSignal, shown } from './check-arguments.ts';
 import { CheckedTopic } from './checked-topic.ts';
 import { connectionOptionNames, toClientOptions } from './client-options.ts';
 import { findJobTopic, findScheduleTopic } from './find-topic.ts';
 import { encodeData, encodeHeaders, type JobHeader } from './job-record.ts';
 import { unlessAborted } from './unless-aborted.ts';
-
-interface Connected {
-  readonly cluster: Cluster;
-  readonly producer: Producer;
-  readonly immediate: CheckedTopic;
-  readonly delayed: CheckedTopic;
-}
 
 interface EncodedJob {
   readonly value: string;
@@ -25,24 +18,33 @@ interface EncodedJob {
 }
 
 const addOptionNames: readonly string[] = ['delay', 'headers', 'signal'];
-/** Larger than any sensible `max.message.bytes`, so that the topic's own limit applies. */
-const maxRequestSizeBytes = 16 * 1024 * 1024;
+/** A larger job would not fit in the dead-letter topic that `jackdaw queue create` sets up. The topic's own limit applies too. */
+const maxRequestSizeBytes = 8_000_000;
 const deliveryTimeoutMs = 60_000;
 
 /** Adds jobs to a queue. It connects on the first `add`, and keeps the process alive until `close`. */
 export class Queue<Data = unknown> {
   readonly name: string;
-  readonly #clientOptions: ClientOptions;
+  readonly #cluster: Cluster;
+  readonly #producer: Producer;
+  readonly #jobTopic: CheckedTopic;
+  readonly #scheduleTopic: CheckedTopic;
+  readonly #disconnecting = new AbortController();
   /** The `add` calls that `close` must wait for. */
   readonly #adding = new Set<Promise<void>>();
-  #connecting: Promise<Connected> | undefined;
-  #closing: Promise<void> | undefined;
+  #connecting: Promise<void> | undefined;
+  #isClosed = false;
 
   constructor(name: string, options: QueueOptions) {
     checkQueueName(name);
     checkOptionNames(options, 'Queue', connectionOptionNames);
     this.name = name;
-    this.#clientOptions = toClientOptions(options);
+    const cluster = Cluster.create(toClientOptions(options));
+    const { clock } = cluster.options.platform;
+    this.#cluster = cluster;
+    this.#producer = new Producer(cluster, { maxRequestSizeBytes, deliveryTimeoutMs, autoCreateTopics: false });
+    this.#jobTopic = new CheckedTopic(clock, () => findJobTopic(cluster, name));
+    this.#scheduleTopic = new CheckedTopic(clock, () => findScheduleTopic(cluster, name));
   }
 
   /** Adds a job, and resolves to its id once all in-sync replicas have stored it. Concurrent calls are sent in batches. */
@@ -52,14 +54,17 @@ export class Queue<Data = unknown> {
     const { delay = 0, signal } = options;
     checkSignal(signal);
     signal?.throwIfAborted();
-    if (this.#closing !== undefined) throw new Error(`The queue ${this.name} is closed. Create a new Queue to add more jobs.`);
+    if (this.#isClosed) throw new Error(`The queue ${this.name} is closed. Create a new Queue to add more jobs.`);
     const id = randomUUID();
     const headers = encodeHeaders(id, options.headers);
     const delayMs = toDelayMs(delay);
     if (delayMs > 0) {
       headers.push({ key: 'deliver-after', value: String(delayMs) }, { key: 'deliver-to', value: queueNames(this.name).topic });
     }
-    const adding = this.#send({ value: encodeData(data), headers, isDelayed: delayMs > 0 }, signal);
+    const adding = unlessAborted(
+      this.#send({ value: encodeData(data), headers, isDelayed: delayMs > 0 }, signal),
+      this.#disconnecting.signal,
+    );
     this.#adding.add(adding);
     await unlessAborted(
       adding.finally(() => this.#adding.delete(adding)),
@@ -68,47 +73,42 @@ export class Queue<Data = unknown> {
     return id;
   }
 
-  /** Waits for the jobs that are being added, and then disconnects. */
-  close(): Promise<void> {
-    this.#closing ??= this.#close();
-    return this.#closing;
-  }
-
-  async #close(): Promise<void> {
-    await Promise.allSettled(this.#adding);
-    const connected = await this.#connecting?.catch(() => undefined);
-    await connected?.producer.close();
-    await connected?.cluster.close();
+  /** Waits for the jobs that are being added, and then disconnects. If the signal ends the wait, their `add` calls reject. */
+  async close(options: CloseOptions = {}): Promise<void> {
+    checkOptionNames(options, 'close', ['signal']);
+    checkSignal(options.signal);
+    this.#isClosed = true;
+    await unlessAborted(Promise.allSettled(this.#adding), options.signal).catch(() => undefined);
+    this.#disconnecting.abort(
+      new Error(`The queue ${this.name} was closed before the job was confirmed. It may have been added.`),
+    );
+    this.#producer.abandon();
+    await this.#cluster.close();
   }
 
   async #send({ value, headers, isDelayed }: EncodedJob, signal: AbortSignal | undefined): Promise<void> {
-    const { producer, immediate, delayed } = await (this.#connecting ??= this.#connect());
-    const { name: topic } = await (isDelayed ? delayed : immediate).get();
+    await (this.#connecting ??= this.#connect());
+    const { name: topic } = await (isDelayed ? this.#scheduleTopic : this.#jobTopic).get();
     signal?.throwIfAborted();
     try {
-      await producer.send({ topic, value, headers });
+      await this.#producer.send({ topic, value, headers });
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== ErrorCode.MESSAGE_TOO_LARGE) throw error;
-      const remedy = `Store the data elsewhere and add a reference to it, or raise max.message.bytes of ${topic}, up to 16 MiB.`;
+      const remedy = `Store the data elsewhere and add a reference to it, or raise max.message.bytes of ${topic}, up to 8 MB.`;
       throw new RangeError(`A job of ${Buffer.byteLength(value)} bytes is too large (${error.message}). ${remedy}`, {
         cause: error,
       });
     }
   }
 
-  async #connect(): Promise<Connected> {
-    const cluster = await Cluster.connect(this.#clientOptions).catch((error: unknown) => {
-      // The next `add` tries again.
+  /** The first connection is not retried, so that a wrong address fails at once. The next `add` tries again. */
+  async #connect(): Promise<void> {
+    try {
+      await this.#cluster.fetchMetadata([]);
+    } catch (error) {
       this.#connecting = undefined;
       throw error;
-    });
-    const { clock } = cluster.options.platform;
-    return {
-      cluster,
-      producer: new Producer(cluster, { maxRequestSizeBytes, deliveryTimeoutMs, autoCreateTopics: false }),
-      immediate: new CheckedTopic(clock, () => findJobTopic(cluster, this.name)),
-      delayed: new CheckedTopic(clock, () => findScheduleTopic(cluster, this.name)),
-    };
+    }
   }
 }
 

@@ -14,7 +14,7 @@ export async function runHandler<Data>(
   const { record } = held.acquired;
   let decoded: DecodedJob;
   try {
-    decoded = decodeJob(record);
+    decoded = decodeJob(held.acquired);
   } catch (error) {
     const position = `offset ${record.offset} of ${record.topic}-${record.partition}`;
     onError(new Error(`Rejected the job at ${position}, because it is not JSON: ${errorMessageOf(error)}`, { cause: error }));

@@ -41,7 +41,17 @@ test('add rejects data that JSON would change silently, and invalid options', as
   const queue = new Queue('jobs', { brokers });
   const circular: unknown[] = [];
   circular.push(circular);
-  for (const data of [undefined, handler, 1n, { size: NaN }, [new Map([[1, 2]])], { later: Promise.resolve() }, circular]) {
+  for (const data of [
+    undefined,
+    handler,
+    1n,
+    { size: NaN },
+    { at: new Date(NaN) },
+    new Error('text'),
+    [new Map([[1, 2]])],
+    { later: Promise.resolve() },
+    circular,
+  ]) {
     await assert.rejects(queue.add(data), /cannot be written as JSON/);
   }
   for (const delay of [-1, NaN, Infinity, '', 'soon', '1 month', new Date(), null]) {

@@ -1,6 +1,7 @@
 /** Tests queues and workers against one real broker. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
 import { after, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { alterConfigs, createPartitions, deleteTopics, listTopics, Producer } from '@jackdaw/client';
@@ -65,7 +66,7 @@ await describe('jobs', { concurrency: true }, async () => {
       });
       assert.deepEqual(await deadLetters(2), ['"refused"', '{']);
       await until('the job of another producer runs', () => ids.length === 1);
-      assert.deepEqual(ids, [`${name}:0:2`]);
+      assert.deepEqual(ids, [`${(await (await cluster.client()).topic(name)).topicId}:0:2`]);
       assert.equal(errors[0], 'no such user');
       assert.match(errors[1] ?? '', new RegExp(`^Rejected the job at offset 1 of ${name}-0, because it is not JSON`));
     }),
@@ -285,6 +286,16 @@ await describe('jobs', { concurrency: true }, async () => {
       await queue.close();
       await Promise.all([adding, aborted, assert.rejects(queue.add(2), /is closed/)]);
       assert.deepEqual(await cluster.values(name), ['1']);
+    }),
+
+    test('an aborted close rejects the adds that an unresponsive broker holds up', async (t) => {
+      const server = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
+      t.after(() => server.close());
+      await once(server, 'listening');
+      const queue = new Queue('jobs', { brokers: `127.0.0.1:${(server.address() as AddressInfo).port}` });
+      const rejected = assert.rejects(queue.add(1), /was closed before the job was confirmed/);
+      await queue.close({ signal: AbortSignal.timeout(20) });
+      await rejected;
     }),
 
     test('unreachable brokers fail an add and are reported by a worker, which can still be closed', async () => {
