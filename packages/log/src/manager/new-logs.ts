@@ -105,12 +105,15 @@ export class NewLogs {
   async #createIn(directory: LogDirectory, key: PartitionKey, name: string, config: LogConfig): Promise<PartitionLog> {
     const { fs } = this.#options;
     const path = join(directory.path, name);
+    let isCreated = false;
     directory.pendingCreations++;
     try {
+      // This comes first: after a crash, an empty directory with an earlier log's entries would look like lost records.
+      await directory.forget(name);
       if (directory.ignoresCase) await this.#expectNoCaseCollision(directory, name);
       if (fs.stat(path) !== null) await this.#renameAsStray(path, key);
       fs.makeDirectory(path);
-      await directory.forget(name);
+      isCreated = true;
       await writeTopicId(fs, path, key.topicId);
       const log = await this.#parts.opener.open(directory, { name, topicId: key.topicId, config, isNew: true, path });
       directory.add(log);
@@ -118,7 +121,7 @@ export class NewLogs {
     } catch (error) {
       // An I/O error here takes the directory offline like any failed write, so that leadership moves to other replicas (B9).
       if (error instanceof StorageError && error.kind === 'io') directory.goOffline(error);
-      else this.#discardNew(path);
+      else if (isCreated) this.#discardNew(path);
       throw error;
     } finally {
       directory.pendingCreations--;

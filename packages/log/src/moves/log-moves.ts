@@ -88,8 +88,8 @@ export class LogMoves {
     const path = join(to.path, futureDirectoryName(topicName, partition, uniqueSuffix(newUuid)));
     const { name, topicId } = log;
     try {
-      fs.makeDirectory(path);
       await to.forget(name);
+      fs.makeDirectory(path);
       await writeTopicId(fs, path, topicId);
       to.add(await this.#options.open(to, { name, topicId, config: whileCopied(log.config), isNew: true, path }), to.copies);
     } catch (error) {

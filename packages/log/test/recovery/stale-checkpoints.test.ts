@@ -1,11 +1,12 @@
 /** Tests that an old copy of a checkpoint is not applied to a topic that has been recreated with the same name. */
+import { Prng } from '@jackdaw/base';
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import { encodeCheckpoint } from '../../src/files/checkpoint-file.ts';
 import { defaultLogConfig } from '../../src/log-config.ts';
-import { keyOf, openSeveral } from '../directory-support.ts';
+import { dying, keyOf, openSeveral } from '../directory-support.ts';
 import { append, batchOf, logOf, putFile } from '../support.ts';
 
 async function open(disk: MemoryFs) {
@@ -48,6 +49,32 @@ for (const kind of ['log-start', 'recovery-point', 'replication', 'cleaner']) {
     }
   });
 }
+
+test('a crash at any step of recreating a topic is not reported as damage', async () => {
+  for (const mode of ['processOnly', 'random'] as const) {
+    for (let lastStep = 0, isCreated = false; !isCreated; lastStep++) {
+      const disk = await diskWith(8, 2);
+      disk.syncDirectoryNow('/');
+      let stepsLeft = Infinity;
+      const fs = dying(
+        disk.mount(),
+        () => stepsLeft-- === 0,
+        () => disk.crash(mode, new Prng(lastStep)),
+      );
+      const running = await openSeveral(fs, { directories: ['/data'] });
+      await running.remove(logOf(running, 't'));
+      stepsLeft = lastStep;
+      isCreated = await running.getOrCreate(keyOf('t'), defaultLogConfig).then(
+        () => true,
+        () => false,
+      );
+      stepsLeft = Infinity;
+      disk.crash(mode, new Prng(lastStep));
+      const { manager, reported } = await open(disk);
+      assert.deepEqual([manager.damagedLogs, reported], [0, []], `${mode} at step ${lastStep}`);
+    }
+  }
+});
 
 test('a log start offset from an older release applies, and a restart does not confirm it', async () => {
   const disk = await diskWith(8, 0);
