@@ -8,6 +8,8 @@ import type { SoftState } from '@jackdaw/raft';
 export type NodeEvents = EventEmitter<{
   /** A log's records are now durable up to `log.durableOffset`. */
   durable: [log: PartitionLog];
+  /** A log has met a corrupt batch, at `log.damagedFrom`, while it rebuilt an index or its producer state. */
+  corrupt: [log: PartitionLog];
   /** A group commit of the logs completed. */
   synced: [durationMs: number];
   directoryFailed: [directory: LogDirectory, cause: Error];

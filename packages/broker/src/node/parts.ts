@@ -125,6 +125,7 @@ export class NodeParts {
     const { replica, membership, controller, metrics, console: consoleCore } = this;
     const { config, health, events } = this.environment;
     events.on('durable', (log) => replica.onDurable(log));
+    events.on('corrupt', (log) => replica.replicas.reportDamageOf(log));
     events.on('directoryFailed', (directory, cause) => this.#directoryFailures.onFailure(directory, cause));
     events.on('quorumGone', () => membership.lifecycle.onQuorumGone());
     events.on('idTaken', (address) => membership.ownId.onDuplicateReported(address));

@@ -23,6 +23,7 @@ export async function openStorage(environment: NodeEnvironment): Promise<NodeSto
     platform,
     log,
     onDurable: (partitionLog) => void events.emit('durable', partitionLog),
+    onCorrupt: (partitionLog) => void events.emit('corrupt', partitionLog),
     onSynced: (durationMs) => void events.emit('synced', durationMs),
     onOffline: (directory, error) => void events.emit('directoryFailed', directory, error),
   });

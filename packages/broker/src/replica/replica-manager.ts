@@ -242,6 +242,14 @@ export class ReplicaManager implements PartitionHost {
     this.#options.directoryMayDiffer(localReplica);
   }
 
+  /** Reports any corrupt batch that the log has met while it rebuilt an index or its producer state. */
+  reportDamageOf(log: PartitionLog): void {
+    const localReplica = this.#byLog.get(log);
+    const { damagedFrom } = log;
+    if (localReplica === undefined || localReplica.isRemoved || this.#isClosed || damagedFrom === null) return;
+    this.onCorrupt(localReplica, damagedFrom);
+  }
+
   /** Gives up a follower's log like a corrupt one. As leader, it would impose its log start offset on every replica. */
   onWrongStart(localReplica: Partition, leaderStartOffset: Offset): void {
     if (!localReplica.markCorrupt(leaderStartOffset)) return;
@@ -340,7 +348,10 @@ export class ReplicaManager implements PartitionHost {
     }
     // If the partition was removed while it was being opened, its removal is next in the directory's queue.
     if (localReplica.isRemoved || this.#isClosed) return;
-    if (localReplica.log !== null) this.#byLog.set(localReplica.log, localReplica);
+    if (localReplica.log !== null) {
+      this.#byLog.set(localReplica.log, localReplica);
+      this.reportDamageOf(localReplica.log);
+    }
     this.#options.directoryMayDiffer(localReplica);
     this.#reconcile(localReplica);
   }

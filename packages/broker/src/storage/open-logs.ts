@@ -30,6 +30,7 @@ export interface OpenLogsOptions {
   readonly platform: Platform;
   readonly log: Notices;
   readonly onDurable: (log: PartitionLog) => void;
+  readonly onCorrupt: (log: PartitionLog) => void;
   /** Called with the duration of each group commit. */
   readonly onSynced: (durationMs: number) => void;
   readonly onOffline: (directory: LogDirectory, error: Error) => void;
@@ -93,6 +94,7 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     defer: (callback) => scheduler.defer(callback),
     loop: { clock, scheduler },
     onDurable: options.onDurable,
+    onCorrupt: options.onCorrupt,
     onSynced: options.onSynced,
     onDirectoryHeld: (directory) =>
       options.log.warn(

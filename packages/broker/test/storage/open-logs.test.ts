@@ -22,6 +22,7 @@ function open(fs: MemoryFs, errors: object[] = []): Promise<LogManager> {
       error: (_error, _message, fields = {}) => void errors.push(fields),
     },
     onDurable: ignore,
+    onCorrupt: ignore,
     onSynced: ignore,
     onOffline: ignore,
   });

@@ -36,6 +36,8 @@ export interface LogManagerOptions {
   /** Generates a random UUID in Kafka's string format. */
   newUuid: () => string;
   onDurable: (log: PartitionLog) => void;
+  /** Called when an open log's `damagedFrom` may have changed. */
+  onCorrupt?: (log: PartitionLog) => void;
   /** Called with the duration of each successful group commit. */
   onSynced?: (durationMs: number) => void;
   /** Called when a directory rename has to wait because another program has one of its files open. */

@@ -61,6 +61,11 @@ export class LogOpener {
       openSegments: this.#openSegments,
       onDamage: this.#options.onDamage,
       onDamagedFile: this.#options.onDamagedFile,
+      onCorrupt: () =>
+        this.#options.defer(() => {
+          const opened = directory.logs.get(name);
+          if (opened !== undefined) this.#options.onCorrupt?.(opened);
+        }),
       onFull: () => directory.space.onFull(),
       expectRoom: (bytes, isUpkeep) => {
         // Journal replay is exempt, because these records already passed the space check before the crash.

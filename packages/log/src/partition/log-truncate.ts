@@ -246,11 +246,11 @@ function pointsAtBatch(segment: Segment, offsets: OffsetIndex): boolean {
 
 /**
  * Rebuilds the producer state as of the log end, from the latest snapshot and the batch headers after it. Periodic snapshots
- * bound the length of this scan.
+ * bound the length of this scan. A damaged batch is reported, so that the log is truncated there and fetched again.
  */
 function reloadProducers({ clock, producers, segments }: TruncatedLog): void {
   const { endOffset } = segments;
-  if (producers.producerCount === 0 && producers.snapshots.offsets.length === 0) {
+  if (!producers.isIncomplete && producers.producerCount === 0 && producers.snapshots.offsets.length === 0) {
     producers.endOffset = endOffset;
     return;
   }
@@ -259,12 +259,21 @@ function reloadProducers({ clock, producers, segments }: TruncatedLog): void {
     const segment = segments.at(index);
     if (segment === undefined) break;
     const log = { fs: segment.context.fs, file: segment.file() };
-    scanHeadersNow(log.fs, log.file, startOfReplay(segment, producers.endOffset), (bytes, position, at) => {
-      if (batchLastOffset(bytes, position) >= producers.endOffset && hasTrustedFlags(log, { bytes, position }, at)) {
-        for (const completed of producers.replayBatch(bytes, position)) producers.completeTransaction(completed);
-      }
+    const segmentEnd = segments.at(index + 1)?.baseOffset ?? endOffset;
+    let nextOffset = segment.baseOffset;
+    const onDamage = (): void => {
+      producers.isIncomplete = true;
+      segment.markDamaged(nextOffset < segmentEnd ? nextOffset : segment.baseOffset);
+    };
+    const end = scanHeadersNow(log.fs, log.file, startOfReplay(segment, producers.endOffset), (bytes, position, at) => {
+      const lastOffset = batchLastOffset(bytes, position);
+      const isNew = lastOffset >= producers.endOffset;
+      if (lastOffset < nextOffset || (isNew && !hasTrustedFlags(log, { bytes, position }, at))) onDamage();
+      else if (isNew) for (const completed of producers.replayBatch(bytes, position)) producers.completeTransaction(completed);
+      nextOffset = Math.max(nextOffset, lastOffset + 1);
       return true;
     });
+    if (end < segment.sizeBytes) onDamage();
   }
   producers.endOffset = endOffset;
 }

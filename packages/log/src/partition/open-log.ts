@@ -219,7 +219,14 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
     isLogStartIdentified: options.isLogStartIdentified ?? true,
     hadOlderWriter: options.hadOlderWriter ?? false,
     highWatermark: config.flushMode === 'durable' ? (options.highWatermark ?? 0) : 0,
-    context: { fs, directory, openSegments, indexIntervalBytes: config.indexIntervalBytes, onDamagedFile: options.onDamagedFile },
+    context: {
+      fs,
+      directory,
+      openSegments,
+      indexIntervalBytes: config.indexIntervalBytes,
+      onDamagedFile: options.onDamagedFile,
+      onCorrupt: options.onCorrupt,
+    },
     producerExpirationMs: options.maxProducerIdExpirationMs,
   });
   const { segments, report } = loaded;

@@ -27,6 +27,8 @@ export interface PartitionLogOptions {
   isLogStartIdentified?: boolean;
   /** The offset from the cleaner checkpoint. Default: 0. */
   compactedOffset?: Offset;
+  /** Called when `PartitionLog.damagedFrom` may have changed, possibly in the middle of another operation on the log. */
+  onCorrupt?: () => void;
   hadCleanShutdown: boolean;
   /** See `LogDirectory`. Default: false. */
   hadOlderWriter?: boolean;

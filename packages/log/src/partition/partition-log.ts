@@ -222,6 +222,11 @@ export class PartitionLog implements Flushable {
     }
   }
 
+  /** The offset of the first damaged batch that was found while an index or the producer state was rebuilt, or null. */
+  get damagedFrom(): Offset | null {
+    return this.current.segments.all.find(({ damagedFrom }) => damagedFrom !== null)?.damagedFrom ?? null;
+  }
+
   /** Aborted transactions that overlap [fetchOffset, upperBoundOffset), for `read_committed` (C9). */
   abortedTransactions(fetchOffset: Offset, upperBoundOffset: Offset): readonly AbortedTransaction[] {
     return abortedTransactions(this.current, { fetchOffset, upperBoundOffset });

@@ -43,6 +43,8 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
     replaceSegments(log, [segment], file);
     keepDamagedBytes(segment, keptBefore === null ? unusable : [keptBefore, ...unusable]);
     segments.corruptOffset = null;
+    // No other replica has the lost batches, so the producer state cannot get any better.
+    log.producers.isIncomplete &&= segments.all.some(({ damagedFrom }) => damagedFrom !== null);
     await segments.context.fs.syncDirectory(segments.context.directory.path);
     return { lost };
   } catch (error) {

@@ -14,7 +14,7 @@ import type { ProducerState } from './producer-state.ts';
 export interface ProducersAtStart {
   /** The log start offset. The snapshot covers exactly the records below it. */
   readonly offset: Offset;
-  /** The encoded producer snapshot, or null if there are no producers. */
+  /** The encoded producer snapshot, or null if there are no producers or damage hides their state. */
   readonly snapshot: Uint8Array | null;
 }
 
@@ -39,13 +39,20 @@ async function findProducers({ segments, producers, clock }: KnownLog): Promise<
     await segment.acquire();
     try {
       const log = { fs: context.fs, file: segment.file() };
-      await scanBatches(log.fs, log.file, { start: 0, end: segment.sizeBytes, verifyCrc: false }, (bytes, position, at) => {
+      const { sizeBytes } = segment;
+      let isComplete = false;
+      const end = await scanBatches(log.fs, log.file, { start: 0, end: sizeBytes, verifyCrc: false }, (bytes, position, at) => {
         const lastOffset = batchLastOffset(bytes, position);
-        if (lastOffset >= offset) return false;
-        if (lastOffset < state.endOffset || !hasTrustedFlags(log, { bytes, position }, at)) return true;
+        isComplete = lastOffset >= offset;
+        if (lastOffset < state.endOffset) return true;
+        if (isComplete || !hasTrustedFlags(log, { bytes, position }, at)) return false;
         for (const completed of state.replayBatch(bytes, position)) state.completeTransaction(completed);
         return true;
       });
+      if (isComplete || end >= sizeBytes) continue;
+      await segment.locateDamage();
+      // A missed marker would leave its transaction open forever on the other replica.
+      return { offset, snapshot: null };
     } finally {
       segment.release();
     }

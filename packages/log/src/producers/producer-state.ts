@@ -73,6 +73,8 @@ interface Transaction {
 }
 
 export class ProducerState {
+  /** True if the replay skipped a damaged batch. No snapshot is taken, so that the next startup meets the damage again. */
+  isIncomplete = false;
   /** The pending verifications of transactions that are about to write to this partition. */
   verifications = new Verifications();
   readonly snapshots: SnapshotFiles;
@@ -259,6 +261,7 @@ export class ProducerState {
     for (const [offset, transaction] of other.#openTransactions) this.#openTransactions.set(offset, transaction);
     for (const [offset, transaction] of other.#unreplicated) this.#unreplicated.set(offset, transaction);
     this.endOffset = other.endOffset;
+    this.isIncomplete = other.isIncomplete;
     this.verifications = other.verifications;
   }
 
@@ -283,6 +286,7 @@ export class ProducerState {
    * Writes a snapshot at `endOffset` unless one exists, without syncing. On failure, removes the file and throws StorageError.
    */
   takeSnapshot(): void {
+    if (this.isIncomplete) return;
     if (this.snapshots.offsets.at(-1) !== this.endOffset) this.snapshots.write(this.endOffset, this.#producers);
   }
 
@@ -342,6 +346,7 @@ export class ProducerState {
   }
 
   #clear(): void {
+    this.isIncomplete = false;
     this.#producers.clear();
     this.#openTransactions.clear();
     this.#unreplicated.clear();

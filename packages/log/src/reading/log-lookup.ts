@@ -74,12 +74,20 @@ async function searchSegments(log: SearchedLog, query: TimestampQuery): Promise<
       await segment.acquire();
       segment.release();
     }
-    if (segment.maxTimestamp.timestamp < query.timestampMs || segment.sizeBytes === 0) continue;
+    // The batches after damage may be missing from the max timestamp.
+    const mayMatch = segment.maxTimestamp.timestamp >= query.timestampMs || hasLiveDamage(log, segment);
+    if (!mayMatch || segment.sizeBytes === 0) continue;
     const found = await searchSegment(log, segment, query);
     if (found === null) continue;
     return found.offset < query.maxOffsetExclusive ? found : null;
   }
   return null;
+}
+
+function hasLiveDamage({ segments }: SearchedLog, segment: Segment): boolean {
+  return (
+    segment.damagedFrom !== null && segment.baseOffset >= (segments.at(segments.indexFor(segments.startOffset))?.baseOffset ?? 0)
+  );
 }
 
 async function searchSegment(log: SearchedLog, segment: Segment, query: TimestampQuery): Promise<TimestampOffset | null> {
@@ -109,6 +117,7 @@ async function searchSegment(log: SearchedLog, segment: Segment, query: Timestam
 export async function findMaxTimestamp(log: SearchedLog, maxDecompressedBytes: number): Promise<TimestampOffset | null> {
   let best: Segment | null = null;
   for (const segment of log.segments.all) {
+    if (hasLiveDamage(log, segment)) throw new CorruptBatchError(segment.path('.log'), segment.damagedFrom ?? segment.baseOffset);
     if (segment.maxTimestamp.timestamp > (best?.maxTimestamp.timestamp ?? -1)) best = segment;
   }
   if (best === null) return null;

@@ -50,15 +50,19 @@ async function beginsAt(segment: Segment, { epoch, startOffset }: EpochEntry, is
   return wrong < 2;
 }
 
-/** Rebuilds the epoch cache from the batches in the log's leading segments, when the checkpoint is unusable (B6). */
-export async function rebuildEpochs(epochs: LeaderEpochCache, segments: readonly Segment[]): Promise<void> {
+/**
+ * Rebuilds the epoch cache from the batches in the log's leading segments, when the checkpoint is unusable (B6). Returns the
+ * first segment that could not be read to its end, or null. The epochs from that segment on must not be used.
+ */
+export async function rebuildEpochs(epochs: LeaderEpochCache, segments: readonly Segment[]): Promise<Segment | null> {
   sometimes('log: leader epochs rebuilt from the batches');
   epochs.clear();
   // An epoch increase counts only if the next batch confirms it, because the field may be corrupt.
   let raise: { epoch: LeaderEpoch; startOffset: Offset } | null = null;
+  let damaged: Segment | null = null;
   for (const segment of segments) {
     const range = { start: 0, end: segment.sizeBytes, verifyCrc: false };
-    await scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
+    const end = await scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
       const epoch = batchLeaderEpoch(bytes, position);
       const startOffset = batchBaseOffset(bytes, position);
       if (raise !== null && epoch >= raise.epoch) epochs.assign(raise.epoch, raise.startOffset);
@@ -66,8 +70,10 @@ export async function rebuildEpochs(epochs: LeaderEpochCache, segments: readonly
       return true;
     });
     segment.context.openSegments.touch(segment);
+    if (end < range.end) damaged ??= segment;
   }
   // TypeScript's narrowing does not see the assignment in the callback.
   const last = raise as { epoch: LeaderEpoch; startOffset: Offset } | null;
   if (last !== null) epochs.assign(last.epoch, last.startOffset);
+  return damaged;
 }

@@ -5,6 +5,9 @@
  * scanned with CRC checks, and the log is truncated at the first invalid batch (B2, B3). If that batch is corrupt rather than
  * torn, the truncated data is kept for salvage (`files/salvage-files.ts`). The scan also rebuilds indexes, epochs, producer
  * state and aborted transactions (B4–B6). Loading throws only if the disk fails, never because of the state that a crash left.
+ *
+ * State is never rebuilt past damage. If the rebuild of epochs, producer state or aborted transactions meets a damaged batch in
+ * an earlier segment, the scan starts at that segment instead.
  */
 
 import { sometimes } from '@jackdaw/base';
@@ -14,6 +17,7 @@ import { join } from 'node:path';
 import { BatchChain, type BatchLocation } from './batch-chain.ts';
 import { scanBatches } from '../segment/batch-scanner.ts';
 import { examineDamage } from '../segment/damage-search.ts';
+import { firstDamagedOffset } from '../segment/first-damage.ts';
 import { hasValidBatch } from '../segment/next-batch.ts';
 import { saveOffsetIndex } from '../segment/saved-offset-indexes.ts';
 import { AbortedTransactionLoader } from './aborted-transactions.ts';
@@ -103,6 +107,8 @@ class Loader {
   readonly #ends = new Map<Segment, BytePosition>();
   /** The sealed segments that have lost their records or changed size. The log is truncated at the first of them. */
   #emptied: readonly Segment[] = [];
+  /** The base offset of the first segment in which a rebuild has met a damaged batch. */
+  #firstDamaged: Offset = Infinity;
   #epochsInFile: readonly EpochEntry[] = [];
   #unconfirmedEpoch: LeaderEpoch | null = null;
   #hasSalvage = false;
@@ -150,11 +156,11 @@ class Loader {
         // The file is rewritten only by a later sync. After another crash, it would be reported again.
         fs.unlink(path);
       }
-      await rebuildEpochs(this.#epochs, this.#segments.all.slice(0, firstWalked));
+      this.#recoverFrom(await rebuildEpochs(this.#epochs, this.#segments.all.slice(0, firstWalked)));
     }
     if (this.#segments.count > 0) {
       // After a clean shutdown the log must end at its recovery point. If it does not, run a full recovery (B3).
-      if (!isClean || !(await this.#loadCleanly())) await this.#recover();
+      if (!isClean || this.#firstDamaged < Infinity || !(await this.#loadCleanly())) await this.#recover();
     }
     this.#findStart();
     this.#moveFirstMarker(this.#segments.count > 1 ? this.#segments.first.baseOffset : null);
@@ -208,7 +214,13 @@ class Loader {
 
   /** The index of the segment at which recovery starts. */
   #firstToRecover(): number {
-    return this.#segments.indexFor(Math.min(this.#options.recoveryPoint, this.#emptied[0]?.baseOffset ?? Infinity));
+    return this.#segments.indexFor(
+      Math.min(this.#options.recoveryPoint, this.#emptied[0]?.baseOffset ?? Infinity, this.#firstDamaged),
+    );
+  }
+
+  #recoverFrom(damaged: Segment | null): void {
+    this.#firstDamaged = Math.min(this.#firstDamaged, damaged?.baseOffset ?? Infinity);
   }
 
   #findSegments(): void {
@@ -256,7 +268,7 @@ class Loader {
 
   /**
    * Loads a cleanly closed log: the last segment's indexes and end, and the other segments' max timestamps. Returns false if
-   * the log does not end at the recovery point, or if the epoch cache disagrees with the last batch.
+   * the log does not end at the recovery point, if the epoch cache disagrees with the last batch, or if the replay meets damage.
    */
   async #loadCleanly(): Promise<boolean> {
     const { context, recoveryPoint, clock } = this.#options;
@@ -274,7 +286,7 @@ class Loader {
     });
     active.release();
     const hasRightEpoch = lastEpoch === null || lastEpoch === (this.#epochs.epochForOffset(indexes.nextOffset - 1) ?? -1);
-    if (!hasRightEpoch) await rebuildEpochs(this.#epochs, this.#segments.all);
+    if (!hasRightEpoch) this.#recoverFrom(await rebuildEpochs(this.#epochs, this.#segments.all));
     if (!hasRightEpoch || end < active.sizeBytes || indexes.nextOffset !== recoveryPoint) return false;
     sometimes('log: opened after a clean stop');
     if (active.hasUnsavedIndexes) this.#report.rebuiltIndexes++;
@@ -283,8 +295,7 @@ class Loader {
     this.#segments.endOffset = indexes.nextOffset;
     this.#forgetSnapshotsForReplay();
     this.#producers.loadNewestSnapshot(this.#segments.endOffset, this.#segments.first.baseOffset, clock.wallMs());
-    await this.#replayProducers(this.#segments.count, this.#segments.endOffset);
-    return true;
+    return await this.#replayProducers(this.#segments.count, this.#segments.endOffset);
   }
 
   /** Loads a sealed segment's max timestamp from its last time index entry. Rebuilds the indexes if there is none (B4). */
@@ -310,32 +321,31 @@ class Loader {
   /** Recovers after a crash by scanning from the segment that contains the recovery point to the last valid batch. */
   async #recover(): Promise<void> {
     this.#report.wasUnclean = true;
-    const firstWalked = this.#firstToRecover();
-    for (const segment of this.#segments.all.slice(0, firstWalked)) await this.#loadMaxTimestamp(segment);
+    for (const segment of this.#segments.all.slice(0, this.#firstToRecover())) await this.#loadMaxTimestamp(segment);
     this.#forgetSnapshotsForReplay();
     // If a later batch invalidates one that was already applied, repeat the scan and stop before that batch.
-    for (let suspect = await this.#walkFrom(firstWalked); suspect !== null; suspect = await this.#walkFrom(firstWalked)) {
+    for (let suspect = await this.#walkLog(); suspect !== null; suspect = await this.#walkLog()) {
       sometimes('log: batch proved wrong by a later one');
       this.#ends.set(suspect.segment, suspect.position);
     }
     // The crash may have changed these segments. Their sizes are saved again with their indexes.
-    forgetSizes(this.#segments.all.slice(firstWalked));
+    forgetSizes(this.#segments.all.slice(this.#firstToRecover()));
     this.#segments.endOffset = this.#segments.active.indexes.nextOffset;
     this.#segments.active.becomeActive(this.#segments.active.indexes);
     this.#producers.endOffset = this.#segments.endOffset;
   }
 
   /**
-   * Scans the segments from index `firstWalked`. Returns null on success, or the location of an applied batch that proved
-   * invalid.
+   * Scans the segments that need recovery. Returns null on success, or the location of an applied batch that proved invalid.
    */
-  async #walkFrom(firstWalked: number): Promise<BatchLocation | null> {
+  async #walkLog(): Promise<BatchLocation | null> {
+    const firstWalked = this.#firstToRecover();
     const { clock, config } = this.#options;
     const start = this.#segments.at(firstWalked)?.baseOffset ?? 0;
     // Later epochs are rebuilt from the batches, so drop any stale checkpoint entries.
     this.#epochs.truncateFromEnd(start);
     this.#producers.loadNewestSnapshot(start, this.#segments.first.baseOffset, clock.wallMs());
-    await this.#replayProducers(firstWalked, start);
+    if (!(await this.#replayProducers(firstWalked, start))) return await this.#walkLog();
     const chain = new BatchChain({ nextOffset: start, epoch: this.#epochs.latestEpoch() ?? -1, isCompact: config.isCompact });
     for (let index = firstWalked; index < this.#segments.count; index++) {
       const segment = this.#segments.at(index);
@@ -477,32 +487,50 @@ class Loader {
     }
   }
 
-  /** Replays batches from the producers' end offset up to `limit`, in the segments before `endIndex`. */
-  async #replayProducers(endIndex: number, limit: Offset): Promise<void> {
+  /**
+   * Replays batches from the producers' end offset up to `limit`, in the segments before `endIndex`. Returns false if one of them
+   * is damaged, in which case recovery must start at that segment.
+   */
+  async #replayProducers(endIndex: number, limit: Offset): Promise<boolean> {
     const { openSegments } = this.#options.context;
     for (let index = this.#segments.indexFor(this.#producers.endOffset); index < endIndex; index++) {
       const segment = this.#segments.at(index);
       if (segment === undefined || this.#producers.endOffset >= limit) break;
       this.#takeSnapshotAt(index);
       const isCollecting = this.#aborted.toRebuild.has(segment);
-      await this.#replaySegment(segment, isCollecting ? segment : null);
+      // An earlier replay may have collected them already.
+      if (isCollecting) segment.aborted = segment.aborted.filter(({ lastOffset }) => lastOffset < this.#producers.endOffset);
+      const isIntact = await this.#replaySegment(segment, isCollecting ? segment : null);
       if (isCollecting) segment.hasUnsavedIndexes = true;
       if (!segment.isActive) openSegments.touch(segment);
+      if (isIntact) continue;
+      this.#recoverFrom(segment);
+      return false;
     }
     this.#producers.endOffset = Math.max(this.#producers.endOffset, limit);
+    return true;
   }
 
-  async #replaySegment(segment: Segment, collecting: Segment | null): Promise<void> {
+  /** Returns false if the segment has a damaged batch. */
+  async #replaySegment(segment: Segment, collecting: Segment | null): Promise<boolean> {
     const log = segment.indexedLog();
     const start = segment.isActive ? segment.indexes.positionBefore(this.#producers.endOffset) : 0;
+    let nextOffset = segment.baseOffset;
     const end = await scanBatches(log.fs, log.file, { start, end: log.sizeBytes, verifyCrc: true }, (bytes, position) => {
-      if (batchBaseOffset(bytes, position) > this.#producers.endOffset) return false;
+      const baseOffset = batchBaseOffset(bytes, position);
+      if (baseOffset < nextOffset || baseOffset > this.#producers.endOffset) return false;
+      nextOffset = batchLastOffset(bytes, position) + 1;
       this.#replay(collecting, bytes, position);
       return true;
     });
-    if (end === log.sizeBytes) return;
-    // Stopping at damage, or skipping a damaged marker, would leave a transaction open forever.
-    for await (const { kind, bytes } of readIntactBatches(log)) if (kind === 'batch') this.#replay(collecting, bytes, 0);
+    if (end === log.sizeBytes) return true;
+    if ((await firstDamagedOffset(log)) !== null) return false;
+    // The offsets have a gap. Kafka's log cleaner leaves those, but so does a damaged base offset, which this reader corrects.
+    for await (const { kind, bytes } of readIntactBatches(log)) {
+      if (kind !== 'batch') return false;
+      this.#replay(collecting, bytes, 0);
+    }
+    return true;
   }
 
   /** Replays one batch into the producer state. If `segment` is given, records aborted transactions in it. */

@@ -30,6 +30,7 @@ export async function confirmTimestamp(segment: Segment): Promise<void> {
     });
     // A damaged batch hides its timestamp and those after it.
     segment.confirmTimestamp(end < range.end ? Math.max(largest, segment.lastAppendMs) : largest);
+    if (end < range.end) await segment.locateDamage();
     if (largest <= indexed) return;
     segment.context.onDamagedFile?.({
       path: segment.path(timeIndexSuffix),

@@ -28,6 +28,8 @@ export class SegmentIndexes {
   firstTimestamp: number | null = null;
   /** Offset after the last batch that was added. */
   nextOffset: Offset;
+  /** True if a rebuild stopped at damage. Such indexes serve reads of the earlier batches, but are never saved. */
+  isPartial = false;
   #bytesSinceEntry = 0;
 
   constructor(baseOffset: Offset, offsets?: OffsetIndex, times?: TimeIndex) {
@@ -151,6 +153,7 @@ async function indexUpTo(
     return true;
   });
   indexes.complete();
+  indexes.isPartial = scanned < log.sizeBytes;
   return { indexes, unconfirmed: scanned < end ? gap : null };
 }
 

@@ -22,6 +22,7 @@ import type { DamageListener } from '../files/damaged-file.ts';
 import type { PartitionDirectory } from '../files/partition-directory.ts';
 import { StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
 import { type AbortedTransaction, encodeTransactionIndex, transactionIndexChecksum } from './transaction-index.ts';
+import { firstDamagedOffset } from './first-damage.ts';
 import { maxRelativeOffset } from './offset-index.ts';
 import type { OpenSegments } from './open-segments.ts';
 import { loadIndexes, rebuildIndexes, SegmentIndexes, type IndexedLog } from './segment-indexes.ts';
@@ -35,6 +36,8 @@ export interface SegmentContext {
   /** `index.interval.bytes`. */
   indexIntervalBytes: number;
   readonly onDamagedFile?: DamageListener | undefined;
+  /** Called when a segment's `damagedFrom` is set. */
+  readonly onCorrupt?: (() => void) | undefined;
 }
 
 export class Segment {
@@ -64,7 +67,9 @@ export class Segment {
   #confirmedTimestamp: number | null = null;
   #file: FileHandle | null = null;
   #pins = 0;
+  #truncations = 0;
   #isDeleted = false;
+  #damagedFrom: Offset | null = null;
 
   constructor(context: SegmentContext, baseOffset: Offset, state: { sizeBytes: BytePosition; createdMs: number }) {
     this.context = context;
@@ -93,6 +98,26 @@ export class Segment {
 
   get isDeleted(): boolean {
     return this.#isDeleted;
+  }
+
+  /** The offset of the first damaged batch that was found while state was derived from this segment, or null. */
+  get damagedFrom(): Offset | null {
+    return this.#damagedFrom;
+  }
+
+  /** Reports a damaged batch, so that it is repaired like one that a read has found (B3). */
+  markDamaged(offset: Offset): void {
+    if (this.#isDeleted || offset >= (this.#damagedFrom ?? Infinity)) return;
+    this.#damagedFrom = offset;
+    this.context.onCorrupt?.();
+  }
+
+  /** Finds and reports the damage that has stopped a scan. The segment must be acquired. Rejects with StorageError. */
+  async locateDamage(): Promise<void> {
+    if (this.#damagedFrom !== null || this.#isDeleted) return;
+    const truncations = this.#truncations;
+    const offset = await firstDamagedOffset(this.indexedLog());
+    if (offset !== null && truncations === this.#truncations) this.markDamaged(offset);
   }
 
   get isPinned(): boolean {
@@ -194,6 +219,7 @@ export class Segment {
 
   /** Installs indexes that a scan has built. The next flush saves them. */
   takeIndexes(indexes: SegmentIndexes): void {
+    this.#damagedFrom = null;
     this.#indexes = indexes;
     this.hasUnsavedIndexes = true;
   }
@@ -234,10 +260,11 @@ export class Segment {
 
   async #loadAndInstall(): Promise<SegmentIndexes> {
     const { indexes, wereRebuilt } = await loadIndexes(this.indexedLog());
+    if (indexes.isPartial) await this.locateDamage();
     // A truncation during the load may have made this the active segment, with its own indexes.
     if (this.#indexes !== null) return this.#indexes;
     this.#indexes = indexes;
-    if (wereRebuilt) this.hasUnsavedIndexes = true;
+    if (wereRebuilt && !indexes.isPartial) this.hasUnsavedIndexes = true;
     return indexes;
   }
 
@@ -245,9 +272,10 @@ export class Segment {
   async rebuildIndexes(): Promise<SegmentIndexes> {
     assert(!this.isActive, 'the indexes of the active segment are made in memory');
     const rebuilt = await rebuildIndexes(this.indexedLog());
+    if (rebuilt.isPartial) await this.locateDamage();
     if (this.isActive) return this.indexes;
     this.#indexes = rebuilt;
-    this.hasUnsavedIndexes = true;
+    if (!rebuilt.isPartial) this.hasUnsavedIndexes = true;
     return rebuilt;
   }
 
@@ -296,6 +324,8 @@ export class Segment {
     this.#sizeBytes = position;
     this.#indexes = indexes;
     this.#confirmedTimestamp = null;
+    this.#truncations++;
+    if (this.#damagedFrom !== null && this.#damagedFrom >= indexes.nextOffset) this.#damagedFrom = null;
     this.aborted = this.aborted.filter((entry) => entry.lastOffset < indexes.nextOffset);
     this.hasUnsavedIndexes = true;
   }
@@ -321,6 +351,7 @@ export class Segment {
         this.context.fs.unlink(this.path(transactionChecksumSuffix));
         this.context.fs.unlink(this.path(transactionIndexSuffix));
       }
+      if (indexes.isPartial) return;
       // These come last: recovery takes a time index as proof that the transaction index was saved.
       await this.#saveFile(offsetIndexSuffix, indexes.offsets.toBytes().slice());
       await this.#saveFile(timeIndexSuffix, indexes.times.toBytes().slice());

@@ -534,6 +534,7 @@ test('B3: a flipped transactional bit does not hide records from read_committed 
     await log.close();
     for (const name of fs.list(directory)) if (name.endsWith('.snapshot')) fs.unlink(`${directory}/${name}`);
     const { log: again } = await openTestLog(fs, { recoveryPoint: 4 });
+    assert.deepEqual(await again.upkeep.salvage(1), { lost: [{ firstOffset: 0, lastOffset: 0 }] });
     assert.deepEqual([again.logEndOffset, again.lastStableOffset(4)], [4, 4]);
   }
 });

@@ -20,7 +20,7 @@ import { segmentFileName, segmentSuffixes } from '../../src/files/file-names.ts'
 import { defaultLogConfig, type LogConfig } from '../../src/log-config.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
 import { abortedTransactions } from '../../src/reading/log-read.ts';
-import { keyOf, openSeveral } from '../directory-support.ts';
+import { keyOf, nextTurn, openSeveral } from '../directory-support.ts';
 import { batchOf, flipByte, logOf, putFile, readAll, startMs } from '../support.ts';
 
 const nothing = new Uint8Array(0);
@@ -314,6 +314,91 @@ test('a repair replaces an abort marker whose header is damaged', async () => {
   const log = logOf((await open(disk)).manager, 't');
   assert.deepEqual(await log.upkeep.repair(5), { lost: [{ firstOffset: 5, lastOffset: 5 }] });
   assert.deepEqual(await committedOffsets(log), [2, 6, 10]);
+});
+
+function zeroFirstBatch(disk: MemoryFs, base: number): void {
+  const bytes = Buffer.from(disk.contentOf(pathOf(base)) ?? assert.fail());
+  putFile(disk, pathOf(base), bytes.fill(0, 0, [...eachBatch(bytes)][1]));
+}
+
+function removeAll(disk: MemoryFs, suffix: string): void {
+  for (const name of disk.list('/data/t-0')) if (name.endsWith(suffix)) disk.unlink(`/data/t-0/${name}`);
+}
+
+const rebuildCauses = {
+  'a transaction index': (disk: MemoryFs) => flipByte(disk, pathOf(0, '.txnindex'), 9),
+  'the producer state': (disk: MemoryFs) => removeAll(disk, '.snapshot'),
+  'the leader epochs': (disk: MemoryFs) => removeAll(disk, 'leader-epoch-checkpoint'),
+};
+
+for (const [state, forceRebuild] of Object.entries(rebuildCauses)) {
+  for (const stop of ['clean', 'crash'] as const) {
+    test(`a rebuild of ${state} at startup cuts the log at an unreadable marker (${stop})`, async () => {
+      for (const base of [3, 5]) {
+        const disk = await stoppedLog(stop, [3, 5, 9]);
+        zeroFirstBatch(disk, base);
+        forceRebuild(disk);
+        const { manager } = await open(disk);
+        const log = logOf(manager, 't');
+        assert.deepEqual([manager.damagedLogs, log.logEndOffset, log.upkeep.hasSalvage], [1, base, true]);
+        assert.equal(log.abortedTransactions(0, base).length, 1);
+        await log.upkeep.salvage(1);
+        if (base === 5) assert.deepEqual(await committedOffsets(log), [2, 6, 10]);
+      }
+    });
+  }
+}
+
+test('a rebuild does not skip a marker whose base offset is too low', async () => {
+  const disk = await stoppedLog('clean', [3, 6]);
+  disk.flipBit(pathOf(3), (([...eachBatch(disk.contentOf(pathOf(3)) ?? assert.fail())][2] ?? assert.fail()) + 7) * 8 + 2);
+  disk.unlink(pathOf(3, '.txnindex'));
+  const { manager } = await open(disk);
+  assert.equal(manager.damagedLogs, 1);
+  await logOf(manager, 't').upkeep.salvage(1);
+  assert.deepEqual(await committedOffsets(logOf(manager, 't')), [2, 6, 10]);
+});
+
+test('indexes that are rebuilt from a damaged segment are reported, and neither saved nor trusted', async () => {
+  const disk = await stoppedLog();
+  const timeIndex = Buffer.from(disk.contentOf(pathOf(3, '.timeindex')) ?? assert.fail());
+  zeroFirstBatch(disk, 3);
+  const reported: (number | null)[] = [];
+  const manager = await openSeveral(disk.mount(), {
+    directories: ['/data'],
+    onCorrupt: ({ damagedFrom }) => void reported.push(damagedFrom),
+  });
+  const log = logOf(manager, 't');
+  const segment = log.current.segments.at(1) ?? assert.fail();
+  await segment.acquire();
+  segment.release();
+  await assert.rejects(log.offsetForTimestamp(startMs + 1, 12), { offset: 3 });
+  await assert.rejects(log.maxTimestampOffset(), { offset: 3 });
+  await nextTurn();
+  assert.deepEqual(reported, [3]);
+  await manager.shutdown({ brokerEpoch: 2 });
+  assert.deepEqual(Buffer.from(disk.contentOf(pathOf(3, '.timeindex')) ?? nothing), timeIndex);
+});
+
+test('a truncation that replays a damaged marker reports it, and takes no snapshot until it is gone', async () => {
+  const disk = await stoppedLog('clean', []);
+  const log = logOf((await open(disk)).manager, 't');
+  overwrite(disk, pathOf(0), { batch: 5, from: 66 });
+  log.truncateTo(10);
+  log.roll(startMs);
+  assert.deepEqual([log.damagedFrom, log.current.producers.snapshots.offsets], [5, []]);
+  log.truncateTo(5);
+  log.roll(startMs);
+  assert.deepEqual([log.damagedFrom, log.current.producers.snapshots.offsets], [null, [5]]);
+});
+
+test('producer state that lacks a damaged marker is not handed to another replica', async () => {
+  const disk = await stoppedLog('clean', []);
+  const log = logOf((await open(disk)).manager, 't');
+  log.advanceLogStartOffset(6, 12);
+  assert.notEqual((await log.producersAtStart()).snapshot, null);
+  overwrite(disk, pathOf(0), { batch: 5, from: 66 });
+  assert.deepEqual([await log.producersAtStart(), log.damagedFrom], [{ offset: 6, snapshot: null }, 5]);
 });
 
 function removeSegment(disk: MemoryFs, base: number): void {
