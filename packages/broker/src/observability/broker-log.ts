@@ -132,6 +132,11 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
         `partitions have no leader, because a replica that is down may have the only copy of committed records: start broker ` +
         `${event.brokerIds.join(', ')}. To accept the loss instead, unregister it or force an unclean election`;
       this.warnRateLimited(fields, warning, 'controller');
+    } else if (event.type === 'election-delayed') {
+      const warning =
+        `partitions have no leader, because broker ${event.brokerIds.join(', ')} is still opening or syncing its logs. ` +
+        `If its disk hangs, stop that broker or force an unclean election`;
+      this.warnRateLimited(fields, warning, 'controller');
     } else if (event.type === 'broker-fenced' || event.type === 'log-dirs-offline')
       this.#loggers.of('controller').warn(fields, line);
     else if (event.type === 'leader-elected' || event.type === 'isr-shrunk' || event.type === 'isr-expanded')
@@ -174,8 +179,10 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       .of('replicas')
       .error(
         { ...idsOf(partition), offset: plan.offset, highWatermark: partition.highWatermark },
-        'the leader is missing committed records, so this replica keeps its log and stops following (A6). If the ' +
-          'records are permanently lost, set unclean.leader.election.enable for the topic or delete this directory',
+        'the leader is missing committed records, so this replica keeps its log and stops following (A6). ' +
+          'It may have the only copy. First stop the leader and the other in-sync replicas, before producers write more, and ' +
+          'start them again: the controller then compares the logs. Only to discard these records for good, set ' +
+          'unclean.leader.election.enable for the topic or delete this directory',
       );
   }
 

@@ -15,17 +15,20 @@ export type LogPosition = BrokerHeartbeatRequest['logPositions'][number];
  */
 const maxEpochs = 8;
 
-/** `log` is null if it has failed or could not be opened. */
+/**
+ * `log` is null if it has failed or could not be opened. Returns null while the log has unsynced records: they must not win an
+ * election, because another crash could lose them, and without them the controller would take the log for a shorter one.
+ */
 export function logPositionOf(
-  replica: Partition,
+  replica: Pick<Partition, 'topicId' | 'partition' | 'leaderEpoch'>,
   log: PartitionLog | null,
   saved: { readonly salvageEndOffset: Offset; readonly dueOffset: Offset },
-): LogPosition {
+): LogPosition | null {
   const { topicId, partition, leaderEpoch } = replica;
   const id = { topicId, partition, leaderEpoch };
-  if (log === null) return { ...id, ...saved, startOffset: 0, endOffset: -1, epochs: [] };
-  // Only durable records may win an election, because another crash could lose the others.
-  const endOffset = log.durableOffset;
+  if (log === null || log.isOffline) return { ...id, ...saved, startOffset: 0, endOffset: -1, epochs: [] };
+  const endOffset = log.logEndOffset;
+  if (log.durableOffset < endOffset) return null;
   const entries = log.current.epochs.entries.filter(({ startOffset }) => startOffset < endOffset).slice(-maxEpochs);
   const epochs = entries.map(({ epoch }, i) => ({ epoch, endOffset: entries[i + 1]?.startOffset ?? endOffset }));
   return { ...id, ...saved, startOffset: log.logStartOffset, endOffset, epochs };

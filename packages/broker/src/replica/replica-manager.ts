@@ -369,7 +369,7 @@ export class ReplicaManager implements PartitionHost {
     if (!isGone()) await settleSalvage(replica, log, this.#options);
   }
 
-  /** Returns null while the partition has a leader, because the log can then change, and while the log is being opened. */
+  /** Returns null while the partition has a leader, because the log can then change, and while it is being opened or synced. */
   logPosition(topicId: string, partition: number): LogPosition | null {
     const replica = this.getById(topicId, partition);
     if (replica === undefined || replica.leaderId >= 0) return null;

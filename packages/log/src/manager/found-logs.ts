@@ -141,4 +141,16 @@ export class FoundLogs {
       directory.goOffline(error);
     }
   }
+
+  /**
+   * Syncs the records that recovery found above the recovery points. Until then a log's durable offset is its old recovery point,
+   * which would understate the log in an election (A30) and lower its saved high watermark. A log that fails takes itself offline.
+   */
+  async syncRecovered({ logs }: LogDirectory): Promise<void> {
+    await visitAll([...logs.values()], this.#maxConcurrency, async (log) => {
+      // The flusher may have started this sync when the log was opened.
+      await log.current.commits.settled();
+      if (log.needsSync && log.durableOffset < log.logEndOffset) await log.syncOnce();
+    });
+  }
 }

@@ -88,6 +88,7 @@ export class LogManager {
       for (const directory of directories) await manager.#found.open(directory);
       for (const directory of directories) if (!directory.isOffline) await manager.#found.restore(directory);
       for (const directory of directories) if (directory.hadFailed) await manager.#found.rewrite(directory);
+      await Promise.all(directories.map((directory) => manager.#found.syncRecovered(directory)));
       manager.#expectUsable();
       await resolveDuplicates(directories, manager.#removed);
       await manager.moves.openFound();

@@ -8,7 +8,8 @@
  *
  * An election waits for the brokers that are running, and for at most one session timeout for those that are down. The exception
  * is a candidate that may have lost records: any replica that is down could hold the only copy of them, so the election waits for
- * all replicas, unless unclean elections are enabled.
+ * all replicas. Unclean elections limit both waits to one session timeout. A running replica outside the ELR is also given only
+ * that long if the candidate is eligible.
  */
 import { sometimes, type NodeId } from '@jackdaw/base';
 import { brokerRecoveryFlags, type BrokerHeartbeatRequest } from '@jackdaw/protocol';
@@ -125,7 +126,7 @@ export class CrashElections {
     const pending = this.#pendingFor(election);
     const canWait = needsAllReplicas || (election.wait !== 'never' && nowMs < pending.deadlineMs);
     const position = this.#positionOf(pending, candidate);
-    if (position === null) return canWait ? noLeader : candidate;
+    if (position === null) return canWait || this.#awaitsSlowReplicas(election, [candidate]) ? noLeader : candidate;
 
     const reported: ReplicaLog[] = [];
     const missing: NodeId[] = [];
@@ -136,7 +137,7 @@ export class CrashElections {
       else reported.push({ brokerId, position: other, isEligible: registration.elr.includes(brokerId) });
     }
     if (missing.length > 0 && canWait) {
-      const isRunning = (id: NodeId): boolean => this.#heartbeats.metadataIndexOf(id) >= 0;
+      const isRunning = (id: NodeId): boolean => this.#isRunning(id);
       if (needsAllReplicas)
         this.#reportBlocked(
           election,
@@ -147,15 +148,34 @@ export class CrashElections {
       const waitsForStopped = needsAllReplicas || (hasJustRestarted && (!isEligible || lacksWitness));
       if (waitsForStopped || missing.some(isRunning)) return noLeader;
     }
+    const witnesses = isEligible ? missing.filter((id) => registration.elr.includes(id)) : missing;
+    if (this.#awaitsSlowReplicas(election, witnesses)) return noLeader;
     const best = mostCompleteLog({ brokerId: candidate, position, isEligible }, reported);
     if (best.brokerId !== candidate) sometimes('controller: replica with a longer log elected after a crash');
     return best.brokerId;
   }
 
-  #reportBlocked({ topicId, partitionId }: LeaderlessPartition, brokerIds: readonly NodeId[]): void {
-    if (brokerIds.length === 0 || this.#events.has(brokerIds.join())) return;
+  /** Whether an election that is past its deadline must keep waiting, because some of the `missing` replicas are running. */
+  #awaitsSlowReplicas(election: CrashElection, missing: readonly NodeId[]): boolean {
+    if (election.wait !== 'unlimited') return false;
+    const slow = missing.filter((id) => this.#isRunning(id) && this.#has(id, 'reportsLogs') === true);
+    this.#reportBlocked(election, slow, 'election-delayed');
+    return slow.length > 0;
+  }
+
+  #isRunning(brokerId: NodeId): boolean {
+    return this.#heartbeats.metadataIndexOf(brokerId) >= 0;
+  }
+
+  #reportBlocked(
+    { topicId, partitionId }: LeaderlessPartition,
+    brokerIds: readonly NodeId[],
+    type: 'election-blocked' | 'election-delayed' = 'election-blocked',
+  ): void {
+    const key = `${type}:${brokerIds.join()}`;
+    if (brokerIds.length === 0 || this.#events.has(key)) return;
     const topicName = this.#image.topicsById.get(topicId)?.name ?? '';
-    this.#events.set(brokerIds.join(), { type: 'election-blocked', topicId, topicName, partitionId, brokerIds });
+    this.#events.set(key, { type, topicId, topicName, partitionId, brokerIds });
   }
 
   #pendingFor({ topicId, partitionId: partition, registration, candidate, nowMs }: CrashElection): PendingElection {

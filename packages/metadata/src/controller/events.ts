@@ -49,6 +49,8 @@ export type ControllerEvent =
     })
   /** This election, and possibly others, wait without a timeout for the replicas on these brokers, which are down (A30). */
   | (PartitionName & { readonly type: 'election-blocked'; readonly brokerIds: readonly NodeId[] })
+  /** These brokers are running, but have not reported their logs within a session timeout. The election keeps waiting (A30). */
+  | (PartitionName & { readonly type: 'election-delayed'; readonly brokerIds: readonly NodeId[] })
   | (PartitionName & {
       readonly type: 'isr-shrunk' | 'isr-expanded';
       readonly isr: readonly NodeId[];

@@ -21,6 +21,8 @@ export interface SweepClusterOptions {
   readonly minIsr?: number;
   /** Makes the brokers the voters, instead of adding a dedicated controller. */
   readonly isCombined?: boolean;
+  /** Broker settings that override the sweep's. */
+  readonly settings?: Readonly<Record<string, string>>;
 }
 
 const deadlineMs = 30_000;
@@ -139,6 +141,7 @@ function planOf(options: SweepClusterOptions): RunPlan {
     'log.cleaner.backoff.ms': '500',
     'log.flush.offset.checkpoint.interval.ms': '1000',
     'replica.high.watermark.checkpoint.interval.ms': '1000',
+    ...options.settings,
   };
   return { ...calm, nodes, voters: isCombined ? nodes.map(({ id }) => id) : [nodes.length], settings, topics: [] };
 }

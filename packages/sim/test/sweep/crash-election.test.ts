@@ -39,9 +39,9 @@ const damages = {
   'a zeroed last sector': (disk: MemoryFs) => rewrite(disk, (bytes) => bytes.fill(0, (bytes.length - 1) & ~511)),
 };
 
-function withCluster(minIsr: number, work: (sweep: SweepCluster) => void): Promise<void> {
+function withCluster(minIsr: number, work: (sweep: SweepCluster) => void, settings: Record<string, string> = {}): Promise<void> {
   return inOwnTurn(() => {
-    const sweep = new SweepCluster({ replicas: 3, seed: 1, wallOffsetMs: 0, minIsr });
+    const sweep = new SweepCluster({ replicas: 3, seed: 1, wallOffsetMs: 0, minIsr, settings });
     try {
       for (const node of sweep.cluster.nodes) node.start();
       sweep.until('the brokers start', () => sweep.cluster.nodes.every(({ broker }) => broker !== null));
@@ -288,4 +288,97 @@ test('A30: an intact replica is elected after a session timeout if the others st
     crashAll(sweep);
     startInOrder(sweep, [4, 1]);
     assert.deepEqual(readAll(sweep), values(10));
+  }));
+
+/** Each batch gets its own segment, and the saved recovery point stays at 0, so recovery has many segments to sync. */
+const manyUnsyncedSegments = { 'log.roll.ms': '1', 'log.flush.offset.checkpoint.interval.ms': '600000' };
+
+/** Crashes brokers 1 and 2 after they have acknowledged 40 records, of which broker 3 has 10. */
+function crashAheadOfLaggingReplica(sweep: SweepCluster, slowBrokers: number[]): void {
+  sweep.cluster.node(3).kill('killed', 'processOnly');
+  for (const value of values(30, 10)) {
+    produce(sweep, [value]);
+    sweep.run(2);
+  }
+  crashAll(sweep);
+  for (const id of slowBrokers) sweep.cluster.world.slowDisks.set(id, 60);
+}
+
+function expectNothingLost(sweep: SweepCluster): void {
+  sweep.run(20_000);
+  sweep.cluster.world.slowDisks.clear();
+  assert.notEqual(partitionOf(sweep)?.leader, 3);
+  sweep.until('all replicas are in sync', () => sweep.isLedByVictim);
+  assert.deepEqual(readAll(sweep), values(40));
+}
+
+test('A30: a stale replica is not elected while the complete ones are still syncing their recovered segments', () =>
+  withCluster(
+    2,
+    (sweep) => {
+      crashAheadOfLaggingReplica(sweep, [1, 2]);
+      startInOrder(sweep, [4, 3, 1, 2]);
+      expectNothingLost(sweep);
+    },
+    manyUnsyncedSegments,
+  ));
+
+test('A30: a corrupt replica is not elected while the intact one is still syncing its recovered segments', () =>
+  withCluster(
+    2,
+    (sweep) => {
+      crashAheadOfLaggingReplica(sweep, [2]);
+      const damaged = `/data/events-0/${'25'.padStart(20, '0')}.log`;
+      sweep.victim.disk.flipBit(damaged, 200 * 8);
+      startInOrder(sweep, [4, 1, 3, 2]);
+      sweep.until('broker 2 is elected', () => partitionOf(sweep)?.leader === 2);
+      expectNothingLost(sweep);
+    },
+    manyUnsyncedSegments,
+  ));
+
+test('A30: a broker syncs its recovered logs before it starts', () =>
+  withCluster(
+    2,
+    (sweep) => {
+      crashAheadOfLaggingReplica(sweep, [1]);
+      startInOrder(sweep, [4]);
+      sweep.victim.start();
+      sweep.until('the logs are open', () => sweep.victim.services !== null);
+      assert.equal(sweep.victim.services?.logManager.get(target.topic, 0)?.durableOffset, 40);
+    },
+    manyUnsyncedSegments,
+  ));
+
+test('A30: restarting a stale leader and its in-sync followers elects the replica that refused to follow it', () =>
+  withCluster(2, (sweep) => {
+    shortenLogBehindLaggingReplica(sweep);
+    sweep.victim.disk.unlink('/data/replication-offset-checkpoint');
+    startInOrder(sweep, [4, 1, 3]);
+    sweep.run(15_000);
+    startInOrder(sweep, [2]);
+    sweep.until('broker 2 refuses to follow', () => sweep.lines.some((line) => line.includes('First stop the leader')));
+    for (const node of [1, 3].map((id) => sweep.cluster.node(id))) {
+      node.stop();
+      sweep.until('a broker stops', () => !node.isRunning);
+    }
+    startInOrder(sweep, [1, 3]);
+    assert.deepEqual(readAll(sweep), values(20));
+  }));
+
+test('A30: an election waits beyond the session timeout for a running ELR member that cannot report yet', (t) =>
+  withCluster(2, (sweep) => {
+    shortenLogBehindLaggingReplica(sweep);
+    sweep.victim.disk.unlink('/data/replication-offset-checkpoint');
+    startInOrder(sweep, [4, 1, 3]);
+    const slow = sweep.cluster.node(2);
+    slow.start();
+    sweep.until('broker 2 has opened its logs', () => slow.services !== null);
+    assert.ok(slow.services !== null);
+    const silence = t.mock.method(slow.services.replicas, 'logPosition', () => null);
+    sweep.run(15_000);
+    assert.equal(partitionOf(sweep)?.leader, -1);
+    assert.ok(sweep.lines.some((line) => line.includes('broker 2 is still opening or syncing its logs')));
+    silence.mock.restore();
+    assert.deepEqual(readAll(sweep), values(20));
   }));
