@@ -121,7 +121,7 @@ export class CrashElections {
     const { candidate, isEligible, registration, mayLead, nowMs } = election;
     if (this.#has(candidate, 'reportsLogs') === false) return candidate;
     const hasJustRestarted = this.#has(candidate, 'justRestarted') ?? true;
-    if (isEligible && !hasJustRestarted) return candidate;
+    if (isEligible && !hasJustRestarted && !this.#isComparing(election)) return candidate;
     const needsAllReplicas = !isEligible && election.wait === 'unlimited' && (this.#has(candidate, 'mayLackRecords') ?? true);
     const pending = this.#pendingFor(election);
     const canWait = needsAllReplicas || (election.wait !== 'never' && nowMs < pending.deadlineMs);
@@ -161,6 +161,12 @@ export class CrashElections {
     const slow = missing.filter((id) => this.#isRunning(id) && this.#has(id, 'reportsLogs') === true);
     this.#reportBlocked(election, slow, 'election-delayed');
     return slow.length > 0;
+  }
+
+  /** A comparison that has begun must finish, even if it takes so long that the candidate no longer counts as just restarted. */
+  #isComparing({ topicId, partitionId: partition, registration, candidate }: CrashElection): boolean {
+    const pending = this.#pending.get(keyOf({ topicId, partition }));
+    return pending?.leaderEpoch === registration.leaderEpoch && pending.candidateEpoch === this.#epochOf(candidate);
   }
 
   #isRunning(brokerId: NodeId): boolean {

@@ -350,10 +350,15 @@ test('A30: a broker syncs its recovered logs before it starts', () =>
     manyUnsyncedSegments,
   ));
 
+/** Like `shortenLogBehindLaggingReplica`, but leaves broker 1 no evidence of the loss, so that it stays in the ELR. */
+function shortenLogUnnoticed(sweep: SweepCluster): void {
+  shortenLogBehindLaggingReplica(sweep);
+  for (const { path } of sweep.victim.disk.files()) if (path.endsWith('-offset-checkpoint')) sweep.victim.disk.unlink(path);
+}
+
 test('A30: restarting a stale leader and its in-sync followers elects the replica that refused to follow it', () =>
   withCluster(2, (sweep) => {
-    shortenLogBehindLaggingReplica(sweep);
-    sweep.victim.disk.unlink('/data/replication-offset-checkpoint');
+    shortenLogUnnoticed(sweep);
     startInOrder(sweep, [4, 1, 3]);
     sweep.run(15_000);
     startInOrder(sweep, [2]);
@@ -368,15 +373,14 @@ test('A30: restarting a stale leader and its in-sync followers elects the replic
 
 test('A30: an election waits beyond the session timeout for a running ELR member that cannot report yet', (t) =>
   withCluster(2, (sweep) => {
-    shortenLogBehindLaggingReplica(sweep);
-    sweep.victim.disk.unlink('/data/replication-offset-checkpoint');
+    shortenLogUnnoticed(sweep);
     startInOrder(sweep, [4, 1, 3]);
     const slow = sweep.cluster.node(2);
     slow.start();
     sweep.until('broker 2 has opened its logs', () => slow.services !== null);
     assert.ok(slow.services !== null);
     const silence = t.mock.method(slow.services.replicas, 'logPosition', () => null);
-    sweep.run(15_000);
+    sweep.run(30_000);
     assert.equal(partitionOf(sweep)?.leader, -1);
     assert.ok(sweep.lines.some((line) => line.includes('broker 2 is still opening or syncing its logs')));
     silence.mock.restore();
