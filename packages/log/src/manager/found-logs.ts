@@ -143,8 +143,9 @@ export class FoundLogs {
   }
 
   /**
-   * Syncs the records that recovery found above the recovery points. Until then a log's durable offset is its old recovery point,
-   * which would understate the log in an election (A30) and lower its saved high watermark. A log that fails takes itself offline.
+   * Syncs the records that recovery found above the recovery points. Until then a log's durable offset is its old recovery
+   * point, which would understate the log in an election (A30) and lower its saved high watermark. A log that fails takes
+   * itself offline.
    */
   async syncRecovered({ logs }: LogDirectory): Promise<void> {
     await visitAll([...logs.values()], this.#maxConcurrency, async (log) => {
