@@ -160,22 +160,37 @@ async function lookUp(run: () => Promise<unknown>): Promise<void> {
 
 const extra = sampleBatch(new Prng(4));
 
-/** Checks that the log is unchanged after a clean shutdown and restart. */
+/**
+ * Checks that the log is unchanged after a clean shutdown and restart. The one exception is a log that already has a corrupt batch:
+ * the restart may truncate it there, if it reports the loss and keeps everything that was readable.
+ */
 export async function reopen(fs: MemoryFs, manager: LogManager, log: PartitionLog): Promise<void> {
   const { logStartOffset, logEndOffset } = log;
   const content = await readAll(log, { mayBeCorrupt: true });
+  const isCorrupt = await hasCorruptBatch(log);
   await manager.shutdown({ brokerEpoch: 13 });
   const again = await LogManager.open(managerOptions(fs));
   const reopened = again.get(topic, 0);
   expect(reopened !== undefined, `the log is gone after an orderly stop: ${again.unreadable[0]?.error.message}`);
   const ends = `${reopened.logStartOffset} to ${reopened.logEndOffset}, before ${logStartOffset} to ${logEndOffset}`;
-  expect(reopened.logStartOffset === logStartOffset && reopened.logEndOffset === logEndOffset, `after an orderly stop: ${ends}`);
+  const isReportedCut = isCorrupt && reopened.recovery.lostDurableRecords && reopened.logEndOffset < logEndOffset;
+  const hasRightEnd = reopened.logEndOffset === logEndOffset || isReportedCut;
+  expect(reopened.logStartOffset === logStartOffset && hasRightEnd, `after an orderly stop: ${ends}`);
   const contentAgain = await readAll(reopened, { mayBeCorrupt: true });
   expect(
     contentAgain.equals(content),
     `${contentAgain.length} bytes can be read after an orderly stop, before ${content.length}`,
   );
   again.abandon();
+}
+
+async function hasCorruptBatch(log: PartitionLog): Promise<boolean> {
+  for (let fetchOffset = log.logStartOffset; fetchOffset < log.logEndOffset;) {
+    const result = await log.read({ fetchOffset, maxOffset: log.logEndOffset, maxBytes: 1_000, minOneBatch: true });
+    if (result.kind !== 'data' || result.sizeBytes === 0) return result.kind === 'corrupt';
+    fetchOffset = result.nextOffset;
+  }
+  return false;
 }
 
 const segment = (index: number): string => (crashed.segments[index] as Fixture['segments'][number]).path;
