@@ -1,7 +1,7 @@
 /**
  * `jackdaw topic delete`: deletes topics. If a topic contains records, the user must confirm by typing its name.
  */
-import { deleteTopics, describeTopics, listOffsets, type Cluster, type DescribedTopic } from '@jackdaw/client';
+import { deleteTopics, describeConfigs, describeTopics, listOffsets, type Cluster, type DescribedTopic } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { confirm, describeTarget } from '../../input/confirm.ts';
 import { expectNames, flag, repeated } from '../../input/options.ts';
@@ -37,12 +37,20 @@ export const command = defineCommand({
 async function confirmTopic(context: Context, cluster: Cluster, described: DescribedTopic): Promise<void> {
   const records = await countRecords(cluster, described);
   const leaderless = described.topic?.partitions.filter((partition) => partition.leaderId < 0).length ?? 0;
-  if (records + leaderless === 0) return;
+  const isDelayed = described.topic !== undefined && (await hasDeliveryDelay(cluster, described.name));
+  if (records + leaderless === 0 && !isDelayed) return;
   const unknown = leaderless === 0 ? '' : ` and ${leaderless} offline partition(s)`;
-  const amount = `about ${records} record(s)${unknown}`;
+  const amount = `about ${records} record(s)${unknown}${isDelayed ? ', plus any that its delivery delay still hides' : ''}`;
   const target = describeTarget(context, cluster);
   const warning = `topic "${described.name}" at ${target} holds ${amount}, which will be permanently deleted`;
   await confirm(context, { warning, answer: described.name, withoutTerminal: 'refuse' });
+}
+
+/** Offsets do not reveal how many records a delay hides. Returns false if the user may not read the config. */
+async function hasDeliveryDelay(cluster: Cluster, name: string): Promise<boolean> {
+  const key = 'jackdaw.delivery.delay.ms';
+  const [described] = await describeConfigs(cluster, [{ type: 'topic', name }], { keys: [key] });
+  return Number(described?.entries.find((entry) => entry.name === key)?.value ?? 0) > 0;
 }
 
 async function countRecords(cluster: Cluster, { topic }: DescribedTopic): Promise<number> {
