@@ -28,18 +28,21 @@ before(async () => {
   await (await TransactionalProducer.open(await cluster.client(), { transactionalId: 'billing' })).close();
   await commitOffsets(await cluster.client(), 'billing', { offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });
   await copyTopics();
+  // Without state, the leader would unload the share partition and its metrics half a second after the fetch.
+  await alterShareOffsets(await cluster.client(), 'workers', [{ topic: 'orders', partition: 0, offset: 0 }]);
   await fetchAsShareMember();
-  await alterShareOffsets(await cluster.client(), 'idle', [{ topic: 'orders', partition: 0, offset: 0 }]);
   // Send a request, so that the API port exposes its request metrics.
   await (await fetch(`http://127.0.0.1:${cluster.broker(1).broker?.registryPort}/subjects`)).text();
   const waiting = waitForRecords();
-  await cluster.waitFor('a request that waits', async () => {
+  const scrape = async (): Promise<boolean> => {
     for (const { broker } of cluster.brokers) {
       const response = await fetch(`http://127.0.0.1:${broker?.adminPort}/metrics`);
       for (const line of (await response.text()).split('\n')) addMetricLine(line);
     }
-    return ['jackdaw_waiting_requests', 'jackdaw_registry_subjects'].every((name) => served.has(name));
-  });
+    return [...described.keys()].every((name) => served.has(name));
+  };
+  // Some metrics appear only once a coordinator has loaded. If one never appears, the first test names it.
+  await cluster.waitFor('every documented metric', scrape, 15_000).catch(() => undefined);
   await cluster.produce('orders', ['two']);
   await waiting;
 });
