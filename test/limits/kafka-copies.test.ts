@@ -23,8 +23,8 @@ function emptyHeaders(count: number): RecordHeader[] {
   return Array.from({ length: count }, () => ({ key: 'h', value: null }));
 }
 
-function zstdBatch(value: Uint8Array, headers: RecordHeader[], count = 1): Uint8Array {
-  const records = Array.from({ length: count }, () => ({ key: null, value, headers, timestamp: Date.now() }));
+function zstdBatch(value: Uint8Array | null, headers: RecordHeader[], count = 1, key: Uint8Array | null = null): Uint8Array {
+  const records = Array.from({ length: count }, () => ({ key, value, headers, timestamp: Date.now() }));
   return encodeBatch({ records, codec: 4 }, nodeCodecs);
 }
 
@@ -72,7 +72,7 @@ test('a schedule topic rejects oversized headers and ids with a short message', 
       ErrorCode.INVALID_RECORD,
       /the limit is 1024$/,
     ],
-    [zstdBatch(new Uint8Array(0), [header('deliver-id', '\x01'.repeat(200))], 30_000), ErrorCode.MESSAGE_TOO_LARGE, /smaller/],
+    [zstdBatch(null, [header('deliver-id', '\x01'.repeat(200))], 30_000, value), ErrorCode.MESSAGE_TOO_LARGE, /smaller/],
   ] as const;
   for (const [records, errorCode, message] of cases) {
     const response = await produce(connection, { topic: 'later', records });
