@@ -161,8 +161,8 @@ async function lookUp(run: () => Promise<unknown>): Promise<void> {
 const extra = sampleBatch(new Prng(4));
 
 /**
- * Checks that the log is unchanged after a clean shutdown and restart. The one exception is a log that already has a corrupt batch:
- * the restart may truncate it there, if it reports the loss and keeps everything that was readable.
+ * Checks that the log is unchanged after a clean shutdown and restart. The one exception is a log that already has a corrupt
+ * batch: the restart may truncate it there, if it reports the loss and keeps everything that was readable.
  */
 export async function reopen(fs: MemoryFs, manager: LogManager, log: PartitionLog): Promise<void> {
   const { logStartOffset, logEndOffset } = log;
