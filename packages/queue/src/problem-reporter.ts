@@ -6,7 +6,7 @@ import type { Clock } from '@jackdaw/base';
 import { isRetriable } from '@jackdaw/client';
 
 /** Retriable errors are reported once they have kept occurring for this long. */
-const patienceMs = 10_000;
+const minOutageMs = 10_000;
 /** Retriable errors that are further apart than this belong to different outages. It exceeds the heartbeat interval. */
 const outageGapMs = 7_000;
 const repeatIntervalMs = 60_000;
@@ -30,7 +30,7 @@ export class ProblemReporter {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#lastRetriableMs > outageGapMs) this.#outageStartMs = nowMs;
     this.#lastRetriableMs = nowMs;
-    if (nowMs - this.#outageStartMs >= patienceMs) this.report(error);
+    if (nowMs - this.#outageStartMs >= minOutageMs) this.report(error);
   }
 
   /** Reports a problem, at most once a minute for the same message. */

@@ -44,11 +44,11 @@ test('over TLS, a job outlives several SASL sessions without losing its lock', a
   await worker.close();
   assert.deepEqual([attempts, errors], [[1], []]);
 
-  const stranger = new Queue(name, {
+  const unauthenticated = new Queue(name, {
     brokers: cluster.bootstrapServers,
     ...connection,
     sasl: { mechanism, username, password: 'wrong' },
   });
-  await assert.rejects(stranger.add('job'), /authentication/i);
-  await stranger.close();
+  await assert.rejects(unauthenticated.add('job'), /authentication/i);
+  await unauthenticated.close();
 });

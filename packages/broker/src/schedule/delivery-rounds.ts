@@ -36,7 +36,7 @@ interface Producer {
   readonly nextSequences: Map<number, number>;
 }
 
-/** A step could not be done, and is tried again. */
+/** A delivery step failed and will be retried. */
 export interface Backoff {
   readonly delayMs: number;
   /** The reason to show to operators, or null if the problem is probably about to pass. */
