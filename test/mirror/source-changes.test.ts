@@ -104,7 +104,7 @@ test('a mirror with topics cannot be removed, and a topic cannot name an unknown
   await createTopics(from, [{ name: 'orders', partitions: 1 }]);
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
   await until('the copy', isCopied(from, to, 'orders'));
-  const keys = ['bootstrap.servers', 'refresh.interval.ms', 'topics'];
+  const keys = ['bootstrap.servers', 'refresh.interval.ms', 'promotion.idle.ms', 'topics'];
   const changes = keys.map((key) => ({ key, value: null, operation: 'delete' as const }));
   const result = await alterConfigs(to, { type: 'mirror', name: 'old' }, changes);
   assert.match(result.error?.message ?? '', /still copying topic orders/);

@@ -15,8 +15,9 @@ const launcher = fileURLToPath(new URL('../../../bin/jackdaw', import.meta.url))
 test('every topic config is copied, except for the reported ones that depend on the cluster', () => {
   const names = [...topicConfigKeys.keys(), 'confluent.placement.constraints'];
   const entries = names.map((name) => ({ name, value: '', source: 'topic' }) as ConfigEntry);
-  const copied = settingsToCopy(entries, (name) => topicConfigKeys.has(name));
-  const skipped = skippedSettings(entries, copied);
+  const local = { accepts: (name: string) => topicConfigKeys.has(name), defaultOf: () => null };
+  const copied = settingsToCopy(entries, local);
+  const skipped = skippedSettings(entries, local);
   assert.deepEqual([...copied.keys(), ...skipped].toSorted(), names.toSorted());
   assert.deepEqual(skipped.filter((name) => !/^(mirror|remote)\./.test(name)).toSorted(), [
     'confluent.placement.constraints',

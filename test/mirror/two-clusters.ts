@@ -25,7 +25,7 @@ export async function twoClusters(context: TestContext, config: Record<string, n
 }
 
 export async function mirror(to: Cluster, settings: Record<string, string>): Promise<void> {
-  const all = { 'refresh.interval.ms': '200', topics: '*', ...settings };
+  const all = { 'refresh.interval.ms': '200', 'promotion.idle.ms': '0', topics: '*', ...settings };
   const changes = Object.entries(all).map(([key, value]) => ({ key, value, operation: 'set' as const }));
   const { error } = await alterConfigs(to, { type: 'mirror', name: 'old' }, changes);
   assert.equal(error, undefined, error?.message);

@@ -32,7 +32,10 @@ const usableSessionFraction = 0.8;
 export const maxPendingRequests = 10_000;
 
 export interface CallOptions {
-  /** The response timeout. Defaults to the client's `requestTimeoutMs`. */
+  /**
+   * The response timeout. Defaults to the client's `requestTimeoutMs`. Once the response has begun to arrive, it limits only the
+   * time without any data, so that a large response can cross a slow link.
+   */
   readonly timeoutMs?: number;
   /** Caps the API version, even if both sides support a newer one. */
   readonly maxVersion?: number;
@@ -47,7 +50,7 @@ export interface VersionRange {
 interface Pending {
   readonly resolve: (frame: Buffer) => void;
   readonly reject: (error: Error) => void;
-  readonly timer: Timer;
+  timer: Timer;
 }
 
 export class Connection {
@@ -57,6 +60,8 @@ export class Connection {
   readonly #pending = new Map<number, Pending>();
   readonly #frames: FrameDecoder;
   #nextCorrelationId = 1;
+  /** The monotonic time at which the last part of an incomplete response arrived. */
+  #partialFrameMs = 0;
   /** The monotonic time after which the SASL session is too close to expiry to use. Infinite if it never expires. */
   #reauthenticateAtMs = Number.POSITIVE_INFINITY;
   /** Keyed by API key. Empty until version negotiation completes. */
@@ -209,13 +214,20 @@ export class Connection {
     }
     return new Promise((resolve, reject) => {
       const correlationId = this.#write(api, version, request.draft);
-      const onTimeout = (): void => this.#onTimeout(api, request.timeoutMs);
+      const onTimeout = (): void => this.#onTimeout(api, correlationId, request.timeoutMs);
       const timer = this.#options.platform.scheduler.setTimer(request.timeoutMs, onTimeout);
       this.#pending.set(correlationId, { resolve, reject, timer });
     });
   }
 
-  #onTimeout(api: AnyApi, timeoutMs: number): void {
+  #onTimeout(api: AnyApi, correlationId: number, timeoutMs: number): void {
+    const { clock, scheduler } = this.#options.platform;
+    const [oldest] = this.#pending;
+    const leftMs = this.#partialFrameMs + timeoutMs - clock.monotonicMs();
+    if (oldest?.[0] === correlationId && this.#frames.hasPartialFrame && leftMs > 0) {
+      oldest[1].timer = scheduler.setTimer(Math.ceil(leftMs), () => this.#onTimeout(api, correlationId, timeoutMs));
+      return;
+    }
     const name = apiNameOf(api);
     this.#end(
       new ConnectionError(this.address, `${this.address} did not respond to ${name} within ${timeoutMs} ms`, {
@@ -227,6 +239,7 @@ export class Connection {
   #onData(chunk: Buffer): void {
     try {
       for (const frame of this.#frames.push(chunk)) this.#onFrame(frame);
+      if (this.#frames.hasPartialFrame) this.#partialFrameMs = this.#options.platform.clock.monotonicMs();
     } catch (error) {
       this.#end(error instanceof Error ? error : new Error(String(error)));
     }

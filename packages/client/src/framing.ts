@@ -20,6 +20,11 @@ export class FrameDecoder {
     this.#address = address;
   }
 
+  /** Whether part of a frame has arrived. */
+  get hasPartialFrame(): boolean {
+    return this.#available > 0;
+  }
+
   /** Adds a chunk and returns the frames that are now complete, without their length prefixes. */
   push(chunk: Buffer): Buffer[] {
     if (chunk.length === 0) return [];

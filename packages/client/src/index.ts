@@ -100,6 +100,17 @@ export {
   type MirroredPartition,
   type MirroredTopic,
 } from './admin/mirrors.ts';
+export {
+  describeMirrors,
+  mirrorTopicStatusOf,
+  type MirrorPartitionStatus,
+  type MirrorProblem,
+  type MirrorQuery,
+  type MirrorStatus,
+  type MirrorTopicStatus,
+  type PromotedTopic,
+} from './admin/mirror-status.ts';
+export { alterMirrorTopics, promotionObstacle, type PromotionAction, type PromotionObstacle } from './admin/mirror-promotion.ts';
 export { addVoter, quorumRisk, removeVoter, type NewVoter, type VoterIdentity } from './admin/voters.ts';
 export {
   alterShareOffsets,

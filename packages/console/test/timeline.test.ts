@@ -49,6 +49,7 @@ class Cluster {
       topicByName: () => null,
       configs: new Map(),
       features: new Map(),
+      mirrors: { configs: new Map(), topics: new Map() },
       access: { users: new Map() },
       appliedIndex: ++this.index,
       ...state,

@@ -36,6 +36,12 @@ export interface ClusterState {
     { readonly resourceType: number; readonly resourceName: string; readonly overrides: ReadonlyMap<string, string> }
   >;
   readonly features: ReadonlyMap<string, number>;
+  readonly mirrors: {
+    /** Each mirror's configs, by its name. */
+    readonly configs: ReadonlyMap<string, ReadonlyMap<string, string>>;
+    /** By local topic name, including the promoted topics. */
+    readonly topics: ReadonlyMap<string, { readonly name: string; readonly mirror: string; readonly state: string }>;
+  };
   readonly access: { readonly users: ReadonlyMap<string, unknown> };
   /** The index of the last metadata log entry that was applied. */
   readonly appliedIndex: number;

@@ -9,7 +9,9 @@
 import type { NodeId } from '@jackdaw/base';
 import { AccessDelta } from './access/access-image.ts';
 import type { BrokerRegistration, ConfigResource, TopicImage } from './image-parts.ts';
+import { MirrorDelta } from './mirrors/mirror-image.ts';
 import type { PartitionRegistration } from './partition-registration.ts';
+import { configResourceTypes } from './records.ts';
 
 export interface PartitionChange {
   readonly topicId: string;
@@ -51,6 +53,7 @@ export class MetadataDelta {
   readonly changedConfigs = new Map<string, ConfigChange>();
   readonly changedFeatures = new Set<string>();
   readonly access = new AccessDelta();
+  readonly mirrors = new MirrorDelta();
   clusterIdChanged = false;
   producerIdsChanged = false;
 
@@ -63,6 +66,7 @@ export class MetadataDelta {
       this.changedConfigs.size === 0 &&
       this.changedFeatures.size === 0 &&
       this.access.isEmpty() &&
+      this.mirrors.isEmpty() &&
       !this.clusterIdChanged &&
       !this.producerIdsChanged
     );
@@ -71,6 +75,15 @@ export class MetadataDelta {
   /** Every changed partition, in the order in which topics and partitions first changed. */
   *partitions(): Generator<PartitionChange> {
     for (const byPartition of this.changedPartitions.values()) yield* byPartition.values();
+  }
+
+  /** The names of the topics whose overrides or mirror state changed. */
+  reconfiguredTopics(): Set<string> {
+    const names = new Set(this.mirrors.topics);
+    for (const { resourceType, resourceName } of this.changedConfigs.values()) {
+      if (resourceType === configResourceTypes.topic) names.add(resourceName);
+    }
+    return names;
   }
 
   recordTopicCreated(id: string, name: string): void {

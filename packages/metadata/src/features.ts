@@ -26,7 +26,7 @@ export const kraftVersionFeature = 'kraft.version';
  * 1: AlterPartitionReassignments and other calls to the controller that 0.1.0 does not have; voters that change at run time;
  *    records of users, tokens, access control lists and quotas; transactions. Release 0.2.0 has it.
  * 2: everything in release 0.3.0 that other brokers must understand.
- * 3: everything that came after 0.3.0 and that other brokers must understand, such as FenceSchedules.
+ * 3: everything that came after 0.3.0 and that other brokers must understand, such as FenceSchedules and mirror records.
  */
 export const jackdawLevels = { none: 0, elasticAndSecure: 1, guarded: 2, since040: 3 } as const;
 

@@ -4,6 +4,7 @@
 
 import type { NodeId, RaftIndex } from '@jackdaw/base';
 import type { AccessImage } from './access/access-image.ts';
+import type { MirrorImage } from './mirrors/mirror-image.ts';
 import type { PartitionRegistration } from './partition-registration.ts';
 import type { BrokerEndpoint, BrokerFeature } from './records.ts';
 
@@ -50,6 +51,7 @@ export interface ImageContents {
   readonly configs: ReadonlyMap<string, ConfigResource & { readonly overrides: ReadonlyMap<string, string> }>;
   readonly nextProducerId: number;
   readonly access: Pick<AccessImage, 'toRecords'>;
+  readonly mirrors: Pick<MirrorImage, 'toRecords'>;
   readonly nextNodeId: number;
   readonly firstUsersEnd: RaftIndex | null;
 }

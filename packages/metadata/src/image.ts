@@ -11,6 +11,8 @@ import { AccessImage } from './access/access-image.ts';
 import type { MetadataDelta } from './delta.ts';
 import { configKey, type BrokerRegistration, type ConfigResource, type TopicImage } from './image-parts.ts';
 import { recordsOf } from './image-records.ts';
+import { hasMirrorRecords, mirrorTopicFromConfigs, mirrorTopicKeys } from './mirrors/mirror-configs.ts';
+import { MirrorImage, mirrorTopicFromRecord } from './mirrors/mirror-image.ts';
 import {
   expectValid,
   mergePartitionChange,
@@ -31,6 +33,7 @@ import {
   type PartitionChangeRecord,
   type PartitionRecord,
   type ProducerIdsRecord,
+  type RecordOf,
   type RegisterBrokerRecord,
   type RemoveTopicRecord,
   type TopicRecord,
@@ -60,6 +63,7 @@ export class MetadataImage {
   readonly #features = new Map<string, number>();
   /** Users, access control lists, tokens and quotas. */
   #access = new AccessImage();
+  #mirrors = new MirrorImage();
 
   get topicsById(): ReadonlyMap<string, TopicImage> {
     return this.#topicsById;
@@ -85,6 +89,10 @@ export class MetadataImage {
 
   get access(): AccessImage {
     return this.#access;
+  }
+
+  get mirrors(): MirrorImage {
+    return this.#mirrors;
   }
 
   topicByName(name: string): TopicImage | null {
@@ -157,6 +165,16 @@ export class MetadataImage {
         return;
       case 'clearElr':
         return this.#replayClearElr(record, delta);
+      case 'mirror':
+        return this.#mirrors.setConfigs(
+          record.name,
+          new Map(record.configs.map(({ name, value }) => [name, value])),
+          delta?.mirrors,
+        );
+      case 'removeMirror':
+        return this.#mirrors.setConfigs(record.name, noOverrides, delta?.mirrors);
+      case 'mirrorTopic':
+        return this.#replayMirrorTopic(record, delta);
       default:
         return this.#access.replay(record, delta?.access);
     }
@@ -178,6 +196,7 @@ export class MetadataImage {
     for (const [key, config] of this.#configs) copy.#configs.set(key, { ...config, overrides: new Map(config.overrides) });
     for (const [name, level] of this.#features) copy.#features.set(name, level);
     copy.#access = this.#access.clone();
+    copy.#mirrors = this.#mirrors.clone();
     return copy;
   }
 
@@ -229,6 +248,7 @@ export class MetadataImage {
     this.#topicIdsByName.delete(topic.name);
     if (hasCollisionChars(topic.name)) this.#collidingNames.delete(unifyCollisionChars(topic.name));
     this.#configs.delete(configKey(configResourceTypes.topic, topic.name));
+    this.#mirrors.removeTopic(topic.name, delta?.mirrors);
     delta?.recordTopicDeleted(topic);
   }
 
@@ -321,11 +341,38 @@ export class MetadataImage {
     if (config.overrides.size === 0) this.#configs.delete(key);
     else this.#configs.set(key, config);
     delta?.recordConfigChange(key, { resourceType, resourceName }, name);
+    this.#replayMirrorConfig(record, config.overrides, delta);
+  }
+
+  /** Keeps the mirror image up to date while mirrors are stored as configs. */
+  #replayMirrorConfig(record: ConfigRecord, overrides: ReadonlyMap<string, string>, delta: MetadataDelta | undefined): void {
+    const { resourceType, resourceName, name } = record;
+    if (resourceType === configResourceTypes.mirror) this.#mirrors.setConfigs(resourceName, new Map(overrides), delta?.mirrors);
+    if (resourceType !== configResourceTypes.topic || !mirrorTopicKeys.includes(name)) return;
+    const topic = this.topicByName(resourceName);
+    const copy = topic === null ? null : mirrorTopicFromConfigs(topic, overrides);
+    if (copy === null) this.#mirrors.removeTopic(resourceName, delta?.mirrors);
+    else this.#mirrors.setTopic(copy, delta?.mirrors);
+  }
+
+  #replayMirrorTopic(record: RecordOf<'mirrorTopic'>, delta: MetadataDelta | undefined): void {
+    const { name } = expectDefined(this.#topicsById.get(record.topicId), `mirror state of the unknown topic ${record.topicId}`);
+    this.#mirrors.setTopic(mirrorTopicFromRecord(name, record), delta?.mirrors);
+  }
+
+  /** Migrates mirrors from configs to records. The mirror image already has their content, and the next snapshot stores it. */
+  #dropMirrorConfigs(): void {
+    for (const [key, { resourceType, overrides }] of this.#configs) {
+      if (resourceType === configResourceTypes.topic) for (const name of mirrorTopicKeys) overrides.delete(name);
+      if (resourceType === configResourceTypes.mirror || overrides.size === 0) this.#configs.delete(key);
+    }
   }
 
   #replayFeatureLevel(record: FeatureLevelRecord, delta: MetadataDelta | undefined): void {
+    const hadMirrorRecords = hasMirrorRecords(this);
     if (record.featureLevel === 0) this.#features.delete(record.name);
     else this.#features.set(record.name, record.featureLevel);
+    if (!hadMirrorRecords && hasMirrorRecords(this)) this.#dropMirrorConfigs();
     delta?.changedFeatures.add(record.name);
   }
 

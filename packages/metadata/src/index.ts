@@ -136,3 +136,13 @@ export {
   type CoordinatorTopic,
 } from './coordinator-topics.ts';
 export { hasImportedUser } from './controller/import-users.ts';
+export { failedAlterMirrorTopics } from './controller/alter-mirror-topics.ts';
+export {
+  describedOverrides,
+  hasMirrorRecords,
+  mirrorStateKey,
+  mirrorTopicConfigs,
+  mirrorTopicKeys,
+} from './mirrors/mirror-configs.ts';
+export { diffMirrorImages, type MirrorTopic } from './mirrors/mirror-image.ts';
+export { checkMirrorTopicConfigs } from './mirrors/mirror-transitions.ts';

@@ -16,6 +16,8 @@ import {
   delegationTokenRecord,
   featureLevelRecord,
   fenceBrokerRecord,
+  mirrorRecord,
+  mirrorTopicRecord,
   noOpRecord,
   partitionChangeRecord,
   partitionRecord,
@@ -23,6 +25,7 @@ import {
   registerBrokerRecord,
   removeAccessControlEntryRecord,
   removeDelegationTokenRecord,
+  removeMirrorRecord,
   removeTopicRecord,
   removeUserScramCredentialRecord,
   topicRecord,
@@ -77,6 +80,10 @@ export const recordTables = {
   delegationToken: delegationTokenRecord,
   removeDelegationToken: removeDelegationTokenRecord,
   clientQuota: clientQuotaRecord,
+  // Mirror records require `jackdaw.version` 3.
+  mirror: mirrorRecord,
+  removeMirror: removeMirrorRecord,
+  mirrorTopic: mirrorTopicRecord,
 } as const;
 
 export type RecordType = keyof typeof recordTables;

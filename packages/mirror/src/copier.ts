@@ -6,21 +6,14 @@
  * without a local delay fetches only visible records. One with a delay fetches all of them, and follows the source's visible
  * end. The two kinds need separate fetches, so up to two are in flight per source broker.
  */
-import { assert, errorMessageOf, grouped, Slices, type Timer } from '@jackdaw/base';
-import {
-  apis,
-  isRetriable,
-  KafkaError,
-  listOffsets,
-  sleepUnlessAborted,
-  type Cluster,
-  type TopicMetadata,
-} from '@jackdaw/client';
+import { assert, errorMessageOf, Slices, type Timer } from '@jackdaw/base';
+import { apis, isRetriable, KafkaError, listOffsets, sleepUnlessAborted, type Cluster } from '@jackdaw/client';
 import { CorruptRecordError, ErrorCode, errorName, zeroUuid, type FetchResponse } from '@jackdaw/protocol';
 import { UnfitBatchError } from './fit-batches.ts';
 import type { Connect, CopiedPartition, MirrorHost } from './host.ts';
 import { PartitionCopy, type CopyProgress } from './partition-copy.ts';
 import { ReadLimit } from './read-limit.ts';
+import { latestOffsetQuery, partitionKey, permanentErrorOf, requestOf, type FindCopy } from './source-requests.ts';
 
 export interface CopierOptions {
   readonly mirror: string;
@@ -53,8 +46,8 @@ const retriableBackoffMs = 100;
 const recheckMs = 30_000;
 /** The timeout for ListOffsets at the source. It is short, because the broker's other partitions wait meanwhile. */
 const offsetsDeadlineMs = 5_000;
-/** After this long without a response, the source's log may have changed, so the last batch is compared again. */
-const trustedMs = 10_000;
+/** The longest that a source broker's quota can hold back the next fetch. */
+const maxThrottleMs = 60_000;
 
 export class Copier {
   readonly #options: CopierOptions;
@@ -79,7 +72,7 @@ export class Copier {
   }
 
   add(partition: CopiedPartition): void {
-    this.#copies.set(partition, new PartitionCopy(partition, () => this.#wakeUp()));
+    this.#copies.set(partition, new PartitionCopy(partition, this.#options.host.platform.clock, () => this.#wakeUp()));
     if (!this.#isRunning) void this.#run();
     else this.#wakeUp();
   }
@@ -95,7 +88,7 @@ export class Copier {
   }
 
   progressOf(partition: CopiedPartition): CopyProgress | null {
-    return this.#copies.get(partition)?.progress ?? null;
+    return this.#copies.get(partition)?.progress({ isPaused: this.#options.isPaused() }) ?? null;
   }
 
   get isEmpty(): boolean {
@@ -126,7 +119,9 @@ export class Copier {
         else waitMs = await this.#fetchFromAll(await this.#connected());
       } catch (error) {
         if (this.#isClosed) break;
-        this.#report(`cannot fetch from the source cluster: ${errorMessageOf(error)}`);
+        const failure = `cannot fetch from the source cluster: ${errorMessageOf(error)}`;
+        this.#report(failure);
+        for (const copy of this.#copies.values()) if (!copy.isFetching) copy.onFailure(failure);
         await this.#sleep(retryMs);
       }
       if (!this.#isWoken) await this.#whenDue(waitMs);
@@ -149,7 +144,7 @@ export class Copier {
         if (slices.isOver) await new Promise<void>(slices.next);
         const { partition } = copy;
         const isEnding = this.#has(copy) && partition.end !== null && !partition.isFinished;
-        if (isEnding && copy.progress.problem === null) await this.#maybeEnd(copy);
+        if (isEnding && copy.problem === null) await this.#maybeEnd(copy);
       }
     } while (this.#mustWalkAgain);
     this.#endingWalk = 'none';
@@ -246,7 +241,7 @@ export class Copier {
   /** Returns the partition's leader at the source. If there is none, adds the topic to `staleTopics` and returns null. */
   #leaderOf(cluster: Cluster, copy: PartitionCopy, staleTopics: Set<string>): number | null {
     const { sourceTopic, sourceTopicId, partition } = copy.partition;
-    if (copy.progress.problem !== null) return null;
+    if (copy.problem !== null) return null;
     const topic = cluster.cachedTopic(sourceTopic);
     const topicId = topic?.topicId ?? zeroUuid;
     if (topicId !== zeroUuid && sourceTopicId !== '' && topicId !== sourceTopicId) {
@@ -256,7 +251,8 @@ export class Copier {
     const leader = cluster.cachedLeaderOf(sourceTopic, partition) ?? -1;
     const isListed = leader >= 0 || (topic?.partitions.some((one) => one.partition === partition) ?? true);
     if (copy.onSourceMetadata(isListed)) this.#onAbsent(copy);
-    if (leader >= 0) return leader;
+    else if (leader < 0) copy.onFailure('the partition has no leader in the source cluster');
+    if (leader >= 0) return copy.readReplica ?? leader;
     staleTopics.add(sourceTopic);
     copy.backoffUntilMs = this.#nowMs() + retryMs;
     return null;
@@ -286,7 +282,8 @@ export class Copier {
       const names = [...new Set(prepared.map(({ partition }) => partition.sourceTopic))];
       const hasMoved = (): boolean =>
         prepared.every(
-          ({ partition }) => (cluster.cachedLeaderOf(partition.sourceTopic, partition.partition) ?? leader) !== leader,
+          ({ partition, readReplica }) =>
+            (readReplica ?? cluster.cachedLeaderOf(partition.sourceTopic, partition.partition) ?? leader) !== leader,
         );
       const most = Math.min(maxBytes, Math.max(minBytesAtOnce, this.#options.bytesPerSecond() ?? maxBytes));
       const { topics, hasIds, copyOf } = requestOf(cluster, prepared, Math.min(most, maxPartitionBytes));
@@ -298,7 +295,7 @@ export class Copier {
         { lane, watch: { topics: names, hasMoved, maxWaitMs: waitMs }, ...(hasIds ? {} : { maxVersion: 12 }) },
       );
       if (response.errorCode !== 0) throw new KafkaError(response.errorCode);
-      const failed = await this.#appendResponse(response, copyOf, withDelayed);
+      const failed = await this.#appendResponse(response, copyOf, { withDelayed, sentMs });
       for (const [copy, code] of failed) await this.#onError(cluster, copy, code);
       if (withDelayed)
         await this.#followVisibleEnds(
@@ -306,6 +303,8 @@ export class Copier {
           prepared.filter((copy) => !failed.has(copy)),
         );
       await this.#checkEndOffsets(cluster, prepared);
+      // The source does not read from the connection while a quota throttles it (KIP-219).
+      if (response.throttleTimeMs > 0) await this.#sleep(Math.min(response.throttleTimeMs, maxThrottleMs));
       // Back off if the source returned an empty response without waiting, to avoid a busy loop.
       const hasNothing = response.responses.every((topic) =>
         topic.partitions.every(({ records }) => (records ?? []).length === 0),
@@ -313,8 +312,10 @@ export class Copier {
       if (hasNothing && this.#nowMs() - sentMs < waitMs / 2) await this.#sleep(retriableBackoffMs);
     } catch (error) {
       if (!this.#isClosed) {
-        this.#report(`cannot fetch from source broker ${leader}: ${errorMessageOf(error)}`);
+        const failure = `cannot fetch from source broker ${leader}: ${errorMessageOf(error)}`;
+        this.#report(failure);
         for (const copy of copies) {
+          copy.onFailure(failure);
           copy.revalidate();
           cluster.forgetTopic(copy.partition.sourceTopic);
         }
@@ -334,7 +335,7 @@ export class Copier {
     for (const copy of copies) {
       if (slices.isOver) await new Promise<void>(slices.next);
       try {
-        if (this.#nowMs() - copy.lastResponseMs > trustedMs) copy.revalidate();
+        copy.revalidateIfStale();
         await copy.prepare();
         if (this.#has(copy) && !copy.partition.isEnding) prepared.push(copy);
       } catch (error) {
@@ -345,7 +346,11 @@ export class Copier {
   }
 
   /** Appends the fetched batches. Returns the partitions that failed, with their error codes. */
-  async #appendResponse(response: FetchResponse, copyOf: FindCopy, withDelayed: boolean): Promise<Map<PartitionCopy, number>> {
+  async #appendResponse(
+    response: FetchResponse,
+    copyOf: FindCopy,
+    { withDelayed, sentMs }: { readonly withDelayed: boolean; readonly sentMs: number },
+  ): Promise<Map<PartitionCopy, number>> {
     const failed = new Map<PartitionCopy, number>();
     const slices = this.#slices();
     for (const topic of response.responses) {
@@ -357,9 +362,8 @@ export class Copier {
         if (withDelayed && !copy.partition.isDelayed) continue;
         const bytes = part.records?.length ?? 0;
         this.#limit.onRead(bytes);
-        if (part.errorCode === ErrorCode.NONE) copy.lastResponseMs = this.#nowMs();
         try {
-          const taken = copy.take(part);
+          const taken = copy.take(part, sentMs);
           if (taken.kind === 'failed') failed.set(copy, taken.errorCode);
           else if (taken.appendedBytes > 0) this.#options.onCopied(taken.appendedBytes);
           // The response had only batches that are already in the log. Back off to avoid a busy loop.
@@ -367,7 +371,7 @@ export class Copier {
         } catch (error) {
           this.#onFailedAppend(copy, error);
         }
-        const { problem } = copy.progress;
+        const { problem } = copy;
         if (problem !== null) this.#stop(copy, problem);
         if (bytes > 0) this.#moveToBack([copy]);
       }
@@ -390,6 +394,10 @@ export class Copier {
   async #onError(cluster: Cluster, copy: PartitionCopy, code: number): Promise<void> {
     const { sourceTopic: topic, partition } = copy.partition;
     copy.backoffUntilMs = this.#nowMs() + retriableBackoffMs;
+    // A follower can be behind, so only the leader's answer counts as out of range.
+    const isFromFollower = copy.readReplica !== null;
+    copy.onFailure(`the source cluster returned ${errorName(code)}`);
+    if (isFromFollower) return;
     if (code !== ErrorCode.OFFSET_OUT_OF_RANGE) {
       copy.revalidate();
       cluster.forgetTopic(topic);
@@ -403,7 +411,7 @@ export class Copier {
       if (!this.#has(copy)) return;
       const { lostOffsets } = copy;
       copy.onOutOfRange(earliest.offset);
-      const { problem } = copy.progress;
+      const { problem } = copy;
       if (problem !== null) this.#stop(copy, problem);
       if (copy.lostOffsets > lostOffsets) {
         this.#report(`${nameOf(copy)}: the source has deleted ${copy.lostOffsets - lostOffsets} offsets before they were copied`);
@@ -415,9 +423,7 @@ export class Copier {
 
   /** Lets delayed partitions show the records that have become visible at the source. */
   async #followVisibleEnds(cluster: Cluster, copies: readonly PartitionCopy[]): Promise<void> {
-    const pending = copies.filter(
-      (copy) => copy.progress.problem === null && copy.sourceVisibleEnd < copy.partition.logEndOffset,
-    );
+    const pending = copies.filter((copy) => copy.problem === null && copy.sourceVisibleEnd < copy.partition.logEndOffset);
     if (pending.length === 0) return;
     const ends = await listOffsets(cluster, pending.map(latestOffsetQuery), { deadlineMs: offsetsDeadlineMs });
     for (const [i, copy] of pending.entries()) {
@@ -443,7 +449,7 @@ export class Copier {
       if (!this.#has(copy) || end === undefined) continue;
       if (copy.mayLackRecords) {
         copy.onSourceEnd(end);
-        const { problem } = copy.progress;
+        const { problem } = copy;
         if (problem !== null) this.#stop(copy, problem);
       } else if (mayEnd(copy) && end === copy.partition.logEndOffset) this.#finish(copy);
     }
@@ -473,7 +479,7 @@ export class Copier {
     this.#report(`mirroring of ${nameOf(copy)} has stopped: ${problem}`);
     this.#recheck ??= this.#options.host.platform.scheduler.setTimer(recheckMs, () => {
       this.#recheck = null;
-      for (const one of this.#copies.values()) if (one.progress.problem !== null) one.retry();
+      for (const one of this.#copies.values()) if (one.problem !== null) one.retry();
       this.#wakeUp();
     });
   }
@@ -519,48 +525,8 @@ interface FetchPlan extends FetchTarget {
   readonly waitMs: number;
 }
 
-type FindCopy = (topic: { readonly topic: string; readonly topicId: string }, partition: number) => PartitionCopy | undefined;
-
-function requestOf(cluster: Cluster, copies: readonly PartitionCopy[], partitionMaxBytes: number) {
-  const byTopic = grouped(copies, ({ partition: { sourceTopic } }) => sourceTopic);
-  const topics = Array.from(byTopic, ([topic, ofTopic]) => ({
-    topic,
-    topicId: cluster.cachedTopic(topic)?.topicId ?? zeroUuid,
-    partitions: ofTopic.map((copy) => ({ partition: copy.partition.partition, ...copy.position, partitionMaxBytes })),
-  }));
-  const names = new Map(topics.map(({ topic, topicId }) => [topicId, topic]));
-  const byKey = new Map(copies.map((copy) => [partitionKey(copy.partition.sourceTopic, copy.partition.partition), copy]));
-  // Newer Fetch versions identify topics only by ID.
-  const copyOf: FindCopy = ({ topic, topicId }, partition) =>
-    byKey.get(partitionKey(topic === '' ? (names.get(topicId) ?? '') : topic, partition));
-  return { topics, hasIds: topics.every(({ topicId }) => topicId !== zeroUuid), copyOf };
-}
-
-/** Describes a permanent metadata error for the topic. Returns null if there is no error or it is retriable. */
-function permanentErrorOf({ errorCode }: TopicMetadata): string | null {
-  switch (errorCode) {
-    case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-    case ErrorCode.UNKNOWN_TOPIC_ID:
-      return 'the topic no longer exists at the source';
-    case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
-      return 'the mirror is not authorized to describe the source topic';
-    default:
-      return errorCode === 0 || isRetriable(new KafkaError(errorCode))
-        ? null
-        : `the source cluster returned ${errorName(errorCode)}`;
-  }
-}
-
 function fetchKey({ leader, withDelayed }: FetchTarget): string {
   return `${leader}/${withDelayed}`;
-}
-
-function latestOffsetQuery({ partition: { sourceTopic: topic, partition } }: PartitionCopy) {
-  return { topic, partition, at: 'latest' as const };
-}
-
-function partitionKey(topic: string, partition: number): string {
-  return `${topic}/${partition}`;
 }
 
 function nameOf({ partition: { topic, partition } }: PartitionCopy): string {

@@ -16,6 +16,8 @@ export interface MirrorDefinition {
   /** The throttle rate, or null if there is none. */
   readonly bytesPerSecond: number | null;
   readonly refreshMs: number;
+  /** How long a source topic must go without writes before it is promoted. */
+  readonly promotionIdleMs: number;
   readonly copiesOffsets: boolean;
   readonly copiesAcls: boolean;
   readonly copiesQuotas: boolean;
@@ -41,6 +43,7 @@ export function definitionOf(
     isPaused: textOf('mirror.state') === 'paused',
     bytesPerSecond: bytesPerSecond > 0 ? bytesPerSecond : null,
     refreshMs: Number(textOf('refresh.interval.ms')),
+    promotionIdleMs: Number(textOf('promotion.idle.ms')),
     copiesOffsets: isOn('consumer.offset.sync.enable'),
     copiesAcls: isOn('acl.sync.enable'),
     copiesQuotas: isOn('quota.sync.enable'),
@@ -56,7 +59,7 @@ export function sourceOptions(name: string, properties: ReadonlyMap<string, stri
   return {
     bootstrapServers: properties.get('bootstrap.servers') ?? '',
     clientId: `jackdaw-mirror-${name}`,
-    // Limit how long an unresponsive source broker can stall the mirror.
+    // Limit how long a silent source broker can stall the mirror. A response that keeps arriving may take longer.
     requestTimeoutMs: 15_000,
     deadlineMs: 20_000,
     ...clientSecurity(properties),

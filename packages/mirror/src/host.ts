@@ -20,11 +20,17 @@ export interface CopiedPartition {
   readonly end: 'when complete' | 'now' | null;
   /** Whether the topic is compacted, in which case the source may have rewritten batches that were already copied. */
   readonly isCompacted: boolean;
+  /** How long compaction at the source keeps tombstones and transaction markers. */
+  readonly deleteRetentionMs: number;
+  /** The wall-clock time at which the local topic was created, or −1 if that is unknown. */
+  readonly createdAtMs: number;
   /** Whether the local topic has a delivery delay. If not, every appended record becomes visible. */
   readonly isDelayed: boolean;
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;
+  /** The end of the copied records that are replicated, without the markers of `finish`. Null while it is unknown. */
+  readonly copiedEndOffset: number | null;
   /** Reads the last batch of the log, or returns null if the log is empty. */
   lastBatch(): Promise<Uint8Array | null>;
   /**

@@ -5,8 +5,8 @@
 export { Copier, type CopierOptions } from './copier.ts';
 export { connectTo, definitionOf, sourceOptions, type MirrorDefinition } from './definition.ts';
 export type { Connect, CopiedPartition, MirrorHost } from './host.ts';
-export { MetadataCopier, type MetadataCopierOptions } from './metadata-copier.ts';
+export { MetadataCopier, type MetadataCopierOptions, type SyncStatus } from './metadata-copier.ts';
 export { isSelected, type Selection } from './names.ts';
 export type { CopyProgress } from './partition-copy.ts';
-export type { NewMirroredTopic, LocalOffset, PartitionProgress, TargetCluster, TargetTopic } from './target.ts';
-export { settingsToCopy, skippedSettings } from './topic-settings.ts';
+export type { FinishedCopy, GroupKey, LocalOffset, NewMirroredTopic, TargetCluster, TargetTopic, TopicCopy } from './target.ts';
+export { isClusterSpecific, settingsToCopy, skippedSettings, type LocalConfigs } from './topic-settings.ts';

@@ -1,28 +1,18 @@
 /**
- * Synchronizes a mirror's metadata: topics, partition counts, configs, committed offsets, ACLs and quotas. It also makes topics
- * writable once their mirroring has ended.
+ * Coordinates a mirror: syncs its topics, configs, group offsets, ACLs and quotas, and drives its promotions.
  *
  * One broker does this for each mirror. Every round starts from the current state of both clusters, so another broker can take
  * over at any time.
  */
 import { errorMessageOf } from '@jackdaw/base';
-import {
-  describeConfigs,
-  listAcls,
-  listQuotas,
-  listTopicsInPages,
-  sleepUnlessAborted,
-  type Cluster,
-  type DescribedConfigs,
-  type TopicMetadata,
-} from '@jackdaw/client';
-import { zeroUuid } from '@jackdaw/protocol';
+import { listAcls, listQuotas, sleepUnlessAborted, type Cluster, type MirrorProblem } from '@jackdaw/client';
 import type { MirrorDefinition } from './definition.ts';
 import type { Connect, MirrorHost } from './host.ts';
-import { isSelected } from './names.ts';
 import { OffsetCopier } from './offset-copier.ts';
-import type { NewMirroredTopic, TargetCluster } from './target.ts';
-import { isClusterSpecific, settingChanges, settingsToCopy, skippedSettings } from './topic-settings.ts';
+import { Problems } from './problems.ts';
+import { Promoter } from './promoter.ts';
+import type { TargetCluster } from './target.ts';
+import { syncTopics, type SyncContext } from './topic-sync.ts';
 
 export interface MetadataCopierOptions {
   readonly definition: () => MirrorDefinition;
@@ -31,41 +21,55 @@ export interface MetadataCopierOptions {
   readonly target: TargetCluster;
 }
 
-/** The configs that mark a topic as mirrored. Removing them makes it a normal topic. */
-const mirrorKeys = ['mirror.name', 'mirror.source.topic', 'mirror.source.topic.id', 'mirror.topic.state'] as const;
+export interface SyncStatus {
+  /** The time since a round last reached the source, or null if none has. */
+  readonly lastSyncAgeMs: number | null;
+  readonly problems: readonly MirrorProblem[];
+}
+
 /** The polling interval during a promotion. It is short, because an operator is waiting. */
-const endingMs = 200;
-/**
- * The maximum number of topics per DescribeConfigs request. Each has about 40 configs, and a larger response would block the
- * event loop.
- */
-const maxTopicsAtOnce = 100;
-const maxReportedConfigs = 100;
+const promotionPollMs = 200;
 
 export class MetadataCopier {
   readonly #options: MetadataCopierOptions;
   readonly #closing = new AbortController();
   readonly #offsets: OffsetCopier;
+  readonly #promoter: Promoter;
   #connecting: Promise<Cluster> | null = null;
   #interrupt = new AbortController();
-  #endingChanged = new AbortController();
+  #promotionChanged = new AbortController();
+  #problems: readonly MirrorProblem[] = [];
+  #lastSyncMs: number | null = null;
 
   constructor(options: MetadataCopierOptions) {
     this.#options = options;
-    this.#offsets = new OffsetCopier(options);
-    void this.#run();
-    void this.#endCopies();
+    const { clock } = options.host.platform;
+    this.#offsets = new OffsetCopier(clock);
+    this.#promoter = new Promoter({
+      definition: options.definition,
+      target: options.target,
+      offsets: this.#offsets,
+      clock,
+      beginSync: (problems) => this.#beginSync(problems),
+      log: (text) => this.#log(text),
+    });
+    void this.#syncRepeatedly();
+    void this.#promoteRepeatedly();
+  }
+
+  get status(): SyncStatus {
+    const lastSyncAgeMs = this.#lastSyncMs === null ? null : this.#nowMs() - this.#lastSyncMs;
+    return { lastSyncAgeMs, problems: [...this.#promoter.problems, ...this.#problems] };
   }
 
   /** Starts a round immediately, after an operator has changed the mirror or one of its topics. */
   onChange(): void {
     this.#interrupt.abort();
-    this.#endingChanged.abort();
+    this.#promotionChanged.abort();
   }
 
   close(): void {
     this.#closing.abort();
-    this.#offsets.close();
     this.onChange();
     void this.#connecting?.then(
       (cluster) => cluster.close(),
@@ -77,23 +81,59 @@ export class MetadataCopier {
     return this.#closing.signal.aborted;
   }
 
-  async #run(): Promise<void> {
+  async #syncRepeatedly(): Promise<void> {
     while (!this.#isClosed) {
       this.#interrupt = new AbortController();
-      const definition = this.#options.definition();
-      if (!definition.isPaused) await this.#reportingErrors(() => this.#copyAll(definition));
-      await this.#sleep(definition.refreshMs, this.#interrupt.signal);
+      const { isPaused, refreshMs } = this.#options.definition();
+      if (!isPaused) await this.#sync();
+      await this.#sleep(refreshMs, this.#interrupt.signal);
     }
   }
 
-  /** Completes promotions. This is a separate loop, because the main loop blocks while the source is unreachable. */
-  async #endCopies(): Promise<void> {
+  /** This is a separate loop, because a sync blocks while the source is unreachable. */
+  async #promoteRepeatedly(): Promise<void> {
     while (!this.#isClosed) {
-      this.#endingChanged = new AbortController();
-      const definition = this.#options.definition();
-      const areEnding = await this.#endSome(definition);
-      await this.#sleep(areEnding ? endingMs : definition.refreshMs, this.#endingChanged.signal);
+      this.#promotionChanged = new AbortController();
+      const isPromoting = await this.#promoter.step();
+      await this.#sleep(isPromoting ? promotionPollMs : this.#options.definition().refreshMs, this.#promotionChanged.signal);
     }
+  }
+
+  /** Runs one round. Once the source has listed its topics, a failing step does not prevent the others. */
+  async #sync(): Promise<void> {
+    const problems = new Problems((text) => this.#log(text));
+    let context: SyncContext;
+    try {
+      context = await this.#beginSync(problems);
+      await syncTopics(context);
+    } catch (error) {
+      problems.add('source', '', `cannot sync the topics of the source cluster: ${errorMessageOf(error)}`);
+      // Nothing says that the earlier problems are gone.
+      const current = new Set(problems.list.map(({ message }) => message));
+      const earlier = this.#problems.filter(({ kind, message }) => kind !== 'source' && !current.has(message));
+      this.#problems = [...problems.list.filter(({ kind }) => kind === 'source'), ...earlier];
+      return;
+    }
+    const { source, target, definition } = context;
+    if (definition.copiesOffsets) {
+      await problems.attempt('group', '', 'cannot copy the offsets of groups', () =>
+        this.#offsets.copy(context, target.copiesOf(definition.name), { isLast: false }),
+      );
+    }
+    if (definition.copiesAcls) {
+      await problems.attempt('acl', '', 'cannot copy the ACLs', async () => target.addAcls(await listAcls(source)));
+    }
+    if (definition.copiesQuotas) {
+      await problems.attempt('quota', '', 'cannot copy the quotas', async () => target.setQuotas(await listQuotas(source)));
+    }
+    this.#problems = problems.list;
+    this.#lastSyncMs = this.#nowMs();
+  }
+
+  async #beginSync(problems: Problems): Promise<SyncContext> {
+    const { target, definition } = this.#options;
+    const source = await this.#connected();
+    return { source, target, definition: definition(), problems, signal: this.#closing.signal };
   }
 
   /** Returns the source connection that both loops share, reconnecting if necessary. */
@@ -107,142 +147,16 @@ export class MetadataCopier {
     return cluster;
   }
 
-  /** Runs one synchronization round. A failing step does not prevent the others. */
-  async #copyAll(definition: MirrorDefinition): Promise<void> {
-    const cluster = await this.#connected();
-    const { target } = this.#options;
-    await this.#reportingErrors(() => this.#copyTopics(cluster, definition));
-    if (definition.copiesOffsets) await this.#reportingErrors(() => this.#offsets.copyAll(cluster, definition));
-    if (definition.copiesAcls) await this.#reportingErrors(async () => target.addAcls(await listAcls(cluster)));
-    if (definition.copiesQuotas) await this.#reportingErrors(async () => target.setQuotas(await listQuotas(cluster)));
+  #log(text: string): void {
+    if (!this.#isClosed) this.#options.host.onProblem({ mirror: this.#options.definition().name, text });
   }
 
-  async #copyTopics(cluster: Cluster, definition: MirrorDefinition): Promise<void> {
-    const { target } = this.#options;
-    const all = await listTopicsInPages(cluster);
-    const selected = all.filter(
-      ({ name, isInternal, errorCode }) => errorCode === 0 && !isInternal && isSelected(name, definition.topics),
-    );
-    const unsupported = new Set<string>();
-    for (let start = 0; start < selected.length && !this.#isClosed; start += maxTopicsAtOnce) {
-      const topics = selected.slice(start, start + maxTopicsAtOnce);
-      const described = await describeConfigs(
-        cluster,
-        topics.map(({ name }) => ({ type: 'topic', name })),
-      );
-      this.#reportUnknown(topics, described);
-      const created: NewMirroredTopic[] = [];
-      for (const [i, topic] of topics.entries()) {
-        const configs = described[i];
-        if (configs === undefined || configs.error !== undefined) continue;
-        const settings = settingsToCopy(configs.entries, (name, value) => target.isSetting(name, value));
-        for (const key of skippedSettings(configs.entries, settings)) if (!isClusterSpecific(key)) unsupported.add(key);
-        const name = definition.prefix + topic.name;
-        const here = target.topic(name);
-        if (here === null) created.push(newTopic(definition, { name, topic, settings }));
-        else if (here.settings.get('mirror.name') === definition.name) {
-          await this.#reportingErrors(() => this.#update(name, { topic, settings }));
-        }
-      }
-      if (created.length > 0 && !this.#isClosed) await this.#reportingErrors(() => target.createTopics(created));
-    }
-    if (unsupported.size > 0) {
-      const names = [...unsupported].toSorted().slice(0, maxReportedConfigs).join(', ');
-      this.#report(`these topic configs are not copied, because this cluster does not accept them or their values: ${names}`);
-    }
-  }
-
-  #reportUnknown(topics: readonly TopicMetadata[], described: readonly DescribedConfigs[]): void {
-    for (const [i, { name }] of topics.entries()) {
-      const problem = described[i]?.error?.message;
-      if (problem !== undefined)
-        this.#report(`topic ${name} is not mirrored, because its configs cannot be described in the source cluster: ${problem}`);
-    }
-  }
-
-  async #update(
-    name: string,
-    { topic, settings }: { readonly topic: TopicMetadata; readonly settings: ReadonlyMap<string, string> },
-  ): Promise<void> {
-    const { target } = this.#options;
-    const here = target.topic(name);
-    const sourceId = here?.settings.get('mirror.source.topic.id') ?? '';
-    // If the source topic was recreated, its partitions have already stopped mirroring and report the error.
-    if (here === null || (sourceId !== '' && topic.topicId !== sourceId)) return;
-    if (topic.partitions.length > here.partitions) await target.addPartitions(name, topic.partitions.length);
-    const changes = settingChanges(here.settings, settings);
-    if (changes.size > 0) await target.changeTopic(name, changes);
-  }
-
-  /** Makes topics writable once all their partitions have finished mirroring. Returns true if any promotion was in progress. */
-  async #endSome(definition: MirrorDefinition): Promise<boolean> {
-    const { target } = this.#options;
-    const stateOf = (name: string): string => target.topic(name)?.settings.get('mirror.topic.state') ?? 'mirroring';
-    const ending = target.topicsOf(definition.name).filter((name) => stateOf(name) !== 'mirroring');
-    if (ending.length === 0) return false;
-    await this.#reportingErrors(async () => {
-      const progress = await target.progressOf(ending);
-      const finished = ending.filter((name) => {
-        const partitions = progress.get(name) ?? [];
-        return partitions.length === target.topic(name)?.partitions && partitions.every(({ isFinished }) => isFinished);
-      });
-      // An immediate promotion must not depend on the source, so it keeps the offsets from the last round.
-      await this.#open(
-        definition,
-        finished.filter((name) => stateOf(name) === 'promoting'),
-      );
-      const complete = finished.filter((name) => stateOf(name) === 'finishing');
-      if (complete.length === 0) return;
-      // Copy the committed offsets one last time, now that all records are here.
-      if (definition.copiesOffsets) await this.#offsets.copyAll(await this.#connected(), definition, { isLast: true });
-      await this.#open(definition, complete);
-    });
-    return true;
-  }
-
-  async #open({ name: mirror }: MirrorDefinition, topics: readonly string[]): Promise<void> {
-    const { target } = this.#options;
-    if (topics.length === 0 || this.#isClosed) return;
-    const sources = topics.map((name) => target.topic(name)?.settings.get('mirror.source.topic') ?? name);
-    if (!(await target.exclude(mirror, sources))) {
-      this.#report(`topics.exclude is full: ${sources.join(', ')} would be mirrored again if deleted from this cluster`);
-    }
-    for (const name of topics) {
-      await this.#reportingErrors(() => target.changeTopic(name, new Map(mirrorKeys.map((key) => [key, null]))));
-    }
-  }
-
-  async #reportingErrors(work: () => Promise<void>): Promise<void> {
-    try {
-      await work();
-    } catch (error) {
-      if (!this.#isClosed) this.#report(errorMessageOf(error));
-    }
-  }
-
-  #report(text: string): void {
-    this.#options.host.onProblem({ mirror: this.#options.definition().name, text });
+  #nowMs(): number {
+    return this.#options.host.platform.clock.monotonicMs();
   }
 
   async #sleep(delayMs: number, signal: AbortSignal): Promise<void> {
     const { scheduler } = this.#options.host.platform;
     await sleepUnlessAborted(scheduler, delayMs, signal).catch(() => undefined);
   }
-}
-
-function newTopic(
-  { name: mirror }: MirrorDefinition,
-  {
-    name,
-    topic,
-    settings,
-  }: { readonly name: string; readonly topic: TopicMetadata; readonly settings: ReadonlyMap<string, string> },
-): NewMirroredTopic {
-  const source = new Map([
-    ['mirror.name', mirror],
-    ['mirror.source.topic', topic.name],
-    ['mirror.source.topic.id', topic.topicId === zeroUuid ? '' : topic.topicId],
-  ]);
-  const replicas = topic.partitions[0]?.replicas.length ?? 1;
-  return { name, partitions: topic.partitions.length, replicas, settings: new Map([...settings, ...source]) };
 }

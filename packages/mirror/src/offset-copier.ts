@@ -1,13 +1,23 @@
 /**
- * Copies the committed offsets of consumer groups. Rounds run sequentially, so that a slow round cannot overwrite newer
- * offsets.
+ * Copies the committed offsets of groups, and the start offsets of share groups. Rounds run sequentially, so that a slow round
+ * cannot overwrite newer offsets. A streams group's offsets are stored as those of an empty classic group, which Kafka Streams
+ * takes over when it joins.
  */
-import { errorMessageOf, grouped } from '@jackdaw/base';
-import { fetchOffsets, isRetriable, listGroups, TimeoutError, type Cluster } from '@jackdaw/client';
-import type { MirrorDefinition } from './definition.ts';
-import type { MirrorHost } from './host.ts';
+import { errorMessageOf, grouped, type Clock } from '@jackdaw/base';
+import {
+  fetchOffsets,
+  fetchShareOffsets,
+  isRetriable,
+  listGroups,
+  partitionKey,
+  TimeoutError,
+  type Cluster,
+  type MirrorPartitionStatus,
+} from '@jackdaw/client';
 import { isSelected } from './names.ts';
-import type { LocalOffset, TargetCluster } from './target.ts';
+import { offsetToCommit, type CopiedOffset } from './offset-choice.ts';
+import type { GroupKey, LocalOffset, TopicCopy } from './target.ts';
+import type { SyncContext } from './topic-sync.ts';
 
 /** Unchanged offsets are recommitted at this interval, because the offsets of an empty group would otherwise expire. */
 const repeatMs = 3_600_000;
@@ -15,94 +25,112 @@ const repeatMs = 3_600_000;
 /** A round is abandoned after this many groups fail with retriable errors, since the source is probably down. */
 const maxFailures = 3;
 
-interface CopyOptions {
-  readonly mirror: string;
-  /** Maps each source topic to the local topics that mirror it. */
-  readonly names: ReadonlyMap<string, readonly string[]>;
+interface Round extends SyncContext {
+  /** The local copies of each source topic. */
+  readonly copies: ReadonlyMap<string, readonly TopicCopy[]>;
+  /** By `partitionKey` of the local partition. */
+  readonly progress: ReadonlyMap<string, MirrorPartitionStatus>;
+  /** True for a promotion, after which no round can make up for a failure. */
   readonly isLast: boolean;
 }
 
-interface Committed {
-  readonly text: string;
-  readonly atMs: number;
+interface GroupHistory {
+  /** By `partitionKey` of the local partition. */
+  readonly copied: Map<string, CopiedOffset>;
+  renewedMs: number;
 }
 
 export class OffsetCopier {
-  readonly #host: MirrorHost;
-  readonly #target: TargetCluster;
-  /** The offsets last committed for each group, used to skip unchanged commits. */
-  readonly #committed = new Map<string, Committed>();
+  readonly #clock: Clock;
+  readonly #groups = new Map<string, GroupHistory>();
   #round: Promise<void> = Promise.resolve();
-  #isClosed = false;
 
-  constructor({ host, target }: { readonly host: MirrorHost; readonly target: TargetCluster }) {
-    this.#host = host;
-    this.#target = target;
+  constructor(clock: Clock) {
+    this.#clock = clock;
   }
 
-  close(): void {
-    this.#isClosed = true;
-  }
-
-  /**
-   * Runs a round after the previous one. With `isLast`, any retriable failure rejects the promise, because no later round will
-   * retry it.
-   */
-  copyAll(cluster: Cluster, definition: MirrorDefinition, { isLast = false } = {}): Promise<void> {
-    const round = this.#round.then(() => this.#copyAll(cluster, definition, isLast));
+  /** Copies the groups' offsets for these topics, after the previous round. With `isLast`, any retriable failure rejects. */
+  copy(context: SyncContext, copies: readonly TopicCopy[], { isLast }: { readonly isLast: boolean }): Promise<void> {
+    const round = this.#round.then(() => this.#copyAll(context, copies, isLast));
     this.#round = round.catch(() => undefined);
     return round;
   }
 
-  async #copyAll(cluster: Cluster, definition: MirrorDefinition, isLast: boolean): Promise<void> {
-    const report = (text: string): void => this.#host.onProblem({ mirror: definition.name, text });
-    const names = this.#localNames(definition);
-    if (names.size === 0) return;
-    // A partial list of groups is acceptable, except in the final round.
-    const groups = await listGroups(
-      cluster,
-      isLast ? {} : { onSilent: (id) => report(`source broker ${id} did not respond to ListGroups`) },
+  async #copyAll(context: SyncContext, copies: readonly TopicCopy[], isLast: boolean): Promise<void> {
+    if (copies.length === 0) return;
+    const { source, target, definition, problems, signal } = context;
+    const onSilent = (id: number): void => problems.add('group', '', `source broker ${id} did not list its groups`);
+    const groups = (await listGroups(source, isLast ? {} : { onSilent })).filter(
+      ({ groupId, protocolType }) => protocolType !== 'connect' && isSelected(groupId, definition.groups),
     );
-    const selected = groups.filter(({ groupId, protocolType, type }) => {
-      const hasOffsets = type !== 'share' && ['', 'consumer'].includes(protocolType);
-      return hasOffsets && isSelected(groupId, definition.groups);
-    });
+    const partitions =
+      groups.length === 0 ? [] : [...(await target.progressOf(copies)).values()].flatMap((one) => one.partitions);
+    const round: Round = {
+      ...context,
+      copies: grouped(copies, ({ sourceTopic }) => sourceTopic),
+      progress: new Map(partitions.map((one) => [partitionKey(one.topic, one.partition), one])),
+      isLast,
+    };
     let failures = 0;
-    for (const { groupId } of selected) {
-      if (this.#isClosed) return;
+    for (const { groupId, type } of groups) {
+      if (signal.aborted) return;
       try {
-        await this.#copy(cluster, groupId, { mirror: definition.name, names, isLast });
+        await this.#copyGroup(round, { groupId, isShare: type === 'share' });
       } catch (error) {
         const mayPass = isRetriable(error) || error instanceof TimeoutError;
         if (mayPass && (isLast || ++failures === maxFailures)) throw error;
-        report(`failed to copy the offsets of group ${groupId}: ${errorMessageOf(error)}`);
+        problems.add('group', groupId, `cannot copy the offsets of group ${groupId}: ${errorMessageOf(error)}`);
       }
     }
-    const known = new Set(selected.map(({ groupId }) => groupId));
-    for (const groupId of this.#committed.keys()) if (!known.has(groupId)) this.#committed.delete(groupId);
+    const known = new Set(groups.map(({ groupId }) => groupId));
+    for (const groupId of this.#groups.keys()) if (!known.has(groupId)) this.#groups.delete(groupId);
   }
 
-  async #copy(cluster: Cluster, groupId: string, { mirror, names, isLast }: CopyOptions): Promise<void> {
-    const committed = await fetchOffsets(cluster, groupId);
-    // A topic that was promoted in the meantime now has its own consumers' offsets, which must not be overwritten.
-    const isCopy = (topic: string): boolean => this.#target.topic(topic)?.settings.get('mirror.name') === mirror;
-    const offsets: LocalOffset[] = committed.flatMap(({ topic, partition, offset, metadata }) =>
-      (names.get(topic) ?? []).filter(isCopy).map((here) => ({ topic: here, partition, offset, metadata })),
+  async #copyGroup(round: Round, group: GroupKey): Promise<void> {
+    const { source, target, progress, isLast, signal } = round;
+    const wanted = (await sourceOffsets(source, group)).flatMap((offset) =>
+      (round.copies.get(offset.topic) ?? []).map(({ name }) => ({ ...offset, topic: name })),
     );
-    if (offsets.length === 0) return;
-    const text = JSON.stringify(offsets);
-    const before = this.#committed.get(groupId);
-    const nowMs = this.#host.platform.clock.monotonicMs();
-    if (!isLast && before?.text === text && nowMs - before.atMs < repeatMs) return;
-    if (await this.#target.commitOffsets(groupId, offsets)) this.#committed.set(groupId, { text, atMs: nowMs });
-    else this.#committed.delete(groupId);
+    if (wanted.length === 0) return;
+    const nowMs = this.#clock.monotonicMs();
+    const history = this.#groups.get(group.groupId) ?? { copied: new Map<string, CopiedOffset>(), renewedMs: -Infinity };
+    this.#groups.set(group.groupId, history);
+    const local = await target.groupOffsets(group, wanted);
+    const localOffsets = new Map(local?.map(({ topic, partition, offset }) => [partitionKey(topic, partition), offset]));
+    // A share group's offsets do not expire, and setting them resets its delivery counts.
+    const mustRenew = !group.isShare && !isLast && nowMs - history.renewedMs >= repeatMs;
+    const commits: LocalOffset[] = [];
+    const copied = new Map<string, CopiedOffset>();
+    for (const one of wanted) {
+      // A topic that was promoted in the meantime has its own consumers' offsets.
+      if ((target.topic(one.topic)?.copy?.state ?? 'promoted') === 'promoted') continue;
+      const key = partitionKey(one.topic, one.partition);
+      const { copiedEndOffset = null, logEndOffset = 0 } = progress.get(key) ?? {};
+      if (copiedEndOffset === null && isLast)
+        throw new TimeoutError(`the leader of ${one.topic}-${one.partition} did not respond`);
+      if (copiedEndOffset === null) continue;
+      const previous = history.copied.get(key) ?? null;
+      const here = local === null ? (previous?.offset ?? null) : (localOffsets.get(key) ?? null);
+      const offset = offsetToCommit({ source: one.offset, local: here, previous, copiedEndOffset, logEndOffset });
+      if (offset === null) continue;
+      copied.set(key, { offset, source: one.offset });
+      if (offset !== here || mustRenew) commits.push({ ...one, offset });
+    }
+    if (signal.aborted || (commits.length > 0 && !(await target.commitOffsets(group, commits)))) return;
+    for (const [key, offset] of copied) history.copied.set(key, offset);
+    if (mustRenew) history.renewedMs = nowMs;
   }
+}
 
-  /** Maps each source topic to the local topics that mirror it. */
-  #localNames({ name }: MirrorDefinition): Map<string, string[]> {
-    return grouped(
-      this.#target.topicsOf(name),
-      (topic) => this.#target.topic(topic)?.settings.get('mirror.source.topic') ?? topic,
-    );
-  }
+async function sourceOffsets(source: Cluster, { groupId, isShare }: GroupKey): Promise<LocalOffset[]> {
+  if (!isShare)
+    return (await fetchOffsets(source, groupId)).map(({ topic, partition, offset, metadata }) => ({
+      topic,
+      partition,
+      offset,
+      metadata,
+    }));
+  return (await fetchShareOffsets(source, groupId)).flatMap(({ topic, partition, startOffset: offset }) =>
+    offset === null ? [] : [{ topic, partition, offset, metadata: '' }],
+  );
 }

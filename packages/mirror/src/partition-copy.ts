@@ -6,7 +6,7 @@
  * the last fetched epoch, as a follower's does (KIP-595), but Kafka before 2.7 ignores it. The local log is never truncated
  * automatically.
  */
-import { assert } from '@jackdaw/base';
+import { assert, type Clock } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchBaseSequence,
@@ -19,10 +19,12 @@ import {
   batchRecordsCount,
   eachBatch,
   ErrorCode,
+  type DescribeMirrorsResponse,
   type FetchResponse,
 } from '@jackdaw/protocol';
 import { emptyBatches, fitBatches } from './fit-batches.ts';
 import type { CopiedPartition } from './host.ts';
+import { SourceContact } from './source-contact.ts';
 
 export type FetchedPart = FetchResponse['responses'][number]['partitions'][number];
 
@@ -31,15 +33,8 @@ export type TakeResult =
   | { readonly kind: 'handled'; readonly appendedBytes: number }
   | { readonly kind: 'failed'; readonly errorCode: number };
 
-export interface CopyProgress {
-  /** The source's high watermark, or −1 before the first response. */
-  readonly sourceEnd: number;
-  /** The latest timestamp among the copied records, or −1 if there are none. */
-  readonly timestamp: number;
-  /** The error that stopped mirroring, or null. */
-  readonly problem: string | null;
-  readonly isFinished: boolean;
-}
+/** A partition's entry in a DescribeMirrors response. In every numeric field, −1 means unknown. */
+export type CopyProgress = DescribeMirrorsResponse['mirrors'][number]['topics'][number]['partitions'][number];
 
 /** Fetching pauses while this many appended bytes are not yet replicated. */
 const maxUnreplicatedBytes = 4 * 1024 * 1024;
@@ -57,19 +52,29 @@ const maxEmptyEnds = 2;
 const markerTimeoutMs = 15_000;
 /** One Metadata response does not prove that the source lacks a partition, because the source broker may lag behind. */
 const absencesToConfirm = 5;
+/** After this long without a response, the source's log may have changed, so the last batch is compared again. */
+const trustedMs = 10_000;
+/** How long a replica that the source's leader has suggested is used, as with a consumer's `metadata.max.age.ms`. */
+const readReplicaMs = 300_000;
 
 export class PartitionCopy {
   readonly partition: CopiedPartition;
   isFetching = false;
   /** The monotonic time before which the partition must not be fetched. */
   backoffUntilMs = 0;
-  /** The time of the last successful fetch response. */
-  lastResponseMs = Number.NEGATIVE_INFINITY;
   /** The end that the source's consumers can see. It is tracked only for a delayed partition. */
   sourceVisibleEnd = 0;
-  #sourceEnd = -1;
+  readonly #contact = new SourceContact();
   #timestamp = -1;
   #problem: string | null = null;
+  /** True if only a new copy can fix the problem, so that it is not retried. */
+  #needsRecopy = false;
+  /**
+   * True if the last response had nothing but the batch that was compared. Comparing it again would keep a throttled mirror from
+   * ever getting further.
+   */
+  #hasOnlyCompared = false;
+  #readReplica: { readonly nodeId: number; readonly untilMs: number } | null = null;
   /** The source's leader epoch in the last fetched batch, or −1 before the first one. */
   #sourceEpoch = -1;
   /** The source leader epoch that triggered the last comparison. */
@@ -94,21 +99,63 @@ export class PartitionCopy {
   #absences = 0;
   /** When a promotion started to wait for an open transaction. */
   #awaitedSinceMs: number | null = null;
+  readonly #clock: Clock;
   readonly #onRoom: () => void;
 
   /** `onRoom` is called when replication has caught up enough for fetching to resume. */
-  constructor(partition: CopiedPartition, onRoom: () => void) {
+  constructor(partition: CopiedPartition, clock: Clock, onRoom: () => void) {
     this.partition = partition;
+    this.#clock = clock;
     this.#onRoom = onRoom;
   }
 
-  get progress(): CopyProgress {
+  /** The error that has stopped mirroring, or null. */
+  get problem(): string | null {
+    return this.#problem;
+  }
+
+  progress({ isPaused }: { readonly isPaused: boolean }): CopyProgress {
+    const { partition, logEndOffset, copiedEndOffset, isFinished, isEnding, mayAppend } = this.partition;
+    const nowMs = this.#clock.monotonicMs();
+    const lastKnownEnd = this.#contact.endOffset(logEndOffset, nowMs);
+    // While nothing is fetched, the last known end says nothing about what is missing now.
+    const isFetched = !isPaused && this.#problem === null && mayAppend;
+    const currentEnd = isFetched || lastKnownEnd > logEndOffset ? lastKnownEnd : -1;
+    const sourceEndOffset = isEnding && copiedEndOffset !== null ? Math.max(copiedEndOffset, lastKnownEnd) : currentEnd;
+    const blocked = mayAppend ? null : 'too few replicas are in sync in this cluster (min.insync.replicas)';
     return {
-      sourceEnd: this.#sourceEnd,
+      partition,
+      logEndOffset,
+      copiedEndOffset: copiedEndOffset ?? -1,
+      sourceEndOffset,
       timestamp: this.#timestamp,
-      problem: this.#problem,
-      isFinished: this.partition.isFinished,
+      lastContactAgeMs: this.#contact.ageMs(nowMs),
+      lagMs: sourceEndOffset >= 0 && sourceEndOffset <= logEndOffset ? 0 : this.#lagMs(nowMs),
+      sourceIdleMs: this.#contact.idleMs,
+      isFinished,
+      problem: isFinished ? null : (this.#problem ?? blocked ?? (isPaused || isEnding ? null : this.#contact.problem(nowMs))),
     };
+  }
+
+  /** Returns the age of the last copied record, or the time since the copy was complete if that is shorter. */
+  #lagMs(nowMs: number): number {
+    const { completeAsOfMs } = this.#contact;
+    const ages = [
+      ...(completeAsOfMs === null ? [] : [nowMs - completeAsOfMs]),
+      ...(this.#timestamp < 0 ? [] : [this.#clock.wallMs() - this.#timestamp]),
+    ].filter((ageMs) => ageMs >= 0);
+    return ages.length === 0 ? -1 : Math.max(1, Math.round(Math.min(...ages)));
+  }
+
+  /** Records an error that a retry may fix. The status shows it if it persists. */
+  onFailure(message: string): void {
+    this.#contact.onFailure(message, this.#clock.monotonicMs());
+    this.#readReplica = null;
+  }
+
+  /** The source broker that the partition's leader has suggested for fetches (KIP-392), or null. */
+  get readReplica(): number | null {
+    return this.#readReplica !== null && this.#clock.monotonicMs() < this.#readReplica.untilMs ? this.#readReplica.nodeId : null;
   }
 
   /** Whether the partition can be fetched now. */
@@ -133,11 +180,17 @@ export class PartitionCopy {
     this.#absences = 0;
   }
 
+  revalidateIfStale(): void {
+    const ageMs = this.#contact.ageMs(this.#clock.monotonicMs());
+    if ((ageMs < 0 || ageMs > trustedMs) && !this.#hasOnlyCompared) this.revalidate();
+  }
+
   /** Records whether the source topic has this partition. Returns true once it is certain that it does not. */
   onSourceMetadata(hasPartition: boolean): boolean {
     this.#absences = hasPartition ? 0 : this.#absences + 1;
     if (this.#absences < absencesToConfirm) return false;
-    this.#sourceEnd = 0;
+    const nowMs = this.#clock.monotonicMs();
+    this.#contact.onResponse(0, nowMs, nowMs);
     return true;
   }
 
@@ -154,8 +207,18 @@ export class PartitionCopy {
 
   async #readEnd(): Promise<void> {
     const last = await this.partition.lastBatch();
-    this.#toCompare = last === null || batchRecordsCount(last, 0) === 0 ? null : last;
+    // The source cannot return a batch that it has deleted.
+    const isComparable = last !== null && batchRecordsCount(last, 0) > 0 && batchLastOffset(last, 0) >= this.#sourceStart;
+    this.#toCompare = isComparable ? last : null;
     if (last !== null) this.#timestamp = Math.max(this.#timestamp, batchMaxTimestamp(last, 0));
+    if (this.#contact.completeAsOfMs === null) this.#estimateCompleteness();
+  }
+
+  /** A new leader does not know when the copy was last complete. The topic's age and its last record give a lower bound. */
+  #estimateCompleteness(): void {
+    const wallMs = this.#clock.wallMs();
+    const times = [this.partition.createdAtMs, this.#timestamp].filter((timeMs) => timeMs >= 0 && timeMs <= wallMs);
+    if (times.length > 0) this.#contact.onCompleteAsOf(this.#clock.monotonicMs() - (wallMs - Math.max(...times)));
   }
 
   /** The fetch offset and last fetched epoch for the next request. Valid after `prepare`. */
@@ -166,13 +229,15 @@ export class PartitionCopy {
   }
 
   /** Appends the fetched records, or stops mirroring if the response shows a permanent problem. */
-  take(part: FetchedPart): TakeResult {
+  take(part: FetchedPart, sentMs: number): TakeResult {
     this.seemsComplete = false;
     // Discard the response. The records are fetched again once appends are allowed.
     if (!this.partition.mayAppend || this.partition.isEnding) return { kind: 'handled', appendedBytes: 0 };
     switch (part.errorCode) {
       case ErrorCode.NONE:
-        return { kind: 'handled', appendedBytes: this.#takeRecords(part) };
+        if (part.preferredReadReplica < 0) return { kind: 'handled', appendedBytes: this.#takeRecords(part, sentMs) };
+        this.#readReplica = { nodeId: part.preferredReadReplica, untilMs: this.#clock.monotonicMs() + readReplicaMs };
+        return { kind: 'handled', appendedBytes: 0 };
       case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
         this.#problem = `the mirror is not authorized to read the source topic ${this.partition.sourceTopic}`;
         return { kind: 'handled', appendedBytes: 0 };
@@ -221,7 +286,7 @@ export class PartitionCopy {
 
   /** Clears the error, so that the next fetch checks whether it persists. */
   retry(): void {
-    this.#problem = null;
+    if (!this.#needsRecopy) this.#problem = null;
   }
 
   /** Counts a corrupt response. Returns true if the corruption is persistent. */
@@ -234,10 +299,10 @@ export class PartitionCopy {
     this.#problem = problem;
   }
 
-  #takeRecords(part: FetchedPart): number {
+  #takeRecords(part: FetchedPart, sentMs: number): number {
     const { partition } = this;
     // This can be below the local log end, because a new leader's high watermark may be stale.
-    this.#sourceEnd = part.highWatermark;
+    this.#contact.onResponse(part.highWatermark, sentMs, this.#clock.monotonicMs());
     const { divergingEpoch, highWatermark, lastStableOffset, records } = part;
     this.#hasOpenTransaction = lastStableOffset >= 0 && lastStableOffset < highWatermark;
     if (divergingEpoch.epoch >= 0) {
@@ -245,7 +310,9 @@ export class PartitionCopy {
       return 0;
     }
     const bytes = records ?? new Uint8Array(0);
-    if (!this.#hasSameEnd(bytes, highWatermark)) return 0;
+    const isComparing = this.#toCompare !== null;
+    this.#hasOnlyCompared = false;
+    if (!this.#hasSameEnd(bytes, highWatermark) || this.#mayHaveMissedDeletions(part, sentMs)) return 0;
     // Read the source's epoch first, because appending overwrites it with the local one.
     let sourceEpoch = this.#sourceEpoch;
     for (const position of eachBatch(bytes)) sourceEpoch = batchLeaderEpoch(bytes, position);
@@ -261,6 +328,8 @@ export class PartitionCopy {
     }
     this.#sourceEpoch = sourceEpoch;
     this.#corruptResponses = 0;
+    this.#hasOnlyCompared = isComparing && appended === 0 && partition.logEndOffset < highWatermark;
+    this.#contact.onCopied(partition.logEndOffset);
     // Ignore a log start offset beyond the high watermark, so that a faulty response cannot delete data.
     const isStart = part.logStartOffset <= highWatermark && part.logStartOffset > partition.logStartOffset;
     if (isStart) partition.deleteBefore(part.logStartOffset);
@@ -268,6 +337,28 @@ export class PartitionCopy {
     const hasSameStart = !isStart || partition.logStartOffset >= part.logStartOffset;
     this.seemsComplete = partition.logEndOffset === highWatermark && bytes.length === 0 && hasSameStart;
     return appended;
+  }
+
+  /**
+   * Stops mirroring if the source has compacted records that were not copied within `delete.retention.ms`. They may have included
+   * tombstones and abort markers. Without those, the copy would keep deleted keys, and the producer's next commit marker would
+   * commit its aborted records.
+   */
+  #mayHaveMissedDeletions({ records, logStartOffset: sourceStart }: FetchedPart, sentMs: number): boolean {
+    const { logStartOffset, logEndOffset, deleteRetentionMs, topic } = this.partition;
+    // No copied record survives that a missed tombstone or marker could refer to.
+    if (logEndOffset <= Math.max(logStartOffset, sourceStart)) {
+      this.#contact.onCompleteAsOf(sentMs);
+      return false;
+    }
+    const behindMs = this.#clock.monotonicMs() - (this.#contact.completeAsOfMs ?? -Infinity);
+    if (behindMs <= deleteRetentionMs || records === null || !hasMissingOffsets(records, logEndOffset)) return false;
+    this.#needsRecopy = true;
+    this.#problem =
+      `the copy was behind for longer than delete.retention.ms (${deleteRetentionMs} ms), and compaction at the source may ` +
+      `have removed tombstones or transaction markers from offset ${logEndOffset} on; copy topic ${topic} again with ` +
+      'jackdaw mirror recopy';
+    return true;
   }
 
   /** Checks that the source's log has not diverged from the local log. Returns false if the response must not be appended. */
@@ -328,6 +419,18 @@ function lostFrom(offset: number): string {
 function firstThatReaches(bytes: Uint8Array, offset: number): number {
   for (const position of eachBatch(bytes)) if (batchLastOffset(bytes, position) >= offset) return position;
   return -1;
+}
+
+/** Whether compaction has removed any of the batches' offsets from `from` on. */
+function hasMissingOffsets(bytes: Uint8Array, from: number): boolean {
+  let expected = from;
+  for (const position of eachBatch(bytes)) {
+    const nextOffset = batchLastOffset(bytes, position) + 1;
+    if (nextOffset <= expected) continue;
+    if (batchRecordsCount(bytes, position) < nextOffset - expected) return true;
+    expected = nextOffset;
+  }
+  return false;
 }
 
 /** Whether the source's batch could be the local batch after compaction, which removes records and whole batches. */

@@ -2,53 +2,76 @@
  * The local cluster as seen by `MetadataCopier`. All changes are idempotent, because two brokers may briefly run the same
  * mirror.
  */
-import type { Acl, EntityQuotas } from '@jackdaw/client';
+import type { Acl, EntityQuotas, MirrorTopicStatus, TopicPartition } from '@jackdaw/client';
+import type { MirrorTopicState } from '@jackdaw/protocol';
+import type { LocalConfigs } from './topic-settings.ts';
+
+/** A local topic that a mirror copies or has promoted. */
+export interface TopicCopy {
+  readonly name: string;
+  readonly mirror: string;
+  readonly sourceTopic: string;
+  /** Empty if the source has no topic ids. */
+  readonly sourceTopicId: string;
+  readonly state: MirrorTopicState;
+  /** Shared by the topics that are promoted together. */
+  readonly promotionId: number;
+}
 
 export interface TargetTopic {
   readonly partitions: number;
   /** The topic's config overrides. */
   readonly settings: ReadonlyMap<string, string>;
+  /** Null if no mirror created the topic. */
+  readonly copy: TopicCopy | null;
 }
 
-export interface NewMirroredTopic {
-  readonly name: string;
+export interface NewMirroredTopic extends Pick<TopicCopy, 'name' | 'mirror' | 'sourceTopic' | 'sourceTopicId'> {
   readonly partitions: number;
   /** The source's replication factor. It is raised to the cluster's default and capped at the number of brokers. */
   readonly replicas: number;
   readonly settings: ReadonlyMap<string, string>;
 }
 
-export interface LocalOffset {
-  readonly topic: string;
-  readonly partition: number;
+export interface FinishedCopy extends TopicCopy {
+  readonly copiedEndOffsets: readonly number[];
+}
+
+/** A share group has start offsets. Every other group has committed offsets. */
+export interface GroupKey {
+  readonly groupId: string;
+  readonly isShare: boolean;
+}
+
+export interface LocalOffset extends TopicPartition {
   readonly offset: number;
   readonly metadata: string;
 }
 
-export interface PartitionProgress {
-  readonly partition: number;
-  readonly isFinished: boolean;
-  readonly logEndOffset: number;
-}
-
 /** Operations on the local cluster. A failed change rejects with a descriptive error. */
 export interface TargetCluster {
+  readonly configs: LocalConfigs;
   /** Returns null if the topic does not exist. */
   topic(name: string): TargetTopic | null;
-  /** Returns the names of the mirror's local topics. */
-  topicsOf(mirror: string): string[];
-  /** Whether this cluster accepts the topic config and value. */
-  isSetting(name: string, value: string): boolean;
-  createTopics(topics: readonly NewMirroredTopic[]): Promise<void>;
+  /** Returns the mirror's topics that are still read-only. */
+  copiesOf(mirror: string): TopicCopy[];
+  /** Returns the error message for each topic that could not be created. */
+  createTopics(topics: readonly NewMirroredTopic[]): Promise<ReadonlyMap<string, string>>;
   addPartitions(topic: string, count: number): Promise<void>;
   /** Alters a topic's configs. A null value deletes the config. */
   changeTopic(topic: string, changes: ReadonlyMap<string, string | null>): Promise<void>;
   /** Adds topics to the mirror's `topics.exclude`. Returns false if the list is full. */
   exclude(mirror: string, topics: readonly string[]): Promise<boolean>;
-  /** Commits offsets for a group. Returns false without committing if the group has local members or is of another type. */
-  commitOffsets(groupId: string, offsets: readonly LocalOffset[]): Promise<boolean>;
-  /** Collects the progress of the topics' partitions from their leaders. Partitions of unresponsive brokers are omitted. */
-  progressOf(topics: readonly string[]): Promise<ReadonlyMap<string, readonly PartitionProgress[]>>;
+  /** Moves draining topics to `finishing`. */
+  finishCopies(mirror: string, copies: readonly TopicCopy[]): Promise<void>;
+  /** Makes topics writable whose partitions have all written their end markers. */
+  completeCopies(mirror: string, copies: readonly FinishedCopy[]): Promise<void>;
+  /** Collects the progress of the topics from their leaders. Partitions of unresponsive brokers are omitted. */
+  progressOf(copies: readonly TopicCopy[]): Promise<ReadonlyMap<string, MirrorTopicStatus>>;
+  /** Returns the group's offsets for those of the partitions that have one, or null if the feature level does not allow it. */
+  groupOffsets(group: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[] | null>;
+  /** Sets a group's offsets. Returns false without a change if the group has local members. */
+  commitOffsets(group: GroupKey, offsets: readonly LocalOffset[]): Promise<boolean>;
   addAcls(acls: readonly Acl[]): Promise<void>;
   setQuotas(quotas: readonly EntityQuotas[]): Promise<void>;
 }

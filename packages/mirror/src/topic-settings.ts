@@ -6,8 +6,8 @@ import type { ConfigEntry } from '@jackdaw/client';
 
 const clusterSpecific = /^(mirror|remote|local|leader|follower)\.|^(min\.insync\.replicas|unclean\.leader\.election\.enable)$/;
 
-/** Configs that are copied even if the source topic inherits them from its brokers, because the local default may differ. */
-const always: ReadonlySet<string> = new Set([
+/** Configs that get an override if the source's brokers set them, so that a later change of the local default has no effect. */
+const pinned: ReadonlySet<string> = new Set([
   'cleanup.policy',
   'max.message.bytes',
   'message.timestamp.type',
@@ -15,29 +15,48 @@ const always: ReadonlySet<string> = new Set([
   'retention.ms',
 ]);
 
-export function settingsToCopy(
-  entries: readonly ConfigEntry[],
-  isSetting: (name: string, value: string) => boolean,
-): Map<string, string> {
+/** The target cluster's topic configs. */
+export interface LocalConfigs {
+  /** Whether a topic may have this config and value. */
+  accepts(name: string, value: string): boolean;
+  /** Returns the effective value of a topic without overrides, or null if the config is unknown. */
+  defaultOf(name: string): string | null;
+}
+
+/** Returns the overrides that give a local topic the source topic's effective configs. */
+export function settingsToCopy(entries: readonly ConfigEntry[], local: LocalConfigs): Map<string, string> {
   const settings = new Map<string, string>();
-  for (const { name, value, source } of entries) {
-    if (value !== null && isChosen(name, source) && !isClusterSpecific(name) && isSetting(name, value)) settings.set(name, value);
+  for (const entry of entries) {
+    const { name, value } = entry;
+    if (value !== null && needsOverride(entry, local) && isCopied(name, value, local)) settings.set(name, value);
   }
   return settings;
 }
 
-/** Returns the names of the source topic's configs that are not among the `copied` ones. */
-export function skippedSettings(entries: readonly ConfigEntry[], copied: ReadonlyMap<string, string>): string[] {
-  return entries.filter(({ name, source }) => isChosen(name, source) && !copied.has(name)).map(({ name }) => name);
+/** Returns the names of the configs that would need an override, but are not copied. */
+export function skippedSettings(entries: readonly ConfigEntry[], local: LocalConfigs): string[] {
+  return entries
+    .filter((entry) => (isClusterSpecific(entry.name) ? entry.source === 'topic' : needsOverride(entry, local)))
+    .filter(({ name, value }) => value === null || !isCopied(name, value, local))
+    .map(({ name }) => name);
+}
+
+function isCopied(name: string, value: string, local: LocalConfigs): boolean {
+  return !isClusterSpecific(name) && local.accepts(name, value);
 }
 
 export function isClusterSpecific(name: string): boolean {
   return clusterSpecific.test(name);
 }
 
-/** Whether an operator chose the value, on the topic or as a broker default that matters. */
-function isChosen(name: string, source: ConfigEntry['source']): boolean {
-  return source === 'topic' || (always.has(name) && source !== 'default');
+/**
+ * Compares values, because an entry's source does not tell whether an operator chose it: Kafka reports the `retention.ms` that
+ * follows from a broker's `log.retention.hours` as a default.
+ */
+function needsOverride({ name, value, source }: ConfigEntry, local: LocalConfigs): boolean {
+  if (source === 'topic' || (pinned.has(name) && source !== 'default')) return true;
+  const localDefault = local.defaultOf(name);
+  return value !== null && localDefault !== null && value !== localDefault;
 }
 
 /** Returns the changes that give a topic the desired configs. Cluster-specific configs are left alone. */

@@ -19,6 +19,8 @@ export class FakePartition implements CopiedPartition {
   mayAppend = true;
   end: CopiedPartition['end'] = null;
   isCompacted = false;
+  deleteRetentionMs = 86_400_000;
+  createdAtMs = Date.now();
   readonly isDelayed = false;
   sourceVisibleEnd = 0;
   logStartOffset = 0;
@@ -35,6 +37,9 @@ export class FakePartition implements CopiedPartition {
 
   get highWatermark(): number {
     return this.replicated ?? this.logEndOffset;
+  }
+  get copiedEndOffset(): number {
+    return Math.min(this.highWatermark, (this.#endedAt ?? Infinity) - 1);
   }
   get isEnding(): boolean {
     return this.#endedAt !== null;

@@ -82,8 +82,24 @@ test('topic overrides and selected broker defaults are copied, but cluster-speci
     entry('some.vendors.key', 'x', 'topic'),
     entry('cleanup.policy', 'delete', 'default'),
   ];
-  const settings = settingsToCopy(entries, (name) => name !== 'some.vendors.key');
+  const defaults = new Map([
+    ['retention.ms', '5'],
+    ['segment.ms', '6'],
+    ['cleanup.policy', 'delete'],
+  ]);
+  const local = {
+    accepts: (name: string) => name !== 'some.vendors.key',
+    defaultOf: (name: string) => defaults.get(name) ?? null,
+  };
+  const settings = settingsToCopy(entries, local);
   assert.deepEqual(Object.fromEntries(settings), { 'retention.ms': '5', 'compression.type': 'zstd' });
+  // M1: Kafka reports what follows from log.retention.hours as a default.
+  const inherited = [
+    entry('retention.ms', '31536000000', 'default'),
+    entry('segment.ms', '7', 'default'),
+    entry('old.key', '1', 'default'),
+  ];
+  assert.deepEqual(Object.fromEntries(settingsToCopy(inherited, local)), { 'retention.ms': '31536000000', 'segment.ms': '7' });
   const here = new Map([
     ['retention.ms', '5'],
     ['max.message.bytes', '9'],

@@ -6,9 +6,9 @@
  */
 import { Slices } from '@jackdaw/base';
 import { offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
-import { apis, ErrorCode, isError, type OffsetFetchResponse } from '@jackdaw/protocol';
+import { apis, ErrorCode, isError, type OffsetFetchRequest, type OffsetFetchResponse } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
-import { coordinatorContext } from './group-requests.ts';
+import { coordinatorContext, type Requester } from './group-requests.ts';
 import { to } from '../security/access-guard.ts';
 import { defineHandler, type RequestContext } from './handler.ts';
 import { topicNameOf } from '../replica/topic-lookup.ts';
@@ -48,6 +48,19 @@ export const offsetFetchHandler = defineHandler({
   },
 });
 
+/** Returns the offsets that a mirror compares with its source's. */
+export async function fetchOffsetsForBroker(
+  broker: BrokerServices,
+  request: OffsetFetchRequest,
+  version: number,
+): Promise<ReturnType<typeof offsetFetchResponseOf>> {
+  const context = { version, clientId: '', clientHost: '' };
+  const groups = offsetFetchGroupsOf(request, version).map((group) =>
+    fetchGroup(broker, { group, requireStable: false }, context),
+  );
+  return offsetFetchResponseOf(await Promise.all(groups), version);
+}
+
 /** Fetches a group's offsets. Unauthorized topics are omitted, or get an error if the client requested them by name. */
 async function fetchAllowed(
   broker: BrokerServices,
@@ -77,7 +90,7 @@ async function fetchAllowed(
   return { ...response, topics: [...response.topics, ...unauthorizedTopics([...hidden], ErrorCode.TOPIC_AUTHORIZATION_FAILED)] };
 }
 
-function fetchGroup(broker: BrokerServices, requested: OffsetFetchOfGroup, context: RequestContext): Promise<GroupResponse> {
+function fetchGroup(broker: BrokerServices, requested: OffsetFetchOfGroup, context: Requester): Promise<GroupResponse> {
   const shard = broker.groups.shardOf(requested.group.groupId);
   if (isError(shard)) {
     const errorCode = shard === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : shard;

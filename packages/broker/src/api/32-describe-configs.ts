@@ -9,6 +9,7 @@ import {
   apiError,
   configResourceTypes,
   describeConfigs,
+  describedOverrides,
   invalidTopicName,
   type ApiError,
   type ConfigEntry,
@@ -76,7 +77,8 @@ function describeAll(broker: BrokerServices, requested: readonly Resource[], req
     const { resourceType: type, resourceName: name, configurationKeys } = resource;
     const image = broker.image();
     const isPlain = type === configResourceTypes.topic && image.topicByName(name) !== null && configurationKeys === null;
-    if (!isPlain || image.overridesOf(type, name).size > 0) return describe(resource, entriesOf(broker, resource, request));
+    if (!isPlain || describedOverrides(image, type, name).size > 0)
+      return describe(resource, entriesOf(broker, resource, request));
     const found = common ?? entriesOf(broker, resource, request);
     if (!('errorCode' in found)) common = found;
     return describe(resource, found);
@@ -105,7 +107,7 @@ function entriesOf(
 }
 
 function describedResource(broker: BrokerServices, resourceType: number, name: string): DescribedResource | ApiError {
-  const overrides = broker.image().overridesOf(resourceType, name);
+  const overrides = describedOverrides(broker.image(), resourceType, name);
   switch (resourceType) {
     case configResourceTypes.topic: {
       const invalid = invalidTopicName(name);

@@ -102,9 +102,10 @@ async function topicsIn(
   return [...byTopic].map(([name, partitions]) => ({ name, partitions }));
 }
 
+/** Brokers and clients of release 0.3.0 read a mirror's progress here, because they lack DescribeMirrors. */
 function mirrorOf(broker: BrokerServices, replica: Partition): TopicResult['partitions'][number]['mirror'] {
   const progress = broker.features.mirrors.progressOf(replica);
   if (progress === null) return null;
-  const { sourceEnd: sourceEndOffset, timestamp, isFinished, problem } = progress;
-  return { logEndOffset: replica.bounds.logEndOffset, sourceEndOffset, timestamp, isFinished, problem };
+  const { logEndOffset, sourceEndOffset, timestamp, isFinished, problem } = progress;
+  return { logEndOffset, sourceEndOffset, timestamp, isFinished, problem };
 }

@@ -43,6 +43,8 @@ function namesOf(image: MetadataImage, resourceType: number, listenerName: strin
       return [...image.brokers.values()]
         .filter((registration) => addressOf(registration, listenerName) !== null)
         .map(({ brokerId }) => String(brokerId));
+    case mirror:
+      return [...image.mirrors.configs.keys()];
     default:
       return [...image.configs.values()].filter((it) => it.resourceType === resourceType).map(({ resourceName }) => resourceName);
   }

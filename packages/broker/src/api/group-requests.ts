@@ -9,7 +9,9 @@ import { ErrorCode } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
 import { noResponse, type HandlerResponse, type RequestContext } from './handler.ts';
 
-export function coordinatorContext(broker: BrokerServices, context: RequestContext): CoordinatorContext {
+export type Requester = Pick<RequestContext, 'clientId' | 'clientHost' | 'version'>;
+
+export function coordinatorContext(broker: BrokerServices, context: Requester): CoordinatorContext {
   return { ...broker.groups.now(), clientId: context.clientId, clientHost: context.clientHost, apiVersion: context.version };
 }
 

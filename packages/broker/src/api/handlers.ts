@@ -66,6 +66,7 @@ import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offs
 import { unregisterControllerHandler } from './94-unregister-controller.ts';
 import { alterPartitionReassignmentsHandler, listPartitionReassignmentsHandler } from './reassignments.ts';
 import { importUsersHandler } from './import-users.ts';
+import { alterMirrorTopicsHandler, describeMirrorsHandler } from './mirrors.ts';
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from './scheduled-records.ts';
 import { describeShareBacklogHandler } from './share-backlog.ts';
 import { saslHandshakeHandler, saslAuthenticateHandler } from './sasl.ts';
@@ -158,6 +159,8 @@ export const handlers: readonly ApiHandler[] = [
   alterScheduledRecordsHandler,
   importUsersHandler,
   describeShareBacklogHandler,
+  describeMirrorsHandler,
+  alterMirrorTopicsHandler,
 ];
 
 /** The API keys that ApiVersions advertises. */

@@ -1,5 +1,5 @@
 /**
- * Extra authorization for config changes that control a mirror, on top of the ACL on the changed resource.
+ * Authorizes and validates config changes that affect a mirror, on top of the ACL on the changed resource.
  *
  * A mirror reads its source with its own credentials and changes this cluster with the broker's privileges. A topic's
  * `mirror.*` configs therefore require ALTER_CONFIGS on the cluster, like the mirror itself, and a mirror that copies ACLs
@@ -8,7 +8,17 @@
 import type { ValidationError } from '@jackdaw/base';
 import { JaasError, parseJaasLine } from '@jackdaw/client/security';
 import { pemProblem } from '@jackdaw/pki';
-import { apiError, configResourceTypes, isMirrorConnectionKey, mirrorTokenUrlKey, type ApiError } from '@jackdaw/metadata';
+import {
+  apiError,
+  checkMirrorTopicConfigs,
+  configResourceTypes,
+  describedOverrides,
+  isMirrorConnectionKey,
+  mirrorTokenUrlKey,
+  type ApiError,
+  type MirrorTopic,
+} from '@jackdaw/metadata';
+import { isClusterSpecific } from '@jackdaw/mirror';
 import { clusterResourceName } from '@jackdaw/protocol';
 import { disallowedUrl } from '../mirror/allowed-urls.ts';
 import { to, type AccessGuard } from '../security/access-guard.ts';
@@ -39,12 +49,20 @@ export function checkMirrorChange(
   { access, replacesAll }: Requester,
 ): ApiError | null {
   if (resourceType !== configResourceTypes.topic && resourceType !== configResourceTypes.mirror) return null;
-  const before = broker.image().overridesOf(resourceType, resourceName);
+  const before = describedOverrides(broker.image(), resourceType, resourceName);
   const given = new Map(configs.map(({ name, value }) => [name, value]));
   const changed = replacesAll
     ? [...given.keys(), ...before.keys()].filter((name) => given.get(name) !== before.get(name))
     : [...given.keys()];
-  if (resourceType === configResourceTypes.topic) return checkMirroredTopicKeys(changed, access);
+  if (resourceType === configResourceTypes.topic) {
+    const changes = new Map(changed.map((name) => [name, given.get(name) ?? null]));
+    const topic = broker.image().mirrors.topics.get(resourceName);
+    return (
+      checkMirroredTopicKeys(changed, access) ??
+      checkMirrorTopicConfigs(resourceName, topic, changes) ??
+      checkCopiedConfigs(broker.image().mirrors.copyOf(resourceName), before, changes)
+    );
+  }
 
   const aclSync = given.has(aclSyncKey) || replacesAll ? given.get(aclSyncKey) : before.get(aclSyncKey);
   const choosesAcls =
@@ -58,6 +76,22 @@ export function checkMirrorChange(
     jaasProblem(given.get(jaasKey) ?? '') ??
     malformedPem(given);
   return problem === null ? null : apiError('INVALID_CONFIG', problem);
+}
+
+/** Rejects a change that the mirror's next sync would undo. */
+function checkCopiedConfigs(
+  copy: MirrorTopic | null,
+  before: ReadonlyMap<string, string>,
+  changes: ReadonlyMap<string, string | null>,
+): ApiError | null {
+  if (copy === null) return null;
+  const [name] = [...changes].find(([key, value]) => !isClusterSpecific(key) && value !== (before.get(key) ?? null)) ?? [];
+  if (name === undefined) return null;
+  return apiError(
+    'POLICY_VIOLATION',
+    `Cannot change ${name.slice(0, 100)} while mirror ${copy.mirror} copies topic ${copy.name}. ` +
+      'Change it in the source cluster, or after jackdaw mirror promote.',
+  );
 }
 
 /** Validates a JAAS line. The error message does not quote the value, which contains a password. */

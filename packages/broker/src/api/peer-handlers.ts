@@ -1,16 +1,18 @@
 /**
  * Handles requests from other brokers: writing transaction markers, adding partitions to transactions, and storing share group
- * state and dead-letter records. It also serves end offsets, group descriptions, mirror progress, counts of pending scheduled
- * records, and requests for the leader of `_schemas`.
+ * state and dead-letter records. It also serves end offsets, group descriptions, what mirrors need, counts of pending
+ * scheduled records, and requests for the leader of `_schemas`.
  */
 import { produceForBroker } from './00-produce.ts';
 import { listOffsets } from './02-list-offsets.ts';
 import { commitForBroker } from './08-offset-commit.ts';
+import { fetchOffsetsForBroker } from './09-offset-fetch.ts';
 import { describeGroupsForBroker } from './15-describe-groups.ts';
 import { addPartitionsToTransactions } from './24-add-partitions-to-txn.ts';
 import { describeLogDirs } from './35-describe-log-dirs.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { fenceSchedules } from './schedule-disabling.ts';
+import { alterShareOffsetsForBroker } from './share-group-offsets.ts';
 import { writeMarkers } from '../transactions/write-markers.ts';
 import { resumeDeadLetters } from '../share/dead-letter-reminder.ts';
 import { deleteStates, initializeStates, readStates, summarizeStates, writeStates } from '../share-state/share-state-requests.ts';
@@ -44,6 +46,11 @@ export function peerServiceOf(broker: BrokerServices, onError: (error: unknown, 
       peerHandler(peerApis.offsetCommit, (request) => commitForBroker(broker, request, peerApis.offsetCommit.apiVersion)),
       peerHandler(peerApis.describeLogDirs, (request) => describeLogDirs(broker, request)),
       peerHandler(peerApis.fenceSchedules, (request) => fenceSchedules(broker, request)),
+      peerHandler(peerApis.describeMirrors, (request) => broker.features.mirrors.describe(request)),
+      peerHandler(peerApis.offsetFetch, (request) => fetchOffsetsForBroker(broker, request, peerApis.offsetFetch.apiVersion)),
+      peerHandler(peerApis.alterShareGroupOffsets, (request) =>
+        alterShareOffsetsForBroker(broker, request, peerApis.alterShareGroupOffsets.apiVersion),
+      ),
     ],
     onError,
   });

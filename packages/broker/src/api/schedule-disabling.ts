@@ -9,7 +9,15 @@
  * Below `jackdaw.version` 3 other brokers may not know FenceSchedules, so only the partitions that this broker leads are checked.
  */
 import type { NodeId } from '@jackdaw/base';
-import { apiError, configResourceTypes, jackdawLevel, jackdawLevels, noError, scheduledTopicOf } from '@jackdaw/metadata';
+import {
+  apiError,
+  configResourceTypes,
+  describedOverrides,
+  jackdawLevel,
+  jackdawLevels,
+  noError,
+  scheduledTopicOf,
+} from '@jackdaw/metadata';
 import type { ApiError, MetadataImage } from '@jackdaw/metadata';
 import {
   ErrorCode,
@@ -234,7 +242,7 @@ function total(counts: readonly PartitionCount[]): number {
 }
 
 function overridesOf(image: MetadataImage, topicName: string): Overrides {
-  return image.overridesOf(configResourceTypes.topic, topicName);
+  return describedOverrides(image, configResourceTypes.topic, topicName);
 }
 
 /** A mirrored topic delivers nothing, whatever its other configs. */

@@ -3,7 +3,11 @@
  * group.
  */
 import { apis, ErrorCode, errorName, authorizationErrorFor, isError, zeroUuid } from '@jackdaw/protocol';
-import type { AlterShareGroupOffsetsResponseDraft, DeleteShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
+import type {
+  AlterShareGroupOffsetsRequest,
+  AlterShareGroupOffsetsResponseDraft,
+  DeleteShareGroupOffsetsResponseDraft,
+} from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
 import { to } from '../security/access-guard.ts';
 import type { BrokerServices } from './broker-services.ts';
@@ -39,6 +43,18 @@ export const alterShareGroupOffsetsHandler = defineHandler({
   },
   errorResponse: (_request, reason) => offsetsError(reason),
 });
+
+/** Sets the start offsets of a share group that is mirrored from another cluster. */
+export function alterShareOffsetsForBroker(
+  broker: BrokerServices,
+  request: AlterShareGroupOffsetsRequest,
+  version: number,
+): Promise<AlterShareGroupOffsetsResponseDraft> {
+  const shard = shardOf(broker, request.groupId);
+  if (isError(shard)) return Promise.resolve(offsetsError({ errorCode: shard }));
+  const context = coordinatorContext(broker, { version, clientId: '', clientHost: '' });
+  return new Promise((resolve) => shard.alterShareGroupOffsets(request, context, resolve));
+}
 
 export const deleteShareGroupOffsetsHandler = defineHandler({
   api: apis.deleteShareGroupOffsets,

@@ -1,5 +1,5 @@
 /** Passes the broker's events on to all of its features. */
-import { configResourceTypes, type MetadataDelta } from '@jackdaw/metadata';
+import { type MetadataDelta } from '@jackdaw/metadata';
 import type { ChooseChecks } from '../append/topic-checks.ts';
 import type { FeatureMetrics } from '../metrics/family.ts';
 import type { Partition } from '../replica/partition.ts';
@@ -42,9 +42,8 @@ export class FeatureHost {
 
   onMetadata(delta: MetadataDelta): void {
     if (this.#isClosed) return;
-    for (const { resourceType, resourceName } of delta.changedConfigs.values()) {
-      if (resourceType !== configResourceTypes.topic) continue;
-      for (const replica of this.#replicas.ofTopic(resourceName)) this.#refreshTasks(replica);
+    for (const topicName of delta.reconfiguredTopics()) {
+      for (const replica of this.#replicas.ofTopic(topicName)) this.#refreshTasks(replica);
     }
     for (const feature of this.#features) feature.onMetadata?.(delta);
   }

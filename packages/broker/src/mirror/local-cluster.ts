@@ -1,79 +1,87 @@
 /**
  * Applies a mirror's changes to the local (target) cluster, through the controller and the group coordinators.
  */
-import { grouped } from '@jackdaw/base';
-import { partitionFor } from '@jackdaw/coordinator';
-import { KafkaError, type Acl, type EntityQuotas } from '@jackdaw/client';
+import type { Acl, EntityQuotas, MirrorTopicStatus, TopicPartition } from '@jackdaw/client';
 import {
   configResourceTypes,
-  coordinatorTopics,
+  effectiveTopicConfigText,
+  hasMirrorRecords,
   maxConfigValueLength,
+  mirrorTopicConfigs,
+  mirrorTopicKeys,
   validateTopicConfig,
-  type MetadataImage,
 } from '@jackdaw/metadata';
-import type { NewMirroredTopic, LocalOffset, PartitionProgress, TargetCluster, TargetTopic } from '@jackdaw/mirror';
-import { AclOperation, AclPattern, AclPermission, AclResource, ErrorCode, errorName } from '@jackdaw/protocol';
-import { peerApis } from '../peers/peer-apis.ts';
-import { PeerError } from '../peers/peer-client.ts';
+import type {
+  FinishedCopy,
+  GroupKey,
+  LocalConfigs,
+  LocalOffset,
+  NewMirroredTopic,
+  TargetCluster,
+  TargetTopic,
+  TopicCopy,
+} from '@jackdaw/mirror';
+import { AclOperation, AclPattern, AclPermission, AclResource, ErrorCode, errorName, mirrorActions } from '@jackdaw/protocol';
 import { controllerApis } from '../quorum/controller-apis.ts';
+import { LocalGroups } from './local-groups.ts';
+import { collectProgress } from './local-progress.ts';
 import type { MirroringBroker } from './mirroring-broker.ts';
 
 const timeoutMs = 30_000;
-/** A short timeout for progress requests, which are polled anyway. */
-const progressTimeoutMs = 5_000;
 /** The operation codes of IncrementalAlterConfigs. */
 const operations = { set: 0, delete: 1, append: 2 } as const;
 
-/** Errors that mean the group is active or does not accept external commits. Its offsets are then not synced. */
-const activeGroupErrors: ReadonlySet<number> = new Set([
-  ErrorCode.UNKNOWN_MEMBER_ID,
-  ErrorCode.ILLEGAL_GENERATION,
-  ErrorCode.REBALANCE_IN_PROGRESS,
-  ErrorCode.STALE_MEMBER_EPOCH,
-  ErrorCode.GROUP_ID_NOT_FOUND,
-  ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
-]);
-
 export class LocalCluster implements TargetCluster {
+  readonly configs: LocalConfigs;
   readonly #broker: MirroringBroker;
+  readonly #groups: LocalGroups;
 
   constructor(broker: MirroringBroker) {
     this.#broker = broker;
+    this.#groups = new LocalGroups(broker);
+    this.configs = {
+      accepts: (name, value) => validateTopicConfig(name, value) === null,
+      defaultOf: (name) => effectiveTopicConfigText(name, new Map(), broker.config.view),
+    };
   }
 
   topic(name: string): TargetTopic | null {
     const image = this.#broker.image();
     const topic = image.topicByName(name);
     if (topic === null) return null;
-    return { partitions: topic.partitions.size, settings: image.overridesOf(configResourceTypes.topic, name) };
+    const settings = image.overridesOf(configResourceTypes.topic, name);
+    return { partitions: topic.partitions.size, settings, copy: image.mirrors.topics.get(name) ?? null };
   }
 
-  topicsOf(mirror: string): string[] {
-    return topicsOfMirror(this.#broker.image(), mirror);
+  copiesOf(mirror: string): TopicCopy[] {
+    return this.#broker
+      .image()
+      .mirrors.topicsOf(mirror)
+      .filter(({ state }) => state !== 'promoted');
   }
 
-  isSetting(name: string, value: string): boolean {
-    return validateTopicConfig(name, value) === null;
-  }
-
-  async createTopics(topics: readonly NewMirroredTopic[]): Promise<void> {
+  async createTopics(topics: readonly NewMirroredTopic[]): Promise<ReadonlyMap<string, string>> {
     const { controller, config, image } = this.#broker;
     const usual = config.view.number('default.replication.factor');
     const brokers = image().brokers.size;
     const request = {
-      topics: topics.map(({ name, partitions: numPartitions, replicas, settings }) => ({
+      topics: topics.map(({ name, partitions: numPartitions, replicas, settings, ...source }) => ({
         name,
         numPartitions,
         assignments: [],
         replicationFactor: Math.min(Math.max(usual, replicas), brokers),
-        configs: Array.from(settings, ([key, value]) => ({ name: key, value })),
+        configs: [...settings, ...mirrorTopicConfigs({ ...source, state: 'mirroring' })].map(([key, value]) => ({
+          name: key,
+          value,
+        })),
       })),
       timeoutMs,
       validateOnly: false,
     };
     const { topics: results } = await controller.call(controllerApis.createTopics, request, timeoutMs);
-    const failed = results.find(({ errorCode }) => errorCode !== 0 && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS);
-    if (failed !== undefined) throw failure(`failed to create topic ${failed.name ?? ''}`, failed);
+    // If the topic exists, another broker may have created it. Otherwise the next round reports the conflict.
+    const failed = results.filter(({ errorCode }) => errorCode !== 0 && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS);
+    return new Map(failed.map(({ name, errorCode, errorMessage }) => [name, errorMessage ?? errorName(errorCode)]));
   }
 
   async addPartitions(name: string, count: number): Promise<void> {
@@ -97,7 +105,7 @@ export class LocalCluster implements TargetCluster {
 
   async exclude(mirror: string, topics: readonly string[]): Promise<boolean> {
     const key = 'topics.exclude';
-    const before = this.#broker.image().overridesOf(configResourceTypes.mirror, mirror).get(key) ?? '';
+    const before = this.#broker.image().mirrors.configs.get(mirror)?.get(key) ?? '';
     const excluded = new Set(before.split(','));
     const value = topics.filter((topic) => !excluded.has(topic)).join(',');
     if (value === '') return true;
@@ -107,69 +115,37 @@ export class LocalCluster implements TargetCluster {
     return true;
   }
 
-  async commitOffsets(groupId: string, offsets: readonly LocalOffset[]): Promise<boolean> {
-    const { image, peers, createTopic } = this.#broker;
-    const { name: offsetsTopic } = coordinatorTopics.group;
-    if (image().topicByName(offsetsTopic) === null) await createTopic(offsetsTopic);
-    const partitions = image().topicByName(offsetsTopic)?.partitions;
-    const leader = partitions?.get(partitionFor(groupId, partitions.size))?.leader ?? -1;
-    if (leader < 0) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, `no coordinator is available for group ${groupId}`);
-    const topics = grouped(offsets, ({ topic }) => topic);
-    const request = {
-      groupId,
-      topics: Array.from(topics, ([name, ofTopic]) => ({
-        name,
-        topicId: image().topicByName(name)?.id ?? '',
-        partitions: ofTopic.map(({ partition, offset, metadata }) => ({
-          partitionIndex: partition,
-          committedOffset: offset,
-          committedMetadata: metadata,
-        })),
-      })),
-    };
-    const response = await peers.call(leader, peerApis.offsetCommit, { request, timeoutMs }).catch((error: unknown) => {
-      if (error instanceof PeerError) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, error.message);
-      throw error;
-    });
-    const codes = response.topics.flatMap((topic) => topic.partitions.map(({ errorCode }) => errorCode));
-    if (codes.some((code) => activeGroupErrors.has(code))) return false;
-    const failed = codes.find((code) => code !== ErrorCode.NONE);
-    if (failed === undefined) return true;
-    throw new KafkaError(failed, `the offset commit failed: ${errorName(failed)}`);
+  finishCopies(mirror: string, copies: readonly TopicCopy[]): Promise<void> {
+    return this.#alterCopies(
+      mirror,
+      'finish',
+      copies.map((copy) => ({ ...copy, copiedEndOffsets: [] })),
+    );
   }
 
-  async progressOf(names: readonly string[]): Promise<ReadonlyMap<string, readonly PartitionProgress[]>> {
-    const { image, peers } = this.#broker;
-    const partitionLeaders = names.flatMap((topic) =>
-      Array.from(image().topicByName(topic)?.partitions ?? [], ([partition, { leader }]) => ({ topic, partition, leader })),
-    );
-    const responses = Array.from(
-      grouped(partitionLeaders, ({ leader }) => leader),
-      async ([leader, partitions]) => {
-        if (leader < 0) return [];
-        const topics = Array.from(
-          grouped(partitions, ({ topic }) => topic),
-          ([topic, ofTopic]) => ({ topic, partitions: ofTopic.map(({ partition }) => partition) }),
-        );
-        const { results } = await peers.call(leader, peerApis.describeLogDirs, {
-          request: { topics, wantsMirrors: true },
-          timeoutMs: progressTimeoutMs,
-        });
-        return results.flatMap((directory) => directory.topics);
-      },
-    );
-    const progress = new Map<string, PartitionProgress[]>(names.map((name) => [name, []]));
-    for (const result of await Promise.allSettled(responses)) {
-      // A broker that does not respond is queried again in the next poll.
-      if (result.status === 'rejected') continue;
-      for (const { name, partitions } of result.value) {
-        for (const { partitionIndex: partition, mirror } of partitions) {
-          if (mirror === null) continue;
-          progress.get(name)?.push({ partition, isFinished: mirror.isFinished, logEndOffset: mirror.logEndOffset });
-        }
-      }
-    }
-    return progress;
+  async completeCopies(mirror: string, copies: readonly FinishedCopy[]): Promise<void> {
+    if (hasMirrorRecords(this.#broker.image())) return this.#alterCopies(mirror, 'complete', copies);
+    for (const { name } of copies) await this.changeTopic(name, new Map(mirrorTopicKeys.map((key) => [key, null])));
+  }
+
+  async #alterCopies(mirror: string, action: 'finish' | 'complete', copies: readonly FinishedCopy[]): Promise<void> {
+    const topics = copies.map(({ name, promotionId, copiedEndOffsets }) => ({ name, promotionId, copiedEndOffsets }));
+    const request = { mirror, action: mirrorActions[action], topics };
+    const { results } = await this.#broker.controller.call(controllerApis.alterMirrorTopics, request, timeoutMs);
+    const failed = results.find(({ errorCode }) => errorCode !== 0);
+    if (failed !== undefined) throw failure(`failed to ${action} the promotion of topic ${failed.name}`, failed);
+  }
+
+  progressOf(copies: readonly TopicCopy[]): Promise<ReadonlyMap<string, MirrorTopicStatus>> {
+    return collectProgress(this.#broker, copies);
+  }
+
+  groupOffsets(group: GroupKey, partitions: readonly TopicPartition[]): Promise<LocalOffset[] | null> {
+    return this.#groups.offsetsOf(group, partitions);
+  }
+
+  commitOffsets(group: GroupKey, offsets: readonly LocalOffset[]): Promise<boolean> {
+    return this.#groups.commit(group, offsets);
   }
 
   async addAcls(acls: readonly Acl[]): Promise<void> {
@@ -183,7 +159,7 @@ export class LocalCluster implements TargetCluster {
     }));
     const { results } = await this.#broker.controller.call(controllerApis.createAcls, { creations }, timeoutMs);
     const failed = results.find(({ errorCode }) => errorCode !== 0);
-    if (failed !== undefined) throw failure('failed to copy ACLs', failed);
+    if (failed !== undefined) throw failure('this cluster rejected one', failed);
   }
 
   async setQuotas(quotas: readonly EntityQuotas[]): Promise<void> {
@@ -195,7 +171,7 @@ export class LocalCluster implements TargetCluster {
     const request = { entries, validateOnly: false };
     const response = await this.#broker.controller.call(controllerApis.alterClientQuotas, request, timeoutMs);
     const failed = response.entries.find(({ errorCode }) => errorCode !== 0);
-    if (failed !== undefined) throw failure('failed to copy quotas', failed);
+    if (failed !== undefined) throw failure('this cluster rejected one', failed);
   }
 
   async #alter(resource: {
@@ -209,15 +185,6 @@ export class LocalCluster implements TargetCluster {
     if (response !== undefined && response.errorCode !== 0)
       throw failure(`failed to alter the configs of ${resource.resourceName}`, response);
   }
-}
-
-/** Names of the topics that a mirror copies. */
-export function topicsOfMirror(image: MetadataImage, mirror: string): string[] {
-  const topics: string[] = [];
-  for (const { resourceType, resourceName, overrides } of image.configs.values()) {
-    if (resourceType === configResourceTypes.topic && overrides.get('mirror.name') === mirror) topics.push(resourceName);
-  }
-  return topics;
 }
 
 function failure(what: string, { errorCode, errorMessage }: { errorCode: number; errorMessage: string | null }): Error {

@@ -2,16 +2,20 @@
  * The mirror's view of a target partition that this broker leads. An instance lives for one leader epoch.
  */
 import { everyProducerId } from '@jackdaw/log';
-import type { MirroredTopic } from '@jackdaw/metadata';
+import type { TopicConfig } from '@jackdaw/metadata';
 import type { CopiedPartition } from '@jackdaw/mirror';
 import {
+  batchBaseOffset,
+  batchProducerId,
   eachBatch,
   encodeEndTxnMarker,
+  encodeMirrorEnd,
   ErrorCode,
   errorName,
   isControlBatch,
   isError,
   readEndTxnMarker,
+  readMirrorEndTag,
   type EndTxnMarker,
 } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
@@ -20,36 +24,42 @@ import type { Partition } from '../replica/partition.ts';
 export interface MirrorPartitionOptions {
   readonly replica: Partition;
   readonly leader: PartitionLeader;
-  /** From the topic's current configuration; null once the topic is no longer mirrored. */
-  readonly settings: () => MirroredTopic | null;
-  readonly isCompacted: () => boolean;
+  /** Returns the topic's current configuration. */
+  readonly config: () => Pick<TopicConfig, 'mirrored' | 'isCompacting' | 'deleteRetentionMs'>;
+  /** Whether every broker understands the end marker's own record type (`jackdaw.version` 3). */
+  readonly hasEndRecord: () => boolean;
   readonly wallMs: () => number;
 }
 
-const ends = { mirroring: null, finishing: 'when complete', promoting: 'now' } as const;
+const ends = { mirroring: null, draining: null, finishing: 'when complete', promoting: 'now', promoted: null } as const;
 
 export class MirrorPartition implements CopiedPartition {
   readonly topic: string;
   readonly partition: number;
   readonly sourceTopic: string;
   readonly sourceTopicId: string;
+  readonly createdAtMs: number;
   readonly #options: MirrorPartitionOptions;
   /** The log end offset after the final marker that ends the mirroring, or null while mirroring continues. */
   #finishedAt: number | null = null;
-  /** True once any of the closing markers has been written, possibly by an earlier leader that did not write the last one. */
-  #hasStartedFinishing = false;
-  readonly #markerEpoch: number;
+  /** The offset of the first closing marker, which an earlier leader may have written. Null if there is none. */
+  #markersStart: number | null = null;
+  /** Whether this leader has looked for such markers at the end of the log. */
+  #hasReadEnd = false;
+  /** Marks this topic's closing markers. The abort markers carry it as their coordinator epoch. */
+  readonly #markerTag: number;
 
   constructor(options: MirrorPartitionOptions) {
     this.#options = options;
     const { topicName, partition } = options.replica;
-    const settings = options.settings();
+    const settings = options.config().mirrored;
     this.topic = topicName;
     this.partition = partition;
     this.sourceTopic = settings?.sourceTopic ?? topicName;
     this.sourceTopicId = settings?.sourceTopicId ?? '';
+    this.createdAtMs = settings?.createdAtMs ?? -1;
     // The source may itself be a former mirror with such markers, so tag this topic's with a number derived from its id.
-    this.#markerEpoch = Buffer.from(options.replica.topicId, 'base64url').readUInt32BE(0) % 2 ** 31;
+    this.#markerTag = Buffer.from(options.replica.topicId, 'base64url').readUInt32BE(0) % 2 ** 31;
   }
 
   get leaderEpoch(): number {
@@ -57,8 +67,8 @@ export class MirrorPartition implements CopiedPartition {
   }
 
   get isLeader(): boolean {
-    const { replica, leader, settings } = this.#options;
-    return replica.leader === leader && settings() !== null;
+    const { replica, leader, config } = this.#options;
+    return replica.leader === leader && config().mirrored !== null;
   }
 
   get mayAppend(): boolean {
@@ -66,12 +76,16 @@ export class MirrorPartition implements CopiedPartition {
   }
 
   get end(): CopiedPartition['end'] {
-    const settings = this.#options.settings();
+    const settings = this.#options.config().mirrored;
     return settings === null ? null : ends[settings.state];
   }
 
   get isCompacted(): boolean {
-    return this.#options.isCompacted();
+    return this.#options.config().isCompacting;
+  }
+
+  get deleteRetentionMs(): number {
+    return this.#options.config().deleteRetentionMs;
   }
 
   get isDelayed(): boolean {
@@ -90,8 +104,13 @@ export class MirrorPartition implements CopiedPartition {
     return this.#options.leader.highWatermark;
   }
 
+  get copiedEndOffset(): number | null {
+    if (this.end !== null && !this.#hasReadEnd) return null;
+    return Math.min(this.highWatermark, this.#markersStart ?? Infinity);
+  }
+
   get isEnding(): boolean {
-    return this.#hasStartedFinishing || this.#finishedAt !== null;
+    return this.#markersStart !== null;
   }
 
   get isFinished(): boolean {
@@ -99,21 +118,33 @@ export class MirrorPartition implements CopiedPartition {
   }
 
   async lastBatch(): Promise<Uint8Array | null> {
+    const { logEndOffset } = this;
+    const last = await this.#batchBefore(logEndOffset);
+    if (last !== null && this.end !== null && this.#markersStart === null && this.#isClosingMarker(last)) {
+      let markersStart = logEndOffset;
+      for (let batch: Uint8Array | null = last; batch !== null && this.#isClosingMarker(batch);) {
+        markersStart = batchBaseOffset(batch, 0);
+        batch = await this.#batchBefore(markersStart);
+      }
+      this.#markersStart ??= markersStart;
+      if (batchProducerId(last, 0) === everyProducerId) this.#finishedAt = logEndOffset;
+    }
+    this.#hasReadEnd = true;
+    return last;
+  }
+
+  async #batchBefore(maxOffset: number): Promise<Uint8Array | null> {
     const { replica, leader } = this.#options;
-    const maxOffset = this.logEndOffset;
-    if (maxOffset === this.logStartOffset) return null;
+    if (maxOffset <= this.logStartOffset) return null;
     const result = await replica.reader.read(leader, { fetchOffset: maxOffset - 1, maxOffset, maxBytes: 1, minOneBatch: true });
     if (isError(result)) throw new Error(`failed to read the last batch of ${replica.name}: ${errorName(result)}`);
     if (result.kind === 'corrupt') throw new Error(`the last batch of ${replica.name} is corrupt`);
-    const bytes = result.kind === 'data' ? (result.chunks.at(-1) ?? null) : null;
-    if (bytes === null) return null;
-    const last = bytes.subarray([...eachBatch(bytes)].at(-1) ?? 0);
-    const marker = isControlBatch(last, 0) ? readEndTxnMarker(last) : null;
-    if (this.end !== null && marker?.coordinatorEpoch === this.#markerEpoch) {
-      this.#hasStartedFinishing = true;
-      if (marker.producerId === everyProducerId) this.#finishedAt = maxOffset;
-    }
-    return last;
+    const bytes = result.kind === 'data' ? result.chunks.at(-1) : undefined;
+    return bytes?.subarray([...eachBatch(bytes)].at(-1) ?? 0) ?? null;
+  }
+
+  #isClosingMarker(batch: Uint8Array): boolean {
+    return isControlBatch(batch, 0) && (readMirrorEndTag(batch) ?? readEndTxnMarker(batch)?.coordinatorEpoch) === this.#markerTag;
   }
 
   append(batches: Uint8Array): void {
@@ -139,26 +170,36 @@ export class MirrorPartition implements CopiedPartition {
     const open = (this.#options.replica.producers?.activeProducers() ?? []).filter(
       ({ currentTxnStartOffset }) => currentTxnStartOffset >= 0,
     );
-    // If this leader fails between the two appends, the abort markers tell its successor to write the final marker.
-    this.#appendMarkers(open.map(({ producerId, producerEpoch }) => ({ producerId, producerEpoch, isCommit: false })));
-    this.#appendMarkers([{ producerId: everyProducerId, producerEpoch: 0, isCommit: true }]);
+    // If this leader fails between the two appends, the abort markers tell its successor to write the end marker.
+    this.#appendMarkers(
+      open.map(({ producerId, producerEpoch }, i) => this.#txnMarker({ producerId, producerEpoch, isCommit: false }, i)),
+    );
+    this.#appendMarkers([this.#endMarker()]);
     this.#finishedAt = this.logEndOffset;
   }
 
-  #appendMarkers(markers: readonly Pick<EndTxnMarker, 'producerId' | 'producerEpoch' | 'isCommit'>[]): void {
-    if (markers.length === 0) return;
-    const { leaderEpoch, logEndOffset } = this;
-    const timestamp = this.#options.wallMs();
-    const batches = markers.map((marker, i) =>
-      encodeEndTxnMarker({
-        ...marker,
-        coordinatorEpoch: this.#markerEpoch,
-        timestamp,
-        leaderEpoch,
-        baseOffset: logEndOffset + i,
-      }),
-    );
+  #endMarker(): Uint8Array {
+    const { hasEndRecord, wallMs } = this.#options;
+    // A 0.3.0 broker resets its producers only for a commit marker with the reserved producer id.
+    if (!hasEndRecord()) return this.#txnMarker({ producerId: everyProducerId, producerEpoch: 0, isCommit: true }, 0);
+    const { leaderEpoch, logEndOffset: baseOffset } = this;
+    return encodeMirrorEnd({ producerId: everyProducerId, tag: this.#markerTag, timestamp: wallMs(), leaderEpoch, baseOffset });
+  }
+
+  #txnMarker(marker: Pick<EndTxnMarker, 'producerId' | 'producerEpoch' | 'isCommit'>, offsetDelta: number): Uint8Array {
+    return encodeEndTxnMarker({
+      ...marker,
+      coordinatorEpoch: this.#markerTag,
+      timestamp: this.#options.wallMs(),
+      leaderEpoch: this.leaderEpoch,
+      baseOffset: this.logEndOffset + offsetDelta,
+    });
+  }
+
+  #appendMarkers(batches: readonly Uint8Array[]): void {
+    if (batches.length === 0) return;
+    const { logEndOffset } = this;
     this.append(Buffer.concat(batches));
-    this.#hasStartedFinishing = true;
+    this.#markersStart ??= logEndOffset;
   }
 }

@@ -2,11 +2,13 @@
  * Runs the mirrors on this broker. Each mirror copies the partitions that this broker leads. The live broker with the lowest id
  * also syncs topics, configs and committed offsets.
  */
+import { Slices } from '@jackdaw/base';
 import {
-  configResourceTypes,
+  hasMirrorRecords,
   isMirrorConnectionKey,
   mirrorConfigKeys,
   type MetadataDelta,
+  type MirrorTopic,
   type TopicConfig,
 } from '@jackdaw/metadata';
 import {
@@ -18,7 +20,7 @@ import {
   type MirrorDefinition,
   type MirrorHost,
 } from '@jackdaw/mirror';
-import { ErrorCode } from '@jackdaw/protocol';
+import { ErrorCode, mirrorTopicStates, type DescribeMirrorsRequest, type DescribeMirrorsResponse } from '@jackdaw/protocol';
 import type { AppendCheck } from '../append/append-check.ts';
 import type { BrokerFeature, DeletionLimit, RequestedDeletion } from '../features/broker-feature.ts';
 import { LeaderTasks, type Leadership, type LeaderTask } from '../features/leader-tasks.ts';
@@ -29,10 +31,9 @@ import { disallowedUrlOf } from './allowed-urls.ts';
 import { mirrorFamilies, type MirrorStats } from './mirror-metrics.ts';
 import { MirrorPartition } from './mirror-partition.ts';
 import type { MirroringBroker } from './mirroring-broker.ts';
-import { LocalCluster, topicsOfMirror } from './local-cluster.ts';
+import { LocalCluster } from './local-cluster.ts';
 
-/** A mirrored topic's statistics, covering only the partitions that this broker leads. */
-type TopicStats = MirrorStats['topics'][number];
+type DescribedMirror = DescribeMirrorsResponse['mirrors'][number];
 
 interface Mirror {
   definition: MirrorDefinition;
@@ -93,42 +94,56 @@ export class MirrorService implements BrokerFeature {
     return progress === null || problem === null ? progress : { ...progress, problem };
   }
 
-  metrics(): FeatureMetrics {
-    return { streamed: mirrorFamilies(this.#stats()) };
+  /** Describes the mirrors, with the progress of the partitions that this broker leads. */
+  async describe({ mirror: only, topics: names }: DescribeMirrorsRequest): Promise<DescribeMirrorsResponse> {
+    const { image, platform } = this.#broker;
+    const { appliedIndex: metadataOffset, mirrors: stored } = image();
+    const described = new Map<string, DescribedMirror>();
+    for (const [name, mirror] of this.#mirrors) if (name === (only ?? name)) described.set(name, describedMirror(mirror));
+    const requested = names === null ? null : new Set(names);
+    const slices = new Slices('DescribeMirrors', platform);
+    for (const topic of [...stored.topics.values()]) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      if (requested?.has(topic.name) !== false) described.get(topic.mirror)?.topics.push(this.#describeTopic(topic));
+    }
+    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, metadataOffset, mirrors: [...described.values()] };
   }
 
-  /** Returns statistics for each mirror, covering the topics for which this broker leads a partition. */
-  #stats(): MirrorStats[] {
-    const topics = new Map([...this.#mirrors.keys()].map((name) => [name, new Map<string, TopicStats>()]));
-    for (const [replica, task] of this.leaderTasks.entries()) {
-      const mirror = task.mirror.definition.name;
-      const progress = this.progressOf(replica);
-      if (progress === null) continue;
-      const topic = replica.topicName;
-      const before = topics.get(mirror)?.get(topic) ?? { topic, lagRecords: null, stoppedPartitions: 0 };
-      const lag = progress.sourceEnd < 0 ? null : Math.max(0, progress.sourceEnd - replica.bounds.logEndOffset);
-      topics.get(mirror)?.set(topic, {
-        topic,
-        lagRecords: lag === null ? before.lagRecords : (before.lagRecords ?? 0) + lag,
-        stoppedPartitions: before.stoppedPartitions + (progress.problem === null ? 0 : 1),
-      });
+  #describeTopic({ name, sourceTopic, state, copiedEndOffsets }: MirrorTopic): DescribedMirror['topics'][number] {
+    const { image, replicas } = this.#broker;
+    return {
+      name,
+      sourceTopic,
+      state: mirrorTopicStates.indexOf(state),
+      partitionCount: image().topicByName(name)?.partitions.size ?? 0,
+      copiedEndOffsets: [...copiedEndOffsets],
+      partitions: [...replicas.ofTopic(name)].flatMap((replica) => this.progressOf(replica) ?? []),
+    };
+  }
+
+  metrics(): FeatureMetrics {
+    const stats = new Map<string, MirrorStats>();
+    for (const [mirror, { metadataCopier }] of this.#mirrors) {
+      const copiedBytes = this.#copiedBytes.get(mirror) ?? 0;
+      stats.set(mirror, { mirror, copiedBytes, sync: metadataCopier?.status ?? null, topics: new Map() });
     }
-    return Array.from(topics, ([mirror, ofMirror]) => ({
-      mirror,
-      copiedBytes: this.#copiedBytes.get(mirror) ?? 0,
-      topics: [...ofMirror.values()],
-    }));
+    for (const [replica, task] of this.leaderTasks.entries()) {
+      const progress = this.progressOf(replica);
+      const topics = stats.get(task.mirror.definition.name)?.topics;
+      if (progress === null || topics === undefined) continue;
+      const partitions = topics.get(replica.topicName) ?? [];
+      topics.set(replica.topicName, partitions);
+      partitions.push(progress);
+    }
+    return { streamed: mirrorFamilies([...stats.values()]) };
   }
 
   onMetadata(delta: MetadataDelta): void {
-    const { mirror, topic } = configResourceTypes;
-    const changed = [...delta.changedConfigs.values()];
-    for (const { resourceName } of changed.filter(({ resourceType }) => resourceType === mirror)) this.#update(resourceName);
+    for (const name of delta.mirrors.mirrors) this.#update(name);
     if (this.#mirrors.size === 0) return;
-    const configured = new Set(changed.filter(({ resourceType }) => resourceType === topic).map((one) => one.resourceName));
-    const topics = new Set(configured);
+    const topics = delta.reconfiguredTopics();
     for (const { topicName } of delta.partitions()) topics.add(topicName);
-    this.#wakeCopiers(topics, configured);
+    this.#wakeCopiers(topics, delta.mirrors.topics);
     if (delta.changedBrokers.size > 0) for (const one of this.#mirrors.values()) this.#chooseMetadataCopier(one);
   }
 
@@ -138,8 +153,8 @@ export class MirrorService implements BrokerFeature {
 
   #update(name: string): void {
     const { image, config, replicas } = this.#broker;
-    const overrides = image().overridesOf(configResourceTypes.mirror, name);
-    if (overrides.size === 0) {
+    const overrides = image().mirrors.configs.get(name);
+    if (overrides === undefined) {
       this.#end(name);
       this.#copiedBytes.delete(name);
       return;
@@ -160,8 +175,8 @@ export class MirrorService implements BrokerFeature {
     this.#mirrors.set(name, mirror);
     this.#chooseMetadataCopier(mirror);
     // The topics may be older than the mirror, or the mirror may have been replaced to reconnect.
-    for (const topic of topicsOfMirror(image(), name)) {
-      for (const replica of replicas.ofTopic(topic)) this.leaderTasks.refresh(replica);
+    for (const topic of image().mirrors.topicsOf(name)) {
+      for (const replica of replicas.ofTopic(topic.name)) this.leaderTasks.refresh(replica);
     }
     mirror.copier.onChange();
   }
@@ -208,17 +223,17 @@ export class MirrorService implements BrokerFeature {
   }
 
   /**
-   * Wakes the copiers of the changed topics. If a `configured` topic is now finishing, it also wakes the metadata copier, because
-   * a user is waiting.
+   * Wakes the copiers of the changed topics. If a topic's promotion has advanced, it also wakes the metadata copier, because a
+   * user is waiting.
    */
-  #wakeCopiers(topics: Iterable<string>, configured: ReadonlySet<string>): void {
+  #wakeCopiers(topics: Iterable<string>, changedStates: ReadonlySet<string>): void {
     const copied = new Set<string>();
     const ending = new Set<string>();
     for (const topic of topics) {
       const settings = this.#broker.topicConfigs.of(topic).mirrored;
       if (settings === null) continue;
       copied.add(settings.mirror);
-      if (settings.state !== 'mirroring' && configured.has(topic)) ending.add(settings.mirror);
+      if (settings.state !== 'mirroring' && changedStates.has(topic)) ending.add(settings.mirror);
     }
     for (const name of copied) this.#mirrors.get(name)?.copier.onChange();
     for (const name of ending) this.#mirrors.get(name)?.metadataCopier?.onChange();
@@ -230,12 +245,12 @@ export class MirrorService implements BrokerFeature {
   }
 
   #startCopy({ replica, leader }: Leadership, mirror: Mirror): CopyTask {
-    const { topicConfigs, platform } = this.#broker;
+    const { image, topicConfigs, platform } = this.#broker;
     const partition = new MirrorPartition({
       replica,
       leader,
-      settings: () => topicConfigs.of(replica.topicName).mirrored,
-      isCompacted: () => topicConfigs.of(replica.topicName).isCompacting,
+      config: () => topicConfigs.of(replica.topicName),
+      hasEndRecord: () => hasMirrorRecords(image()),
       wallMs: () => platform.clock.wallMs(),
     });
     mirror.copier.add(partition);
@@ -250,6 +265,19 @@ export class MirrorService implements BrokerFeature {
     mirror.metadataCopier?.close();
     this.leaderTasks.refreshRunning();
   }
+}
+
+function describedMirror({ definition: { name, isPaused, promotionIdleMs }, metadataCopier }: Mirror): DescribedMirror {
+  const sync = metadataCopier?.status;
+  return {
+    name,
+    isPaused,
+    promotionIdleMs,
+    isCoordinator: sync !== undefined,
+    lastSyncAgeMs: Math.round(sync?.lastSyncAgeMs ?? -1),
+    problems: [...(sync?.problems ?? [])],
+    topics: [],
+  };
 }
 
 /** Whether the connection configs are unchanged. If they differ, the mirror reconnects. */

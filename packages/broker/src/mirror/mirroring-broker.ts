@@ -8,6 +8,7 @@ import type { Platform } from '../platform/platform.ts';
 import type { ControllerClient } from '../quorum/controller-client.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import type { TopicConfigs } from '../replica/topic-configs.ts';
+import type { ShareStateClient } from '../share-state/share-state-client.ts';
 
 export interface MirroringBroker {
   readonly nodeId: NodeId;
@@ -19,6 +20,7 @@ export interface MirroringBroker {
   readonly replicas: ReplicaManager;
   readonly topicConfigs: TopicConfigs;
   readonly peers: PeerClient;
+  readonly shareStateClient: Pick<ShareStateClient, 'summarize'>;
   /** Creates an internal topic. */
   readonly createTopic: (name: string) => Promise<void>;
   readonly onProblem: MirrorHost['onProblem'];

@@ -101,7 +101,7 @@ function createRegistry(dependencies: FeatureDependencies): RegistryService {
 }
 
 function createMirrors(dependencies: FeatureDependencies): MirrorService {
-  const { environment, image, replicas, topicConfigs, controller, peers, topicCreation } = dependencies;
+  const { environment, coordinators, image, replicas, topicConfigs, controller, peers, topicCreation } = dependencies;
   const { config, platform, log } = environment;
   return new MirrorService({
     nodeId: config.nodeId,
@@ -112,6 +112,7 @@ function createMirrors(dependencies: FeatureDependencies): MirrorService {
     topicConfigs,
     controller,
     peers,
+    shareStateClient: coordinators.shareStateClient,
     createTopic: (name) => topicCreation.create([name]),
     onProblem: ({ mirror, text }) => log.warnRateLimited({ mirror }, `mirror ${mirror}: ${text}`),
   });

@@ -88,12 +88,14 @@ export class MetadataPublisher {
 
   #publishConfigs(delta: MetadataDelta, image: MetadataImage): void {
     const { broker } = this.#options;
-    for (const { resourceType, resourceName } of delta.changedConfigs.values()) {
+    for (const { resourceType } of delta.changedConfigs.values()) {
       if (resourceType === configResourceTypes.broker) this.#replaceBrokerConfig(image);
-      else if (resourceType === configResourceTypes.topic) {
-        broker.topicConfigs.forget(resourceName);
-        for (const replica of broker.replicas.ofTopic(resourceName)) broker.replicas.updateConfig(replica);
-      }
+    }
+    for (const topicName of delta.reconfiguredTopics()) {
+      broker.topicConfigs.forget(topicName);
+      // The replicas of a deleted topic must not be given the default retention before they are removed.
+      if (image.topicByName(topicName) === null) continue;
+      for (const replica of broker.replicas.ofTopic(topicName)) broker.replicas.updateConfig(replica);
     }
   }
 

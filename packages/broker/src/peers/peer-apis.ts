@@ -62,4 +62,7 @@ export const peerApis = {
   describeLogDirs: ofKafka(apis.describeLogDirs),
   // These require `jackdaw.version` 3.
   fenceSchedules: api(fenceSchedulesKey, fenceSchedulesRequest, fenceSchedulesResponse),
+  describeMirrors: ofKafka(apis.describeMirrors),
+  offsetFetch: ofKafka(apis.offsetFetch),
+  alterShareGroupOffsets: ofKafka(apis.alterShareGroupOffsets),
 };

@@ -65,6 +65,8 @@ export const controllerApis = {
   /** Requires `jackdaw.version` 2. */
   registerFirstUsers: api(registerFirstUsersKey, registerFirstUsersRequest, registerFirstUsersResponse),
   importUsers: ofKafka(apis.importUsers),
+  /** Requires `jackdaw.version` 3. */
+  alterMirrorTopics: ofKafka(apis.alterMirrorTopics),
   /** Voter changes are handled by the quorum leader, and require `kraft.version` 1. */
   addRaftVoter: ofKafka(apis.addRaftVoter),
   removeRaftVoter: ofKafka(apis.removeRaftVoter),

@@ -2,7 +2,7 @@
  * Computes the delta between two metadata images. It is published when a snapshot replaces the image, and to each new
  * subscriber.
  */
-import { MetadataDelta, diffAccessImages, type MetadataImage } from '@jackdaw/metadata';
+import { MetadataDelta, diffAccessImages, diffMirrorImages, type MetadataImage } from '@jackdaw/metadata';
 
 export function imageDifference(before: MetadataImage, after: MetadataImage): MetadataDelta {
   const delta = new MetadataDelta();
@@ -37,6 +37,7 @@ export function imageDifference(before: MetadataImage, after: MetadataImage): Me
   delta.clusterIdChanged = before.clusterId !== after.clusterId;
   delta.producerIdsChanged = before.nextProducerId !== after.nextProducerId;
   diffAccessImages(before.access, after.access, delta.access);
+  diffMirrorImages(before.mirrors, after.mirrors, delta.mirrors);
   return delta;
 }
 

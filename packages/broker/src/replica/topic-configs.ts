@@ -8,7 +8,7 @@ import {
   scheduledTopicOf,
   type ConfigView,
   type MetadataImage,
-  type MirroredTopic,
+  type MirrorTopic,
   type ScheduledTopic,
   type TopicConfig,
 } from '@jackdaw/metadata';
@@ -36,10 +36,11 @@ export class TopicConfigs {
     const known = this.#configs.get(topicName);
     if (known !== undefined) return known;
     const overrides = this.#image().overridesOf(configResourceTypes.topic, topicName);
+    const mirrored = this.#image().mirrors.copyOf(topicName);
     const config =
-      overrides.size === 0
+      overrides.size === 0 && mirrored === null
         ? (this.#common ??= effectiveTopicConfig(overrides, this.#view))
-        : effectiveTopicConfig(overrides, this.#view);
+        : effectiveTopicConfig(overrides, this.#view, mirrored);
     this.#configs.set(topicName, config);
     const scheduled = overrides.size === 0 || config.mirrored !== null ? null : scheduledTopicOf(overrides);
     if (scheduled !== null) this.#scheduled.set(topicName, scheduled);
@@ -71,12 +72,12 @@ export class TopicConfigs {
 }
 
 /** Returns the error message for a client that writes to a mirrored topic. */
-export function readOnlyText(topic: string, { mirror }: MirroredTopic): string {
+export function readOnlyText(topic: string, { mirror }: MirrorTopic): string {
   return `topic ${topic} is read-only while mirror ${mirror} copies it; run jackdaw mirror promote to make it writable`;
 }
 
-/** A mirrored topic tracks its source, so it does no retention or compaction of its own. */
-const mirrorOverrides = { isCompacting: false, isDeleting: true, retentionMs: -1, retentionBytes: -1 } as const;
+/** A mirrored topic's log start offset follows the source's, so it has no retention of its own. It is compacted as usual. */
+const mirrorOverrides = { isDeleting: true, retentionMs: -1, retentionBytes: -1 } as const;
 
 const scheduleOverrides = { isCompact: false, isDelete: true, retentionMs: -1, retentionBytes: -1 } as const;
 

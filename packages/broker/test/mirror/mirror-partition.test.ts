@@ -1,7 +1,8 @@
 /** Tests finishing a mirrored partition across a leader change, and mirroring a topic that was itself a mirror. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, readEndTxnMarker } from '@jackdaw/protocol';
+import type { MirrorTopic } from '@jackdaw/metadata';
+import { batchLastOffset, eachBatch, encodeBatch, ErrorCode, readEndTxnMarker, readMirrorEndTag } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition } from '../../src/replica/partition.ts';
 import { MirrorPartition } from '../../src/mirror/mirror-partition.ts';
@@ -11,7 +12,7 @@ const other = 'QkFzZTY0VVJMaXNIZXJlIQ';
 const everyone = Number.MAX_SAFE_INTEGER;
 
 /** Creates a mirrored partition whose log holds `batches`, on a leader with no other state. */
-function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finishing' } = {}) {
+function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finishing', hasEndRecord = false } = {}) {
   const log = {
     logStartOffset: 0,
     batches: [...batches],
@@ -19,7 +20,8 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
       const last = log.batches.at(-1);
       return last === undefined ? 0 : batchLastOffset(last, 0) + 1;
     },
-    read: () => Promise.resolve({ kind: 'data', chunks: log.batches.slice(-1) }),
+    read: (_leader: unknown, { maxOffset }: { maxOffset: number }) =>
+      Promise.resolve({ kind: 'data', chunks: log.batches.filter((batch) => batchLastOffset(batch, 0) < maxOffset).slice(-1) }),
     activeProducers: () => [
       { producerId: 7, producerEpoch: 1, currentTxnStartOffset: 0 },
       { producerId: 8, producerEpoch: 0, currentTxnStartOffset: -1 },
@@ -50,8 +52,8 @@ function copyOf(batches: readonly Uint8Array[], { topicId = old, state = 'finish
   const copy = new MirrorPartition({
     replica: replica as unknown as Partition,
     leader: leader as unknown as PartitionLeader,
-    settings: () => settings,
-    isCompacted: () => false,
+    config: () => ({ mirrored: settings as MirrorTopic, isCompacting: false, deleteRetentionMs: 0 }),
+    hasEndRecord: () => hasEndRecord,
     wallMs: () => 1,
   });
   return { copy, log };
@@ -96,4 +98,22 @@ test('the end marker of an earlier mirror in the source topic does not finish th
     assert.equal(copy.isEnding, false);
     assert.equal(copy.isFinished, false);
   }
+});
+
+test('the end marker has its own record type, and a new leader finds where the copied records end', async () => {
+  const first = copyOf([data], { hasEndRecord: true });
+  first.copy.finish();
+  const [, abort, end] = first.log.batches;
+  assert.equal(readEndTxnMarker(abort!)?.isCommit, false);
+  assert.equal(readEndTxnMarker(end!), null);
+  assert.notEqual(readMirrorEndTag(end!), null);
+
+  const { copy } = copyOf(first.log.batches);
+  assert.equal(copy.copiedEndOffset, null);
+  await copy.lastBatch();
+  assert.deepEqual([copy.isFinished, copy.copiedEndOffset, copy.logEndOffset], [true, 1, 3]);
+
+  const { copy: ofCopy } = copyOf(first.log.batches, { topicId: other });
+  await ofCopy.lastBatch();
+  assert.deepEqual([ofCopy.isEnding, ofCopy.copiedEndOffset], [false, 3]);
 });

@@ -172,7 +172,30 @@ const sources: MetricSources = {
     }),
     {
       streamed: mirrorFamilies([
-        { mirror: 'old', copiedBytes: 70, topics: [{ topic: 'jobs', lagRecords: 3, stoppedPartitions: 1 }] },
+        {
+          mirror: 'old',
+          copiedBytes: 70,
+          sync: { lastSyncAgeMs: 2_000, problems: [] },
+          topics: new Map([
+            [
+              'jobs',
+              [
+                {
+                  partition: 0,
+                  logEndOffset: 4,
+                  copiedEndOffset: 4,
+                  sourceEndOffset: 7,
+                  timestamp: 0,
+                  lastContactAgeMs: 500,
+                  lagMs: 1_500,
+                  sourceIdleMs: 0,
+                  isFinished: false,
+                  problem: 'stopped',
+                },
+              ],
+            ],
+          ]),
+        },
       ]),
     },
     { streamed: scheduleFamilies([{ topic: 'later', partition: 0, waitingRecords: 5, lateMs: 1_500 }]) },

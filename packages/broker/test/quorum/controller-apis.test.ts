@@ -20,6 +20,7 @@ const sinceLaterLevels = new Set([
   'allocateNodeId',
   'registerFirstUsers',
   'importUsers',
+  'alterMirrorTopics',
   'addRaftVoter',
   'removeRaftVoter',
   'updateRaftVoter',

@@ -2,8 +2,8 @@
  * Previews which topics a mirror would copy, and which topics and configs it cannot, without changing anything.
  */
 import { describeConfigs, fetchBatches, listOffsets, listTopics, type Cluster, type TopicMetadata } from '@jackdaw/client';
-import { validateTopicConfig } from '@jackdaw/metadata';
-import { isSelected, settingsToCopy, skippedSettings, type Selection } from '@jackdaw/mirror';
+import { topicConfigKeys, validateTopicConfig } from '@jackdaw/metadata';
+import { isSelected, skippedSettings, type LocalConfigs, type Selection } from '@jackdaw/mirror';
 import { batchMagic } from '@jackdaw/protocol';
 
 export interface PreviewedTopic {
@@ -24,6 +24,11 @@ export interface PreviewOptions {
 const currentMagic = 2;
 const magicPosition = 16;
 
+const localConfigs: LocalConfigs = {
+  accepts: (name, value) => validateTopicConfig(name, value) === null,
+  defaultOf: (name) => topicConfigKeys.get(name)?.defaultValue ?? null,
+};
+
 export async function preview(source: Cluster, target: Cluster, { topics, prefix }: PreviewOptions): Promise<PreviewedTopic[]> {
   const here = new Set((await listTopics(target)).map(({ name }) => name));
   const selected = (await listTopics(source)).filter(({ name, isInternal }) => !isInternal && isSelected(name, topics));
@@ -32,12 +37,11 @@ export async function preview(source: Cluster, target: Cluster, { topics, prefix
     const nameHere = prefix + topic.name;
     const [configs] = await describeConfigs(source, [{ type: 'topic', name: topic.name }]);
     const entries = configs?.entries ?? [];
-    const copied = settingsToCopy(entries, (name, value) => validateTopicConfig(name, value) === null);
     const undescribed = configs?.error === undefined ? null : `its configs cannot be described: ${configs.error.message}`;
     const obstacle = here.has(nameHere)
       ? 'this cluster already has a topic with this name'
       : (undescribed ?? (await oldFormat(source, topic)));
-    const skippedConfigs = skippedSettings(entries, copied);
+    const skippedConfigs = skippedSettings(entries, localConfigs);
     previews.push({ name: topic.name, nameHere, partitions: topic.partitions.length, obstacle, skippedConfigs });
   }
   return previews;

@@ -4,6 +4,7 @@
  */
 import {
   alterConfigs,
+  alterMirrorTopics,
   mirrorLag,
   mirroredPartitions,
   problemOf,
@@ -16,9 +17,6 @@ import { grouped } from '@jackdaw/base';
 import type { MirroredTopicRow, MirrorRow, Mirrors } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { expectSuccess } from './topics.ts';
-
-/** Config resource type codes: Kafka's for topics, and Jackdaw's custom one for mirrors. */
-const resources = { topic: 2, mirror: 64 } as const;
 
 export const mirrorRoutes: readonly Route[] = [
   { method: 'GET', path: '/mirrors', handle: mirrorsOf },
@@ -44,20 +42,15 @@ interface MirrorTopic {
 }
 
 function copiedTopics({ host }: Pick<Call, 'host'>): MirrorTopic[] {
-  const copied: MirrorTopic[] = [];
-  for (const { resourceType, resourceName: topic, overrides } of host.cluster().configs.values()) {
-    const mirror = resourceType === resources.topic ? overrides.get('mirror.name') : undefined;
-    if (mirror === undefined || mirror === '') continue;
-    copied.push({ topic, mirror, state: overrides.get('mirror.topic.state') ?? 'mirroring' });
-  }
-  return copied;
+  return [...host.cluster().mirrors.topics.values()]
+    .filter(({ state }) => state !== 'promoted')
+    .map(({ name: topic, mirror, state }) => ({ topic, mirror, state: state === 'draining' ? 'finishing' : state }));
 }
 
 function allMirrors({ host }: Pick<Call, 'host'>, copied: readonly MirrorTopic[]): MirrorRow[] {
   const topics = grouped(copied, ({ mirror }) => mirror);
   const mirrors: MirrorRow[] = [];
-  for (const { resourceType, resourceName: name, overrides } of host.cluster().configs.values()) {
-    if (resourceType !== resources.mirror || overrides.size === 0) continue;
+  for (const [name, overrides] of host.cluster().mirrors.configs) {
     mirrors.push({
       name,
       source: overrides.get('bootstrap.servers') ?? '',
@@ -150,9 +143,8 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
     );
   }
   const topics = named ?? copied;
-  const change = { key: 'mirror.topic.state', operation: 'set', value: isNow ? 'promoting' : 'finishing' } as const;
   const outcomes = await call.withClient((cluster) =>
-    Promise.all(topics.map((name) => alterConfigs(cluster, { type: 'topic', name }, [change]))),
+    alterMirrorTopics(cluster, mirror, isNow ? 'promoteNow' : 'promote', topics),
   );
   for (const { error } of outcomes) if (error !== undefined) throw error;
   return { topics };

@@ -35,6 +35,7 @@ import {
   type Codecs,
   type RecordFilter,
 } from '@jackdaw/protocol';
+import { everyProducerId } from '../producers/producer-entry.ts';
 import { CompactedFile, type RewrittenLog } from './compacted-file.ts';
 import { CompactedTransactions } from './compacted-transactions.ts';
 import { groupSegments, type CompactionRange } from './compaction-range.ts';
@@ -266,6 +267,8 @@ class Compaction {
 
   /** Compacts a transaction marker. One with no remaining data expires, unless it is the only trace of its producer (C5). */
   #compactedMarker(batch: Uint8Array, file: CompactedFile): Uint8Array | null {
+    // A replica that rebuilds its producer state from the log must find the end of a mirror's records.
+    if (batchProducerId(batch, 0) === everyProducerId) return batch;
     if (this.#transactions.onMarker(batch)) {
       const aborted = this.#transactions.abortedBy(batch);
       if (aborted !== undefined) file.aborted.push(aborted);

@@ -154,12 +154,15 @@ function checkMarker(
   { bytes, position }: { bytes: Uint8Array; position: number },
   context: ProducerCheckContext,
 ): Rejection | null {
+  const { after } = update;
+  // Only brokers can write control batches, so a client cannot trigger this reset.
+  if (after.producerId === everyProducerId) {
+    update.resetsAllProducers = true;
+    return null;
+  }
   const marker = readEndTxnMarker(bytes, position);
   // Other control records do not belong to a producer.
   if (marker === null) return null;
-  const { after } = update;
-  // Only brokers can write markers, so a client cannot trigger this reset.
-  if (marker.producerId === everyProducerId) update.resetsAllProducers = true;
   const rejection = checkEpoch(update, marker.producerEpoch, context);
   if (rejection !== null) return rejection;
   if (after.coordinatorEpoch > marker.coordinatorEpoch && context.origin !== 'replication') {

@@ -9,8 +9,8 @@ export const batchesPerProducer = 5;
 const maxSequence = 0x7fff_ffff;
 
 /**
- * A reserved producer id whose marker resets the state of all producers. It is written where a mirrored log ends, because the
- * source cluster's producer ids may be assigned to other producers here. No cluster allocates ids this high.
+ * A reserved producer id whose control batch resets the state of all producers. It is written where a mirrored log ends, because
+ * the source cluster's producer ids may be assigned to other producers here. No cluster allocates ids this high.
  */
 export const everyProducerId = Number.MAX_SAFE_INTEGER;
 

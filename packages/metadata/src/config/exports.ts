@@ -46,7 +46,6 @@ export {
   effectiveTopicConfigText,
   largestBatchBytes,
   type CompressionTypeName,
-  type MirroredTopic,
   type TopicConfig,
 } from './topic-config.ts';
 export { topicConfigKeys } from './topic-keys.ts';

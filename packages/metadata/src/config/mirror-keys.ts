@@ -12,7 +12,7 @@ acl.sync.enable boolean false - cluster medium
 bytes.per.second long -1 >=-1 cluster medium
   Maximum rate at which each broker fetches from the source cluster. -1 means no limit.
 consumer.offset.sync.enable boolean true - cluster medium
-  Whether committed offsets are copied. Groups with active members in this cluster are skipped.
+  Whether the offsets of groups are copied. Groups with active members in this cluster are skipped.
 groups list * - cluster medium
   Groups whose offsets are copied, such as billing*.
 groups.exclude list '' - cluster medium
@@ -21,6 +21,8 @@ mirror.state string running {paused,running} cluster medium
   A paused mirror copies nothing, and its topics stay read-only.
 prefix string '' - cluster medium
   Prefix for the names of the copied topics.
+promotion.idle.ms int 5000 0..3600000 cluster medium
+  How long a source topic must go without writes before it is promoted. Requires jackdaw.version 3.
 quota.sync.enable boolean false - cluster medium
   Whether the source cluster's client quotas are copied.
 refresh.interval.ms int 10000 100..3600000 cluster medium
@@ -79,6 +81,7 @@ const all = settings + connection;
 
 export const mirrorConfigKeys: ConfigTable = tableOf(readKeyTable(all, { status: 'honoured', synonyms: noSynonyms(all) }));
 
+export const promotionIdleKey = 'promotion.idle.ms';
 export const mirrorTokenUrlKey = 'sasl.oauthbearer.token.endpoint.url';
 
 /** The configs that decide which server receives a mirror's credentials, and in which form. */
@@ -104,7 +107,7 @@ export function isMirrorConnectionKey(name: string): boolean {
 
 const topicKeys = `
 mirror.name string '' - cluster medium
-  Name of the mirror that copies this topic. The mirror sets it, and the topic is read-only while it is set.
+  Name of the mirror that copies this topic. The topic is read-only until a promotion removes this config.
 mirror.source.topic string '' - cluster medium
   Name of the topic in the source cluster.
 mirror.source.topic.id string '' - cluster medium

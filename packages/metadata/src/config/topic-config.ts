@@ -4,6 +4,7 @@
  */
 
 import { assert, expectDefined } from '@jackdaw/base';
+import type { MirrorTopic } from '../mirrors/mirror-image.ts';
 import type { ConfigKey, ConfigTable, ConfigValue } from './config-key.ts';
 import type { ConfigMap, ConfigView } from './config-view.ts';
 import { canonicalConfigText, parseConfigValue } from './parse-value.ts';
@@ -16,16 +17,6 @@ export type CompressionTypeName = 'producer' | 'uncompressed' | 'gzip' | 'snappy
  * rejected regardless of the topic and broker configs.
  */
 export const largestBatchBytes = 127 * 1024 * 1024;
-
-/** A topic that is copied from another cluster. */
-export interface MirroredTopic {
-  readonly mirror: string;
-  /** The topic's name in the source cluster. */
-  readonly sourceTopic: string;
-  readonly sourceTopicId: string;
-  /** `finishing` stops mirroring once the topic has caught up, and `promoting` stops it immediately. */
-  readonly state: 'mirroring' | 'finishing' | 'promoting';
-}
 
 export interface TopicConfig {
   readonly isDeleting: boolean;
@@ -58,8 +49,8 @@ export interface TopicConfig {
   readonly minCleanableDirtyRatio: number;
   readonly minCompactionLagMs: number;
   readonly minInsyncReplicas: number;
-  /** Null unless the topic is mirrored. */
-  readonly mirrored: MirroredTopic | null;
+  /** Null unless the topic is a read-only copy from another cluster. */
+  readonly mirrored: MirrorTopic | null;
   readonly preallocate: boolean;
   readonly retentionBytes: number;
   readonly retentionMs: number;
@@ -74,7 +65,7 @@ export interface TopicConfig {
  * Resolves a topic's config, ignoring invalid overrides. Durations are in ms and sizes in bytes. "Unlimited" is −1 for
  * retention and `Number.MAX_SAFE_INTEGER` elsewhere.
  */
-export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView): TopicConfig {
+export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView, mirrored: MirrorTopic | null = null): TopicConfig {
   const value = (name: string): ConfigValue => {
     const key = expectDefined(topicConfigKeys.get(name), `no topic configuration is called ${name}`);
     const parsed = parseConfigValue(key, effectiveText(key, overrides, view));
@@ -117,7 +108,7 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView): To
     minCleanableDirtyRatio: number('min.cleanable.dirty.ratio'),
     minCompactionLagMs: number('min.compaction.lag.ms'),
     minInsyncReplicas: number('min.insync.replicas'),
-    mirrored: value('mirror.name') === '' ? null : mirroredOf(value),
+    mirrored,
     preallocate: value('preallocate') === true,
     retentionBytes: number('retention.bytes'),
     retentionMs: number('retention.ms'),
@@ -126,15 +117,6 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView): To
     segmentJitterMs: number('segment.jitter.ms'),
     segmentMs: number('segment.ms'),
     uncleanLeaderElectionEnable: value('unclean.leader.election.enable') === true,
-  };
-}
-
-function mirroredOf(value: (name: string) => ConfigValue): MirroredTopic {
-  return {
-    mirror: String(value('mirror.name')),
-    sourceTopic: String(value('mirror.source.topic')),
-    sourceTopicId: String(value('mirror.source.topic.id')),
-    state: value('mirror.topic.state') as MirroredTopic['state'],
   };
 }
 

@@ -9,7 +9,7 @@ import type { ConfigKey } from '../config/config-key.ts';
 import type { ConfigView } from '../config/config-view.ts';
 import { checkGroupLimits } from '../config/group-config.ts';
 import { clientMetricsConfigKeys, groupConfigKeys } from '../config/group-keys.ts';
-import { mirrorConfigKeys, mirrorDestinationKeys, transmittedMirrorSecrets } from '../config/mirror-keys.ts';
+import { mirrorConfigKeys, mirrorDestinationKeys, promotionIdleKey, transmittedMirrorSecrets } from '../config/mirror-keys.ts';
 import { maxConfigValueLength } from '../config/parse-value.ts';
 import { isScheduleKey, unworkableScheduleProblem } from '../config/schedule-keys.ts';
 import { topicConfigKeys } from '../config/topic-keys.ts';
@@ -23,7 +23,8 @@ import {
 import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import type { ConfigResource } from '../image-parts.ts';
-import { clusterIdConfig, configResourceTypes, type ClearElrRecord, type ConfigRecord } from '../records.ts';
+import { describedOverrides, hasMirrorRecords } from '../mirrors/mirror-configs.ts';
+import { clusterIdConfig, configResourceTypes, type ClearElrRecord, type MetadataRecord } from '../records.ts';
 import { invalidTopicName } from '../topic-name.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import { controllerConfigView } from './effective-config.ts';
@@ -106,9 +107,10 @@ export function configKeyFor(resourceType: number, name: string): ConfigKey | nu
 }
 
 /** Changing `min.insync.replicas` invalidates the affected ELRs, so they must be cleared (KIP-966). */
-export function clearElrRecords(image: MetadataImage, records: readonly ConfigRecord[]): ClearElrRecord[] {
+export function clearElrRecords(image: MetadataImage, records: readonly MetadataRecord[]): ClearElrRecord[] {
   if (!image.isElrEnabled()) return [];
   return records
+    .filter((record) => record.type === 'config')
     .filter(({ name }) => name === minIsrConfig)
     .map(({ resourceType, resourceName }) => ({
       type: 'clearElr',
@@ -183,6 +185,8 @@ function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | 
   if ((overrides.get('bootstrap.servers') ?? '') === '') {
     return apiError('INVALID_CONFIG', `Mirror ${resourceName} requires bootstrap.servers, the address of the source cluster.`);
   }
+  if (overrides.has(promotionIdleKey) && !hasMirrorRecords(image))
+    return featureLevelError(promotionIdleKey, jackdawLevels.since040);
   return checkEach(overrides, validateMirrorConfig) ?? checkStoredSecrets(image, change);
 }
 
@@ -191,7 +195,7 @@ function checkMirror(image: MetadataImage, change: ConfigChangeSet): ApiError | 
  * the mirror at its own server.
  */
 function checkStoredSecrets(image: MetadataImage, { resourceName, overrides, changes }: ConfigChangeSet): ApiError | null {
-  const before = image.overridesOf(configResourceTypes.mirror, resourceName);
+  const before = describedOverrides(image, configResourceTypes.mirror, resourceName);
   const changed = mirrorDestinationKeys.find((name) => overrides.get(name) !== before.get(name));
   const kept = transmittedMirrorSecrets.filter((name) => overrides.has(name) && !changes.has(name));
   if (changed === undefined || kept.length === 0) return null;
@@ -199,8 +203,8 @@ function checkStoredSecrets(image: MetadataImage, { resourceName, overrides, cha
   return apiError('INVALID_CONFIG', `${reason}: set or delete ${kept.join(' and ')} in the same request.`);
 }
 
-function featureLevelError(what: string): ApiError {
-  return apiError('UNSUPPORTED_VERSION', `${what} needs the feature level ${jackdawVersionFeature} ${jackdawLevels.guarded}.`);
+function featureLevelError(what: string, level: number = jackdawLevels.guarded): ApiError {
+  return apiError('UNSUPPORTED_VERSION', `${what} needs the feature level ${jackdawVersionFeature} ${level}.`);
 }
 
 function checkLimits(image: MetadataImage, change: ConfigChangeSet, context: ControllerContext): ApiError | null {
@@ -211,19 +215,14 @@ function checkLimits(image: MetadataImage, change: ConfigChangeSet, context: Con
 /** Checks that the topic's mirror exists. Otherwise the topic would be read-only forever. */
 function checkMirrorExists(image: MetadataImage, overrides: ReadonlyMap<string, string>): ApiError | null {
   const mirror = overrides.get('mirror.name') ?? '';
-  if (mirror === '' || image.overridesOf(configResourceTypes.mirror, mirror).size > 0) return null;
+  if (mirror === '' || image.mirrors.configs.has(mirror)) return null;
   return apiError('INVALID_CONFIG', `Mirror ${mirror} does not exist.`);
 }
 
 function checkUnused(image: MetadataImage, mirror: string): ApiError | null {
-  for (const { resourceType, resourceName, overrides } of image.configs.values()) {
-    if (resourceType !== configResourceTypes.topic || overrides.get('mirror.name') !== mirror) continue;
-    return apiError(
-      'INVALID_REQUEST',
-      `Mirror ${mirror} is still copying topic ${resourceName}. Promote or delete the topic first.`,
-    );
-  }
-  return null;
+  const topic = image.mirrors.topicsOf(mirror).find(({ state }) => state !== 'promoted');
+  if (topic === undefined) return null;
+  return apiError('INVALID_REQUEST', `Mirror ${mirror} is still copying topic ${topic.name}. Promote or delete the topic first.`);
 }
 
 function checkEach(

@@ -14,11 +14,13 @@ import type {
 import { storedTopicConfigValue } from '../config/schedule-keys.ts';
 import type { MetadataImage } from '../image.ts';
 import { configKey, type ConfigResource } from '../image-parts.ts';
-import { configResourceTypes, type ConfigRecord } from '../records.ts';
+import { describedOverrides } from '../mirrors/mirror-configs.ts';
+import { configResourceTypes, type ConfigRecord, type MetadataRecord } from '../records.ts';
 import { checkConfigChange, clearElrRecords, configKeyFor } from './alter-config-rules.ts';
 import { apiError, noError, type ApiError } from './api-error.ts';
 import { Decision } from './decision.ts';
 import { MetadataLimits } from './metadata-limits.ts';
+import { recordsOfConfigChange } from './mirror-config-changes.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 type IncrementalResource = IncrementalAlterConfigsRequest['resources'][number];
@@ -76,14 +78,13 @@ function alterResources<R extends ConfigResource & { readonly configs: readonly 
     counts.set(key, (counts.get(key) ?? 0) + 1);
   }
   const limits = new MetadataLimits(image, decision.view, context.settings);
-  const records: ConfigRecord[] = [];
+  const records: MetadataRecord[] = [];
   const responses = request.resources.map((resource) => {
     const { resourceType, resourceName } = resource;
     const isRepeated = counts.get(configKey(resourceType, resourceName)) !== 1;
-    const changes = isRepeated
+    const outcome = isRepeated
       ? apiError('INVALID_REQUEST', 'Each resource must appear at most once.')
-      : alterOne(resource, alteration);
-    const outcome = Array.isArray(changes) ? (limits.addConfigs(changes) ?? changes) : changes;
+      : alterOne(resource, alteration, limits);
     if (Array.isArray(outcome)) records.push(...outcome);
     return { ...(Array.isArray(outcome) ? noError : outcome), resourceType, resourceName };
   });
@@ -94,27 +95,30 @@ function alterResources<R extends ConfigResource & { readonly configs: readonly 
 function alterOne<R extends ConfigResource & { readonly configs: readonly NamedConfig[] }>(
   resource: R,
   { image, context, changesOf }: AlterationContext<R>,
-): ConfigRecord[] | ApiError {
+  limits: MetadataLimits,
+): MetadataRecord[] | ApiError {
   const { resourceType, resourceName, configs } = resource;
   if (new Set(configs.map(({ name }) => name)).size !== configs.length) {
     return apiError('INVALID_REQUEST', 'Error due to duplicate config keys');
   }
   const changes = changesOf(resource);
   if ('errorCode' in changes) return changes;
-  const before = image.overridesOf(resourceType, resourceName);
+  const before = describedOverrides(image, resourceType, resourceName);
   const overrides = new Map(before);
   for (const [name, value] of changes) {
     if (value === null) overrides.delete(name);
     else overrides.set(name, value);
   }
-  const error = checkConfigChange(image, { resourceType, resourceName, overrides, changes }, context);
+  const change = { resourceType, resourceName, overrides, changes };
+  const error = checkConfigChange(image, change, context);
   if (error !== null) return error;
   // Write broker configs even if unchanged, because the broker may need to reload a file that they name (KAFKA-14136).
   const needsRecord = (name: string, value: string | null): boolean =>
     value !== (before.get(name) ?? null) || (resourceType === configResourceTypes.broker && value !== null);
-  return [...changes]
+  const records = [...changes]
     .filter(([name, value]) => needsRecord(name, value))
-    .map(([name, value]) => ({ type: 'config', resourceType, resourceName, name, value }));
+    .map(([name, value]): ConfigRecord => ({ type: 'config', resourceType, resourceName, name, value }));
+  return limits.addConfigs(records) ?? recordsOfConfigChange(image, change, records, context);
 }
 
 function replacingChanges(image: MetadataImage, resource: ReplacedResource): Changes | ApiError {
@@ -122,7 +126,7 @@ function replacingChanges(image: MetadataImage, resource: ReplacedResource): Cha
   if (nulls.length > 0) return apiError('INVALID_REQUEST', `Null value not supported for : ${nulls.join(', ')}`);
   const changes = new Map<string, string | null>();
   for (const { name, value } of resource.configs) changes.set(name, storedValue(resource.resourceType, name, value));
-  for (const name of image.overridesOf(resource.resourceType, resource.resourceName).keys()) {
+  for (const name of describedOverrides(image, resource.resourceType, resource.resourceName).keys()) {
     if (!changes.has(name)) changes.set(name, null);
   }
   return changes;
@@ -133,7 +137,7 @@ function incrementalChanges(image: MetadataImage, resource: IncrementalResource)
   if (nulls.length > 0) {
     return apiError('INVALID_REQUEST', `Null value not supported for : ${nulls.map(({ name }) => name).join(', ')}`);
   }
-  const before = image.overridesOf(resource.resourceType, resource.resourceName);
+  const before = describedOverrides(image, resource.resourceType, resource.resourceName);
   const changes = new Map<string, string | null>();
   for (const alteration of resource.configs) {
     const changed = alteredValue(resource.resourceType, alteration, before.get(alteration.name) ?? null);

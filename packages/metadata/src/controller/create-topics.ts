@@ -25,6 +25,7 @@ import {
   type Assignments,
 } from './new-partitions.ts';
 import { MetadataLimits } from './metadata-limits.ts';
+import { recordsOfNewTopicConfigs } from './mirror-config-changes.ts';
 import type { ControllerContext, OperationResult } from './operation.ts';
 
 type Response = CreateTopicsResponseDraft;
@@ -96,7 +97,10 @@ function createOne(
   creation.created.push(topic.name);
   if (hasCollisionChars(topic.name)) creation.newNames.set(unifyCollisionChars(topic.name), topic.name);
   const topicId = context.newUuid();
-  const records: MetadataRecord[] = [{ type: 'topic', name: topic.name, topicId }, ...configs];
+  const records: MetadataRecord[] = [
+    { type: 'topic', name: topic.name, topicId },
+    ...recordsOfNewTopicConfigs(image, { id: topicId, name: topic.name }, configs, context),
+  ];
   for (const [partitionId, replicas] of chosen.assignments.entries()) {
     records.push(newPartitionRecord(image, replicas, { topicId, partitionId }));
   }

@@ -13,6 +13,7 @@ import {
   type AllocateProducerIdsRequest,
   type AlterClientQuotasRequest,
   type AlterConfigsRequest,
+  type AlterMirrorTopicsRequest,
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionRequest,
   type AlterUserScramCredentialsRequest,
@@ -41,6 +42,7 @@ import { allocateNodeId, failedAllocateNodeId } from './allocate-node-id.ts';
 import { allocateProducerIds, failedAllocateProducerIds } from './allocate-producer-ids.ts';
 import { alterClientQuotas, failedAlterClientQuotas } from './alter-client-quotas.ts';
 import { alterConfigs, failedAlterConfigs, incrementalAlterConfigs } from './alter-configs.ts';
+import { alterMirrorTopics, failedAlterMirrorTopics } from './alter-mirror-topics.ts';
 import { alterPartition, failedAlterPartition } from './alter-partition.ts';
 import { alterPartitionReassignments, failedAlterPartitionReassignments } from './alter-partition-reassignments.ts';
 import { alterUserScramCredentials, failedAlterUserScramCredentials } from './alter-user-scram-credentials.ts';
@@ -116,6 +118,7 @@ export const operationByKey: ReadonlyMap<number, Operation> = new Map<number, Op
   [allocateNodeIdKey, atomic<AllocateNodeIdRequest>(allocateNodeId, failedAllocateNodeId)],
   [registerFirstUsersKey, atomic<RegisterFirstUsersRequest>(registerFirstUsers, failedRegisterFirstUsers)],
   [ApiKey.ImportUsers, atomic<ImportUsersRequest>(importUsers, failedImportUsers)],
+  [ApiKey.AlterMirrorTopics, divisible<AlterMirrorTopicsRequest>(alterMirrorTopics, failedAlterMirrorTopics)],
   [ApiKey.AssignReplicasToDirs, divisible<AssignReplicasToDirsRequest>(assignReplicasToDirs, failedAssignReplicasToDirs)],
 ]);
 

@@ -8,6 +8,7 @@ import type { NumberKey } from '../config/broker-key-names.ts';
 import type { DelegationToken } from '../access/access-records.ts';
 import type { ConfigView } from '../config/config-view.ts';
 import type { MetadataImage } from '../image.ts';
+import { describedOverrides } from '../mirrors/mirror-configs.ts';
 import { configResourceTypes, type ConfigRecord } from '../records.ts';
 import { apiError, type ApiError } from './api-error.ts';
 import type { ControllerSettings } from './operation.ts';
@@ -62,7 +63,7 @@ export class MetadataLimits {
     if (resourceType === undefined || resourceType === configResourceTypes.broker) return null;
     let growth = 0;
     for (const { resourceName, name, value } of records) {
-      const oldValue = this.#image.overridesOf(resourceType, resourceName).get(name);
+      const oldValue = describedOverrides(this.#image, resourceType, resourceName).get(name);
       if (value !== null) growth += configSize(resourceName, name, value);
       if (oldValue !== undefined) growth -= configSize(resourceName, name, oldValue);
     }
@@ -102,9 +103,11 @@ function countReplicas(image: MetadataImage): number {
 
 function countConfigBytes(image: MetadataImage, type: number): number {
   let bytes = 0;
-  for (const { resourceType, resourceName, overrides } of image.configs.values()) {
-    if (resourceType === type) for (const [name, value] of overrides) bytes += configSize(resourceName, name, value);
-  }
+  const add = (resourceName: string, overrides: ReadonlyMap<string, string>): void => {
+    for (const [name, value] of overrides) bytes += configSize(resourceName, name, value);
+  };
+  if (type === configResourceTypes.mirror) for (const [name, configs] of image.mirrors.configs) add(name, configs);
+  else for (const one of image.configs.values()) if (one.resourceType === type) add(one.resourceName, one.overrides);
   return bytes;
 }
 

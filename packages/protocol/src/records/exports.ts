@@ -27,6 +27,7 @@ export {
   readEndTxnMarker,
   type EndTxnMarker,
 } from './control.ts';
+export { encodeMirrorEnd, readMirrorEndTag } from './mirror-end.ts';
 export { RecordCursor } from './cursor.ts';
 export {
   decodeRecords,

@@ -20,6 +20,7 @@ export function imageDigest(image: MetadataImage): number {
     const resource = mixText(hashStart, key);
     for (const [name, value] of overrides) sum = (sum + mixText(mixText(resource, name), value)) | 0;
   }
+  for (const record of image.mirrors.toRecords()) sum = (sum + mixText(hashStart, JSON.stringify(record))) | 0;
   for (const [name, level] of image.features) sum = (sum + mixNumber(mixText(hashStart, name), level)) | 0;
   return sum;
 }

@@ -1,0 +1,69 @@
+/**
+ * Starts and cancels the promotion of mirrored topics, and explains what a promotion is waiting for.
+ */
+import { apis, ErrorCode, mirrorActions } from '@jackdaw/protocol';
+import type { Cluster } from '../cluster.ts';
+import { KafkaError, UnsupportedError } from '../errors.ts';
+import { alterConfigs } from './configs.ts';
+import type { MirrorTopicStatus } from './mirror-status.ts';
+import { mirrorLag, problemOf } from './mirrors.ts';
+import { expectNoRetriable, outcomeOf, type Outcome } from './outcome.ts';
+
+/**
+ * `promote` makes the topics writable together, once their source is idle and everything is copied. Until then, `cancel` undoes
+ * it. `promoteNow` does not wait, and the records that are missing are lost.
+ */
+export type PromotionAction = 'promote' | 'promoteNow' | 'cancel';
+
+export interface PromotionObstacle {
+  readonly kind: 'problem' | 'lag' | 'writes';
+  readonly message: string;
+}
+
+/** Returns once the action is recorded. {@link describeMirrors} shows when a promotion is complete. */
+export async function alterMirrorTopics(
+  cluster: Cluster,
+  mirror: string,
+  action: PromotionAction,
+  names: readonly string[],
+): Promise<Outcome[]> {
+  const topics = names.map((name) => ({ name, promotionId: -1, copiedEndOffsets: [] }));
+  const attempt = async (): Promise<Outcome[]> => {
+    const { results } = await cluster.callAny(apis.alterMirrorTopics, { mirror, action: mirrorActions[action], topics });
+    expectNoRetriable(results);
+    return results.map(({ name, errorCode, errorMessage }) => outcomeOf(name, errorCode, errorMessage));
+  };
+  try {
+    const outcomes = await cluster.retrying(attempt, { what: `change the topics of mirror ${mirror}` });
+    if (!outcomes.some(({ error }) => error?.code === ErrorCode.UNSUPPORTED_VERSION)) return outcomes;
+  } catch (error) {
+    if (!(error instanceof UnsupportedError)) throw error;
+  }
+  if (action === 'cancel') {
+    throw new KafkaError(ErrorCode.UNSUPPORTED_VERSION, 'cancelling a promotion requires the feature level jackdaw.version 3');
+  }
+  const change = {
+    key: 'mirror.topic.state',
+    value: action === 'promote' ? 'finishing' : 'promoting',
+    operation: 'set',
+  } as const;
+  return Promise.all(names.map((name) => alterConfigs(cluster, { type: 'topic', name }, [change])));
+}
+
+/** Returns why a draining topic cannot be promoted yet, or null if it has caught up with a source that is idle. */
+export function promotionObstacle(topic: MirrorTopicStatus, promotionIdleMs: number): PromotionObstacle | null {
+  const problem = problemOf(topic);
+  if (problem !== null) return { kind: 'problem', message: problem };
+  const leaderless = topic.partitionCount - topic.partitions.length;
+  if (leaderless > 0) return { kind: 'problem', message: `${leaderless} partition(s) have no leader that responds` };
+  const missing = mirrorLag(topic);
+  if (missing === null) return { kind: 'lag', message: "the source's end offsets are not known yet" };
+  if (missing > 0) return { kind: 'lag', message: `${missing} record(s) missing` };
+  if (topic.partitions.some(({ copiedEndOffset, logEndOffset }) => copiedEndOffset !== logEndOffset)) {
+    return { kind: 'lag', message: 'the last records are not replicated yet' };
+  }
+  const active = topic.partitions.find(({ sourceIdleMs }) => (sourceIdleMs ?? 0) < promotionIdleMs);
+  if (active === undefined) return null;
+  const message = `partition ${active.partition} of the source has not been idle for ${promotionIdleMs} ms (promotion.idle.ms)`;
+  return { kind: 'writes', message };
+}

@@ -1,0 +1,54 @@
+/**
+ * Translates config changes that define a mirror, or a topic's mirror state, into mirror records. Below `jackdaw.version` 3 they
+ * stay config records.
+ */
+import type { MetadataImage } from '../image.ts';
+import { hasMirrorRecords, mirrorStateKey, mirrorTopicFromConfigs, mirrorTopicKeys } from '../mirrors/mirror-configs.ts';
+import { mirrorRecordOf, mirrorTopicRecordOf } from '../mirrors/mirror-image.ts';
+import { actionOfStateConfig, checkMirrorTopicConfigs } from '../mirrors/mirror-transitions.ts';
+import { configResourceTypes, type ConfigRecord, type MetadataRecord } from '../records.ts';
+import type { ConfigChangeSet } from './alter-config-rules.ts';
+import { transitionRecords } from './alter-mirror-topics.ts';
+import type { ApiError } from './api-error.ts';
+import type { ControllerContext } from './operation.ts';
+
+/** Returns the records that store a validated change. `records` are the config records of the values that differ. */
+export function recordsOfConfigChange(
+  image: MetadataImage,
+  { resourceType, resourceName, overrides, changes }: ConfigChangeSet,
+  records: ConfigRecord[],
+  context: ControllerContext,
+): MetadataRecord[] | ApiError {
+  if (resourceType === configResourceTypes.mirror && hasMirrorRecords(image) && records.length > 0) {
+    return [overrides.size === 0 ? { type: 'removeMirror', name: resourceName } : mirrorRecordOf(resourceName, overrides)];
+  }
+  if (resourceType !== configResourceTypes.topic) return records;
+  const topic = image.mirrors.topics.get(resourceName);
+  // Below level 3, a broker completes a promotion by deleting the configs.
+  const isCompletion = topic?.state !== 'mirroring' && mirrorTopicKeys.every((key) => changes.get(key) === null);
+  if (isCompletion && !hasMirrorRecords(image)) return records;
+  const error = checkMirrorTopicConfigs(resourceName, topic, changes);
+  if (error !== null) return error;
+  if (topic === undefined || !hasMirrorRecords(image)) return records;
+  const stateChange = records.find(({ name }) => name === mirrorStateKey);
+  const action = stateChange === undefined || topic.state === 'promoted' ? null : actionOfStateConfig(stateChange.value);
+  const transition = action === null ? [] : transitionRecords(topic, action, context);
+  return Array.isArray(transition) ? [...withoutMirrorKeys(records), ...transition] : transition;
+}
+
+/** Returns the records that store a new topic's configs. */
+export function recordsOfNewTopicConfigs(
+  image: MetadataImage,
+  topic: { readonly id: string; readonly name: string },
+  records: readonly ConfigRecord[],
+  context: ControllerContext,
+): readonly MetadataRecord[] {
+  const copy = mirrorTopicFromConfigs(topic, new Map(records.map(({ name, value }) => [name, value ?? ''])));
+  if (copy === null || !hasMirrorRecords(image)) return records;
+  const createdAtMs = Math.floor(context.settings.credentials?.wallMs() ?? -1);
+  return [...withoutMirrorKeys(records), mirrorTopicRecordOf({ ...copy, createdAtMs })];
+}
+
+function withoutMirrorKeys(records: readonly ConfigRecord[]): ConfigRecord[] {
+  return records.filter(({ name }) => !mirrorTopicKeys.includes(name));
+}

@@ -1,0 +1,68 @@
+/**
+ * Converts between a mirrored topic's state and its `mirror.*` configs.
+ *
+ * The configs are the stored form below `jackdaw.version` 3. At every level, DescribeConfigs shows them.
+ */
+import { jackdawLevel, jackdawLevels } from '../features.ts';
+import type { ImageContents } from '../image-parts.ts';
+import { configResourceTypes } from '../records.ts';
+import type { MirrorImage, MirrorTopic } from './mirror-image.ts';
+
+export const mirrorNameKey = 'mirror.name';
+export const mirrorStateKey = 'mirror.topic.state';
+const sourceTopicKey = 'mirror.source.topic';
+const sourceTopicIdKey = 'mirror.source.topic.id';
+
+export const mirrorTopicKeys: readonly string[] = [mirrorNameKey, sourceTopicKey, sourceTopicIdKey, mirrorStateKey];
+
+type Configs = ReadonlyMap<string, string>;
+
+export function hasMirrorRecords(image: Pick<ImageContents, 'features'>): boolean {
+  return jackdawLevel(image) >= jackdawLevels.since040;
+}
+
+/** Returns null if the configs do not name a mirror. */
+export function mirrorTopicFromConfigs(
+  topic: { readonly id: string; readonly name: string },
+  configs: Configs,
+): MirrorTopic | null {
+  const valueOf = (key: string): string => configs.get(key)?.trim() ?? '';
+  const mirror = valueOf(mirrorNameKey);
+  if (mirror === '') return null;
+  const state = valueOf(mirrorStateKey);
+  return {
+    topicId: topic.id,
+    name: topic.name,
+    mirror,
+    sourceTopic: valueOf(sourceTopicKey) || topic.name,
+    sourceTopicId: valueOf(sourceTopicIdKey),
+    state: state === 'finishing' || state === 'promoting' ? state : 'mirroring',
+    promotionId: -1,
+    createdAtMs: -1,
+    copiedEndOffsets: [],
+  };
+}
+
+export function mirrorTopicConfigs(topic: Pick<MirrorTopic, 'mirror' | 'sourceTopic' | 'sourceTopicId' | 'state'>): Configs {
+  const configs = new Map([
+    [mirrorNameKey, topic.mirror],
+    [sourceTopicKey, topic.sourceTopic],
+    [sourceTopicIdKey, topic.sourceTopicId],
+  ]);
+  // The config has one value for both phases of an orderly promotion.
+  if (topic.state !== 'mirroring') configs.set(mirrorStateKey, topic.state === 'draining' ? 'finishing' : topic.state);
+  return configs;
+}
+
+interface ConfigSource {
+  readonly mirrors: MirrorImage;
+  overridesOf(resourceType: number, resourceName: string): Configs;
+}
+
+/** Returns a resource's overrides as the config APIs show them, including what is stored in mirror records. */
+export function describedOverrides(image: ConfigSource, resourceType: number, resourceName: string): Configs {
+  const stored = image.overridesOf(resourceType, resourceName);
+  if (resourceType === configResourceTypes.mirror) return image.mirrors.configs.get(resourceName) ?? stored;
+  const copy = resourceType === configResourceTypes.topic ? image.mirrors.copyOf(resourceName) : null;
+  return copy === null || stored.has(mirrorNameKey) ? stored : new Map([...stored, ...mirrorTopicConfigs(copy)]);
+}

@@ -1,0 +1,45 @@
+/**
+ * Collects the problems of one sync, so that the mirror's status can name everything that is not being copied.
+ */
+import { errorMessageOf } from '@jackdaw/base';
+import type { MirrorProblem } from '@jackdaw/client';
+
+export type ProblemKind = 'source' | 'topic' | 'config' | 'group' | 'acl' | 'quota' | 'promotion';
+
+const maxProblems = 1_000;
+/** Messages quote the source's errors, which can have any length. */
+const maxMessageLength = 1_000;
+
+export class Problems {
+  readonly #problems: MirrorProblem[] = [];
+  readonly #log: (message: string) => void;
+  #omitted = 0;
+
+  constructor(log: (message: string) => void) {
+    this.#log = log;
+  }
+
+  get list(): readonly MirrorProblem[] {
+    if (this.#omitted === 0) return this.#problems;
+    return [...this.#problems, { kind: 'source', resource: '', message: `${this.#omitted} more problem(s) are not listed` }];
+  }
+
+  add(kind: ProblemKind, resource: string, text: string): void {
+    if (this.#problems.length === maxProblems) {
+      this.#omitted++;
+      return;
+    }
+    const message = text.slice(0, maxMessageLength);
+    this.#problems.push({ kind, resource: resource.slice(0, maxMessageLength), message });
+    this.#log(message);
+  }
+
+  /** Runs one step of a sync. A failure is recorded, prefixed with `what`, and does not prevent the other steps. */
+  async attempt(kind: ProblemKind, resource: string, what: string, step: () => Promise<void>): Promise<void> {
+    try {
+      await step();
+    } catch (error) {
+      this.add(kind, resource, `${what}: ${errorMessageOf(error)}`);
+    }
+  }
+}

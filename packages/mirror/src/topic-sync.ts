@@ -1,0 +1,160 @@
+/**
+ * Creates a local topic for each selected source topic, and keeps its partition count and configs in step with the source. Every
+ * selected topic that has no copy is reported as a problem.
+ */
+import { grouped } from '@jackdaw/base';
+import { describeConfigs, listTopicsInPages, type Cluster, type DescribedConfigs, type TopicMetadata } from '@jackdaw/client';
+import { ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
+import type { MirrorDefinition } from './definition.ts';
+import { isSelected } from './names.ts';
+import type { Problems } from './problems.ts';
+import type { NewMirroredTopic, TargetCluster, TopicCopy } from './target.ts';
+import { isClusterSpecific, settingChanges, settingsToCopy, skippedSettings } from './topic-settings.ts';
+
+/**
+ * The maximum number of topics per DescribeConfigs request. Each has about 40 configs, and a larger response would block the
+ * event loop.
+ */
+const maxTopicsAtOnce = 100;
+const maxReportedConfigs = 100;
+
+export interface SyncContext {
+  readonly source: Cluster;
+  readonly target: TargetCluster;
+  readonly definition: MirrorDefinition;
+  readonly problems: Problems;
+  /** Aborted when this broker stops coordinating the mirror. */
+  readonly signal: AbortSignal;
+}
+
+/** Syncs all topics. Copies that the selection no longer covers are still kept up to date. */
+export async function syncTopics(context: SyncContext): Promise<void> {
+  const { source, target, definition } = context;
+  const all = await listTopicsInPages(source);
+  await reportUnlisted(context, new Set(all.map(({ name }) => name)));
+  const copies = grouped(target.copiesOf(definition.name), ({ sourceTopic }) => sourceTopic);
+  const topics = all.filter(({ name, isInternal }) => copies.has(name) || (!isInternal && isSelected(name, definition.topics)));
+  const unsupported = new Set<string>();
+  for (let start = 0; start < topics.length && !context.signal.aborted; start += maxTopicsAtOnce) {
+    const described = await describeSettings(context, topics.slice(start, start + maxTopicsAtOnce));
+    for (const { topic, settings, skipped } of described) {
+      for (const key of skipped) unsupported.add(key);
+      for (const copy of copies.get(topic.name) ?? []) await updateCopy(context, copy, topic, settings);
+    }
+    await createCopies(context, described);
+  }
+  if (unsupported.size === 0) return;
+  const names = [...unsupported].toSorted().slice(0, maxReportedConfigs).join(', ');
+  const message = `these topic configs are not copied, because this cluster does not accept them or their values: ${names}`;
+  context.problems.add('config', '', message);
+}
+
+/** Syncs only these copies, as the last step before they are promoted. */
+export async function syncCopies(context: SyncContext, copies: readonly TopicCopy[]): Promise<void> {
+  const bySource = grouped(copies, ({ sourceTopic }) => sourceTopic);
+  const names = [...bySource.keys()];
+  for (let start = 0; start < names.length; start += maxTopicsAtOnce) {
+    const { topics } = await context.source.fetchMetadata(names.slice(start, start + maxTopicsAtOnce));
+    for (const { topic, settings } of await describeSettings(context, topics)) {
+      for (const copy of bySource.get(topic.name) ?? []) await updateCopy(context, copy, topic, settings);
+    }
+  }
+}
+
+/** Reports the topics that the selection names in full, but that the source does not list. A pattern cannot be checked. */
+async function reportUnlisted({ source, definition, problems }: SyncContext, listed: ReadonlySet<string>): Promise<void> {
+  const { topics: selection } = definition;
+  const names = selection.included.filter((name) => !name.includes('*') && !listed.has(name) && isSelected(name, selection));
+  for (let start = 0; start < names.length; start += maxTopicsAtOnce) {
+    const { topics } = await source.fetchMetadata(names.slice(start, start + maxTopicsAtOnce));
+    for (const topic of topics) if (topic.errorCode !== ErrorCode.NONE) problems.add('topic', topic.name, metadataProblem(topic));
+  }
+}
+
+function metadataProblem({ name, errorCode }: TopicMetadata): string {
+  const prefix = `topic ${name} is not copied`;
+  if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return `${prefix}: it does not exist in the source cluster`;
+  if (errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) return `${prefix}: the source cluster returned ${errorName(errorCode)}`;
+  return `${prefix}: the mirror's user needs READ and DESCRIBE_CONFIGS on it in the source cluster`;
+}
+
+interface SourceTopic {
+  readonly topic: TopicMetadata;
+  /** The overrides that the copy should have. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** The configs that this cluster does not accept. */
+  readonly skipped: readonly string[];
+}
+
+/** Returns the topics whose configs could be described, and reports the others. */
+async function describeSettings(
+  { source, target, problems }: SyncContext,
+  topics: readonly TopicMetadata[],
+): Promise<SourceTopic[]> {
+  for (const topic of topics) if (topic.errorCode !== ErrorCode.NONE) problems.add('topic', topic.name, metadataProblem(topic));
+  const found = topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
+  const resources = found.map(({ name }) => ({ type: 'topic' as const, name }));
+  const described = new Map<string, DescribedConfigs>();
+  for (const one of await describeConfigs(source, resources)) described.set(one.name, one);
+  return found.flatMap((topic) => {
+    const configs = described.get(topic.name);
+    if (configs === undefined || configs.error !== undefined) {
+      const reason = configs?.error?.message ?? 'the response omits it';
+      problems.add('topic', topic.name, `cannot describe the configs of topic ${topic.name} in the source cluster: ${reason}`);
+      return [];
+    }
+    const settings = settingsToCopy(configs.entries, target.configs);
+    const skipped = skippedSettings(configs.entries, target.configs).filter((key) => !isClusterSpecific(key));
+    return [{ topic, settings, skipped }];
+  });
+}
+
+async function createCopies(
+  { target, definition, problems, signal }: SyncContext,
+  topics: readonly SourceTopic[],
+): Promise<void> {
+  const { name: mirror, prefix } = definition;
+  const created: NewMirroredTopic[] = [];
+  for (const { topic, settings } of topics) {
+    if (!isSelected(topic.name, definition.topics)) continue;
+    const name = prefix + topic.name;
+    const here = target.topic(name);
+    if (here === null) {
+      created.push({
+        name,
+        mirror,
+        sourceTopic: topic.name,
+        sourceTopicId: topic.topicId === zeroUuid ? '' : topic.topicId,
+        partitions: topic.partitions.length,
+        replicas: topic.partitions[0]?.replicas.length ?? 1,
+        settings,
+      });
+    } else if (here.copy?.mirror !== mirror || here.copy.sourceTopic !== topic.name) {
+      const reason = `this cluster already has a topic ${name}. Delete that topic, or exclude it from the mirror`;
+      problems.add('topic', topic.name, `topic ${topic.name} is not copied: ${reason}`);
+    }
+  }
+  if (created.length === 0 || signal.aborted) return;
+  const errors = await target.createTopics(created);
+  for (const { name, sourceTopic } of created) {
+    const error = errors.get(name);
+    if (error !== undefined) problems.add('topic', sourceTopic, `topic ${sourceTopic} is not copied: ${error}`);
+  }
+}
+
+async function updateCopy(
+  { target, problems, signal }: SyncContext,
+  { name, sourceTopicId }: TopicCopy,
+  topic: TopicMetadata,
+  settings: ReadonlyMap<string, string>,
+): Promise<void> {
+  const here = target.topic(name);
+  if (here === null || here.copy === null || here.copy.state === 'promoted' || signal.aborted) return;
+  // If the source topic was recreated, its partitions stop mirroring and report the error.
+  if (sourceTopicId !== '' && topic.topicId !== sourceTopicId) return;
+  await problems.attempt('topic', topic.name, `cannot update topic ${name}`, async () => {
+    if (topic.partitions.length > here.partitions) await target.addPartitions(name, topic.partitions.length);
+    const changes = settingChanges(here.settings, settings);
+    if (changes.size > 0) await target.changeTopic(name, changes);
+  });
+}
