@@ -68,6 +68,9 @@ step "queues on a running Kafka" 6 program dist/test/peer/queue.js
 step "message definitions compared with Kafka's" 2 definitions
 step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js
 
+suite schemas 'Avro, Protobuf and JSON Schema data, compared with other implementations'
+step "data conversion compared with other implementations" 15 program packages/schemas/dist/test/differential/main.js
+
 suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)'
 step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1
 step "upgrade from 0.2.0" 10 bash test/upgrade/run.sh 7af1aae

@@ -73,7 +73,7 @@ const unreadable: readonly (readonly [name: string, type: string, schema: string
     'PROTOBUF',
     wideMessage((i) => `repeated bool f${i}`, 600),
     emptyMessages(400_000),
-    /of memory|5000 ms/,
+    /more than 5000000 fields/,
   ],
   [
     'eight million packed Protobuf booleans',
@@ -93,16 +93,27 @@ const unreadable: readonly (readonly [name: string, type: string, schema: string
 ];
 
 const unwritable: readonly (readonly [name: string, schema: object, value: unknown, error: RegExp])[] = [
-  ['a pattern with large repetitions', { pattern: `${'.{0,999}'.repeat(100)}!` }, `${'a'.repeat(8_000)}!?`, /5000 ms|of memory/],
+  [
+    'a pattern with large repetitions',
+    { pattern: `${'.{0,999}'.repeat(100)}!` },
+    `${'a'.repeat(8_000)}!?`,
+    /more than 150000 states/,
+  ],
+  [
+    'a pattern with many active states',
+    { pattern: `${'.{0,999}'.repeat(50)}!` },
+    'a'.repeat(8_000),
+    /more than 500000 steps|5000 ms/,
+  ],
   ['anyOf that doubles on every level', doubling('anyOf', { type: 'string' }), 1, /more than 500000 steps|of memory|5000 ms/],
   ['allOf that doubles on every level', doubling('allOf', { minLength: 1 }), 'a'.repeat(8_000), /more than 500000 steps|5000 ms/],
   [
     'a long property name above many keywords',
     { properties: { [longName]: { anyOf: times(5_000, () => ({ type: 'null' })) } } },
-    1,
-    /its keyword paths/,
+    { [longName]: 1 },
+    /must be null/,
   ],
-  ['a long list of dependencies', { dependencies: { a: times(5_000, (i) => `p${i}`) } }, 1, /its keyword paths/],
+  ['a long list of dependencies', { dependencies: { a: times(5_000, (i) => `p${i}`) } }, { a: 1 }, /must have property p0/],
   ['a schema that applies itself', { allOf: [{ $ref: '#' }] }, 1, /infinite reference cycle/],
   ['uniqueItems', { uniqueItems: true }, [...times(100_000, (i) => [i]), [0]], /duplicate items|of memory/],
 ];

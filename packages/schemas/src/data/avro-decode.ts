@@ -3,13 +3,13 @@
  *
  * The input may be corrupt or malicious: a few bytes can encode deep nesting, or huge arrays of values that take no bytes.
  */
-import { shortestFloat } from '../avro/normal-form.ts';
 import type { AvroSchema, RecordType, Union } from '../avro/schema.ts';
 import { labelOf } from './avro-encode.ts';
 import { ByteReader } from './byte-reader.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
 import { maxLevels } from './exact-json.ts';
 import { InvalidDataError, pathText } from './invalid-data-error.ts';
+import { doubleJson, floatJson } from './json-number.ts';
 
 /** The base limit on decoded values per record. Each byte of the record raises it by `maxValuesPerByte`. */
 const maxValues = 100_000;
@@ -38,7 +38,11 @@ class Decoder {
 
   read(schema: AvroSchema): unknown {
     try {
-      return this.#value(schema);
+      const value = this.#value(schema);
+      const { length } = this.#in.rest();
+      if (length === 0) return value;
+      const bytes = length === 1 ? '1 byte follows' : `${length} bytes follow`;
+      throw new InvalidDataError(`${bytes} the end of the data, so it was not written with this schema`);
     } catch (error) {
       if (!(error instanceof InvalidDataError)) throw error;
       throw new InvalidDataError(`${pathText(this.#path)}: ${error.message}`);
@@ -54,15 +58,15 @@ class Decoder {
       case 'null':
         return null;
       case 'boolean':
-        return this.#in.byte() !== 0;
+        return this.#boolean();
       case 'int':
         return this.#int();
       case 'long':
         return this.#in.long();
       case 'float':
-        return jsonNumber(shortestFloat(this.#in.float()));
+        return floatJson(this.#in.float());
       case 'double':
-        return jsonNumber(this.#in.double());
+        return doubleJson(this.#in.double());
       case 'bytes':
         return latinText(this.#in.sized());
       case 'string':
@@ -104,6 +108,12 @@ class Decoder {
     return branch.type === 'null' ? null : { [labelOf(branch)]: this.#value(branch) };
   }
 
+  #boolean(): boolean {
+    const byte = this.#in.byte();
+    if (byte > 1) throw new InvalidDataError(`a boolean must be 0 or 1, not ${byte}`);
+    return byte === 1;
+  }
+
   #int(): number {
     const value = this.#in.long();
     if (value !== Number(value) || value !== (value | 0)) throw new InvalidDataError(`${value} has more than 32 bits`);
@@ -135,11 +145,6 @@ function oneOf<T>(list: readonly T[], index: number): T {
   if (item === undefined)
     throw new InvalidDataError(`the union or enum index ${index} is out of range; there are ${list.length} choices`);
   return item;
-}
-
-/** JSON has no NaN and no infinity: they are written as strings. */
-function jsonNumber(value: number): number | string {
-  return Number.isFinite(value) ? value : String(value);
 }
 
 const maxArguments = 8_192;

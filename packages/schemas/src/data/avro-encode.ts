@@ -8,7 +8,9 @@
 import type { AvroSchema, RecordType, Union } from '../avro/schema.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { maxLevels } from './exact-json.ts';
+import { hasLoneSurrogate } from './exact-text.ts';
 import { excerptOf, InvalidDataError, pathText } from './invalid-data-error.ts';
+import { doubleOf, floatOf, integerOf, isJsonNumber, isJsonObject, nonFiniteOf } from './json-number.ts';
 
 export function encodeAvro(schema: AvroSchema, json: unknown): Uint8Array {
   const encoder = new Encoder();
@@ -49,17 +51,16 @@ class Encoder {
         this.out.long(this.#integer(value, schema.type === 'int' ? 32 : 64));
         break;
       case 'float':
-        this.out.float(this.#number(value));
+        this.out.float(this.#number(value, 'float'));
         break;
       case 'double':
-        this.out.double(this.#number(value));
+        this.out.double(this.#number(value, 'double'));
         break;
       case 'bytes':
         this.out.sized(this.latin(value));
         break;
       case 'string':
-        if (typeof value !== 'string') throw this.#wrong('a text', value);
-        this.out.text(value);
+        this.#text(value);
         break;
       case 'fixed': {
         const bytes = this.latin(value);
@@ -80,7 +81,7 @@ class Encoder {
       case 'map': {
         const entries = Object.entries(this.#object(value));
         this.#block(entries.length, entries, (item, key) => {
-          this.out.text(String(key));
+          this.#text(key);
           this.write(schema.element, item);
         });
         break;
@@ -134,7 +135,7 @@ class Encoder {
   }
 
   #union({ branches }: Union, value: unknown): void {
-    const [label, ...more] = typeof value === 'object' && value !== null ? Object.keys(value) : [];
+    const [label, ...more] = isJsonObject(value) ? Object.keys(value) : [];
     const index = branches.findIndex((branch) =>
       value === null ? branch.type === 'null' : more.length === 0 && branch.type !== 'null' && labelOf(branch) === label,
     );
@@ -154,21 +155,29 @@ class Encoder {
   }
 
   #object(value: unknown): object {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) throw this.#wrong('an object', value);
+    if (!isJsonObject(value)) throw this.#wrong('an object', value);
     return value;
   }
 
-  #integer(value: unknown, bits: 32 | 64): number | bigint {
-    const isWhole = typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value));
-    if (isWhole && BigInt.asIntN(bits, BigInt(value)) === BigInt(value)) return value;
-    throw this.#wrong(`a ${bits}-bit integer`, value);
+  #text(value: unknown): void {
+    if (typeof value !== 'string') throw this.#wrong('a text', value);
+    if (hasLoneSurrogate(value)) throw this.#wrong('a text without unpaired surrogates', value);
+    this.out.text(value);
   }
 
-  #number(value: unknown): number {
-    if (typeof value === 'number' || typeof value === 'bigint') return Number(value);
-    // JSON can represent these values only as strings.
-    if (value === 'NaN' || value === 'Infinity' || value === '-Infinity') return Number(value);
-    throw this.#wrong('a number', value);
+  #integer(value: unknown, bits: 32 | 64): number | bigint {
+    const integer = isJsonNumber(value) ? integerOf(value, bits, true) : null;
+    if (integer === null) throw this.#wrong(`a ${bits}-bit integer`, value);
+    return integer;
+  }
+
+  #number(value: unknown, type: 'float' | 'double'): number {
+    const nonFinite = nonFiniteOf(value);
+    if (nonFinite !== null) return nonFinite;
+    if (!isJsonNumber(value)) throw this.#wrong('a number', value);
+    const number = type === 'float' ? floatOf(value) : doubleOf(value);
+    if (!Number.isFinite(number)) throw this.#wrong(`a number in the range of a ${type}`, value);
+    return number;
   }
 
   #wrong(expected: string, value: unknown): InvalidDataError {

@@ -1,7 +1,7 @@
 /**
  * A bounds-checked reader for Avro's binary primitives, the counterpart of `byte-writer.ts`.
  */
-import { utf8Decode } from '@jackdaw/base';
+import { exactText } from './exact-text.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 
 export class ByteReader {
@@ -38,7 +38,8 @@ export class ByteReader {
     for (let shift = 28n; shift < 70n; shift += 7n) {
       const byte = this.byte();
       all |= BigInt(byte & 127) << shift;
-      if (byte < 128) return signed(BigInt.asUintN(64, all));
+      if (byte < 128 && all >> 64n === 0n) return signed(all);
+      if (byte < 128) break;
     }
     throw new InvalidDataError('a number has more than 64 bits');
   }
@@ -55,7 +56,7 @@ export class ByteReader {
   }
 
   text(): string {
-    return utf8Decode(this.sized());
+    return exactText(this.sized());
   }
 
   rest(): Uint8Array {

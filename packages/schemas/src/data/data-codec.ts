@@ -2,7 +2,7 @@
  * Encodes and decodes records in Confluent's wire format: a zero byte, the schema id, then the data. This is the folder's entry
  * point.
  */
-import { utf8Decode, utf8Encode } from '@jackdaw/base';
+import { utf8Encode } from '@jackdaw/base';
 import { storedAvroType } from '../avro/avro-format.ts';
 import type { Imports, SchemaType } from '../format.ts';
 import { decodeAvro } from './avro-decode.ts';
@@ -10,6 +10,7 @@ import { encodeAvro } from './avro-encode.ts';
 import type { DataForm } from './data-form.ts';
 import { maxDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
 import { exactJsonText, limitedJsonText, parseExactJson } from './exact-json.ts';
+import { exactText } from './exact-text.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 import { checkOf, type Check } from './json-schema-validator.ts';
 import { protobufData } from './protobuf-data.ts';
@@ -24,14 +25,14 @@ export interface StoredSchema {
 
 /**
  * Converts between records and the JSON that Confluent's console tools use. Parse that JSON with {@link parseExactJson} to keep
- * large integers exact.
+ * its numbers exact.
  */
 export interface DataCodec {
   /** Returns the encoded record, including its header. Throws an {@link InvalidDataError} that names the invalid field. */
   encode(json: unknown): Uint8Array;
   /**
-   * Decodes a record. Invalid data throws only {@link InvalidDataError}. Integers above 2^53 become strings in Protobuf, and
-   * bigints otherwise.
+   * Decodes a record. Invalid data throws only {@link InvalidDataError}. The result can contain numbers that only
+   * {@link exactJsonText} and {@link limitedJsonText} serialize.
    */
   decode(record: Uint8Array): unknown;
   /** Throws an {@link InvalidDataError} if a record that `encode` has returned is too large to decode to JSON text. */
@@ -90,17 +91,17 @@ const forms: Readonly<Record<SchemaType, (text: string, imports: Imports, effort
     return { encode: (json) => encodeAvro(schema, json), decode: (bytes) => decodeAvro(schema, bytes, effort) };
   },
   JSON(text, imports, effort) {
-    // Compile the validator lazily, because only encoding needs it.
+    // Create the validator lazily, because only encoding needs it.
     let check: Check | undefined;
     return {
       encode(json) {
         const data = exactJsonText(json);
         check ??= checkOf(text, imports, effort);
-        // Parse the text again, because the validator does not support bigints.
-        check(JSON.parse(data), data.length);
+        check(json, data.length);
         return utf8Encode(data);
       },
-      decode: (bytes) => parseExactJson(utf8Decode(bytes)),
+      // Some serializers write a byte order mark, which is not part of the JSON.
+      decode: (bytes) => parseExactJson(exactText(bytes).replace(/^\ufeff/, '')),
     };
   },
   PROTOBUF: protobufData,

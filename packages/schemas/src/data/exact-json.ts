@@ -1,31 +1,37 @@
 /**
- * Parses and serializes JSON without losing integer precision. `JSON.parse` rounds integers above 2^53, such as 64-bit ids.
- * This module returns them as bigints, and otherwise behaves like `JSON.parse`.
+ * Parses and serializes JSON without changing its numbers. `JSON.parse` rounds integers above 2^53, such as 64-bit ids, and long
+ * decimals. This module returns them as bigints and as {@link NumberLiteral}s, and otherwise behaves like `JSON.parse`.
  */
-import { InvalidSchemaError } from '../invalid-schema-error.ts';
-import { isArray, isObject, parseJson, type Json } from '../json.ts';
+import { endOfJsonToken, jsonSyntaxBytes, skipJsonSpace } from '@jackdaw/base';
 import { maxDecodedLength, maxQuickDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
+import { NumberLiteral, type JsonNumber } from './json-number.ts';
 
 /** The maximum nesting depth of objects and arrays, which keeps recursive functions from overflowing the stack. */
 export const maxLevels = 500;
 
-const longNumber = /\d{16}/;
+const maxDigits = 1_000;
+/** Keeps arithmetic on exponents exact. */
+const maxExponentDigits = 15;
+
+/** Finds every number that a double might not reproduce: a long one, an exponent, a trailing zero or a tiny fraction. */
+const fragileNumber = /[\d.]{16}|\d[eE][+-]?\d+(?:[\s,\]}]|$)|\.\d*0(?:[\s,\]}]|$)|\.0{6}/;
 const manyBrackets = new RegExp(`^(?:[^[{]*[[{]){${maxLevels + 1}}`);
 
-/** Parses JSON, with unsafe integers as bigints. Throws an {@link InvalidDataError} for invalid JSON. */
+/** Parses JSON and keeps the digits of its numbers. Throws an {@link InvalidDataError} for invalid JSON. */
 export function parseExactJson(text: string): unknown {
   try {
     const value: unknown = JSON.parse(text);
     if (manyBrackets.test(text)) checkLevels(value);
-    return longNumber.test(text) ? plain(parseJson(text)) : value;
+    if (!fragileNumber.test(text)) return value;
   } catch (error) {
-    if (!(error instanceof SyntaxError) && !(error instanceof InvalidSchemaError)) throw error;
+    if (!(error instanceof SyntaxError)) throw error;
     throw new InvalidDataError(`not JSON: ${error.message}`);
   }
+  return new ExactReader(text).value(0);
 }
 
-/** Serializes a value as compact JSON, writing bigints exactly. */
+/** Serializes a value as compact JSON, with the digits of its numbers. */
 export function exactJsonText(value: unknown): string {
   return jsonText(value, () => undefined);
 }
@@ -46,7 +52,7 @@ export function limitedJsonText(value: unknown, effort: Effort): string {
 
 /** Reports the length of each piece to `count` before the pieces are joined. */
 function jsonText(value: unknown, count: (length: number) => void): string {
-  if (typeof value !== 'object' || value === null) {
+  if (typeof value !== 'object' || value === null || value instanceof NumberLiteral) {
     const text = scalarText(value);
     count(text.length);
     return text;
@@ -61,10 +67,9 @@ function jsonText(value: unknown, count: (length: number) => void): string {
 }
 
 function scalarText(value: unknown): string {
-  if (typeof value === 'bigint') return String(value);
+  if (typeof value === 'bigint' || value instanceof NumberLiteral) return String(value);
   if (Object.is(value, -0)) return '-0';
-  // `JSON.parse` gives Infinity for 1e400.
-  if (value === Infinity || value === -Infinity) return value > 0 ? '1e999' : '-1e999';
+  if (typeof value === 'number' && !Number.isFinite(value)) throw new InvalidDataError(`${value} is not a JSON number`);
   // Use exponent notation, so that an inexact number does not look like an exact integer.
   if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential();
   return JSON.stringify(value) ?? 'null';
@@ -73,13 +78,59 @@ function scalarText(value: unknown): string {
 function checkLevels(root: unknown): void {
   let level = [root];
   for (let depth = 0; level.length > 0; depth++) {
-    if (depth > maxLevels) throw new InvalidDataError(`the data is nested deeper than ${maxLevels} levels`);
+    if (depth > maxLevels) throw nestedTooDeeply();
     level = level.flatMap((value) => (typeof value === 'object' && value !== null ? Object.values<unknown>({ ...value }) : []));
   }
 }
 
-function plain(value: Json): unknown {
-  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value;
-  if (isArray(value)) return value.map(plain);
-  return isObject(value) ? Object.fromEntries([...value].map(([name, property]) => [name, plain(property)])) : value;
+function nestedTooDeeply(): InvalidDataError {
+  return new InvalidDataError(`the data is nested deeper than ${maxLevels} levels`);
+}
+
+/** Reads a text that `JSON.parse` has accepted, so it does not check the syntax. */
+class ExactReader {
+  readonly #text: string;
+  readonly #bytes: Uint8Array;
+  #at = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+    this.#bytes = jsonSyntaxBytes(text);
+  }
+
+  value(level: number, token = this.#token()): unknown {
+    // `checkLevels` does not see a value that a duplicate key has replaced.
+    if (level > maxLevels) throw nestedTooDeeply();
+    if (token === '[') return this.#items(']', (first) => this.value(level + 1, first));
+    if (token !== '{') return /^[-\d]/.test(token) ? numberOf(token) : JSON.parse(token);
+    const entries = this.#items('}', (name) => {
+      this.#token();
+      return [JSON.parse(name) as string, this.value(level + 1)] as const;
+    });
+    return Object.fromEntries(entries);
+  }
+
+  #items<T>(end: string, read: (firstToken: string) => T): T[] {
+    const items: T[] = [];
+    for (let token = this.#token(); token !== end; token = this.#token()) if (token !== ',') items.push(read(token));
+    return items;
+  }
+
+  #token(): string {
+    const start = skipJsonSpace(this.#bytes, this.#at);
+    this.#at = endOfJsonToken(this.#bytes, start);
+    return this.#text.slice(start, this.#at);
+  }
+}
+
+/** Converts a number literal. Throws an {@link InvalidDataError} if it is too long to compute with. */
+export function numberOf(literal: string): JsonNumber {
+  if (literal.length > maxDigits) throw new InvalidDataError(`a number has more than ${maxDigits} digits`);
+  const number = Number(literal);
+  if (/^-?\d+$/.test(literal)) return Number.isSafeInteger(number) ? number : BigInt(literal);
+  if (Number.isFinite(number) && scalarText(number) === literal) return number;
+  if ((/e[+-]?(\d+)/i.exec(literal)?.[1]?.length ?? 0) > maxExponentDigits) {
+    throw new InvalidDataError(`the exponent of a number has more than ${maxExponentDigits} digits`);
+  }
+  return new NumberLiteral(literal);
 }

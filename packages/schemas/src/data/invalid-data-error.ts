@@ -2,6 +2,8 @@
  * Thrown for JSON or bytes that do not match their schema. The message is meant for the data's sender, and starts with the
  * field's path, such as `items[2].price`.
  */
+import { isJsonNumber } from './json-number.ts';
+
 export class InvalidDataError extends Error {
   override readonly name = 'InvalidDataError';
 }
@@ -12,12 +14,12 @@ const maxPathPartLength = 200;
 
 /** Formats a value for an error message, truncating it if it is long. */
 export function excerptOf(value: unknown): string {
-  const text = typeof value === 'bigint' ? String(value) : (JSON.stringify(value, bigintsAsText) ?? 'nothing');
+  const text = isJsonNumber(value) ? String(value) : (JSON.stringify(value, exactNumbersAsText) ?? 'nothing');
   return text.length > maxExcerptLength ? `${text.slice(0, maxExcerptLength)}…` : text;
 }
 
-function bigintsAsText(_: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? String(value) : value;
+function exactNumbersAsText(_: string, value: unknown): unknown {
+  return isJsonNumber(value) && typeof value !== 'number' ? String(value) : value;
 }
 
 /** Formats a path of field names and array indexes, such as `items[2].price`. */

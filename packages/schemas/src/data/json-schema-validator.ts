@@ -1,29 +1,36 @@
 /**
- * Validates data against a JSON Schema using ajv. Schemas may be malicious, so the work per record is limited, and patterns run
- * in RE2, which matches in linear time.
+ * Validates data against a JSON Schema, with exact decimal arithmetic. Schemas may be malicious, so the work is limited.
+ *
+ * A mismatch is a result, which `not` or `anyOf` can turn into a success. A constraint that cannot be checked is an exception
+ * instead, so it always rejects the value.
  */
-import { Ajv2019 } from 'ajv/dist/2019.js';
-import { RE2JS, RE2JSSyntaxException } from 're2js';
-import { errorMessageOf } from '@jackdaw/base';
 import type { Imports } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
-import { textOf, type Json } from '../json-schema/json-value.ts';
-import { toRe2Syntax } from '../json-schema/re2-syntax.ts';
+import type { JsonObject } from '../json-schema/json-value.ts';
 import { NotQuickError, type Effort } from './data-limits.ts';
-import { InvalidDataError, pathText } from './invalid-data-error.ts';
-import { flatSchema, stepKeyword, valuesKeyword } from './json-schema-flat.ts';
-import { codeSizeOf } from './json-schema-size.ts';
+import { excerptOf, InvalidDataError, pathText } from './invalid-data-error.ts';
+import {
+  compareNumbers,
+  isInteger,
+  isJsonNumber,
+  isJsonObject,
+  isMultipleOf,
+  NumberLiteral,
+  type JsonNumber,
+} from './json-number.ts';
+import { matchesPattern } from './json-schema-patterns.ts';
+import { canonicalText, SchemaRules, type Bound, type Reference, type Rules, type Schema } from './json-schema-rules.ts';
+import { UnsupportedPatternError } from './pattern-syntax.ts';
 
 /** The maximum number of subschema evaluations per record. Each takes about a microsecond. */
 const maxValidationSteps = 500_000;
 /** The number of compared characters that count as one step. */
 const charactersPerStep = 50;
-
-/** The maximum number of subschemas for a quick check. ajv's code generation takes up to half a millisecond for each. */
-const maxQuickNodes = 100;
-const maxQuickCodeLength = 64 * 1024;
-/** The code becomes one string, which must fit the worker thread's heap. */
-const maxCodeLength = 4 * 1024 * 1024;
+/** The number of inspected properties, items or names that count as one step. */
+const membersPerStep = 10;
+/** Up to this many declared properties are looked up in the data. With more, the data's names are looked up in the schema. */
+const maxProbedProperties = 10;
+const maxQuickSteps = 5_000;
 /** One step may read the whole schema and all the data. A quick check stops when it may have read this many characters. */
 const maxQuickCharacters = 4_000_000;
 
@@ -32,136 +39,320 @@ export type Check = (data: unknown, length: number) => void;
 
 export function checkOf(text: string, imports: Imports, effort: Effort): Check {
   const schemaLength = [...imports.values()].reduce((sum, imported) => sum + imported.length, text.length);
-  const schema = flatSchema(text, imports);
-  const { nodes, length: codeLength } = codeSizeOf(schema);
-  if (effort === 'quick' && (nodes > maxQuickNodes || codeLength > maxQuickCodeLength)) return notQuick;
-  if (codeLength > maxCodeLength) {
-    const size = `its keyword paths total ${codeLength} characters, and the limit is ${maxCodeLength}`;
-    throw new InvalidSchemaError(`the schema cannot be used to validate data: ${size}; use shorter names or less nesting`);
-  }
-  // Matching takes time proportional to the text times the compiled pattern, and `.{0,999}` compiles to 2,000 instructions.
-  if (effort === 'quick' && /"pattern(Properties)?":/.test(JSON.stringify(schema))) return notQuick;
-  const steps = new Steps(effort);
-  const validate = compile(steps, schema);
+  const rules = new SchemaRules(text, imports);
   return (data, length) => {
-    steps.left = effort === 'quick' ? maxQuickCharacters / (schemaLength + length) : maxValidationSteps;
+    const steps = effort === 'quick' ? Math.min(maxQuickSteps, maxQuickCharacters / (schemaLength + length)) : maxValidationSteps;
     try {
-      if (validate(data)) return;
+      const mismatch = new Validation(rules, effort, steps).check(rules.root, data, null, null);
+      if (mismatch !== null) throw invalidData(mismatch);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      throw new InvalidSchemaError('the schema has an infinite reference cycle');
+      throw new InvalidSchemaError('the schema has an infinite reference cycle, or too many references for data of this depth');
     }
-    const error = validate.errors?.[0];
-    // Release the errors, because there can be one per step and the validator is cached.
-    validate.errors = null;
-    throw new InvalidDataError(`${pointerToPath(error?.instancePath ?? '')}: ${error?.message ?? 'does not match the schema'}`);
   };
 }
 
-function notQuick(): never {
-  throw new NotQuickError();
+/** The location of a value in the data. Null is the root. */
+type Path = { readonly parent: Path; readonly key: string | number } | null;
+
+interface Mismatch {
+  readonly path: Path;
+  readonly message: string;
 }
 
-class Steps {
-  readonly #effort: Effort;
-  left = 0;
+/** Collects the properties or item indexes that subschemas have evaluated. Null if no `unevaluated…` keyword needs them. */
+type Evaluated = Set<string | number> | null;
 
-  constructor(effort: Effort) {
+type DataObject = Readonly<Record<string, unknown>>;
+
+class Validation {
+  readonly #rules: SchemaRules;
+  readonly #effort: Effort;
+  /** The schema resources that are being applied, outermost first, each with one of its subschemas. */
+  readonly #dynamicScope = new Map<string, JsonObject>();
+  #stepsLeft: number;
+
+  constructor(rules: SchemaRules, effort: Effort, steps: number) {
+    this.#rules = rules;
     this.#effort = effort;
+    this.#stepsLeft = steps;
   }
 
-  spend(count: number): void {
-    this.left -= count;
-    if (this.left >= 0) return;
+  /** Returns the first mismatch, or null if the value is valid. */
+  check(schema: Schema, value: unknown, path: Path, outer: Evaluated): Mismatch | null {
+    if (typeof schema === 'boolean') {
+      this.#spend(1 / membersPerStep);
+      return schema ? null : { path, message: 'is not allowed' };
+    }
+    this.#spend(1);
+    const rules = this.#rules.of(schema);
+    const isNewResource = !this.#dynamicScope.has(rules.resource);
+    if (isNewResource) this.#dynamicScope.set(rules.resource, schema);
+    const isCollecting = outer !== null || rules.unevaluatedItems !== undefined || rules.unevaluatedProperties !== undefined;
+    const evaluated: Evaluated = isCollecting ? new Set() : null;
+    const message = this.#valueProblem(rules, value, path);
+    let mismatch = message === null ? this.#combined(rules, value, path, evaluated) : { path, message };
+    if (Array.isArray(value)) mismatch ??= this.#array(rules, value, path, evaluated);
+    else if (isJsonObject(value)) mismatch ??= this.#object(rules, value, path, evaluated);
+    if (isNewResource) this.#dynamicScope.delete(rules.resource);
+    if (mismatch === null && outer !== null && evaluated !== null) {
+      this.#spend(evaluated.size / membersPerStep);
+      for (const key of evaluated) outer.add(key);
+    }
+    return mismatch;
+  }
+
+  /** Checks the keywords that have no subschemas, except those for arrays and objects. */
+  #valueProblem(rules: Rules, value: unknown, path: Path): string | null {
+    const { types, choices } = rules;
+    if (types !== undefined && !types.some((type) => hasType(value, type, rules))) return `must be ${types.join(',')}`;
+    if (choices.length > 0) {
+      const text = this.#canonicalText(value);
+      if (!choices.every((texts) => texts.has(text))) return 'must be one of the values that the schema allows';
+    }
+    if (typeof value === 'string') return this.#stringProblem(rules, value, path);
+    return isJsonNumber(value) ? this.#numberProblem(rules, value) : null;
+  }
+
+  #numberProblem({ bounds, multipleOf }: Rules, value: JsonNumber): string | null {
+    for (const bound of bounds) {
+      this.#spendOnDigits(value, bound.limit);
+      if (!isWithin(value, bound)) return `must be ${bound.operator} ${excerptOf(bound.limit)}`;
+    }
+    if (multipleOf === undefined) return null;
+    this.#spendOnDigits(value, multipleOf);
+    return isMultipleOf(value, multipleOf) ? null : `must be multiple of ${excerptOf(multipleOf)}`;
+  }
+
+  #stringProblem({ minLength, maxLength, pattern }: Rules, text: string, path: Path): string | null {
+    if (minLength !== undefined || maxLength !== undefined) {
+      this.#spend(text.length / charactersPerStep);
+      const problem = countProblem(codePointsIn(text), minLength, maxLength, 'characters');
+      if (problem !== null) return problem;
+    }
+    return pattern === undefined || this.#matches(pattern, text, path) ? null : `must match pattern "${pattern}"`;
+  }
+
+  /** Applies the subschemas that describe the value itself. */
+  #combined(rules: Rules, value: unknown, path: Path, evaluated: Evaluated): Mismatch | null {
+    const { references, allOf, anyOf, oneOf, not, condition } = rules;
+    for (const reference of references) {
+      const mismatch = this.check(this.#targetOf(reference, path), value, path, evaluated);
+      if (mismatch !== null) return mismatch;
+    }
+    for (const schema of allOf) {
+      const mismatch = this.check(schema, value, path, evaluated);
+      if (mismatch !== null) return mismatch;
+    }
+    const mismatch =
+      (anyOf === undefined ? null : this.#branches(anyOf, 'anyOf', { value, path, evaluated })) ??
+      (oneOf === undefined ? null : this.#branches(oneOf, 'oneOf', { value, path, evaluated }));
+    if (mismatch !== null) return mismatch;
+    if (not !== undefined && this.check(not, value, path, null) === null) return { path, message: 'must NOT be valid' };
+    if (condition === undefined) return null;
+    const isMet = this.check(condition, value, path, evaluated) === null;
+    return this.check(isMet ? rules.whenTrue : rules.whenFalse, value, path, evaluated);
+  }
+
+  #branches(
+    branches: readonly Schema[],
+    keyword: 'anyOf' | 'oneOf',
+    { value, path, evaluated }: { readonly value: unknown; readonly path: Path; readonly evaluated: Evaluated },
+  ): Mismatch | null {
+    let matches = 0;
+    let first: Mismatch | null = null;
+    for (const branch of branches) {
+      const mismatch = this.check(branch, value, path, evaluated);
+      first ??= mismatch;
+      if (mismatch !== null) continue;
+      // Every matching branch counts for the `unevaluated…` keywords, so all branches are tried if those are in use.
+      if (keyword === 'anyOf' && evaluated === null) return null;
+      if (++matches > 1 && keyword === 'oneOf') return { path, message: 'must match exactly one schema in oneOf' };
+    }
+    return matches > 0 ? null : (first ?? { path, message: `must match a schema in ${keyword}` });
+  }
+
+  #targetOf({ uri, target, dynamicAnchor }: Reference, path: Path): Schema {
+    if (target === undefined) {
+      const remedy = 'register that schema, and a new version of this one that lists it as a reference';
+      throw invalidData({ path, message: `cannot be checked, because the reference ${excerptOf(uri)} is unknown; ${remedy}` });
+    }
+    if (dynamicAnchor === undefined) return target;
+    for (const member of this.#dynamicScope.values()) {
+      this.#spend(1);
+      const found = this.#rules.dynamicTarget(member, dynamicAnchor);
+      if (found !== undefined) return found;
+    }
+    return target;
+  }
+
+  #array(rules: Rules, items: readonly unknown[], path: Path, evaluated: Evaluated): Mismatch | null {
+    const { firstItems, otherItems, contains, unevaluatedItems } = rules;
+    const message = countProblem(items.length, rules.minItems, rules.maxItems, 'items');
+    if (message !== null) return { path, message };
+    if (rules.hasUniqueItems && new Set(items.map((item) => this.#canonicalText(item))).size < items.length) {
+      return { path, message: 'must not have duplicate items' };
+    }
+    for (let key = 0; key < items.length; key++) {
+      const schema = firstItems[key] ?? otherItems;
+      if (schema === undefined) break;
+      const mismatch = this.check(schema, items[key], { parent: path, key }, null);
+      if (mismatch !== null) return mismatch;
+      evaluated?.add(key);
+    }
+    if (contains !== undefined) {
+      const { minContains, maxContains, dialect } = rules;
+      const contained = dialect.name === '2020-12' ? evaluated : null;
+      const enough = maxContains === undefined && contained === null ? minContains : Infinity;
+      let count = 0;
+      for (let key = 0; key < items.length && count < enough; key++) {
+        if (this.check(contains, items[key], { parent: path, key }, null) !== null) continue;
+        count++;
+        contained?.add(key);
+      }
+      const problem = countProblem(count, minContains, maxContains, 'items that match "contains"');
+      if (problem !== null) return { path, message: problem };
+    }
+    return unevaluatedItems === undefined ? null : this.#unevaluated(unevaluatedItems, items.entries(), path, evaluated);
+  }
+
+  #object(rules: Rules, object: DataObject, path: Path, evaluated: Evaluated): Mismatch | null {
+    const { required, dependencies, minProperties, maxProperties, unevaluatedProperties } = rules;
+    const missing = this.#firstMissing(required, object);
+    if (missing !== undefined) return { path, message: `must have required property '${missing}'` };
+    this.#spend(dependencies.length / membersPerStep);
+    for (const [name, dependency] of dependencies) {
+      if (!Object.hasOwn(object, name)) continue;
+      if (Array.isArray(dependency)) {
+        const absent = this.#firstMissing(dependency, object);
+        if (absent !== undefined) return { path, message: `must have property ${absent} when property ${name} is present` };
+      } else {
+        const mismatch = this.check(dependency, object, path, evaluated);
+        if (mismatch !== null) return mismatch;
+      }
+    }
+    // Listing the names of a large object is slow, so it is avoided where the schema only describes some of them.
+    const needsAllNames =
+      rules.patternProperties.length > 0 ||
+      (minProperties ?? maxProperties ?? rules.additionalProperties ?? rules.propertyNames ?? unevaluatedProperties) !==
+        undefined;
+    const names =
+      needsAllNames || rules.properties.size > maxProbedProperties ? Object.keys(object) : [...rules.properties.keys()];
+    this.#spend(names.length / membersPerStep);
+    const message = countProblem(names.length, minProperties, maxProperties, 'properties');
+    if (message !== null) return { path, message };
+    for (const key of names) {
+      const mismatch = Object.hasOwn(object, key) ? this.#property(rules, object[key], { parent: path, key }, evaluated) : null;
+      if (mismatch !== null) return mismatch;
+    }
+    if (unevaluatedProperties === undefined) return null;
+    return this.#unevaluated(unevaluatedProperties, Object.entries(object), path, evaluated);
+  }
+
+  #property(rules: Rules, value: unknown, path: { parent: Path; key: string }, evaluated: Evaluated): Mismatch | null {
+    const { properties, patternProperties, additionalProperties, propertyNames } = rules;
+    const { key } = path;
+    const ofName = propertyNames === undefined ? null : this.check(propertyNames, key, path, null);
+    if (ofName !== null) return { path, message: `the property's name ${ofName.message}` };
+    const declared = properties.get(key);
+    const schemas = declared === undefined ? [] : [declared];
+    for (const [pattern, schema] of patternProperties) if (this.#matches(pattern, key, path)) schemas.push(schema);
+    if (schemas.length === 0 && additionalProperties !== undefined) {
+      if (additionalProperties === false) return { path, message: 'the schema does not allow additional properties' };
+      schemas.push(additionalProperties);
+    }
+    for (const schema of schemas) {
+      const mismatch = this.check(schema, value, path, null);
+      if (mismatch !== null) return mismatch;
+      evaluated?.add(key);
+    }
+    return null;
+  }
+
+  #unevaluated(schema: Schema, members: Iterable<[string | number, unknown]>, path: Path, evaluated: Evaluated): Mismatch | null {
+    for (const [key, member] of members) {
+      const mismatch = evaluated?.has(key) === true ? null : this.check(schema, member, { parent: path, key }, null);
+      if (mismatch !== null) return mismatch;
+      evaluated?.add(key);
+    }
+    return null;
+  }
+
+  #firstMissing(names: readonly string[], object: DataObject): string | undefined {
+    this.#spend(names.length / membersPerStep);
+    return names.find((name) => !Object.hasOwn(object, name));
+  }
+
+  #matches(pattern: string, text: string, path: Path): boolean {
+    // Compiling even a short pattern can be slow.
+    if (this.#effort === 'quick') throw new NotQuickError();
+    try {
+      this.#spend(1 / membersPerStep);
+      return matchesPattern(pattern, text, (steps) => this.#spend(steps));
+    } catch (error) {
+      if (!(error instanceof UnsupportedPatternError)) throw error;
+      const remedy = 'change the pattern, or use a Kafka client';
+      throw invalidData({
+        path,
+        message: `cannot be checked, because the pattern ${excerptOf(pattern)} ${error.message}; ${remedy}`,
+      });
+    }
+  }
+
+  #canonicalText(value: unknown): string {
+    const text = canonicalText(value);
+    this.#spend(text.length / charactersPerStep);
+    return text;
+  }
+
+  #spendOnDigits(a: JsonNumber, b: JsonNumber): void {
+    if (typeof a !== 'number' || typeof b !== 'number') this.#spend((String(a).length + String(b).length) / charactersPerStep);
+  }
+
+  #spend(steps: number): void {
+    this.#stepsLeft -= steps;
+    if (this.#stepsLeft >= 0) return;
     if (this.#effort === 'quick') throw new NotQuickError();
     throw new InvalidDataError(`validating the data takes more than ${maxValidationSteps} steps`);
   }
 }
 
-function compile(steps: Steps, schema: object): ReturnType<Ajv2019['compile']> {
-  const ajv = new Ajv2019({
-    strict: false,
-    logger: false,
-    meta: false,
-    validateSchema: false,
-    validateFormats: false,
-    ownProperties: true,
-    // Inlining copies the code of a definition to every place that refers to it.
-    inlineRefs: false,
-    // The optimizer's time grows with the square of the number of properties.
-    code: {
-      optimize: false,
-      regExp: Object.assign((pattern: string) => linearPattern(pattern, steps), { code: 'linearPattern' }),
-    },
-  });
-  // Replace ajv's `uniqueItems`, which compares all pairs of items in quadratic time.
-  ajv.removeKeyword('uniqueItems');
-  ajv.addKeyword({
-    keyword: 'uniqueItems',
-    type: 'array',
-    error: { message: 'must not have duplicate items' },
-    validate: (isEnabled: unknown, items: readonly Json[]) => {
-      const texts = isEnabled === true ? items.map((item) => countedText(item, steps)) : [];
-      return new Set(texts).size === texts.length;
-    },
-  });
-  ajv.addKeyword({
-    keyword: valuesKeyword,
-    error: { message: 'must be one of the values that the schema allows' },
-    validate: (lists: readonly (readonly string[])[], value: Json) => {
-      const text = countedText(value, steps);
-      return lists.every((texts) => texts.includes(text));
-    },
-  });
-  ajv.addKeyword({
-    keyword: stepKeyword,
-    // ajv stops at the first keyword that fails, so the step must be counted before any keyword that applies a subschema.
-    before: '$ref',
-    validate: () => {
-      steps.spend(1);
-      return true;
-    },
-  });
-  try {
-    return ajv.compile(schema);
-  } catch (error) {
-    throw new InvalidSchemaError(`the schema cannot be used to validate data: ${errorMessageOf(error)}`);
+function hasType(value: unknown, type: string, { dialect }: Rules): boolean {
+  switch (type) {
+    case 'null':
+      return value === null;
+    case 'array':
+      return Array.isArray(value);
+    case 'object':
+      return isJsonObject(value);
+    case 'number':
+      return isJsonNumber(value);
+    case 'integer':
+      // Draft 4 defines an integer by its spelling, so 1.0 is not one.
+      return isJsonNumber(value) && isInteger(value) && !(dialect.name === '4' && value instanceof NumberLiteral);
+    default:
+      return typeof value === type;
   }
 }
 
-function countedText(value: Json, steps: Steps): string {
-  const text = textOf(value);
-  steps.spend(text.length / charactersPerStep);
-  return text;
+function isWithin(value: JsonNumber, { operator, limit }: Bound): boolean {
+  const order = compareNumbers(value, limit);
+  return order === 0 ? operator.endsWith('=') : order < 0 === operator.startsWith('<');
 }
 
-const maxPatternLength = 1_000;
-
-/** Compiles a pattern with RE2. Unsupported patterns, such as those with lookahead, match every string. */
-function linearPattern(pattern: string, steps: Steps): { test: (text: string) => boolean; toString: () => string } {
-  const compiled = pattern.length > maxPatternLength ? null : compilePattern(pattern);
-  const test = (text: string): boolean => {
-    steps.spend(text.length / charactersPerStep);
-    return compiled === null || compiled.matcher(text).find();
-  };
-  // ajv caches patterns by their text.
-  return { test, toString: () => pattern };
+function countProblem(count: number, min: number | undefined, max: number | undefined, unit: string): string | null {
+  if (max !== undefined && count > max) return `must NOT have more than ${max} ${unit}`;
+  return min !== undefined && count < min ? `must NOT have fewer than ${min} ${unit}` : null;
 }
 
-function compilePattern(pattern: string): RE2JS | null {
-  try {
-    return RE2JS.compile(toRe2Syntax(pattern));
-  } catch (error) {
-    if (!(error instanceof RE2JSSyntaxException)) throw error;
-    return null;
-  }
+function codePointsIn(text: string): number {
+  let count = 0;
+  for (let at = 0; at < text.length; count++) at += (text.codePointAt(at) as number) > 0xffff ? 2 : 1;
+  return count;
 }
 
-/** Converts a JSON pointer such as `/items/2/price` to a path such as `items[2].price`. */
-function pointerToPath(pointer: string): string {
-  const parts = pointer
-    .split('/')
-    .slice(1)
-    .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
-  return pathText(parts.map((part) => (/^\d+$/.test(part) ? Number(part) : part)));
+function invalidData({ path, message }: Mismatch): InvalidDataError {
+  const keys: (string | number)[] = [];
+  for (let part = path; part !== null; part = part.parent) keys.unshift(part.key);
+  return new InvalidDataError(`${pathText(keys)}: ${message}`);
 }

@@ -7,7 +7,7 @@ import { maxDecodedLength } from './data-limits.ts';
 
 /** The most characters that one byte adds apart from names: a number, an escape or a timestamp, and punctuation. */
 const maxValueLength = 48;
-/** Well below the 100 levels that the library decodes. */
+/** Well below the 100 levels that the decoder allows. */
 const maxDepth = 40;
 /** The JSON of these well-known types does not follow from their fields. */
 const irregularTypes = /^\.google\.protobuf\.(Any|FieldMask|Struct|Value|ListValue)$/;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Prng } from '@jackdaw/base';
-import { avroFormat, dataCodecOf, InvalidDataError, InvalidSchemaError, schemaIdOf } from '../../src/index.ts';
+import { avroFormat, dataCodecOf, InvalidDataError, InvalidSchemaError, parseExactJson, schemaIdOf } from '../../src/index.ts';
 import { storedAvroType } from '../../src/avro/avro-format.ts';
 import { SchemaGenerator } from '../avro/schema-generator.ts';
 import { avroValue } from './avro-values.ts';
@@ -84,6 +84,38 @@ describe('the Avro data codec', () => {
     );
     assert.throws(() => order.decode(Uint8Array.of(0, 0, 0, 0, 8, 0, 0)), invalidData('the data has schema id 8, not 7'));
     assert.throws(() => order.decode(Uint8Array.of(1, 2)), invalidData('the data has no schema id'));
+  });
+
+  it('converts numbers from their decimal digits', () => {
+    const roundTrip = (type: string, text: string) => codec(type).decode(codec(type).encode(parseExactJson(text)));
+    assert.equal(roundTrip('long', '9007199254740993.0'), 9007199254740993n);
+    assert.equal(roundTrip('long', '1234567890123456789e0'), 1234567890123456789n);
+    assert.equal(roundTrip('float', '-0.0'), -0);
+    assert.equal(roundTrip('float', '1.00000005960464477539062501'), 1.0000001);
+    assert.equal(roundTrip('float', '7.038531e-26'), 7.0385307e-26);
+    assert.throws(() => roundTrip('int', '1.0000000000000000001'), /expected a 32-bit integer, not 1\.0000000000000000001/);
+    assert.throws(() => roundTrip('long', '1e999999999'), /expected a 64-bit integer/);
+    assert.throws(() => roundTrip('float', '1e39'), /in the range of a float/);
+    assert.throws(() => roundTrip('double', '1e400'), /in the range of a double/);
+    assert.throws(() => codec({ type: 'map', values: 'string' }).encode(parseExactJson('1.0')), /expected an object, not 1\.0/);
+  });
+
+  it('keeps every character of a string, or rejects it', () => {
+    const map = codec({ type: 'map', values: 'string' });
+    assert.deepEqual(map.decode(map.encode({ '\ufeffa': '\ufeff\ufffd' })), { '\ufeffa': '\ufeff\ufffd' });
+    assert.throws(() => map.encode({ a: '\ud800' }), /unpaired surrogates/);
+    assert.throws(() => map.encode({ '\udc00': 'a' }), /unpaired surrogates/);
+  });
+
+  it('rejects bytes that no writer of the schema produces', () => {
+    const cases: readonly [type: string, data: string, error: RegExp][] = [
+      ['int', '020406', /2 bytes follow the end of the data/],
+      ['boolean', '02', /a boolean must be 0 or 1, not 2/],
+      ['string', '02ff', /not valid UTF-8/],
+      ['long', 'ffffffffffffffffff03', /more than 64 bits/],
+    ];
+    for (const [type, data, error] of cases)
+      assert.throws(() => codec(type).decode(Buffer.from(`0000000007${data}`, 'hex')), error);
   });
 
   it('round-trips data of any schema, and throws only InvalidDataError for corrupt bytes', () => {

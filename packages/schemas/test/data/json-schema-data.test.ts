@@ -1,7 +1,7 @@
 /** Tests the JSON Schema data codec, which validates on encoding, for every draft and in bounded time. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { dataCodecOf, exactJsonText, InvalidDataError, parseExactJson } from '../../src/index.ts';
+import { dataCodecOf, exactJsonText, InvalidDataError, NotQuickError, parseExactJson } from '../../src/index.ts';
 
 const codec = (schema: object, references: readonly { name: string; text: string }[] = []) =>
   dataCodecOf({ id: 3, type: 'JSON', text: JSON.stringify(schema), references });
@@ -82,18 +82,110 @@ describe('the JSON Schema data codec', () => {
     }
   });
 
-  it('skips the patterns that the manual exempts', () => {
-    const patterns = ['^(?=a)', '(?<=a)b', String.raw`^(a)\1$`, '^a{1,1001}$', '^(a{1,63}b){1,16}$', 'a'.repeat(1_001)];
-    const others = [String.raw`\cA`, String.raw`[\b]`, '^[^]$', String.raw`\p{Letter}`, String.raw`\p{Script=Greek}`];
-    for (const pattern of [...patterns, ...others]) assert.doesNotThrow(() => codec({ pattern }).encode('!!'), pattern);
-    for (const pattern of ['^a{1,1000}$', '^(a{1,63}b){1,15}$', String.raw`\p{L}`, '(?<name>a)']) {
-      assert.throws(() => codec({ pattern }).encode('!!'), invalidData(/must match pattern/), pattern);
+  it('checks lookarounds, large repetitions and the rest of the ECMAScript syntax, and Java syntax that RE2 has', () => {
+    const cases = [
+      ['^(?!name$).+$', 'names', 'name'],
+      [String.raw`^(?=.*\d)(?=.*\@)[\w-.\@]{4,}$`, 'a-1@', 'a-b@'],
+      ['(?<!a)b', 'cb', 'ab'],
+      ['^(?=.😀$)', '😀😀', '😀'],
+      ['^a{1,1001}$', 'a'.repeat(1_001), 'a'.repeat(1_002)],
+      ['^.{0,65535}$', 'a', '\r'],
+      [String.raw`^\cA[^]\s\p{Script=Greek}$`, '\u0001\n\u00a0α', '\u0001\n\u00a0a'],
+      [String.raw`(?i)\Aab\z`, 'AB', 'ABC'],
+    ];
+    for (const [pattern, valid, invalid] of cases) {
+      codec({ pattern }).encode(valid);
+      assert.throws(() => codec({ pattern }).encode(invalid), invalidData(/must match pattern/), pattern);
     }
+    assert.throws(() => codec({ pattern: '^(?=(a+)+$)' }).encode(`${'a'.repeat(100_000)}b`), invalidData(/must match pattern/));
+  });
+
+  it('rejects a value that reaches a constraint that cannot be checked, even under not or anyOf', () => {
+    const patterns = [String.raw`^(a)\1$`, '(a{1000}){1000}', '((){1000}){1000}', 'a'.repeat(1_001), '(?i)(?=a)', '('];
+    for (const unchecked of [...patterns.map((pattern) => ({ pattern })), { $ref: 'https://example.com/unknown.json' }]) {
+      for (const a of [unchecked, { not: unchecked }, { anyOf: [unchecked, true] }]) {
+        const object = codec({ properties: { a } });
+        assert.throws(() => object.encode({ a: 'aa' }), invalidData(/^a: cannot be checked, because the (pattern|reference) /));
+        assert.deepEqual(object.decode(object.encode({ b: 1 })), { b: 1 });
+      }
+    }
+    assert.throws(() => codec({ minimum: '5' }).encode(1), { name: 'InvalidSchemaError', message: /"minimum" cannot be "5"/ });
+  });
+
+  it('validates and stores numbers with all their digits', () => {
+    const cases = [
+      ['{"multipleOf":0.01}', '19.99', '19.991'],
+      ['{"multipleOf":0.01}', '12345678901234567.80', '12345678901234567.801'],
+      ['{"multipleOf":2.5}', '1e999999999', '1e-999999999'],
+      ['{"maximum":9007199254740992}', '9007199254740992', '9007199254740993'],
+      ['{"exclusiveMinimum":0.30000000000000000001}', '0.30000000000000000002', '0.3'],
+      ['{"const":9007199254740993}', '9007199254740993.0', '9007199254740992'],
+      ['{"type":"integer"}', '1e400', '1.0000000000000000001'],
+      ['{"$schema":"http://json-schema.org/draft-04/schema#","type":"integer"}', '1', '1.0'],
+      ['{"uniqueItems":true}', '[9007199254740992,9007199254740993]', '[1,1.0]'],
+    ] as const;
+    for (const [text, valid, invalid] of cases) {
+      const exact = dataCodecOf({ id: 3, type: 'JSON', text, references: [] });
+      assert.equal(exactJsonText(exact.decode(exact.encode(parseExactJson(valid)))), valid);
+      assert.throws(() => exact.encode(parseExactJson(invalid)), invalidData(/must /), text);
+    }
+  });
+
+  it('resolves dynamic references in the outermost schema that declares the anchor', () => {
+    const drafts = [
+      ['2019-09', { $recursiveAnchor: true }, { $recursiveRef: '#' }],
+      ['2020-12', { $dynamicAnchor: 'node' }, { $dynamicRef: '#node' }],
+    ] as const;
+    for (const [draft, anchor, child] of drafts) {
+      const head = { $schema: `https://json-schema.org/draft/${draft}/schema`, ...anchor };
+      const tree = { name: 'tree', text: JSON.stringify({ ...head, properties: { child } }) };
+      const strict = codec({ ...head, $ref: 'tree', unevaluatedProperties: false }, [tree]);
+      strict.encode({ child: { child: {} } });
+      assert.throws(() => strict.encode({ child: { typo: 1 } }), invalidData(/^child\.typo: is not allowed/), draft);
+    }
+  });
+
+  it('counts the items that match contains as evaluated in draft 2020-12', () => {
+    const list = codec({
+      $schema: 'https://json-schema.org/draft/2020-12/schema',
+      contains: { type: 'string' },
+      unevaluatedItems: false,
+    });
+    list.encode(['a', 'b']);
+    assert.throws(() => list.encode(['a', 1]), invalidData(/^\[1\]: is not allowed/));
+  });
+
+  it('ignores an id next to a reference before draft 2019-09, and prefers a subschema to data with the same id', () => {
+    const definitions = {
+      data: { const: { $id: 'x' } },
+      outer: { $id: 'x', type: 'number' },
+      inner: { $id: 'sub/x', type: 'string' },
+    };
+    const number = codec({ $id: 'http://example.com/', definitions, allOf: [{ $id: 'sub/', $ref: 'x' }] });
+    number.encode(1);
+    assert.throws(() => number.encode('a'), invalidData(/must be number/));
+  });
+
+  it('leaves patterns and long validations to a full codec', () => {
+    const quick = (schema: object) => dataCodecOf({ id: 3, type: 'JSON', text: JSON.stringify(schema), references: [] }, 'quick');
+    assert.throws(() => quick({ pattern: 'a' }).encode('a'), NotQuickError);
+    assert.throws(
+      () => quick({ allOf: [{ $ref: '#/definitions/a' }], definitions: { a: { items: {} } } }).encode(Array(4_000).fill(0)),
+      NotQuickError,
+    );
   });
 
   it('throws InvalidDataError for corrupt bytes', () => {
     const bytes = (text: string) => Buffer.from(`\0\0\0\0\u0003${text}`, 'latin1');
-    for (const text of ['', '{', '{"a":1', '\u00ff', '['.repeat(100_000), `${'['.repeat(100_000)}${']'.repeat(100_000)}`]) {
+    for (const text of [
+      '',
+      '"\u00ff"',
+      '{',
+      '{"a":1',
+      '\u00ff',
+      '['.repeat(100_000),
+      `${'['.repeat(100_000)}${']'.repeat(100_000)}`,
+    ]) {
       assert.throws(() => order.decode(bytes(text)), invalidData(/./));
     }
   });
@@ -103,7 +195,15 @@ describe('exact JSON', () => {
   it('preserves all numbers and keys such as __proto__', () => {
     const text = '{"a":[9007199254740993,1.5,1e999,-1e999,"9007199254740993"],"__proto__":{"x":null},"b":12345678901234567890}';
     assert.equal(exactJsonText(parseExactJson(text)), text);
-    assert.equal(exactJsonText(parseExactJson('[-1,1e17,9071992547409931.5]')), '[-1,1e+17,9.071992547409932e+15]');
+    assert.equal(exactJsonText(parseExactJson('[-1,1e17,9071992547409931.5]')), '[-1,1e17,9071992547409931.5]');
+  });
+
+  it('keeps the spelling of decimals', () => {
+    for (const text of ['1.50', '[0.0]', '{"a":-0.0,"b":[]}', '1E2', '0.0000001', '[12345678901234.5678,{},"1.0"]', '1e-400']) {
+      assert.equal(exactJsonText(parseExactJson(` ${text}\n`)), text);
+    }
+    assert.throws(() => parseExactJson(`0.${'1'.repeat(1_000)}`), invalidData(/more than 1000 digits/));
+    assert.throws(() => parseExactJson(`1e${'9'.repeat(16)}`), invalidData(/exponent of a number has more than 15 digits/));
   });
 
   it('rejects invalid JSON', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Prng } from '@jackdaw/base';
-import { dataCodecOf, InvalidDataError } from '../../src/index.ts';
+import { dataCodecOf, InvalidDataError, parseExactJson } from '../../src/index.ts';
 
 const file = `syntax = "proto3";
 package shop;
@@ -87,5 +87,107 @@ describe('the Protobuf data codec', () => {
         assert.ok(error instanceof InvalidDataError, String(error));
       }
     }
+  });
+});
+
+describe('exact Protobuf conversion', () => {
+  const imports = ['any', 'duration', 'field_mask', 'struct', 'timestamp', 'wrappers'].map(
+    (name) => `import "google/protobuf/${name}.proto";`,
+  );
+  const codecOf = (fields: string, syntax = 'proto3') =>
+    dataCodecOf({
+      id: 9,
+      type: 'PROTOBUF',
+      text: `syntax = "${syntax}"; ${imports.join('')} message M { ${fields} }`,
+      references: [],
+    });
+  const record = (hex: string) => Buffer.from(`000000000900${hex}`, 'hex');
+  const roundTrip = (type: string, json: string) => {
+    const codec = codecOf(`${type.replace(/^[A-Z]../, 'google.protobuf.$&')} a = 1;`);
+    return (codec.decode(codec.encode(parseExactJson(`{"a":${json}}`))) as { a: unknown }).a;
+  };
+
+  it('encodes and decodes the values of a Struct', () => {
+    const codec = codecOf('google.protobuf.Struct a = 1;');
+    const bytes = record('0a0a0a080a016b12031a0176');
+    assert.deepEqual(Buffer.from(codec.encode({ a: { k: 'v' } })), bytes);
+    assert.deepEqual(codec.decode(bytes), { a: { k: 'v' } });
+  });
+
+  it('round-trips the well-known types', () => {
+    const cases = [
+      ['Value', '{"n":null,"list":[0,-0,1.5,"",false,{},[]],"__proto__":"NaN"}'],
+      ['Value', 'null'],
+      ['ListValue', '[null,"a"]'],
+      ['Timestamp', '"0001-01-01T00:00:00Z"'],
+      ['Timestamp', '"1969-12-31T23:59:59.000000500Z"'],
+      ['Duration', '"-0.500s"'],
+      ['FieldMask', '"a.fooBar,b"'],
+      ['FloatValue', '0.1'],
+      ['BytesValue', '""'],
+      ['Any', '{"@type":"x/google.protobuf.Struct","value":{"a":1}}'],
+      ['Any', '{"@type":"x/M","a":{}}'],
+    ] as const;
+    for (const [type, json] of cases) assert.deepEqual(roundTrip(type, json), JSON.parse(json), json);
+  });
+
+  it('converts numbers from their decimal digits', () => {
+    assert.equal(roundTrip('float', '0.1'), 0.1);
+    assert.equal(roundTrip('float', '3.4028235e38'), 3.4028235e38);
+    assert.equal(roundTrip('double', '-0.0'), -0);
+    assert.equal(roundTrip('int64', '9007199254740993.0'), '9007199254740993');
+    assert.equal(roundTrip('uint64', '"1.8446744073709551615e19"'), '18446744073709551615');
+  });
+
+  it('rejects a value that its field cannot hold', () => {
+    const cases = [
+      ['int32', '1.0000000000000000001', /not an integer/],
+      ['string', '12345678901234567890', /expected string/],
+      ['float', '1e39', /out of range for float/],
+      ['bytes', '"YW=I"', /not valid base64/],
+      ['Value', '9007199254740993', /send it as a string/],
+      ['Timestamp', '"2023-02-29T00:00:00Z"', /expected a time/],
+      ['Any', '{"a":1}', /"@type" must name a message/],
+      ['Any', '{"@type":"x/Duration","value":"1s"}', /"@type" must name a message/],
+      ['Any', '{"@type":"x/google.protobuf.Duration","value":"1s","x":1}', /expected only "@type" and "value"/],
+    ] as const;
+    for (const [type, json, error] of cases) assert.throws(() => roundTrip(type, json), error, json);
+  });
+
+  it('rejects a message without a required field, in both directions', () => {
+    const codec = codecOf('required int64 cents = 1; repeated M parts = 2;', 'proto2');
+    for (const json of [{}, { cents: null }, { cents: 1, parts: [{}] }]) {
+      assert.throws(() => codec.encode(json), /M\.cents: the required field is missing/);
+    }
+    assert.throws(() => codec.decode(record('')), /M\.cents: the required field is missing/);
+    assert.deepEqual(codec.decode(codec.encode({ cents: 0 })), { cents: '0', parts: [] });
+  });
+
+  it('names groups and extensions as protoc does', () => {
+    const codec = codecOf(
+      'optional group SubGroup = 1 { optional int32 n = 1; } extensions 2; extend M { repeated int32 e = 2; }',
+      'proto2',
+    );
+    assert.deepEqual(codec.decode(record('0b08050c')), { subgroup: { n: 5 } });
+    assert.deepEqual(Buffer.from(codec.encode({ subgroup: { n: 5 }, '[M.e]': [1] })), record('0b08050c1001'));
+  });
+
+  it('merges repeated occurrences of a message, and keeps the last member of a oneof', () => {
+    const codec = codecOf('M m = 1; oneof o { int32 x = 2; int32 y = 3; } optional int32 z = 4;');
+    assert.deepEqual(codec.decode(record('0a0410012003' + '0a021802')), { m: { y: 2, z: 3 } });
+  });
+
+  it('rejects invalid UTF-8 in proto2, and keeps a leading U+FEFF', () => {
+    assert.throws(
+      () => codecOf('optional string s = 1;', 'proto2').decode(record('0a01ff')),
+      /M\.s: a string is not valid UTF-8/,
+    );
+    assert.equal(roundTrip('string', '"\\ufeffa"'), '\ufeffa');
+  });
+
+  it('limits the nesting of messages', () => {
+    assert.throws(() => roundTrip('Value', '['.repeat(60) + ']'.repeat(60)), /nested deeper than 100 levels/);
+    const groups = codecOf('optional group G = 1 { optional M m = 1; }', 'proto2');
+    assert.throws(() => groups.decode(record('0b'.repeat(100_000))), InvalidDataError);
   });
 });

@@ -29,16 +29,16 @@ export function missingJudge(): string | null {
   return status === 0 ? null : `Maven cannot fetch Avro ${avroVersion}`;
 }
 
-/** Sends input lines to Judge.java and returns its output lines. */
-export function askJudge(lines: readonly string[]): string[] {
-  const args = ['-Xmx512M', '-Xss4M', '-cp', join(jarDirectory(), '*'), join(sources, 'Judge.java')];
+/** Sends input lines to a Java program that uses Avro, and returns its output lines. */
+export function askJudge(lines: readonly string[], program = join(sources, 'Judge.java')): string[] {
+  const args = ['-Xmx512M', '-Xss4M', '-cp', join(jarDirectory(), '*'), program];
   const { status, stdout, stderr } = spawnSync('java', args, {
     input: `${lines.join('\n')}\n`,
     encoding: 'utf8',
     timeout: judgeTimeoutMs,
     maxBuffer: maxOutputBytes,
   });
-  if (status !== 0) throw new Error(`Judge.java has failed: ${stderr}`);
+  if (status !== 0) throw new Error(`${program} has failed: ${stderr}`);
   return stdout.split('\n').slice(0, -1);
 }
 

@@ -1,0 +1,68 @@
+/**
+ * Compiles and caches the patterns of JSON Schemas. The standard's syntax is ECMAScript's. A pattern that is not valid there runs
+ * in RE2, which covers most of what schemas written for Java use, such as `(?i)` and `\z`. Neither engine backtracks.
+ */
+import { RE2JS, RE2JSSyntaxException } from 're2js';
+import { toRe2Syntax } from '../json-schema/re2-syntax.ts';
+import { PatternMatcher } from './pattern-matcher.ts';
+import { parsePattern, UnsupportedPatternError } from './pattern-syntax.ts';
+
+const maxPatternLength = 1_000;
+/** The total size of the cached patterns, in states. The cache is shared, because a short schema can have large patterns. */
+const maxCachedStates = 200_000;
+/** What each character of a pattern adds to its size, for the character classes that it may need. */
+const statesPerCharacter = 10;
+const visitsPerStep = 200;
+const compiledStatesPerStep = 20;
+const re2CharactersPerStep = 50;
+
+type Spend = (steps: number) => void;
+
+interface Compiled {
+  readonly size: number;
+  test(text: string, spend: Spend): boolean;
+}
+
+const cache = new Map<string, Compiled>();
+let cachedStates = 0;
+
+/** Throws an {@link UnsupportedPatternError} if the pattern cannot be checked. `spend` is called with validation steps. */
+export function matchesPattern(pattern: string, text: string, spend: Spend): boolean {
+  let compiled = cache.get(pattern);
+  if (compiled === undefined) {
+    compiled = compile(pattern);
+    const size = compiled.size + statesPerCharacter * pattern.length;
+    if (cachedStates + size > maxCachedStates) {
+      cache.clear();
+      cachedStates = 0;
+    }
+    cache.set(pattern, compiled);
+    cachedStates += size;
+    spend(size / compiledStatesPerStep);
+  }
+  return compiled.test(text, spend);
+}
+
+function compile(pattern: string): Compiled {
+  if (pattern.length > maxPatternLength) throw new UnsupportedPatternError(`has more than ${maxPatternLength} characters`);
+  const tree = parsePattern(pattern);
+  if (tree === null) return compileWithRe2(pattern);
+  const matcher = new PatternMatcher(tree);
+  return { size: matcher.size, test: (text, spend) => matcher.test(text, (visits) => spend(visits / visitsPerStep)) };
+}
+
+function compileWithRe2(pattern: string): Compiled {
+  try {
+    const compiled = RE2JS.compile(toRe2Syntax(pattern));
+    return {
+      size: compiled.programSize(),
+      test(text, spend) {
+        spend(text.length / re2CharactersPerStep);
+        return compiled.matcher(text).find();
+      },
+    };
+  } catch (error) {
+    if (!(error instanceof RE2JSSyntaxException)) throw error;
+    throw new UnsupportedPatternError('is not valid in the syntax of ECMAScript or RE2');
+  }
+}

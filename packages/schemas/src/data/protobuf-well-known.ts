@@ -1,0 +1,151 @@
+/**
+ * The well-known types that have a JSON form of their own, such as a string for a `Timestamp`. Each is converted to and from the
+ * JSON that it would have as an ordinary message. `Any` holds encoded bytes, so the encoder and the decoder handle it themselves.
+ */
+import type protobuf from 'protobufjs';
+import { isJsonNumber, isJsonObject } from './json-number.ts';
+import { invalidValue } from './protobuf-fields.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface WellKnownType {
+  toFields(json: unknown, type: protobuf.Type): Fields;
+  /** `fields` includes defaults. */
+  fromFields(fields: Fields, type: protobuf.Type): unknown;
+}
+
+export const anyName = 'google.protobuf.Any';
+
+const secondsPerDay = 86_400;
+const maxNanos = 999_999_999;
+const maxDurationSeconds = 315_576_000_000;
+/** The years 1 to 9999. */
+const minTimestampSeconds = -62_135_596_800;
+const maxTimestampSeconds = 253_402_300_799;
+const timestampSyntax =
+  /^(\d{4}-\d\d-\d\d)T((?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d)(?:\.(\d{1,9}))?(Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/;
+
+const timestamp: WellKnownType = {
+  toFields(json, type) {
+    const [, date, time, fraction = '', zone] = (typeof json === 'string' ? timestampSyntax.exec(json) : null) ?? [];
+    const seconds = Date.parse(`${date}T${time}${zone}`) / 1000;
+    // `Date.parse` takes February 30 as a day in March.
+    if (Number.isNaN(seconds) || dateText(Date.parse(`${date}T00:00:00Z`) / 1000) !== date) {
+      throw invalidValue(type, 'expected a time such as "2026-01-02T03:04:05.678Z"', json);
+    }
+    if (seconds < minTimestampSeconds || seconds > maxTimestampSeconds) throw invalidValue(type, 'out of range', json);
+    return { seconds, nanos: Number(fraction.padEnd(9, '0')) };
+  },
+  fromFields(fields, type) {
+    const seconds = Number(fields['seconds']);
+    const nanos = Number(fields['nanos']);
+    const isValid = seconds >= minTimestampSeconds && seconds <= maxTimestampSeconds && nanos >= 0 && nanos <= maxNanos;
+    if (!isValid) throw invalidValue(type, 'out of range', fields);
+    const ofDay = (seconds - minTimestampSeconds) % secondsPerDay;
+    const time = [ofDay / 3600, (ofDay / 60) % 60, ofDay % 60].map((part) => padded(Math.floor(part), 2)).join(':');
+    return `${dateText(seconds)}T${time}${fractionText(nanos)}Z`;
+  },
+};
+
+/** Returns the UTC date of a time since the epoch. */
+function dateText(seconds: number): string {
+  // `Date.UTC` treats the years 0 to 99 as 1900 to 1999, so this works 400 years later, where the calendar is the same.
+  const ms = (seconds + 146_097 * secondsPerDay) * 1000;
+  let year = 1971 + Math.floor(ms / (365.2425 * secondsPerDay * 1000));
+  while (Date.UTC(year, 0) > ms) year--;
+  let month = 11;
+  while (Date.UTC(year, month) > ms) month--;
+  const day = Math.floor((ms - Date.UTC(year, month)) / (secondsPerDay * 1000));
+  return `${padded(year - 400, 4)}-${padded(month + 1, 2)}-${padded(day + 1, 2)}`;
+}
+
+function padded(value: number, length: number): string {
+  return String(value).padStart(length, '0');
+}
+
+/** Formats nanoseconds with 0, 3, 6 or 9 digits. */
+function fractionText(nanos: number): string {
+  return nanos === 0 ? '' : `.${padded(nanos, 9).replace(/(?:000){1,2}$/, '')}`;
+}
+
+const duration: WellKnownType = {
+  toFields(json, type) {
+    const [, sign, whole, fraction = ''] = (typeof json === 'string' ? /^(-?)(\d+)(?:\.(\d{1,9}))?s$/.exec(json) : null) ?? [];
+    if (whole === undefined) throw invalidValue(type, 'expected a duration such as "1.5s"', json);
+    if (Number(whole) > maxDurationSeconds) throw invalidValue(type, 'out of range', json);
+    return { seconds: Number(`${sign}${whole}`), nanos: Number(`${sign}${fraction.padEnd(9, '0')}`) };
+  },
+  fromFields(fields, type) {
+    const seconds = Number(fields['seconds']);
+    const nanos = Number(fields['nanos']);
+    const isValid = Math.abs(seconds) <= maxDurationSeconds && Math.abs(nanos) <= maxNanos && seconds * nanos >= 0;
+    if (!isValid) throw invalidValue(type, 'out of range', fields);
+    return `${seconds < 0 || nanos < 0 ? '-' : ''}${Math.abs(seconds)}${fractionText(Math.abs(nanos))}s`;
+  },
+};
+
+const fieldMask: WellKnownType = {
+  toFields(json, type) {
+    if (typeof json !== 'string' || json.includes('_')) throw invalidValue(type, 'expected paths such as "a.fooBar,b"', json);
+    return { paths: json === '' ? [] : json.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`).split(',') };
+  },
+  fromFields({ paths }, type) {
+    const list = Array.isArray(paths) ? paths.map(String) : [];
+    const lossy = list.find((path) => /[A-Z,]|_(?![a-z])/.test(path) || (path === '' && list.length === 1));
+    if (lossy !== undefined) throw invalidValue(type, 'the path has no JSON form', lossy);
+    return list.join(',').replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+  },
+};
+
+const value: WellKnownType = {
+  toFields(json, type) {
+    if (json === null) return { nullValue: null };
+    if (typeof json === 'string') return { stringValue: json };
+    if (typeof json === 'boolean') return { boolValue: json };
+    if (!isJsonNumber(json)) return isJsonObject(json) ? { structValue: json } : { listValue: json };
+    // A long integer is usually an id, and nothing in the schema warns its sender that it would be rounded.
+    if (typeof json === 'bigint' && !isKeptByDouble(json)) {
+      throw invalidValue(type, 'a double cannot hold this integer; send it as a string', json);
+    }
+    return { numberValue: json };
+  },
+  fromFields(fields, type) {
+    if (typeof fields['numberValue'] === 'string') throw invalidValue(type, 'the number has no JSON form', fields['numberValue']);
+    return Object.values(fields)[0] ?? null;
+  },
+};
+
+/** True if the nearest double equals the integer, or is printed as it. */
+function isKeptByDouble(integer: bigint): boolean {
+  const double = Number(integer);
+  return Number.isFinite(double) && (BigInt(double) === integer || String(double) === String(integer));
+}
+
+/** A type whose JSON is that of its only field. */
+function wrapperOf(name: string): WellKnownType {
+  return {
+    toFields(json, type) {
+      if (json === null || json === undefined) throw invalidValue(type, 'expected a value', json);
+      return { [name]: json };
+    },
+    fromFields: (fields) => fields[name],
+  };
+}
+
+const wrapped = ['Double', 'Float', 'Int64', 'UInt64', 'Int32', 'UInt32', 'Bool', 'String', 'Bytes'];
+
+export const wellKnownTypes: ReadonlyMap<string, WellKnownType> = new Map([
+  ['google.protobuf.Timestamp', timestamp],
+  ['google.protobuf.Duration', duration],
+  ['google.protobuf.FieldMask', fieldMask],
+  ['google.protobuf.Value', value],
+  ['google.protobuf.Struct', wrapperOf('fields')],
+  ['google.protobuf.ListValue', wrapperOf('values')],
+  ...wrapped.map((name) => [`google.protobuf.${name}Value`, wrapperOf('value')] as const),
+]);
+
+/** True if an `Any` holds this type's JSON under `value`, instead of merging its fields with `@type`. */
+export function hasSpecialJson(type: protobuf.Type): boolean {
+  const name = type.fullName.slice(1);
+  return name === anyName || wellKnownTypes.has(name);
+}
