@@ -116,7 +116,8 @@ export function doubleJson(value: number): number | string {
 /** Returns the JSON for a 32-bit float: the shortest decimal that identifies it. */
 export function floatJson(value: number): number | string {
   if (value === 0 || !Number.isFinite(value)) return doubleJson(value);
-  for (let digits = 1; digits < 9; digits++) {
+  // A normal float keeps six digits, so a shorter decimal is found there too, padded with zeros.
+  for (let digits = Math.abs(value) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
     const short = Number(value.toPrecision(digits));
     // Many parsers round twice, by way of a double. The decimal must identify the float for them too.
     if (Math.fround(short) === value && floatOf(short) === value) return short;

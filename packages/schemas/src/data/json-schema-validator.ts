@@ -96,7 +96,7 @@ class Validation {
     else if (isJsonObject(value)) mismatch ??= this.#object(rules, value, path, evaluated);
     if (isNewResource) this.#dynamicScope.delete(rules.resource);
     if (mismatch === null && outer !== null && evaluated !== null) {
-      this.#spend(evaluated.size / membersPerStep);
+      this.#spendOnMembers(evaluated.size);
       for (const key of evaluated) outer.add(key);
     }
     return mismatch;
@@ -220,7 +220,7 @@ class Validation {
     const { required, dependencies, minProperties, maxProperties, unevaluatedProperties } = rules;
     const missing = this.#firstMissing(required, object);
     if (missing !== undefined) return { path, message: `must have required property '${missing}'` };
-    this.#spend(dependencies.length / membersPerStep);
+    this.#spendOnMembers(dependencies.length);
     for (const [name, dependency] of dependencies) {
       if (!Object.hasOwn(object, name)) continue;
       if (Array.isArray(dependency)) {
@@ -238,7 +238,7 @@ class Validation {
         undefined;
     const names =
       needsAllNames || rules.properties.size > maxProbedProperties ? Object.keys(object) : [...rules.properties.keys()];
-    this.#spend(names.length / membersPerStep);
+    this.#spendOnMembers(names.length);
     const message = countProblem(names.length, minProperties, maxProperties, 'properties');
     if (message !== null) return { path, message };
     for (const key of names) {
@@ -279,7 +279,7 @@ class Validation {
   }
 
   #firstMissing(names: readonly string[], object: DataObject): string | undefined {
-    this.#spend(names.length / membersPerStep);
+    this.#spendOnMembers(names.length);
     return names.find((name) => !Object.hasOwn(object, name));
   }
 
@@ -303,6 +303,11 @@ class Validation {
     const text = canonicalText(value);
     this.#spend(text.length / charactersPerStep);
     return text;
+  }
+
+  /** A few members are covered by the step of their subschema. */
+  #spendOnMembers(count: number): void {
+    this.#spend(Math.floor(count / membersPerStep));
   }
 
   #spendOnDigits(a: JsonNumber, b: JsonNumber): void {

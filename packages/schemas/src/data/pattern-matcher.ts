@@ -11,6 +11,8 @@ import { UnsupportedPatternError, type Assertion, type Lookaround, type PatternN
 const maxPatternStates = 150_000;
 /** The matcher reports its work in portions of this many visited states. */
 const visitsPerReport = 10_000;
+/** A lookaround's table is charged as work, so that the limit on work also limits memory. */
+const visitsPerTableByte = 4;
 
 type State =
   | { readonly kind: 'match'; mark: number }
@@ -146,6 +148,7 @@ export class PatternMatcher {
   #tableOf(automaton: Automaton, search: Search): Uint8Array {
     let table = search.tables.get(automaton);
     if (table === undefined) {
+      search.spend(visitsPerTableByte * search.text.length);
       table = new Uint8Array(search.text.length + 1);
       this.#run(automaton, search, table);
       search.tables.set(automaton, table);

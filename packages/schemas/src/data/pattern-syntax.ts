@@ -37,7 +37,7 @@ export function parsePattern(pattern: string): PatternNode | null {
   const strict = withStrictEscapes(pattern);
   try {
     // This only checks the syntax. The engine backtracks, so it never runs the whole pattern.
-    RegExp(strict, 'u');
+    void new RegExp(strict, 'u');
   } catch {
     return null;
   }

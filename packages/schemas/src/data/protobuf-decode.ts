@@ -161,7 +161,7 @@ class Decoder {
       else values.push(value);
       const { partOf } = info.field;
       if (partOf === null) return;
-      const previous = (oneofs ??= new Map()).get(partOf);
+      const previous = (oneofs ??= new Map<protobuf.OneOf, FieldInfo>()).get(partOf);
       if (previous !== undefined && previous !== info) found.delete(previous);
       oneofs.set(partOf, info);
     };

@@ -23,16 +23,19 @@ const maxDurationSeconds = 315_576_000_000;
 const minTimestampSeconds = -62_135_596_800;
 const maxTimestampSeconds = 253_402_300_799;
 const timestampSyntax =
-  /^(\d{4}-\d\d-\d\d)T((?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d)(?:\.(\d{1,9}))?(Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/;
+  /^(\d{4})-(\d\d)-(\d\d)T([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d{1,9}))?(?:Z|([+-])([01]\d|2[0-3]):([0-5]\d))$/;
 
 const timestamp: WellKnownType = {
   toFields(json, type) {
-    const [, date, time, fraction = '', zone] = (typeof json === 'string' ? timestampSyntax.exec(json) : null) ?? [];
-    const seconds = Date.parse(`${date}T${time}${zone}`) / 1000;
-    // `Date.parse` takes February 30 as a day in March.
-    if (Number.isNaN(seconds) || dateText(Date.parse(`${date}T00:00:00Z`) / 1000) !== date) {
+    const match = typeof json === 'string' ? timestampSyntax.exec(json) : null;
+    const [text, year, month, day, hour, minute, second, fraction = '', sign, zoneHour = 0, zoneMinute = 0] = match ?? [];
+    const midnight = startOfMonth(Number(year), Number(month) - 1) + (Number(day) - 1) * secondsPerDay;
+    // A date such as February 30 has overflowed into the next month.
+    if (text === undefined || !text.startsWith(dateText(midnight))) {
       throw invalidValue(type, 'expected a time such as "2026-01-02T03:04:05.678Z"', json);
     }
+    const offset = (sign === '-' ? -60 : 60) * (60 * Number(zoneHour) + Number(zoneMinute));
+    const seconds = midnight + 3600 * Number(hour) + 60 * Number(minute) + Number(second) - offset;
     if (seconds < minTimestampSeconds || seconds > maxTimestampSeconds) throw invalidValue(type, 'out of range', json);
     return { seconds, nanos: Number(fraction.padEnd(9, '0')) };
   },
@@ -47,16 +50,20 @@ const timestamp: WellKnownType = {
   },
 };
 
+/** Returns seconds since the epoch. January is month 0. */
+function startOfMonth(year: number, month: number): number {
+  // `Date.UTC` treats the years 0 to 99 as 1900 to 1999, so this goes 400 years ahead, where the calendar is the same.
+  return Date.UTC(year + 400, month) / 1000 - 146_097 * secondsPerDay;
+}
+
 /** Returns the UTC date of a time since the epoch. */
 function dateText(seconds: number): string {
-  // `Date.UTC` treats the years 0 to 99 as 1900 to 1999, so this works 400 years later, where the calendar is the same.
-  const ms = (seconds + 146_097 * secondsPerDay) * 1000;
-  let year = 1971 + Math.floor(ms / (365.2425 * secondsPerDay * 1000));
-  while (Date.UTC(year, 0) > ms) year--;
+  let year = 1971 + Math.floor(seconds / (365.2425 * secondsPerDay));
+  while (startOfMonth(year, 0) > seconds) year--;
   let month = 11;
-  while (Date.UTC(year, month) > ms) month--;
-  const day = Math.floor((ms - Date.UTC(year, month)) / (secondsPerDay * 1000));
-  return `${padded(year - 400, 4)}-${padded(month + 1, 2)}-${padded(day + 1, 2)}`;
+  while (startOfMonth(year, month) > seconds) month--;
+  const day = Math.floor((seconds - startOfMonth(year, month)) / secondsPerDay);
+  return `${padded(year, 4)}-${padded(month + 1, 2)}-${padded(day + 1, 2)}`;
 }
 
 function padded(value: number, length: number): string {
@@ -111,7 +118,7 @@ const value: WellKnownType = {
   },
   fromFields(fields, type) {
     if (typeof fields['numberValue'] === 'string') throw invalidValue(type, 'the number has no JSON form', fields['numberValue']);
-    return Object.values(fields)[0] ?? null;
+    return 'nullValue' in fields ? null : (Object.values(fields)[0] ?? null);
   },
 };
 

@@ -112,6 +112,7 @@ describe('exact Protobuf conversion', () => {
     const bytes = record('0a0a0a080a016b12031a0176');
     assert.deepEqual(Buffer.from(codec.encode({ a: { k: 'v' } })), bytes);
     assert.deepEqual(codec.decode(bytes), { a: { k: 'v' } });
+    assert.deepEqual(codecOf('google.protobuf.Value a = 1;').decode(record('0a020810')), { a: null });
   });
 
   it('round-trips the well-known types', () => {

@@ -56,10 +56,10 @@ const known: readonly KnownDifference[] = [
   ['Python accepts a tag with more than 32 bits', onlyWeReject(/invalid tag encoding/)],
   ['Python rejects the shortest decimal of the largest float, which it prints itself', onlyTheyReject(/^float 3\.4028235e38$/)],
   [
-    'Python rejects null for a NullValue in a list or a map, which it prints itself',
+    'Python rejects null for a list or map of NullValue, and for its items, which it prints itself',
     (one) =>
       /(repeated|,) google\.protobuf\.NullValue/.test(one.schema) &&
-      onlyTheyReject(/null is not allowed to be used|not 'NoneType'/)(one),
+      onlyTheyReject(/null is not allowed to be used|not 'NoneType'|not allowed to repeated field/)(one),
   ],
 ];
 

@@ -52,7 +52,7 @@ export function randomReal(random: Prng, type: 'float' | 'double'): string {
 
 /** True if two JSON texts are equal, except for numbers where `isSame` accepts the difference. */
 export function differOnlyInNumbers(a: string, b: string, isSame: (a: number, b: number) => boolean): boolean {
-  const token = /"(?:[^"\\]|\\.)*"|-?\d[\d.e+-]*|./gs;
+  const token = /"(?:[^"\\]|\\.)*"|-?\d[\d.e+-]*|null|./gs;
   const first = a.match(token) ?? [];
   const second = b.match(token) ?? [];
   return (
