@@ -231,7 +231,7 @@ function referenceTests(): void {
 
 function sharingTests(): void {
   test('one user’s slow validations delay another user’s hundred records by at most two of them', async (context) => {
-    const slow = await broker.register('slow', JSON.stringify(doubling('allOf', { minLength: 2 })), 'JSON');
+    const slow = await broker.register('slow', JSON.stringify({ pattern: `${'.{0,999}'.repeat(50)}!` }), 'JSON');
     const usual = await broker.register('usual', '{"pattern":"^a+$"}', 'JSON');
     await broker.expectBounded(context, async () => {
       let finished = 0;

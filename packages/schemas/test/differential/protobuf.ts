@@ -13,10 +13,8 @@ const header = `${recordHeader}00`;
 
 const known: readonly KnownDifference[] = [
   [
-    'Python prints at least six digits of a subnormal float, and Jackdaw prints the shortest decimal for the same float',
-    ({ kind, ours, theirs }) =>
-      kind !== 'encode' &&
-      differOnlyInNumbers(ours, theirs, (a, b) => Math.abs(a) < 2 ** -126 && Math.fround(a) === Math.fround(b)),
+    'Python prints the same float differently: it rounds a tie to an even digit, and gives a subnormal at least six digits',
+    ({ kind, ours, theirs }) => kind !== 'encode' && differOnlyInNumbers(ours, theirs, isSameFloat),
   ],
   [
     'Python prints null for a NullValue other than 0, and Jackdaw prints its number',
@@ -53,6 +51,13 @@ const known: readonly KnownDifference[] = [
     'Python overlooks a missing required field in some map values',
     ({ schema, ours }) => /map<\w+, M\d>/.test(schema) && ours.endsWith('the required field is missing'),
   ],
+  [
+    'Python keeps a map entry whose value a closed enum does not declare, with the default value; the entry is an unknown field',
+    ({ kind, schema, ours, theirs }) => {
+      const withoutZeros = (json: string): string => json.replaceAll(/"(?:[^"\\]|\\.)*":"ZERO"|,/g, '');
+      return kind === 'decode corrupt' && /proto2.*, E>/s.test(schema) && withoutZeros(ours) === withoutZeros(theirs);
+    },
+  ],
   ['Python accepts a tag with more than 32 bits', onlyWeReject(/invalid tag encoding/)],
   ['Python rejects the shortest decimal of the largest float, which it prints itself', onlyTheyReject(/^float 3\.4028235e38$/)],
   [
@@ -62,6 +67,15 @@ const known: readonly KnownDifference[] = [
       onlyTheyReject(/null is not allowed to be used|not 'NoneType'|not allowed to repeated field/)(one),
   ],
 ];
+
+/** True if two decimals are the same float, and Jackdaw's is not the longer one. */
+function isSameFloat(ours: number, theirs: number): boolean {
+  return (
+    Math.fround(ours) === Math.fround(theirs) &&
+    ours.toExponential().length <= theirs.toExponential().length &&
+    theirs.toExponential().length < 16
+  );
+}
 
 type Task = readonly [schema: number, form: 'json' | 'hex', input: string];
 type Conversion = readonly [hex: string, json: string];
