@@ -24,7 +24,12 @@ const topicOf = async (name: string) => (await api.get<Mirrors>('/mirrors')).ite
 test('a mirror shows its topics and their lag, and can be paused, resumed and promoted', async () => {
   assert.deepEqual(await api.get<Mirrors>('/mirrors'), { total: 0, items: [], mirrors: [] });
   await source.produce('orders', ['one', 'two', 'three']);
-  const settings = { 'bootstrap.servers': source.bootstrapServers, topics: '*', 'refresh.interval.ms': '200' };
+  const settings = {
+    'bootstrap.servers': source.bootstrapServers,
+    topics: '*',
+    'refresh.interval.ms': '200',
+    'promotion.idle.ms': '3600000',
+  };
   const changes = Object.entries(settings).map(([key, value]) => ({ key, value, operation: 'set' as const }));
   assert.equal((await alterConfigs(await target.client(), { type: 'mirror', name: 'old' }, changes)).error, undefined);
 
@@ -33,14 +38,19 @@ test('a mirror shows its topics and their lag, and can be paused, resumed and pr
     return orders?.missing === 0 && orders.copied === 3;
   });
   const { mirrors, total } = await api.get<Mirrors>('/mirrors');
-  assert.deepEqual(mirrors, [{ name: 'old', source: source.bootstrapServers, isPaused: false, topics: 2 }]);
+  assert.deepEqual(mirrors, [
+    { name: 'old', source: source.bootstrapServers, isPaused: false, topics: 2, canCancel: false, problems: [] },
+  ]);
   assert.equal(total, 2);
-  assert.deepEqual(await topicOf('orders'), {
+  const { lastContactAgeMs, ...orders } = (await topicOf('orders'))!;
+  assert.equal(typeof lastContactAgeMs, 'number');
+  assert.deepEqual(orders, {
     topic: 'orders',
     mirror: 'old',
     state: 'mirroring',
     partitions: 2,
     missing: 0,
+    lagMs: 0,
     copied: 3,
     problem: null,
   });
@@ -51,6 +61,20 @@ test('a mirror shows its topics and their lag, and can be paused, resumed and pr
   await api.send('PUT', '/mirrors/old', { isPaused: false });
   await target.waitFor('the end of the pause', async () => (await api.get<Mirrors>('/mirrors')).mirrors[0]?.isPaused === false);
 
+  assert.equal(await api.errorOf('POST', '/mirrors/old/cancel', {}), '404 NOT_FOUND');
+  await api.send('POST', '/mirrors/old/promote', { topics: ['orders'] });
+  assert.equal((await topicOf('orders'))?.state, 'finishing');
+  assert.deepEqual(await api.send('POST', '/mirrors/old/cancel', {}), { topics: ['orders'] });
+  assert.equal((await topicOf('orders'))?.state, 'mirroring');
+
+  await target.createTopic('taken');
+  await source.createTopic('taken');
+  await target.waitFor('the conflict', async () => (await api.get<Mirrors>('/mirrors')).mirrors[0]?.problems?.length === 1);
+  assert.equal(await api.errorOf('POST', '/mirrors/old/promote', {}), '409 MIRROR_INCOMPLETE');
+
+  await alterConfigs(await target.client(), { type: 'mirror', name: 'old' }, [
+    { key: 'promotion.idle.ms', value: '0', operation: 'set' },
+  ]);
   assert.deepEqual(await api.send('POST', '/mirrors/old/promote', { topics: ['orders'] }), { topics: ['orders'] });
   await target.waitFor('an open topic', async () => (await topicOf('orders')) === undefined);
   await target.produce('orders', ['here']);

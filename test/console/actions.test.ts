@@ -195,6 +195,14 @@ browserTest('promoting a mirrored topic requires confirmation', async () => {
   });
 });
 
+browserTest("a mirror's problems are shown, and its promotion can be cancelled", async () => {
+  await withPage({ topics: 3, route: 'mirrors' }, async (page) => {
+    await page.getByText(/is not copied/).waitFor();
+    await page.getByRole('button', { name: 'Cancel promotion' }).click();
+    await page.getByRole('button', { name: 'Cancel promotion' }).waitFor({ state: 'detached' });
+  });
+});
+
 browserTest('a scheduled record can be delivered or cancelled after confirmation', async () => {
   await withPage({ topics: 3, route: 'topics/orders/waiting' }, async (page) => {
     for (const [button, action] of [

@@ -24,7 +24,7 @@
  *   POST   /groups/:id/offsets       OffsetReset → { changes: OffsetChange[] }; `?dryRun=1` is the preview
  *   GET    /transactions             Page<TransactionRow>. POST /transactions/:id/abort
  *   GET    /moves                    Moves. POST: { topic, partitions?, to: number[] }. DELETE: all, or `?topic=&partition=`
- *   GET    /mirrors                  Mirrors. POST /mirrors/:name/promote: { topics?, isNow? }
+ *   GET    /mirrors                  Mirrors. POST /mirrors/:name/promote: { topics?, isNow? }, /mirrors/:name/cancel
  *   PUT    /mirrors/:name, /balance  { isPaused }
  *   GET    /acls, /users, /quotas    { acls }, { users }, { quotas }. POST creates (NewUser), DELETE removes what the body names
  */
@@ -560,6 +560,10 @@ export interface MirrorRow {
   readonly isPaused: boolean;
   /** The number of topics being mirrored. */
   readonly topics: number;
+  /** Whether a promotion is in progress that can still be cancelled. */
+  readonly canCancel: boolean;
+  /** What the mirror should copy and cannot, apart from the problems of single topics. Null if that is unknown. */
+  readonly problems: readonly string[] | null;
 }
 
 export interface MirroredTopicRow {
@@ -570,6 +574,10 @@ export interface MirroredTopicRow {
   readonly partitions: number;
   /** The mirror lag in offsets, or null if unknown. */
   readonly missing: number | null;
+  /** How far the copy is behind the source, or null if unknown. */
+  readonly lagMs: number | null;
+  /** The time since the source last responded for every partition, or null if unknown. */
+  readonly lastContactAgeMs: number | null;
   /** The sum of the partitions' log end offsets. Clients compute the copy rate from successive responses. */
   readonly copied: number;
   /** The error that is stopping a partition from being mirrored, if any. */

@@ -65,6 +65,7 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ['PUT balance', (cluster, { body }) => ({ isPaused: (cluster.isBalancePaused = body?.['isPaused'] === true) })],
   ['GET mirrors', (_cluster, request) => Object.assign({ mirrors }, pageOf(mirroredTopics, request, nameOfCopy))],
   ['PUT mirrors/*', () => ({})],
+  ['POST mirrors/*/cancel', () => ({ ok: Object.assign(mirrors[0]!, { canCancel: false }) })],
   ['POST mirrors/*/promote', () => ({ ok: mirroredTopics.splice(0, 1).length })],
   ['GET acls', () => ({ acls })],
   ['POST acls', (_cluster, { body }) => ({ ok: acls.push(body as unknown as AclRow) })],

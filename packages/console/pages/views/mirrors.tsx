@@ -1,7 +1,7 @@
 // The Mirrors page: topics mirrored from another cluster, with their lag, copy rate and promotion.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MirroredTopicRow, MirrorRow, Mirrors as MirrorsData } from '../../src/contract.ts';
-import { count, short, visibleLine } from '../format.ts';
+import { count, duration, plural, short, visibleLine } from '../format.ts';
 import { Dialog, useAction } from '../parts/dialog.tsx';
 import { Paging, Search, Table, useListQuery, type Column } from '../parts/table.tsx';
 import { Badge, Name, Problem } from '../parts/texts.tsx';
@@ -11,6 +11,8 @@ import { linkTo } from '../state/route.ts';
 import { can } from '../state/session.ts';
 
 const refreshMs = 2000;
+/** Per mirror. The State column has the total. */
+const shownProblems = 10;
 
 interface Promotion {
   readonly mirror: string;
@@ -27,6 +29,8 @@ export function Mirrors() {
   const mayAlter = can('alterConfigs');
   const pause = ({ name, isPaused }: MirrorRow): void =>
     void run(() => call(['mirrors', name], { method: 'PUT', body: { isPaused: !isPaused } })).then(reload);
+  const cancel = ({ name }: MirrorRow): void =>
+    void run(() => call(['mirrors', name, 'cancel'], { method: 'POST', body: {} })).then(reload);
   const hasMirrors = data !== null && data.mirrors.length > 0;
   return (
     <>
@@ -37,12 +41,17 @@ export function Mirrors() {
       {failure !== null && <Problem text={failure} />}
       <Table
         label="Mirrors"
-        columns={mayAlter ? [...mirrorColumns, mirrorActions({ pause, promote: setPromotion, isBusy })] : mirrorColumns}
+        columns={mayAlter ? [...mirrorColumns, mirrorActions({ pause, cancel, promote: setPromotion, isBusy })] : mirrorColumns}
         rows={data?.mirrors ?? null}
         keyOf={({ name }) => name}
         error={error}
         empty="There are no mirrors. Create one with `jackdaw mirror create`."
       />
+      {data?.mirrors.flatMap(({ name, problems }) =>
+        (problems ?? [])
+          .slice(0, shownProblems)
+          .map((problem) => <Problem key={name + problem} text={visibleLine(`${name}: ${problem}`)} />),
+      )}
       {hasMirrors && (
         <Table
           label="Mirrored topics"
@@ -83,16 +92,23 @@ const mirrorColumns: readonly Column<MirrorRow>[] = [
   {
     id: 'state',
     title: 'State',
-    cell: ({ isPaused }) => <Badge tone={isPaused ? 'warn' : 'good'}>{isPaused ? 'paused' : 'running'}</Badge>,
+    cell: ({ isPaused, problems }) =>
+      !isPaused && problems !== null && problems.length > 0 ? (
+        <Badge tone="bad">{plural(problems.length, 'problem')}</Badge>
+      ) : (
+        <Badge tone={isPaused ? 'warn' : 'good'}>{isPaused ? 'paused' : 'running'}</Badge>
+      ),
   },
 ];
 
 function mirrorActions({
   pause,
+  cancel,
   promote,
   isBusy,
 }: {
   readonly pause: (row: MirrorRow) => void;
+  readonly cancel: (row: MirrorRow) => void;
   readonly promote: (promotion: Promotion) => void;
   readonly isBusy: boolean;
 }): Column<MirrorRow> {
@@ -104,6 +120,11 @@ function mirrorActions({
         <button type="button" class="small" disabled={isBusy} onClick={() => pause(row)}>
           {row.isPaused ? 'Resume' : 'Pause'}
         </button>{' '}
+        {row.canCancel && (
+          <button type="button" class="small" disabled={isBusy} onClick={() => cancel(row)}>
+            Cancel promotion
+          </button>
+        )}{' '}
         {row.topics > 0 && (
           <button type="button" class="small" onClick={() => promote({ mirror: row.name, topic: null })}>
             Promote all
@@ -143,6 +164,20 @@ function topicColumns(
       isNumber: true,
       isSortable: true,
       cell: ({ missing }) => (missing === null ? '–' : count(missing)),
+    },
+    {
+      id: 'behind',
+      title: 'Behind',
+      isNumber: true,
+      isMinor: true,
+      cell: ({ lagMs }) => (lagMs === null ? '–' : duration(lagMs)),
+    },
+    {
+      id: 'contact',
+      title: 'Last contact',
+      isNumber: true,
+      isMinor: true,
+      cell: ({ lastContactAgeMs: ageMs }) => (ageMs === null ? '–' : `${duration(ageMs)} ago`),
     },
     {
       id: 'rate',
@@ -195,7 +230,7 @@ function PromoteDialog({ mirror, topic, onClose, reload }: Promotion & { onClose
     >
       <p>
         Mirroring of <Name text={topic ?? mirror} /> stops once the source's last record is copied. Clients can then produce to
-        this cluster. Stop the producers on the source cluster first.
+        this cluster. Stop the producers on the source cluster first, and run <code>jackdaw mirror verify</code>.
       </p>
       <label class="check">
         <input type="checkbox" checked={isNow} onChange={(event) => setIsNow(event.currentTarget.checked)} /> Promote immediately:

@@ -1,16 +1,16 @@
 /**
- * Routes that list, pause, resume and promote mirrors, like `jackdaw mirror`. The mirrored topics come from the metadata, and
+ * Routes that list, pause and resume mirrors, and start and cancel promotions. The mirrored topics come from the metadata, and
  * their progress from the brokers that mirror them.
  */
 import {
   alterConfigs,
   alterMirrorTopics,
+  describeMirrors,
+  KafkaError,
   mirrorLag,
-  mirroredPartitions,
   problemOf,
-  type Cluster,
-  type MirroredPartition,
-  type MirroredTopic,
+  type MirrorStatus,
+  type MirrorTopicStatus,
 } from '@jackdaw/client';
 import { ApiError, badRequest, fieldsOf, notFound, pageOf } from '@jackdaw/http';
 import { grouped } from '@jackdaw/base';
@@ -33,6 +33,7 @@ export const mirrorRoutes: readonly Route[] = [
     },
   },
   { method: 'POST', path: '/mirrors/:name/promote', handle: promote },
+  { method: 'POST', path: '/mirrors/:name/cancel', handle: cancel },
 ];
 
 interface MirrorTopic {
@@ -44,33 +45,37 @@ interface MirrorTopic {
 function copiedTopics({ host }: Pick<Call, 'host'>): MirrorTopic[] {
   return [...host.cluster().mirrors.topics.values()]
     .filter(({ state }) => state !== 'promoted')
-    .map(({ name: topic, mirror, state }) => ({ topic, mirror, state: state === 'draining' ? 'finishing' : state }));
+    .map(({ name: topic, mirror, state }) => ({ topic, mirror, state }));
 }
 
-function allMirrors({ host }: Pick<Call, 'host'>, copied: readonly MirrorTopic[]): MirrorRow[] {
+function allMirrors(
+  { host }: Pick<Call, 'host'>,
+  copied: readonly MirrorTopic[],
+  statuses: readonly MirrorStatus[],
+): MirrorRow[] {
   const topics = grouped(copied, ({ mirror }) => mirror);
-  const mirrors: MirrorRow[] = [];
-  for (const [name, overrides] of host.cluster().mirrors.configs) {
-    mirrors.push({
-      name,
-      source: overrides.get('bootstrap.servers') ?? '',
-      isPaused: overrides.get('mirror.state') === 'paused',
-      topics: topics.get(name)?.length ?? 0,
-    });
-  }
-  return mirrors.sort((a, b) => (a.name < b.name ? -1 : 1));
+  return Array.from(host.cluster().mirrors.configs, ([name, configs]) => ({
+    name,
+    source: configs.get('bootstrap.servers') ?? '',
+    isPaused: configs.get('mirror.state') === 'paused',
+    topics: topics.get(name)?.length ?? 0,
+    canCancel: topics.get(name)?.some(({ state }) => state === 'draining') ?? false,
+    problems: statuses.find((status) => status.name === name)?.problems.map(({ message }) => message) ?? null,
+  })).sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 async function mirrorsOf(call: Call): Promise<Mirrors> {
   call.rights.expectOnCluster('DESCRIBE_CONFIGS');
   const copied = copiedTopics(call).filter(({ topic }) => call.rights.on('TOPIC', topic, 'DESCRIBE'));
-  const mirrors = allMirrors(call, copied);
-  const progress =
-    copied.length === 0 ? new Map<string, MirroredPartition[]>() : await call.withClient((one) => progressOf(one, copied, call));
-  const topics = copied.map(({ topic, ...rest }): MirroredTopic => {
-    const partitionCount = call.host.cluster().topicByName(topic)?.partitions.size ?? 0;
-    return { topic, ...rest, partitionCount, partitions: progress.get(topic) ?? [] };
-  });
+  const statuses = await statusesOf(call);
+  const progress = new Map(statuses.flatMap(({ topics }) => topics).map(({ topic, partitions }) => [topic, partitions]));
+  const topics = copied.map(({ topic, mirror, state }) => ({
+    topic,
+    mirror,
+    state: state === 'draining' ? 'finishing' : state,
+    partitionCount: call.host.cluster().topicByName(topic)?.partitions.size ?? 0,
+    partitions: progress.get(topic) ?? [],
+  }));
   const page = await pageOf(call, topics, {
     nameOf: ({ topic }) => topic,
     sorts: {
@@ -86,30 +91,39 @@ async function mirrorsOf(call: Call): Promise<Mirrors> {
       state: topic.state,
       partitions: topic.partitionCount,
       missing: mirrorLag(topic),
+      lagMs: largest(topic, 'lagMs'),
+      lastContactAgeMs: largest(topic, 'lastContactAgeMs'),
       copied: topic.partitions.reduce((sum, { logEndOffset }) => sum + logEndOffset, 0),
       problem: problemOf(topic),
     }),
   });
-  return { ...page, mirrors };
+  return { ...page, mirrors: allMirrors(call, copied, statuses) };
 }
 
-/** Fetches the mirroring progress by topic. The partitions of unresponsive brokers are omitted. */
-async function progressOf(
-  cluster: Cluster,
-  copied: readonly MirrorTopic[],
-  { host }: Call,
-): Promise<Map<string, MirroredPartition[]>> {
-  const topics = copied.map(({ topic }) => ({
-    topic,
-    partitions: [...(host.cluster().topicByName(topic)?.partitions.keys() ?? [])],
-  }));
-  return grouped(await mirroredPartitions(cluster, { topics, onSilent: () => undefined }), ({ topic }) => topic);
+/** Returns no status if the user may see the mirrors' configs but not their progress. */
+async function statusesOf(call: Call): Promise<MirrorStatus[]> {
+  if (call.host.cluster().mirrors.configs.size === 0) return [];
+  return call.withClient((cluster) =>
+    describeMirrors(cluster).catch((error: unknown) => {
+      if (error instanceof KafkaError && error.codeName.endsWith('_AUTHORIZATION_FAILED')) return [];
+      throw error;
+    }),
+  );
+}
+
+/** Returns null unless the value is known for every partition. */
+function largest(
+  { partitions, partitionCount }: Pick<MirrorTopicStatus, 'partitions' | 'partitionCount'>,
+  field: 'lagMs' | 'lastContactAgeMs',
+): number | null {
+  const known = partitions.flatMap((partition) => partition[field] ?? []);
+  return known.length < partitionCount ? null : known.reduce((max, value) => Math.max(max, value), 0);
 }
 
 /** Looks up the mirror in the path. This requires DESCRIBE_CONFIGS, because the error lists all mirror names. */
 function mirrorOf(call: Call): MirrorRow {
   call.rights.expectOnCluster('DESCRIBE_CONFIGS');
-  const mirrors = allMirrors(call, []);
+  const mirrors = allMirrors(call, [], []);
   const found = mirrors.find(({ name }) => name === call.name);
   if (found !== undefined) return found;
   const known = mirrors.length === 0 ? 'is none' : `are ${mirrors.map(({ name }) => name).join(', ')}`;
@@ -142,10 +156,31 @@ async function promote(call: Call): Promise<{ topics: readonly string[] }> {
       `mirror ${mirror} is paused, so the remaining records would never be copied: ${remedy}`,
     );
   }
-  const topics = named ?? copied;
+  if (named === null && !isNow) await expectEveryTopicCopied(call, mirror);
+  const topics = [...new Set(named ?? copied)];
   const outcomes = await call.withClient((cluster) =>
     alterMirrorTopics(cluster, mirror, isNow ? 'promoteNow' : 'promote', topics),
   );
   for (const { error } of outcomes) if (error !== undefined) throw error;
+  return { topics };
+}
+
+/** Promoting all topics must not look like a complete migration while a selected topic has no copy. */
+async function expectEveryTopicCopied(call: Call, mirror: string): Promise<void> {
+  const status = (await statusesOf(call)).find(({ name }) => name === mirror);
+  const problem = status?.problems.find(({ kind }) => kind === 'topic');
+  if (problem === undefined) return;
+  throw new ApiError(409, 'MIRROR_INCOMPLETE', `${problem.message}. To promote the other topics anyway, list them`);
+}
+
+async function cancel(call: Call): Promise<{ topics: readonly string[] }> {
+  const { name: mirror } = mirrorOf(call);
+  const topics = copiedTopics(call)
+    .filter((one) => one.mirror === mirror && one.state === 'draining')
+    .map(({ topic }) => topic);
+  if (topics.length === 0) throw notFound(`mirror ${mirror} has no promotion that can still be cancelled`);
+  const hidden = topics.filter((topic) => !call.rights.on('TOPIC', topic, 'DESCRIBE')).length;
+  if (hidden > 0) throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `not authorized to describe ${hidden} of the topics`);
+  expectSuccess(await call.withClient((cluster) => alterMirrorTopics(cluster, mirror, 'cancel', topics)));
   return { topics };
 }

@@ -5,13 +5,16 @@
  * full ISR and at least min.insync.replicas in sync. Replicas still being added by a reassignment are ignored. A quorum that
  * cannot lose a voter is healthy, but causes a warning. With `--exit-code`, an unhealthy cluster makes the command fail.
  *
- * Stuck schedules are reported but do not make the cluster unhealthy, so that one client's record cannot stop a rolling restart.
+ * Stuck schedules and the problems of mirrors are reported but do not make the cluster unhealthy, so that neither one client's
+ * record nor another cluster can stop a rolling restart.
  */
 import {
   describeCluster,
+  describeMirrors,
   describeQuorum,
   KafkaError,
   listStuckSchedules,
+  problemOf,
   quorumRisk,
   storageFanOut,
   UnsupportedError,
@@ -45,12 +48,19 @@ interface Health {
   readonly underMinIsr: readonly string[];
   /** Null if none were found but a broker did not respond. */
   readonly stuckSchedules: readonly StuckSchedule[] | null;
+  /** What mirrors should copy and cannot. Null if the brokers could not be asked. */
+  readonly mirrorProblems: readonly MirrorProblem[] | null;
   /** Enabled settings that relax security and are meant only for the duration of a migration. */
   readonly openDoors: readonly PermissiveSetting[];
   /** The metadata quorum's voters. Empty if the user is not authorized to describe the quorum. */
   readonly voters: readonly number[];
   /** Risks that cause no harm now but would after the next failure. */
   readonly warnings: readonly string[];
+}
+
+interface MirrorProblem {
+  readonly mirror: string;
+  readonly message: string;
 }
 
 interface PermissiveSetting {
@@ -117,6 +127,7 @@ async function readHealth(cluster: Cluster): Promise<Health> {
     underReplicated,
     underMinIsr,
     stuckSchedules: await findStuckSchedules(cluster),
+    mirrorProblems: await findMirrorProblems(cluster),
     openDoors: await findPermissiveSettings(cluster),
     voters,
     warnings: risk === null ? [] : [risk],
@@ -134,11 +145,27 @@ async function findStuckSchedules(cluster: Cluster): Promise<StuckSchedule[] | n
     const stuck = await listStuckSchedules(cluster, (nodeId) => silent.push(nodeId));
     return stuck.length === 0 && silent.length > 0 ? null : stuck;
   } catch (error) {
-    // Apache Kafka has no schedules, and neither does a cluster below `jackdaw.version` 2.
-    const isUnsupported =
-      error instanceof UnsupportedError || (error instanceof KafkaError && error.codeName === 'UNSUPPORTED_VERSION');
-    return isUnsupported ? [] : null;
+    return isUnsupported(error) ? [] : null;
   }
+}
+
+async function findMirrorProblems(cluster: Cluster): Promise<MirrorProblem[] | null> {
+  try {
+    return (await describeMirrors(cluster)).flatMap(({ name: mirror, problems, topics }) => [
+      ...problems.map(({ message }) => ({ mirror, message })),
+      ...topics.flatMap((topic) => {
+        const problem = problemOf(topic);
+        return problem === null ? [] : [{ mirror, message: `topic ${topic.topic}, ${problem}` }];
+      }),
+    ]);
+  } catch (error) {
+    return isUnsupported(error) ? [] : null;
+  }
+}
+
+/** Apache Kafka has neither schedules nor mirrors, and nor does a cluster below `jackdaw.version` 2. */
+function isUnsupported(error: unknown): boolean {
+  return error instanceof UnsupportedError || (error instanceof KafkaError && error.codeName === 'UNSUPPORTED_VERSION');
 }
 
 /** The settings that relax security, each with a description of what it permits. */
@@ -177,11 +204,15 @@ async function failedDisksOn(cluster: Cluster, brokers: readonly number[]): Prom
 /** The maximum number of partitions named in text output. JSON output lists all of them. */
 const shownPartitions = 10;
 
-function stuckFacts(stuck: Health['stuckSchedules']): (readonly [name: string, value: string, tone: 'warn' | 'bad'])[] {
-  if (stuck === null) return [['Stuck schedules', 'unknown: not every broker responded', 'warn']];
-  const lines = stuck.slice(0, shownPartitions).map(({ topic, partition, reason }) => `${topic}-${partition}: ${reason}`);
-  if (stuck.length > shownPartitions) lines.push(`and ${stuck.length - shownPartitions} more`);
-  return lines.map((line) => ['Stuck schedule', line, 'bad']);
+/** Returns one fact for each problem, up to a limit. Null means that the problems are unknown. */
+function problemFacts(
+  name: string,
+  problems: readonly string[] | null,
+): (readonly [name: string, value: string, tone: 'warn' | 'bad'])[] {
+  if (problems === null) return [[`${name}s`, 'unknown: not every broker responded', 'warn']];
+  const lines = problems.slice(0, shownPartitions);
+  if (problems.length > shownPartitions) lines.push(`and ${problems.length - shownPartitions} more`);
+  return lines.map((line) => [name, line, 'bad']);
 }
 
 function toSheet(health: Health): Sheet {
@@ -207,7 +238,11 @@ function toSheet(health: Health): Sheet {
           ['Without leader', list(health.leaderless), health.leaderless.length > 0 ? 'bad' : 'plain'],
           ['Under-replicated', list(health.underReplicated), health.underReplicated.length > 0 ? 'warn' : 'plain'],
           ['Under min ISR', list(health.underMinIsr), health.underMinIsr.length > 0 ? 'bad' : 'plain'],
-          ...stuckFacts(health.stuckSchedules),
+          ...problemFacts(
+            'Stuck schedule',
+            health.stuckSchedules?.map(({ topic, partition, reason }) => `${topic}-${partition}: ${reason}`) ?? null,
+          ),
+          ...problemFacts('Mirror problem', health.mirrorProblems?.map(({ mirror, message }) => `${mirror}: ${message}`) ?? null),
           ...health.warnings.map((warning) => ['At risk', warning, 'warn'] as const),
         ],
         paint,
