@@ -80,11 +80,11 @@ export const configRows: Rows = {
     assert.equal(await red.console.errorOf('PATCH', '/topics/red.plain/config', { set: copy }), `403 ${denied}`);
     assert.equal(await red.console.errorOf('PATCH', '/topics/red.copied/config', { reset: ['mirror.name'] }), `403 ${denied}`);
     assert.equal(
-      await red.replace(2, 'red.copied', { ...copy, 'retention.ms': '1000' }),
+      await red.replace(2, 'red.copied', { ...copy, 'min.insync.replicas': '1' }),
       'NONE',
       'unchanged values may be repeated',
     );
-    assert.equal(await admin.alter(topicOf('red.copied'), { 'mirror.source.topic': 'orders' }), 'NONE');
+    assert.equal(await admin.alter(topicOf('red.copied'), { 'mirror.topic.state': 'finishing' }), 'NONE');
   },
 
   'Show, promote or delete a mirror with `jackdaw mirror`, or promote it in the console': async (tenants) => {

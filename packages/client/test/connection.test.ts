@@ -8,6 +8,7 @@ import { ApiKey } from '@jackdaw/protocol';
 import { apis } from '@jackdaw/protocol';
 import { Connection } from '../src/connection.ts';
 import { parseAddress, resolveOptions, type ClientOptions } from '../src/options.ts';
+import { systemClientPlatform } from '../src/system-client-platform.ts';
 import { startFakeBroker, type FakeRequest } from './fake-broker.ts';
 
 const metadata = { brokers: [], clusterId: 'c', controllerId: 1, topics: [] };
@@ -74,6 +75,48 @@ test('a request timeout closes the connection', async () => {
   await assert.rejects(slow, /did not respond to Metadata within 50 ms/);
   await assert.rejects(behind, { name: 'ConnectionError' });
   assert.ok(connection.isClosed);
+  await broker.close();
+});
+
+test('M9: the timeout does not expire while the response keeps arriving, but does when it stops', async () => {
+  let onRequest = (_socket: FakeRequest['socket']): void => undefined;
+  const broker = await startFakeBroker((request) => {
+    if (request.header.apiKey === ApiKey.Metadata) onRequest(request.socket);
+    return request.header.apiKey === ApiKey.Metadata;
+  });
+  let nowMs = 0;
+  const timers: { delayMs: number; fire: () => void }[] = [];
+  const platform = {
+    ...systemClientPlatform,
+    clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
+    scheduler: {
+      ...systemClientPlatform.scheduler,
+      setTimer: (delayMs: number, fire: () => void) => {
+        timers.push({ delayMs, fire });
+        return { cancel: () => undefined };
+      },
+    },
+  };
+  const connection = await open(broker.address, { platform });
+  const slow = connection.call(apis.metadata, { topics: null }, { timeoutMs: 1_000 });
+  const socket = await new Promise<FakeRequest['socket']>((resolve) => {
+    onRequest = resolve;
+  });
+  nowMs = 700;
+  // The connection reads the clock when part of a response arrives.
+  await new Promise<void>((resolve) => {
+    platform.clock.monotonicMs = () => {
+      resolve();
+      return nowMs;
+    };
+    socket.write(Buffer.of(0, 0, 1, 0, 0));
+  });
+  nowMs = 1_000;
+  timers.at(-1)?.fire();
+  assert.deepEqual([connection.isClosed, timers.at(-1)?.delayMs], [false, 700]);
+  nowMs = 1_700;
+  timers.at(-1)?.fire();
+  await assert.rejects(slow, /did not respond to Metadata within 1000 ms/);
   await broker.close();
 });
 

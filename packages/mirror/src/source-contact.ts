@@ -8,7 +8,8 @@ interface Checkpoint {
   readonly atMs: number;
 }
 
-const maxCheckpoints = 32;
+/** Checkpoints are at least this fraction of the lag apart, so their number grows only with its logarithm. */
+const checkpointSpacing = 1 / 16;
 /** A failure is reported once the source has been out of reach for this long, so that a leader change raises no alarm. */
 const failureGraceMs = 3_000;
 /** After this long without a response, having caught up with the last known end offset says nothing. */
@@ -40,8 +41,8 @@ export class SourceContact {
     this.#respondedMs = nowMs;
     this.#failure = null;
     // A missing checkpoint only makes the copy look older than it is.
-    if (this.#checkpoints.length === maxCheckpoints) this.#checkpoints = this.#checkpoints.filter((_, i) => i % 4 !== 3);
-    this.#checkpoints.push({ endOffset, atMs: sentMs });
+    const [oldestMs, newestMs] = [this.#checkpoints[0]?.atMs ?? sentMs, this.#checkpoints.at(-1)?.atMs ?? -Infinity];
+    if (sentMs - newestMs > (sentMs - oldestMs) * checkpointSpacing) this.#checkpoints.push({ endOffset, atMs: sentMs });
   }
 
   onCopied(logEndOffset: number): void {

@@ -144,7 +144,7 @@ export function copyFrom(
   return { copier, seen };
 }
 
-function partOf(partitionIndex: number, part: Partial<Part>): Part {
+export function partOf(partitionIndex: number, part: Partial<Part>): Part {
   return {
     partitionIndex,
     errorCode: 0,

@@ -154,6 +154,7 @@ export function mirrorTopicStatusOf(
 /** Describes the mirrors of a cluster that has 0.3.0 brokers, which report neither times nor the problems of a sync. */
 async function describeByConfigs(cluster: Cluster, query: MirrorQuery): Promise<MirrorStatus[]> {
   const names = (await listMirrors(cluster)).filter((name) => name === (query.mirror ?? name));
+  if (names.length === 0) return [];
   const resources = names.map((name) => ({ type: 'mirror' as const, name }));
   const configs = await describeConfigs(cluster, resources, { keys: ['mirror.state', 'prefix'] });
   const topics = grouped(await mirroredTopics(cluster, query.mirror ?? null, query.topics), ({ mirror }) => mirror);

@@ -1,10 +1,11 @@
 /** Tests the compaction of transactional data: aborted records, committed records and marker expiry. */
 import { batchBaseOffset, eachBatch, encodeBatch, encodeEndTxnMarker, isControlBatch, RecordCursor } from '@jackdaw/protocol';
-import { batchRecordsCount, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
+import { batchRecordsCount, encodeMirrorEnd, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
 import type { PartitionLog } from '../../src/partition/partition-log.ts';
+import { everyProducerId } from '../../src/producers/producer-entry.ts';
 import { append, openTestLog, readAll, startMs, type TestLog, type TestLogOptions } from '../support.ts';
 
 const dayMs = 86_400_000;
@@ -124,4 +125,23 @@ test('B15: a marker without records is kept for delete.retention.ms, so that no 
   write(log, ['a', 'b'], { producerId: 1, isTransactional: false });
   await compact(opened, startMs + dayMs);
   assert.deepEqual(await markers(), []);
+});
+
+test("compaction keeps the end of a mirror's records, so that a new replica forgets the source's producers", async () => {
+  const tested = await openTestLog(new MemoryFs(), options);
+  const { log } = tested;
+  write(log, ['copied', '1'], { producerId: 7, isTransactional: false });
+  const mirrorEnd = { producerId: everyProducerId, tag: 1, timestamp: startMs, leaderEpoch: 0, baseOffset: log.logEndOffset };
+  log.appendAsFollower(encodeMirrorEnd(mirrorEnd));
+  assert.deepEqual(log.activeProducers(), []);
+  for (const days of [0, 2, 4]) {
+    write(log, ['local', String(days)], { producerId: 8, isTransactional: false });
+    await compact(tested, startMs + days * dayMs);
+  }
+  const { log: replica } = await openTestLog(new MemoryFs(), options);
+  replica.appendAsFollower(await readAll(log));
+  assert.deepEqual(
+    replica.activeProducers().map(({ producerId }) => producerId),
+    [8],
+  );
 });

@@ -47,8 +47,8 @@ export function mirrorTopicConfigs(topic: Pick<MirrorTopic, 'mirror' | 'sourceTo
   const configs = new Map([
     [mirrorNameKey, topic.mirror],
     [sourceTopicKey, topic.sourceTopic],
-    [sourceTopicIdKey, topic.sourceTopicId],
   ]);
+  if (topic.sourceTopicId !== '') configs.set(sourceTopicIdKey, topic.sourceTopicId);
   // The config has one value for both phases of an orderly promotion.
   if (topic.state !== 'mirroring') configs.set(mirrorStateKey, topic.state === 'draining' ? 'finishing' : topic.state);
   return configs;
