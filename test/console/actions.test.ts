@@ -198,8 +198,8 @@ browserTest('promoting a mirrored topic requires confirmation', async () => {
 browserTest("a mirror's problems are shown, and its promotion can be cancelled", async () => {
   await withPage({ topics: 3, route: 'mirrors' }, async (page) => {
     await page.getByText(/is not copied/).waitFor();
-    await page.getByRole('button', { name: 'Cancel promotion' }).click();
-    await page.getByRole('button', { name: 'Cancel promotion' }).waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Cancel promotion', exact: true }).click();
+    await page.getByRole('button', { name: 'Cancel promotion', exact: true }).waitFor({ state: 'detached' });
   });
 });
 

@@ -41,7 +41,7 @@ const statusOf = async (cluster: Cluster) => (await describeMirrors(cluster))[0]
 const set = (cluster: Cluster, key: string, value: string) =>
   alterConfigs(cluster, { type: 'topic', name: 'orders' }, [{ key, value, operation: 'set' }]);
 
-test("M1, M11: a copy has the source's effective configs, which a client can change only after the promotion", async (context) => {
+test("M1, M11: a copy has the source's effective configs, which are fixed until the promotion", async (context) => {
   const { to, start } = await withOrders(context, {
     source: { 'log.retention.hours': 8_760 },
     target: { 'log.cleanup.policy': 'compact' },
