@@ -28,7 +28,7 @@ export { defaultLogConfig, type LogConfig } from './log-config.ts';
 export type { LogDirectory } from './directories/log-directory.ts';
 export { defaultMaxParallelSyncs, LogFlusher, type Flushable, type LogFlusherOptions } from './flush/log-flusher.ts';
 export type { MoveOutcome, MoveThrottle } from './moves/log-move.ts';
-export { hasRoomForFuture } from './files/file-names.ts';
+export { hasRoomForFuture, parsePartitionDirectory } from './files/file-names.ts';
 export type { MovingLog } from './moves/log-moves.ts';
 export type { FailedDirectory, LogManagerOptions, PartitionKey, UnreadablePartition } from './manager/log-manager-options.ts';
 export { LogManager } from './manager/log-manager.ts';

@@ -133,8 +133,8 @@ class Compaction {
     this.#log = log;
     this.#range = range;
     this.#options = options;
-    this.#newest = new OffsetMap(Math.min(options.maxKeys, range.end - range.firstDirty));
-    this.#mappedEnd = range.firstDirty;
+    this.#mappedEnd = segments.hasUnconfirmedCompaction ? segments.first.baseOffset : range.firstDirty;
+    this.#newest = new OffsetMap(Math.min(options.maxKeys, range.end - this.#mappedEnd));
     this.#remembered = log.producers.retainedBatchOffsets();
     const everything = { fetchOffset: segments.first.baseOffset, upperBoundOffset: range.end };
     this.#aborted = abortedTransactions(log, everything);
@@ -152,14 +152,15 @@ class Compaction {
   }
 
   async run(): Promise<CompactionResult> {
-    const { firstDirty, end } = this.#range;
+    const { end } = this.#range;
+    const start = this.#mappedEnd;
     const transactions = new CompactedTransactions(this.#aborted);
-    const isComplete = await this.#read(firstDirty, end, (batch) => {
+    const isComplete = await this.#read(start, end, (batch) => {
       return isControlBatch(batch, 0) || transactions.isAborted(batch) || this.#collectKeys(batch);
     });
     if (isComplete) this.#mappedEnd = end;
     else sometimes('log: more keys than a compaction can hold');
-    if (this.#mappedEnd === firstDirty) return interrupted;
+    if (this.#mappedEnd === start) return interrupted;
     let bytesBefore = 0;
     let bytesAfter = 0;
     for (const group of groupSegments(this.#log, this.#mappedEnd)) {
@@ -167,6 +168,7 @@ class Compaction {
       bytesAfter += await this.#rewrite(group);
     }
     this.#log.segments.compactedOffset = this.#mappedEnd;
+    this.#log.segments.hasUnconfirmedCompaction = false;
     sometimes('log: compacted');
     return { kind: 'compacted', bytesBefore, bytesAfter };
   }
@@ -213,11 +215,18 @@ class Compaction {
 
   // Building the offset map ---------------------------------------------------------------------------------------
 
+  /**
+   * Adds a batch's keys to the map, and returns false if it is full. The first compaction after startup also passes the batches
+   * that the checkpoint calls clean. Their tombstones are mapped, so that a wrong checkpoint cannot make one expire while the
+   * value that it deletes remains.
+   */
   #collectKeys(batch: Uint8Array): boolean {
     const baseOffset = batchBaseOffset(batch, 0);
+    const isClean = batchLastOffset(batch, 0) < this.#range.firstDirty;
     const cursor = new RecordCursor(uncompressedRecords(batch, this.#codecs, this.#inflateLimits));
     for (let left = batchRecordsCount(batch, 0); left > 0; left--) {
       cursor.advance();
+      if (isClean && cursor.valueLength >= 0) continue;
       const key = cursor.key();
       if (key !== null && !this.#newest.put(key, baseOffset + cursor.offsetDelta)) return false;
     }

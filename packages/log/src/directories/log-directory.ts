@@ -442,12 +442,12 @@ export class LogDirectory {
 
   /** Call this before a truncation, so that recovery does not report the removed records as lost. Throws StorageError. */
   lowerHighWatermark(name: string, limit: Offset): void {
-    try {
-      this.#highWatermarkWriter.lowerOneNow(name, limit);
-    } catch (error) {
-      // A full disk must not prevent the truncation.
-      if (!isTransientError(error)) throw error;
-    }
+    lowerUnlessFull(this.#highWatermarkWriter, name, limit);
+  }
+
+  /** Call this when a log shrinks, so that the records which replace its end do not count as compacted. Throws StorageError. */
+  lowerCompactedOffset(name: string, limit: Offset): void {
+    lowerUnlessFull(this.#compactedWriter, name, limit);
   }
 
   /** Checkpoints how far each log has been compacted. Logs that were never compacted are omitted. */
@@ -523,5 +523,14 @@ export class LogDirectory {
       // The disk has failed. The next process will find the lock stale.
       if (!(error instanceof StorageError)) throw error;
     }
+  }
+}
+
+function lowerUnlessFull(writer: CheckpointWriter, name: string, limit: Offset): void {
+  try {
+    writer.lowerOneNow(name, limit);
+  } catch (error) {
+    // A full disk must not prevent the truncation.
+    if (!isTransientError(error)) throw error;
   }
 }

@@ -74,6 +74,7 @@ export class LogOpener {
       },
       persistRecoveryPoint: (recoveryPoint) => directory.persistRecoveryPoint(name, recoveryPoint),
       lowerHighWatermark: (limit) => directory.lowerHighWatermark(name, limit),
+      lowerCompactedOffset: (limit) => directory.lowerCompactedOffset(name, limit),
       requestStartCheckpoint: () => directory.requestStartCheckpoint(),
       persistLogStart: (startOffset) => directory.persistLogStart(name, startOffset),
       onFailure: (error) => directory.goOffline(error),

@@ -37,6 +37,7 @@ export interface TruncatedLog {
   readonly recoveryPoint: RecoveryPoint;
   readonly startCheckpoint: StartCheckpoint;
   readonly lowerHighWatermark: (limit: Offset) => void;
+  readonly lowerCompactedOffset: (limit: Offset) => void;
   readonly copy: LockstepCopy | null;
 }
 
@@ -61,6 +62,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   else log.recoveryPoint.lower(offset);
   log.startCheckpoint.lower(offset);
   log.lowerHighWatermark(offset);
+  log.lowerCompactedOffset(offset);
   beginTruncation(log, offset);
   const removed = segments.removeFrom(last + 1);
   if (removed.length > 0) {
@@ -84,6 +86,7 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
   log.startCheckpoint.lower(offset);
   // A crash may leave no segment at all.
   log.lowerHighWatermark(0);
+  log.lowerCompactedOffset(0);
   segments.firstMarker.set(null);
   beginTruncation(log, recoveryPoint);
   deleteSegments(log, segments.removeFrom(0).toReversed());
@@ -103,7 +106,6 @@ export function truncateWholeLog(log: TruncatedLog, offset: Offset, snapshot: Ui
 
 function beginTruncation({ segments, durable, tail }: TruncatedLog, offset: Offset): void {
   segments.truncations++;
-  segments.compactedOffset = Math.min(segments.compactedOffset, offset);
   durable.lowerTo(offset);
   tail.truncateTo(offset);
 }

@@ -51,6 +51,7 @@ export class OpenLog {
   readonly flusher: SharedFlusher;
   readonly expectRoom: (bytes: number, isUpkeep?: boolean) => void;
   readonly lowerHighWatermark: (limit: Offset) => void;
+  readonly lowerCompactedOffset: (limit: Offset) => void;
   readonly readEnds = new ReadEnds();
   /** The checkpointed recovery point at the time this log was opened. */
   readonly recoveryPointAtOpen: Offset;
@@ -110,6 +111,10 @@ export class OpenLog {
     });
     this.flusher = options.flusher;
     this.lowerHighWatermark = (limit) => options.lowerHighWatermark?.(limit);
+    this.lowerCompactedOffset = (limit) => {
+      options.lowerCompactedOffset?.(limit);
+      segments.compactedOffset = Math.min(segments.compactedOffset, limit);
+    };
     this.commits = new GroupCommit(this, options.onSynced);
     this.expectRoom = (bytes, isUpkeep = false) => options.expectRoom?.(bytes, isUpkeep);
   }
@@ -190,6 +195,7 @@ export class OpenLog {
     former.segments.truncations++;
     this.segments.truncations += former.segments.truncations;
     this.segments.compactedOffset = former.segments.compactedOffset;
+    this.segments.hasUnconfirmedCompaction = former.segments.hasUnconfirmedCompaction;
     this.config = former.config;
     this.producers.adopt(former.producers);
     [this.tail, former.tail] = [former.tail, this.tail];
@@ -231,6 +237,11 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
   });
   const { segments, report } = loaded;
   segments.compactedOffset = options.compactedOffset ?? 0;
+  segments.hasUnconfirmedCompaction = segments.compactedOffset > 0;
+  const log = new OpenLog(options, loaded);
+  // The missing records may be fetched from a replica that has not compacted them.
+  const hasShrunk = report.lostDurableRecords || report.wasCutInTheMiddle || segments.endOffset < segments.compactedOffset;
+  if (hasShrunk) log.lowerCompactedOffset(0);
   const isUnsaved = segments.all.some((segment) => !segment.isActive && segment.hasUnsavedIndexes);
-  return { log: new OpenLog(options, loaded), report, isUnsaved };
+  return { log, report, isUnsaved };
 }

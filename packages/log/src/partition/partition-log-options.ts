@@ -47,6 +47,8 @@ export interface PartitionLogOptions {
   persistRecoveryPoint?: (recoveryPoint: Offset) => void;
   /** Synchronously lowers the checkpointed high watermark to `limit`. */
   lowerHighWatermark?: (limit: Offset) => void;
+  /** Synchronously lowers the checkpointed compacted offset to `limit`. */
+  lowerCompactedOffset?: (limit: Offset) => void;
   /** Schedules a checkpoint of the log start offsets. Without it, `durableStartOffset` never advances. */
   requestStartCheckpoint?: () => void;
   /** Synchronously checkpoints a lowered log start offset. */

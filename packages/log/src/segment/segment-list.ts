@@ -26,6 +26,8 @@ export class SegmentList {
   endOffset: Offset = 0;
   /** The offset up to which the log has been compacted. */
   compactedOffset: Offset = 0;
+  /** True while `compactedOffset` rests on the checkpoint, which may describe records that have since been replaced. */
+  hasUnconfirmedCompaction = false;
   /** The base offset of the first corrupt batch that a read encountered, or null. */
   corruptOffset: Offset | null = null;
   /** Counts truncations and segment deletions. If it changes during a read, the result may be stale. */
