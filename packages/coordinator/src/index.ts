@@ -48,6 +48,7 @@ export type { TransactionFilter } from './transactions/describe-transactions.ts'
 export {
   defaultTransactionConfig,
   type MarkerRequest,
+  type OpenPartitions,
   type NewProducerId,
   type ProducerIdentity,
   type TopicPartition,

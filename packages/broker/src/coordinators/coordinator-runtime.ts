@@ -14,7 +14,7 @@ import type { TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator'
 import { ErrorCode, type Codecs } from '@jackdaw/protocol';
 import type { PartitionLeader } from '@jackdaw/replication';
 import type { Partition, ProducerState } from '../replica/partition.ts';
-import { batchesOf, batchFor, replayLog, whenCommitted } from './state-log.ts';
+import { appendLossMarker, batchesOf, batchFor, replayLog, whenCommitted } from './state-log.ts';
 
 /** The synchronous state machine of one partition. The runtime supplies the time and the log. */
 export interface CoordinatorShard {
@@ -22,6 +22,8 @@ export interface CoordinatorShard {
   replay(key: Uint8Array, value: Uint8Array | null, transaction: TransactionOfRecord | null): void;
   /** Applies a transaction marker from the log. */
   replayMarker?(producerId: number, isCommit: boolean): void;
+  /** Called where the log has lost records, or may have: after a salvage, a repair or an unclean election. */
+  replayLoss?(): void;
   onLoaded(now: Now): void;
   /** Called when leadership is lost. The shard must complete all pending requests. */
   onResigned(): void;
@@ -69,6 +71,8 @@ interface ActiveShard<Shard> {
   readonly replica: Partition;
   leader: PartitionLeader;
   isLoaded: boolean;
+  /** True after an unclean election, until the log has been marked as possibly incomplete. */
+  isLossUnmarked: boolean;
   /** When to retry a failed load, or null if no retry is pending. */
   retryLoadAtMs: number | null;
   isTrimming: boolean;
@@ -159,7 +163,10 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
       this.#shards.delete(replica.partition);
       current.shard.onResigned();
     }
-    if (replica.leader !== null && this.#shards.get(replica.partition) === undefined) this.#becomeLeader(replica, replica.leader);
+    if (replica.leader === null || this.#shards.has(replica.partition)) return;
+    // A sole replica is elected uncleanly if any log on its broker is damaged. Its own losses are marked by the salvage.
+    const { isRecovering, state } = replica.desired;
+    this.#becomeLeader(replica, replica.leader, isRecovering && state.replicas.length > 1);
   }
 
   close(): void {
@@ -168,7 +175,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     this.#shards.clear();
   }
 
-  #becomeLeader(replica: Partition, leader: PartitionLeader): void {
+  #becomeLeader(replica: Partition, leader: PartitionLeader, isLossUnmarked: boolean): void {
     const active: ActiveShard<Shard> = {
       shard: this.#options.createShard(
         replica.partition,
@@ -178,6 +185,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
       replica,
       leader,
       isLoaded: false,
+      isLossUnmarked,
       retryLoadAtMs: null,
       isTrimming: false,
       lastSnapshotBytes: 0,
@@ -194,7 +202,7 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
   #retryLoad(failed: ActiveShard<Shard>): void {
     this.#shards.delete(failed.replica.partition);
     failed.shard.onResigned();
-    this.#becomeLeader(failed.replica, failed.leader);
+    this.#becomeLeader(failed.replica, failed.leader, failed.isLossUnmarked);
   }
 
   /** Replays the log, then waits until all of it is committed. Only then may responses depend on it (A10, D2). */
@@ -202,12 +210,20 @@ export class CoordinatorRuntime<Shard extends CoordinatorShard> {
     const { clock, scheduler, codecs, loadReadBytes: maxBytes, onLoaded } = this.#options;
     const startedMs = clock.monotonicMs();
     const { replica, leader, shard } = loading;
+    if (loading.isLossUnmarked && shard.replayLoss !== undefined) {
+      // Let the replica manager finish the role change first.
+      await Promise.resolve();
+      if (!this.#isCurrent(loading)) return;
+      appendLossMarker(replica, leader);
+      loading.isLossUnmarked = false;
+    }
     const records = await replayLog(replica, leader, {
-      endOffset: leader.leaderEpochStartOffset,
+      endOffset: shard.replayLoss === undefined ? leader.leaderEpochStartOffset : replica.bounds.logEndOffset,
       maxBytes,
       codecs,
       replay: (key, value, transaction) => shard.replay(key, value, transaction),
       replayMarker: (producerId, isCommit) => shard.replayMarker?.(producerId, isCommit),
+      replayLoss: () => shard.replayLoss?.(),
       shouldContinue: () => this.#isCurrent(loading),
       pause: () => new Promise<void>((resolve) => scheduler.defer(resolve)),
     });

@@ -5,8 +5,10 @@ import type { Offset } from '@jackdaw/base';
 import type { CoordinatorRecord, TransactionOfRecord, TransactionPart } from '@jackdaw/coordinator';
 import {
   batchBaseOffset,
+  batchMaxTimestamp,
   batchProducerEpoch,
   batchProducerId,
+  batchRecordsCount,
   batchSizeInBytes,
   decodeRecords,
   eachBatch,
@@ -37,6 +39,8 @@ export interface ReplayOptions {
   readonly replay: (key: Uint8Array, value: Uint8Array | null, transaction: TransactionOfRecord | null) => void;
   /** Applies a marker, which ends the producer's transaction. */
   readonly replayMarker: (producerId: number, isCommit: boolean) => void;
+  /** Called where the log has lost records. */
+  readonly replayLoss: () => void;
   /** Checked after each await. Returning false cancels the replay. */
   readonly shouldContinue: () => boolean;
   /** Yields to the event loop between reads. */
@@ -78,6 +82,7 @@ function replayChunk(chunk: Uint8Array, fromOffset: number, options: ReplayOptio
       if (batchBaseOffset(batch, 0) >= fromOffset) replayMarker(batch, options);
       continue;
     }
+    if (isLossMarker(batch)) options.replayLoss();
     const identity = { producerId: batchProducerId(batch, 0), producerEpoch: batchProducerEpoch(batch, 0) };
     const transaction = isTransactionalBatch(batch, 0) ? identity : null;
     for (const { offset, key, value } of decodeRecords(batch, codecs, { maxDecompressedBytes: maxInflatedBytes })) {
@@ -87,6 +92,21 @@ function replayChunk(chunk: Uint8Array, fromOffset: number, options: ReplayOptio
     }
   }
   return count;
+}
+
+/**
+ * Whether the batch stands for lost records. A salvage or a repair covers the lost offsets with an empty batch, and nothing else
+ * does in a log that is never compacted. The empty batches that Kafka's log cleaner leaves keep their timestamp.
+ */
+function isLossMarker(batch: Uint8Array): boolean {
+  return batchRecordsCount(batch, 0) === 0 && batchMaxTimestamp(batch, 0) < 0;
+}
+
+/** Appends the batch that a salvage would leave, so that every later load knows of the loss too. Throws StorageError. */
+export function appendLossMarker(replica: Partition, leader: PartitionLeader): void {
+  const offset = replica.bounds.logEndOffset;
+  const marker = encodeBatch({ records: [], baseOffset: offset, lastOffset: offset, leaderEpoch: leader.leaderEpoch });
+  replica.appendWithOffsets(leader, marker);
 }
 
 function replayMarker(batch: Uint8Array, options: ReplayOptions): void {

@@ -20,6 +20,7 @@ import type { Partition } from '../replica/partition.ts';
 import { memoryTotalsOf } from '../platform/memory-totals.ts';
 import { ShareStateClient } from '../share-state/share-state-client.ts';
 import { shareStateConfigOf, ShareStateService } from '../share-state/share-state-service.ts';
+import { findOpenPartitions } from '../storage/open-transactions.ts';
 import { MarkerSender } from '../transactions/marker-sender.ts';
 import { transactionConfigOf, TransactionService } from '../transactions/transaction-service.ts';
 
@@ -84,6 +85,7 @@ export class Coordinators implements Coordinator {
       image,
       config: transactionConfigOf(config.view),
       nextProducerId,
+      findOpenPartitions: () => findOpenPartitions(options.logManager),
       sendMarkers: (order) => this.markers.send(order),
       onEvent: (event, partition) => this.#onTransaction(event, partition),
       onRejected: (reason) => log.warnRateLimited({}, reason, 'transactions'),

@@ -315,7 +315,12 @@ export class BrokerLog implements ReplicaEvents, DirectoryMoveEvents, CleanerEve
       kind === 'transaction-timed-out' || kind === 'transaction-append-failed' || kind === 'transaction-limit-reached';
     const line = kind.replaceAll('-', ' ');
     const named = { ...fields, coordinatorPartition: partition };
-    if (isRoutine) this.#loggers.of('transactions').debug(named, line);
+    if (kind === 'transaction-state-lost') {
+      const message =
+        'the transaction log may have lost records, so the producers that it last mentions before the loss are fenced and ' +
+        'their open transactions aborted. Run "jackdaw transaction find-hanging" to find any that remain open';
+      this.#loggers.of('transactions').warn(named, message);
+    } else if (isRoutine) this.#loggers.of('transactions').debug(named, line);
     else if (isBad) this.#loggers.of('transactions').warn(named, line);
     else this.#loggers.of('transactions').info(named, line);
   }

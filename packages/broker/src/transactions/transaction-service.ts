@@ -5,7 +5,7 @@
  */
 import { buggify } from '@jackdaw/base';
 import { partitionFor, TransactionShard, type MarkerRequest, type NewProducerId, type Now } from '@jackdaw/coordinator';
-import type { TransactionConfig, TransactionEvent } from '@jackdaw/coordinator';
+import type { OpenPartitions, TransactionConfig, TransactionEvent } from '@jackdaw/coordinator';
 import { internalTopics, transactionVersionFeature, type MetadataImage, type NumberKey } from '@jackdaw/metadata';
 import { ErrorCode } from '@jackdaw/protocol';
 import type { Coordinator } from '../coordinators/coordinator.ts';
@@ -22,6 +22,7 @@ export interface TransactionServiceOptions extends RuntimeOptions {
   /** Allocates a producer id. Rejects with an error whose `errorCode` is a Kafka error code. */
   readonly nextProducerId: () => Promise<number>;
   readonly sendMarkers: (order: MarkerRequest) => void;
+  readonly findOpenPartitions: () => OpenPartitions;
   readonly onEvent: (event: TransactionEvent, partition: number) => void;
   /** Called for each request that is rejected because the cluster does not support transactions yet. */
   readonly onRejected: (reason: string) => void;
@@ -83,7 +84,7 @@ export class TransactionService implements Coordinator {
   }
 
   #createShard(partition: number, append: AppendRecords, coordinatorEpoch: number): TransactionShard {
-    const { config, image, onEvent, sendMarkers } = this.#options;
+    const { config, image, onEvent, sendMarkers, findOpenPartitions } = this.#options;
     const shard: TransactionShard = new TransactionShard({
       config,
       coordinatorEpoch,
@@ -98,6 +99,7 @@ export class TransactionService implements Coordinator {
         sendMarkers({ ...order, onWritten });
       },
       hasPartition: (topic, index) => image().topicByName(topic)?.partitions.has(index) === true,
+      findOpenPartitions,
       onEvent: (event) => onEvent(event, partition),
     });
     return shard;

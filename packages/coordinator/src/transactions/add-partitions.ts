@@ -36,7 +36,7 @@ export function addPartitions(state: TransactionsState, call: Call): void {
   const owner = identityAfter(value);
   if (owner.producerId !== request.producerId) return respond(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   if (owner.producerEpoch !== request.producerEpoch) return respond(ErrorCode.PRODUCER_FENCED);
-  if (request.isVerifyOnly) return reply(verify(value, partitions));
+  if (request.isVerifyOnly && !entry.isStale) return reply(verify(value, partitions));
   if (!isFree(entry) || isEnding(value)) {
     const retry = (): void => addPartitions(state, call);
     return whenSettled(state, entry, { untilMs, retry, giveUp: respond });

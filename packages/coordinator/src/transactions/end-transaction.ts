@@ -40,7 +40,9 @@ export function endTransaction(state: TransactionsState, call: Call): void {
   const entry = state.entries.get(request.transactionalId);
   const value = entry?.value ?? null;
   if (entry === undefined || value === null) return respond(call, ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  const verdict = hasOwnEpochs(request.version) ? validateEndWithEpochBump(value, request) : validateEnd(value, request);
+  const validate = hasOwnEpochs(request.version) ? validateEndWithEpochBump : validateEnd;
+  // A stale outcome may be that of an earlier transaction, so the request waits and is then fenced.
+  const verdict = entry.isStale ? 'decide' : validate(value, request);
   if (verdict === ErrorCode.NONE) return respond(call, verdict, identityAfter(value));
   if (verdict !== 'decide') return respond(call, verdict);
   if (!isFree(entry) || isEnding(value)) {

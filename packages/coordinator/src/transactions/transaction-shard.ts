@@ -24,9 +24,10 @@ import {
 import { abortAndFence, endTransaction, type EndedTransaction, type EndTransaction } from './end-transaction.ts';
 import { expireIds } from './expire-ids.ts';
 import { initProducerId, type InitializedProducer, type InitProducerIdOfTransaction } from './init-producer-id.ts';
+import { retireProducer } from './retire-producers.ts';
 import { decodeTransaction, transactionRecord } from './transaction-records.ts';
 import { complete, createEntry, enter, isFree, type TransactionEntry, type TransactionsState } from './transaction-state.ts';
-import { isEnding } from './transitions.ts';
+import { isEnding, isRetired } from './transitions.ts';
 import type { TransactionCounts, TransactionShardOptions, TransactionStatus } from './types.ts';
 
 type Phase = 'loading' | 'active' | 'resigned';
@@ -41,6 +42,8 @@ export class TransactionShard {
   readonly #state: TransactionsState;
   readonly #expiry: Deadline;
   #phase: Phase = 'loading';
+  /** The entries that have been replayed since the last loss, or null if the log has shown none. */
+  #replayedSinceLoss: Set<TransactionEntry> | null = null;
 
   constructor({ append, ...options }: TransactionShardOptions) {
     const { config } = options;
@@ -48,7 +51,17 @@ export class TransactionShard {
     const appends = new AppendQueue({ append, deadlines, timeoutMs: config.commitTimeoutMs });
     const onTimer = (entry: TransactionEntry): void => this.#onTimer(entry);
     const entries: TransactionsState['entries'] = new Map();
-    this.#state = { ...options, entries, deadlines, appends, onTimer, wallMs: 0, trustedWallMs: 0, isActive: false };
+    this.#state = {
+      ...options,
+      entries,
+      deadlines,
+      appends,
+      onTimer,
+      wallMs: 0,
+      trustedWallMs: 0,
+      isActive: false,
+      openPartitions: new Map(),
+    };
     this.#expiry = deadlines.create(() => {
       expireIds(this.#state);
       this.#expiry.arm(config.idExpirationCheckIntervalMs);
@@ -131,8 +144,19 @@ export class TransactionShard {
       return;
     }
     const { transactionalId } = record;
-    if (record.value === null) this.#state.entries.delete(transactionalId);
-    else (this.#state.entries.get(transactionalId) ?? createEntry(this.#state, transactionalId)).value = record.value;
+    if (record.value === null) {
+      this.#state.entries.delete(transactionalId);
+      return;
+    }
+    const entry = this.#state.entries.get(transactionalId) ?? createEntry(this.#state, transactionalId);
+    entry.value = record.value;
+    this.#replayedSinceLoss?.add(entry);
+  }
+
+  /** Called where the log has lost records. Each record holds an id's whole state, so only a later one makes up for that. */
+  replayLoss(): void {
+    assert(this.#phase === 'loading', 'records are replayed before the shard is loaded');
+    this.#replayedSinceLoss = new Set();
   }
 
   /** Activates the shard, and resumes transactions that were decided but not completed (C10). */
@@ -142,10 +166,26 @@ export class TransactionShard {
     this.#state.isActive = true;
     this.#enter(now);
     this.#expiry.arm(this.#state.config.idExpirationCheckIntervalMs);
+    this.#markStaleEntries();
     for (const entry of [...this.#state.entries.values()]) {
       if (entry.value !== null && isEnding(entry.value)) sometimes('transactions: decision carried out by another coordinator');
       enter(this.#state, entry, null);
     }
+  }
+
+  #markStaleEntries(): void {
+    const current = this.#replayedSinceLoss;
+    if (current === null) return;
+    this.#replayedSinceLoss = null;
+    let staleIds = 0;
+    for (const entry of this.#state.entries.values()) {
+      entry.isStale = entry.value !== null && !current.has(entry) && !isRetired(entry.value);
+      if (entry.isStale) staleIds++;
+    }
+    // A loss that later records follow has been reported before, unless it still affects an id.
+    if (staleIds === 0 && current.size > 0) return;
+    this.#state.openPartitions = this.#state.findOpenPartitions();
+    this.#state.onEvent({ kind: 'transaction-state-lost', staleIds });
   }
 
   onResigned(): void {
@@ -170,6 +210,8 @@ export class TransactionShard {
   }
 
   get canSnapshot(): boolean {
+    // A snapshot would replace the evidence of a loss with records that look current.
+    for (const { isStale } of this.#state.entries.values()) if (isStale) return false;
     return !this.#state.appends.hasFailedAppends;
   }
 
@@ -193,10 +235,11 @@ export class TransactionShard {
     return this.#state.deadlines.nowMs + settleWaitMs;
   }
 
-  /** Aborts a timed-out transaction, or retries a failed append. */
+  /** Aborts a timed-out transaction, retires a stale producer id, or retries a failed append. */
   #onTimer(entry: TransactionEntry): void {
     const { value } = entry;
     if (value === null) return;
+    if (entry.isStale && entry.pending === null) return retireProducer(this.#state, entry);
     if (!isFree(entry)) return entry.timer.arm(retryAppendMs);
     if (value.status !== 'Ongoing') return complete(this.#state, entry);
     const { transactionalId } = entry;

@@ -13,7 +13,7 @@ import { maxWaitingRequests, retryAppendMs } from '../limits.ts';
 import type { Reply } from '../shard-api.ts';
 import { transactionRecord } from './transaction-records.ts';
 import { completed, isEnding, partitionsOf } from './transitions.ts';
-import type { TransactionShardOptions, TransactionValue } from './types.ts';
+import type { OpenPartitions, TransactionShardOptions, TransactionValue } from './types.ts';
 
 export interface TransactionsState extends Omit<TransactionShardOptions, 'append'> {
   readonly entries: Map<string, TransactionEntry>;
@@ -26,6 +26,8 @@ export interface TransactionsState extends Omit<TransactionShardOptions, 'append
   isActive: boolean;
   /** Called when an entry's timer fires. */
   readonly onTimer: (entry: TransactionEntry) => void;
+  /** The transactions that were open in the partitions when a loss was found in the log. Otherwise empty. */
+  openPartitions: OpenPartitions;
 }
 
 export interface TransactionEntry {
@@ -38,6 +40,8 @@ export interface TransactionEntry {
   isAllocating: boolean;
   /** Whether the id has expired and its tombstone is in flight. */
   isForgotten: boolean;
+  /** Whether a later record may have been lost. No request may act on `value` until its producer id is retired. */
+  isStale: boolean;
   /** Fires to abort a timed-out transaction or to retry a failed append. */
   readonly timer: Deadline;
   waiting: Waiting[];
@@ -52,15 +56,15 @@ interface Waiting {
 
 export function createEntry(state: TransactionsState, transactionalId: string): TransactionEntry {
   const timer = state.deadlines.create(() => state.onTimer(entry));
-  const idle = { pending: null, isAllocating: false, isForgotten: false };
+  const idle = { pending: null, isAllocating: false, isForgotten: false, isStale: false };
   const entry: TransactionEntry = { transactionalId, value: null, ...idle, timer, waiting: [] };
   state.entries.set(transactionalId, entry);
   return entry;
 }
 
-/** Whether the entry has no change in progress. */
+/** Whether the entry has no change in progress, and need not be retired first. */
 export function isFree(entry: TransactionEntry): boolean {
-  return entry.pending === null && !entry.isAllocating && !entry.isForgotten;
+  return entry.pending === null && !entry.isAllocating && !entry.isForgotten && !entry.isStale;
 }
 
 export interface Change {
@@ -70,7 +74,8 @@ export interface Change {
 }
 
 export function change(state: TransactionsState, entry: TransactionEntry, { value, onDone }: Change): void {
-  assert(isFree(entry), 'a transactional id has one change at a time', entry.transactionalId);
+  const isIdle = entry.isStale ? entry.pending === null : isFree(entry);
+  assert(isIdle, 'a transactional id has one change at a time', entry.transactionalId);
   const { transactionalId } = entry;
   const record = transactionRecord(transactionalId, value, state.transactionVersion());
   entry.pending = value;
@@ -80,6 +85,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
       const before = entry.value;
       entry.value = value;
       entry.pending = null;
+      entry.isStale = false;
       enter(state, entry, before);
       wake(entry);
     },
@@ -87,7 +93,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
       sometimes('transactions: state rejected by the log');
       entry.pending = null;
       if (entry.value === null) state.entries.delete(transactionalId);
-      else if (isEnding(entry.value)) entry.timer.arm(retryAppendMs);
+      else if (isEnding(entry.value) || entry.isStale) entry.timer.arm(retryAppendMs);
       wake(entry);
     },
     onDone: (appendError) => {
@@ -103,6 +109,7 @@ export function change(state: TransactionsState, entry: TransactionEntry, { valu
 export function enter(state: TransactionsState, entry: TransactionEntry, before: TransactionValue | null): void {
   const { value, timer, transactionalId } = entry;
   if (value === null) return;
+  if (entry.isStale && !isEnding(value)) return timer.arm(0);
   if (value.status === 'Ongoing') {
     if (before === null) timer.arm(leftMs(state, value));
     else if (before.status !== 'Ongoing') timer.arm(value.timeoutMs);
@@ -121,7 +128,9 @@ export function enter(state: TransactionsState, entry: TransactionEntry, before:
     partitions: partitionsOf(value),
     shouldRetry: () => state.isActive && entry.value === value,
     onWritten: () => {
-      if (state.isActive && entry.value === value && isFree(entry)) complete(state, entry);
+      if (!state.isActive || entry.value !== value) return;
+      if (entry.isStale) timer.arm(0);
+      else if (isFree(entry)) complete(state, entry);
     },
   });
 }

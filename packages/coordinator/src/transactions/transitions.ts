@@ -115,6 +115,24 @@ export function fenced(value: TransactionValue, end: Omit<Ending, 'isCommit'>): 
   return { ...aborted, producerEpoch: Math.min(value.producerEpoch + 1, maxProducerEpoch), lastProducerEpoch: noEpoch };
 }
 
+/** Returns the state that aborts in `partitions` with the highest epoch, after which the producer id is never issued again. */
+export function retired(value: TransactionValue, partitions: readonly TopicPartition[], nowMs: number): TransactionValue {
+  return {
+    ...withPartitions({ ...value, partitions: noPartitions }, partitions, nowMs),
+    producerId: identityAfter(value).producerId,
+    producerEpoch: maxProducerEpoch,
+    nextProducerId: noProducerId,
+    lastProducerEpoch: noEpoch,
+    status: 'PrepareAbort',
+    clientVersion: 0,
+  };
+}
+
+/** Whether the producer id has been fenced for good, so that no later epoch can exist. */
+export function isRetired(value: TransactionValue): boolean {
+  return identityAfter(value).producerEpoch === maxProducerEpoch;
+}
+
 /** Returns the producer id and epoch that apply after the markers are written. */
 export function identityAfter(value: TransactionValue): ProducerIdentity {
   const isReplaced = isEnding(value) && value.nextProducerId !== noProducerId;

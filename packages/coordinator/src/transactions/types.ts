@@ -38,6 +38,9 @@ export interface TopicPartition {
 /** Partitions by topic. */
 export type PartitionSet = ReadonlyMap<string, ReadonlySet<number>>;
 
+/** The partitions in which each producer id has an open transaction. */
+export type OpenPartitions = ReadonlyMap<number, readonly TopicPartition[]>;
+
 export interface ProducerIdentity {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -105,6 +108,9 @@ export type TransactionEvent =
       readonly producerId: number;
       readonly producerEpoch: number;
     }
+  | { readonly kind: 'producer-id-retired'; readonly transactionalId: string; readonly producerId: number }
+  /** The log has lost records, so the producer ids of `staleIds` transactional ids are about to be retired. */
+  | { readonly kind: 'transaction-state-lost'; readonly staleIds: number }
   | { readonly kind: 'ids-expired'; readonly count: number }
   | { readonly kind: 'transaction-append-failed'; readonly transactionalId: string; readonly errorCode: ErrorCode }
   | { readonly kind: 'transaction-record-skipped'; readonly recordType: number }
@@ -120,6 +126,8 @@ export interface TransactionShardOptions {
   readonly newProducerId: NewProducerId;
   readonly sendMarkers: (order: MarkerRequest) => void;
   readonly hasPartition: (topic: string, partition: number) => boolean;
+  /** Asks the partitions for their open transactions. Called only after a loss, and the result may be incomplete. */
+  readonly findOpenPartitions: () => OpenPartitions;
   readonly onEvent: (event: TransactionEvent) => void;
 }
 

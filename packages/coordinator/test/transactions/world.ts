@@ -8,6 +8,7 @@ import {
   type CoordinatorRecord,
   type MarkerRequest,
   type Now,
+  type OpenPartitions,
   type ProducerIdentity,
   type TransactionConfig,
   type TransactionEvent,
@@ -35,9 +36,12 @@ export class TransactionWorld {
   transactionVersion = 2;
   /** The wall clock's offset from the true time. */
   wallAheadMs = 0;
+  openPartitions: OpenPartitions = new Map();
   shard: TransactionShard;
   readonly #config: TransactionConfig;
   #open: OpenAppend[] = [];
+  /** The position in the log at which records were lost, or null. */
+  #lossAt: number | null = null;
   #nowMs = 1_000;
   #nextProducerId = 1_000;
   #epoch = 0;
@@ -69,6 +73,13 @@ export class TransactionWorld {
     before.onResigned();
   }
 
+  /** Removes records from the log, and replaces the coordinator. */
+  lose(from: number, count = Infinity): void {
+    this.log.splice(from, count);
+    this.#lossAt = from;
+    this.failOver();
+  }
+
   #elect(): TransactionShard {
     this.#epoch++;
     const shard = new TransactionShard({
@@ -83,9 +94,13 @@ export class TransactionWorld {
       newProducerId: (use) => use({ producerId: this.#nextProducerId++ }),
       sendMarkers: (order) => this.markers.push(order),
       hasPartition: (topic) => topic !== 'gone',
+      findOpenPartitions: () => this.openPartitions,
       onEvent: (event) => this.events.push(event),
     });
-    for (const { key, value } of this.log) shard.replay(key, value);
+    const lossAt = this.#lossAt ?? this.log.length;
+    for (const { key, value } of this.log.slice(0, lossAt)) shard.replay(key, value);
+    if (this.#lossAt !== null) shard.replayLoss();
+    for (const { key, value } of this.log.slice(lossAt)) shard.replay(key, value);
     this.shard = shard;
     shard.onLoaded(this.now);
     return shard;
