@@ -9,6 +9,11 @@ export type DatabaseOperation =
   | { readonly type: 'del'; readonly key: string };
 
 export interface Database {
+  /**
+   * True if nothing confirmed, when the database was opened, that it still has all of its synced writes. The next synced write
+   * makes it count as complete again.
+   */
+  readonly mayHaveLostWrites?: boolean;
   get(key: string): Promise<Buffer | undefined>;
   /** Returns all entries with `from` ≤ key < `to`, in key order. */
   entries(from: string, to: string): Promise<[key: string, value: Buffer][]>;

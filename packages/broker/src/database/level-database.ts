@@ -14,7 +14,7 @@ import { DiskReserve } from './disk-reserve.ts';
 import { checkLevelLogs } from './level-logs.ts';
 import { verifyTables } from './level-tables.ts';
 import { makeDirectoryPrivate } from './private-directory.ts';
-import { SyncMarkWriter } from './sync-mark.ts';
+import { readSyncMark, SyncMarkWriter } from './sync-mark.ts';
 
 const lockWaitMs = 3_000;
 const lockRetryMs = 50;
@@ -24,6 +24,7 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
   makeDirectoryPrivate(directory);
   const manifest = checkLevelLogs(directory, onDamagedFile);
   if (manifest !== null) verifyTables(directory, manifest.tables);
+  const mayHaveLostWrites = manifest !== null && readSyncMark(directory) === null;
   // Metadata is small, and uncompressed tables can be verified without a decompressor.
   const db = new Level<string, Buffer>(directory, { valueEncoding: 'buffer', compression: false });
   await openUnlocked(db, directory);
@@ -42,6 +43,7 @@ export async function openLevelDatabase(directory: string, onDamagedFile?: (dama
   const mark = new SyncMarkWriter(directory);
   let last: Promise<void> = Promise.resolve();
   return {
+    mayHaveLostWrites,
     get: (key) => db.get(key).catch((error: unknown) => Promise.reject(failed(directory, error))),
     entries: (from, to) => {
       const found = db.iterator({ gte: from, lt: to }).all();

@@ -29,8 +29,9 @@ export function checkLevelLogs(directory: string, onDamagedFile?: (damage: Damag
   try {
     const mark = readSyncMark(directory);
     const names = readdirSync(directory);
-    if (mark !== null) checkFilesExist(directory, names, mark);
     const current = names.includes('CURRENT') ? readFileSync(join(directory, 'CURRENT'), 'utf8').trim() : null;
+    checkCurrent(directory, names, current);
+    if (mark !== null) checkNewestLog(directory, names, mark);
     let manifest: Manifest | null = null;
     for (const name of names) {
       if (!/^(\d+\.log|MANIFEST-\d+)$/.test(name)) continue;
@@ -60,9 +61,33 @@ export function unmaskCrc(masked: number): number {
   return ((rotated >>> 17) | (rotated << 15)) >>> 0;
 }
 
-/** LevelDB would carry on without its log, and without `CURRENT` it would create an empty database and delete the tables. */
-function checkFilesExist(directory: string, names: readonly string[], { logNumber }: SyncMark): void {
-  if (!names.includes('CURRENT')) throw lostSyncedData(directory, `${join(directory, 'CURRENT')} is missing`);
+/**
+ * Without `CURRENT`, LevelDB would create an empty database and delete the tables. It writes that file before its first log, so
+ * a crash during creation leaves at most a manifest.
+ */
+function checkCurrent(directory: string, names: readonly string[], current: string | null): void {
+  const isNew = current === null && !names.some((name) => name === syncMarkFile || /^\d+\.(log|ldb)$/.test(name));
+  if (isNew || (current !== null && names.includes(current))) return;
+  const problem = `${join(directory, 'CURRENT')} ${current === null ? 'is missing' : 'names no existing manifest'}`;
+  const manifest = newestCompleteManifest(directory, names);
+  const remedy =
+    manifest === undefined
+      ? 'No usable manifest is left. If no other voter has the metadata, restore a backup'
+      : `Write the single line ${manifest}, including the line break, to that file. Do not remove any files`;
+  throw new StorageError('corrupt', directory, `the quorum's database is corrupt: ${problem}. ${remedy}`);
+}
+
+/** A crash may leave two manifests. LevelDB completes a new one with the record that names the oldest log. */
+function newestCompleteManifest(directory: string, names: readonly string[]): string | undefined {
+  const manifests = names.filter((name) => /^MANIFEST-\d+$/.test(name)).sort();
+  return manifests.findLast((name) => {
+    const manifest = parseManifest(recordsOf(checkLog(directory, join(directory, name))));
+    return manifest !== null && manifest.logNumber > 0;
+  });
+}
+
+/** LevelDB would carry on without its log. */
+function checkNewestLog(directory: string, names: readonly string[], { logNumber }: SyncMark): void {
   // LevelDB deletes a log only after it has created a newer one.
   if (newestLogNumber(names) < logNumber)
     throw lostSyncedData(directory, `${join(directory, logFileName(logNumber))} is missing`);

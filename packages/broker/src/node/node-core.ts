@@ -17,6 +17,7 @@ import { describeDivergence } from '../quorum/divergence.ts';
 import { MetadataState } from '../quorum/metadata-state.ts';
 import { QuorumDriver } from '../quorum/quorum-driver.ts';
 import { QuorumMembers } from '../quorum/quorum-members.ts';
+import { loadProducerIdFloor } from '../quorum/producer-id-floor.ts';
 import { RaftStore } from '../quorum/raft-store.ts';
 import { RaftTransport } from '../quorum/raft-transport.ts';
 import { boundListener } from '../config/bound-listener.ts';
@@ -41,6 +42,8 @@ export interface NodeCoreOptions {
   readonly logDirectoryIds: readonly string[];
   /** Whether this node's file system is case-insensitive. The other nodes' file systems are assumed to be the same. */
   readonly ignoresCase: boolean;
+  /** Whether this node has any partition logs. */
+  readonly hasLogs: boolean;
   readonly incarnationId: string;
   readonly seed: number;
   readonly log: BrokerLog;
@@ -93,11 +96,11 @@ export class NodeCore {
   #leaderLostMs: number | null = null;
   #hadLeader = false;
 
-  private constructor(options: NodeCoreOptions, store: RaftStore) {
+  private constructor(options: NodeCoreOptions, store: RaftStore, minProducerId: number) {
     this.#options = options;
     this.members = this.#createMembers();
     const prng = new Prng(options.seed);
-    this.controllerDriver = this.#createControllerDriver(prng);
+    this.controllerDriver = this.#createControllerDriver(prng, minProducerId);
     this.quorum = this.#createQuorum(store, prng);
     this.controllerService = this.#createControllerService();
     this.unreachedVoters = new UnreachedVoters(options.platform.clock, (voter) => {
@@ -141,7 +144,7 @@ export class NodeCore {
     return this.controllerDriver.active?.balancePace ?? null;
   }
 
-  #createControllerDriver(prng: Prng): ControllerDriver {
+  #createControllerDriver(prng: Prng, minProducerId: number): ControllerDriver {
     const { config, platform, clusterId, incarnationId, log } = this.#options;
     return new ControllerDriver({
       nodeId: config.nodeId,
@@ -153,6 +156,7 @@ export class NodeCore {
         staticConfig: config.view.layers.staticBroker,
         memoryLimitBytes: memoryLimitOf(platform),
         ignoresCase: this.#options.ignoresCase,
+        minProducerId,
         firstRecords: readFirstUsers(platform.fs, config.metadataLogDir),
         credentials: {
           wallMs: () => platform.clock.wallMs(),
@@ -321,17 +325,19 @@ export class NodeCore {
 
   /** Opens the quorum's database. Rejects if it is locked or corrupt. */
   static async open(options: NodeCoreOptions): Promise<NodeCore> {
-    const { fs, openDatabase, random } = options.platform;
+    const { fs, openDatabase, random, clock } = options.platform;
     const directory = join(options.config.metadataLogDir, 'raft');
     makeDirectoryDurable(fs, directory);
     const database = await openDatabase(directory, options.onDamagedFile);
-    const opening = RaftStore.open(database, random).catch((error: unknown) => {
+    const withDirectory = (error: unknown): never => {
       // Add the directory to the message, because the store does not know its path.
       if (!(error instanceof StorageError) || error.kind !== 'corrupt') throw error;
       const message = error.message.includes(directory) ? error.message : `${error.message}: ${directory}`;
       throw new StorageError('corrupt', directory, message, error);
-    });
-    return new NodeCore(options, await opening);
+    };
+    const floorContext = { hasLogs: options.hasLogs, wallMs: clock.wallMs() };
+    const minProducerId = await loadProducerIdFloor(database, floorContext).catch(withDirectory);
+    return new NodeCore(options, await RaftStore.open(database, random).catch(withDirectory), minProducerId);
   }
 
   start(): void {

@@ -64,6 +64,7 @@ function openCore(
     clusterId: logs.clusterId,
     quorumView: settled.view,
     logDirectoryIds: logs.directoryIds,
+    hasLogs: [...logs.logs()].length > 0,
     ignoresCase: logs.ignoresCase,
     seed: Math.floor(platform.random.float() * 2 ** 32),
     onSoftState: (state) => void events.emit('softState', state),

@@ -3,7 +3,7 @@
  *
  * The whole log is also kept in a MemoryStorage, which the state machine reads. The driver's snapshot policy bounds its size.
  * The keys are `directory-id`, `hard`, `snapshot`, `snapshot-data`, `cut`, and `e` plus 16 hex digits for each entry. All
- * values are checksummed (sealed-database.ts).
+ * values are checksummed (sealed-database.ts). producer-id-floor.ts keeps one more key in the same database.
  */
 import { Buffer } from 'node:buffer';
 import type { RaftIndex, Randomness } from '@jackdaw/base';
@@ -16,7 +16,7 @@ import { damaged, isEmpty, readStoredState, type StoredValues } from './stored-s
 import { storedVoters } from '../rpc/voter-codec.ts';
 
 const directoryIdKey = 'directory-id';
-const hardKey = 'hard';
+export const hardKey = 'hard';
 const snapshotKey = 'snapshot';
 const snapshotDataKey = 'snapshot-data';
 const cutKey = 'cut';

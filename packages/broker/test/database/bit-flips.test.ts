@@ -131,6 +131,22 @@ test('a zeroed sector, a truncation or a missing file stops the node if it affec
   assert.deepEqual(await openWith(directory, without(halved, markFile)), { found: keys.slice(0, 15), reports: 0 });
 });
 
+test('a missing or empty CURRENT stops the node and deletes nothing, and the advice restores every key', async (context) => {
+  const directory = temporaryDirectory(context);
+  const files = without(await writtenFiles(directory, keys.length), 'CURRENT');
+  // A crash may leave a newer manifest that is incomplete.
+  const withTornManifest = new Map([...files, ['MANIFEST-000099', Buffer.alloc(0)]]);
+  const withEmptyCurrent = new Map([...files, ['CURRENT', Buffer.alloc(0)]]);
+  for (const damaged of [files, without(files, markFile), withTornManifest, withEmptyCurrent]) {
+    assert.equal(await openWith(directory, damaged), 'refused');
+    assert.deepEqual(filesIn(directory), damaged);
+    const message = await openLevelDatabase(directory).then(() => '', String);
+    const [, line] = /Write the single line (\S+),/.exec(message) ?? assert.fail(message);
+    const repaired = new Map([...damaged, ['CURRENT', Buffer.from(`${line}\n`)]]);
+    assert.deepEqual(await openWith(directory, repaired), { found: keys, reports: 0 });
+  }
+});
+
 test('a crash may tear the writes after the last sync, and the sync mark itself', async (context) => {
   const directory = temporaryDirectory(context);
   const files = await writtenFiles(directory, 15);

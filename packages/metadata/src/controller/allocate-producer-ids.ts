@@ -1,7 +1,8 @@
 /**
  * AllocateProducerIds (67): allocates a block of producer ids to a broker, for use in InitProducerId.
  *
- * A block is used only after its record is committed, so no id is issued twice, even across crashes (C4).
+ * A block is used only after its record is committed, so no id is issued twice, even across crashes (C4). A node that may
+ * have lost such records skips ahead to `minProducerId`.
  */
 
 import type { AllocateProducerIdsRequest, AllocateProducerIdsResponseDraft } from '@jackdaw/protocol';
@@ -25,7 +26,7 @@ export function allocateProducerIds(
   const decision = new Decision(image, context);
   const error = checkBrokerEpoch(image, brokerId, brokerEpoch);
   if (error !== null) return decision.result(failedAllocateProducerIds(error));
-  const producerIdStart = image.nextProducerId;
+  const producerIdStart = Math.max(image.nextProducerId, context.settings.minProducerId ?? 0);
   const nextProducerId = producerIdStart + producerIdBlockSize;
   assert(Number.isSafeInteger(nextProducerId), 'the producer ids are exhausted');
   decision.push({ type: 'producerIds', brokerId, brokerEpoch, nextProducerId });

@@ -24,6 +24,8 @@ export interface ControllerSettings {
   readonly ignoresCase?: boolean;
   /** The users to create if this controller bootstraps a new cluster, as given when the node was formatted. */
   readonly firstRecords?: readonly AccessRecord[];
+  /** The lowest producer id to allocate. It is set if this node may have forgotten earlier allocations. */
+  readonly minProducerId?: number;
   /** Omitted in tests that need no users or tokens. */
   readonly credentials?: CredentialServices;
 }
