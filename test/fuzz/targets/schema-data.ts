@@ -101,7 +101,16 @@ function target({ type, text, values, words }: Example): Target {
       if (error instanceof InvalidDataError && error.message !== '') return 'refused';
       throw error;
     }
-    const again = codec.decode(codec.encode(value));
+    const record = codec.encode(value);
+    let again: unknown;
+    try {
+      again = codec.decode(record);
+    } catch (error) {
+      // Avro's limit on values depends on the record's size, and the encoder can be more compact than the input.
+      const isSizeLimit = error instanceof InvalidDataError && error.message.endsWith('the limit for its size');
+      if (isSizeLimit && record.length < input.length) return 'accepted';
+      throw error;
+    }
     expect(isDeepStrictEqual(again, value), 'encoded and decoded, the data is different');
     return 'accepted';
   };

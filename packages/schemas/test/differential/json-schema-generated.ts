@@ -94,7 +94,7 @@ function schemaOf(
     if (draft === 'draft2020-12') {
       add('prefixItems', schemas);
       add('contains', () => `${schema()},"minContains":${random.below(3)},"maxContains":${1 + random.below(2)}`);
-      // Python's versions of these keywords for draft 2019-09 overlook what `additionalProperties` and `contains` evaluate.
+      // In draft 2019-09, Python combines these keywords wrongly with `additionalProperties` and `contains`.
       add('unevaluatedItems unevaluatedProperties', schema);
     } else if (random.chance(0.5)) add('items', () => `${schemas()},"additionalItems":${schema()}`);
   }
