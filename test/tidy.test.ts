@@ -46,6 +46,8 @@ test('no file has a generic name such as utils', () => {
   expectNone(empty.map(({ path }) => ({ path, line: 1, message: 'name the file after its contents' })));
 });
 
+test('no list of unknown length is spread into arguments', () => expectNone(textFiles.flatMap(rules.spreadArguments)));
+
 test('no object or array literal is spread', () => expectNone(parsedFiles.flatMap(rules.literalSpreads)));
 
 test('pure packages create no Date', () => expectNone(parsedFiles.flatMap(rules.datesInPureCode)));

@@ -35,6 +35,12 @@ test('a config entry shows its value, source and default, and is changed increme
   assert.equal(await api.errorOf('GET', '/brokers/9/config'), '404 NOT_FOUND');
 });
 
+test('the config of a missing topic is not found', async () => {
+  assert.equal(await api.errorOf('GET', '/topics/missing/config'), '404 UNKNOWN_TOPIC_OR_PARTITION');
+  const change = { set: { 'retention.ms': '1000' } };
+  assert.equal(await api.errorOf('PATCH', '/topics/missing/config', change), '404 UNKNOWN_TOPIC_OR_PARTITION');
+});
+
 test('a partition is reassigned to another broker', async () => {
   const { partitionList } = await api.get<TopicDetail>('/topics/orders');
   const target = [1, 2, 3].find((id) => partitionList[0]?.leader !== id) ?? 1;

@@ -136,6 +136,16 @@ for (const { name, code, revoke } of revocations) {
   });
 }
 
+test('an event stream that loses its ACL while records arrive ends with the reason', async (context) => {
+  const http = await newUser('interrupted');
+  const reading = send(context, headOf('interrupted', 'GET /topics/orders/events'));
+  await whenReceived(reading, /event: position/);
+  await deleteAcls(admin, [aclOf('interrupted', 'TOPIC')]);
+  await cluster.waitFor('the ACL is gone', async () => (await http.request('GET', '/topics')).text === '[]');
+  await cluster.produce('orders', ['3']);
+  await whenReceived(reading, /\n: \{"error_code":40301,.*\n\n\r\n0\r\n\r\n$/);
+});
+
 test('a consumer returns no prefetched records without the topic ACL, and is deleted without the group ACL', async () => {
   const http = await newUser('demoted');
   const path = await assignedConsumer(http, 'demoted');

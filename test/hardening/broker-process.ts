@@ -30,6 +30,8 @@ export interface ProcessOptions {
   readonly nodeFlags?: readonly string[];
   /** Allocations beyond this size fail (`ulimit -d`). */
   readonly maxMemoryBytes?: number;
+  /** The limit on open files (`ulimit -n`). */
+  readonly maxDescriptors?: number | undefined;
 }
 
 export interface Ended {
@@ -66,7 +68,12 @@ export class BrokerProcess {
       ...settings,
     ];
     const args = [...(options.nodeFlags ?? []), program, 'server', 'start', ...sets.flatMap((one) => ['--set', one])];
-    const [command = '', ...commandArgs] = [...memoryCap(options.maxMemoryBytes), process.execPath, ...args];
+    const [command = '', ...commandArgs] = [
+      ...memoryCap(options.maxMemoryBytes),
+      ...descriptorCap(options.maxDescriptors),
+      process.execPath,
+      ...args,
+    ];
     const child = spawn(command, commandArgs, {
       env: { ...cleanEnvironment(), ...options.env },
       stdio: ['ignore', options.logFile ?? 'pipe', 'pipe'],
@@ -169,6 +176,10 @@ export class BrokerProcess {
 /** A command prefix that caps memory. The shell replaces itself with the broker, so the pid stays the same. */
 function memoryCap(maxBytes: number | undefined): string[] {
   return maxBytes === undefined ? [] : ['sh', '-c', `ulimit -c 0 && ulimit -d ${maxBytes / 1024} && exec "$@"`, 'sh'];
+}
+
+function descriptorCap(limit: number | undefined): string[] {
+  return limit === undefined ? [] : ['sh', '-c', `ulimit -n ${limit} && exec "$@"`, 'sh'];
 }
 
 /** Whether the broker responds to a request on this port. While starting, it closes new connections. */

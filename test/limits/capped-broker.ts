@@ -24,6 +24,7 @@ export interface CappedBrokerOptions {
   readonly settings?: readonly string[];
   /** Enables SASL/PLAIN with these users and `admin`. The password of a user is {@link passwordOf} the name. */
   readonly users?: readonly string[];
+  readonly maxDescriptors?: number;
 }
 
 export function passwordOf(user: string): string {
@@ -41,7 +42,7 @@ export class CappedBroker {
   }
 
   /** Starts a broker with one topic, `steady`, which {@link expectServing} uses. */
-  static async start({ settings = [], users }: CappedBrokerOptions = {}): Promise<CappedBroker> {
+  static async start({ settings = [], users, maxDescriptors }: CappedBrokerOptions = {}): Promise<CappedBroker> {
     const [port = 0, controllerPort = 0] = await freePorts(2);
     const started = await BrokerProcess.start({
       port,
@@ -50,6 +51,7 @@ export class CappedBroker {
       // The long session keeps a busy test machine from fencing the broker.
       settings: ['broker.session.timeout.ms=60000', ...(users ? saslSettings(users, port, controllerPort) : []), ...settings],
       maxMemoryBytes: 1024 * mebibyte,
+      maxDescriptors,
     });
     const broker = new CappedBroker(started, users !== undefined);
     await broker.createTopic('steady');

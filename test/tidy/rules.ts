@@ -42,6 +42,16 @@ export function literalSpreads(file: ParsedFile): Violation[] {
   return file.literalSpreadLines.map((line) => fault(file, line, 'a spread of a literal: list its members directly'));
 }
 
+/** The files whose spread arguments have a small, fixed number of items. */
+const fixedSpreads = /\/(compile|sync-journal|producer-snapshot|finalized-features)\.ts$/;
+
+/** Spread arguments overflow the stack at about 120,000 items, which a request or stored state can exceed. */
+export function spreadArguments(file: TextFile): Violation[] {
+  if (!/^packages\/(?!sim|testing)\w+\/src\//.test(file.path) || fixedSpreads.test(file.path)) return [];
+  const call = /(\.(push|unshift|splice)|Math\.(max|min))\(([^()[{]|\([^()]*\))*\.\.\./;
+  return eachLine(file, (line) => (call.test(line) && !/^\s*\*/.test(line) ? 'use pushAll, maxOf or minOf' : null));
+}
+
 /** A relative import must use the source file's extension. */
 export function importEndings(file: ParsedFile): Violation[] {
   return file.imports

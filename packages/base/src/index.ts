@@ -2,6 +2,7 @@
  * Primitives that every package may use: assertions, injected time and randomness, branded ids and small utilities. The package
  * has no dependencies, not even on Node.js.
  */
+export { maxOf, minOf, pushAll } from './arrays.ts';
 export { assert, expectDefined, InvariantError, unreachable } from './assert.ts';
 export { ManualClock, setRepeating, type Clock, type Scheduler, type Timer, type Timers } from './clock.ts';
 export { durationMs, parseDuration } from './duration.ts';

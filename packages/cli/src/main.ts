@@ -4,6 +4,7 @@
  * `jackdaw`, `--help` and `version` are handled from the manifest, without the option parser. Everything else goes through
  * `run.ts`. `main` returns the exit code instead of calling process.exit.
  */
+import { maxOf } from '@jackdaw/base';
 import { bareInvocation, completeCommand } from './invocation.ts';
 import { groups, singles } from './manifest.ts';
 import { readVersion } from './version.ts';
@@ -36,7 +37,7 @@ function rootHelp(): string {
     ]),
     ...singles.map((single) => [commandName(single.usage), single.describe]),
   ] as [string, string][];
-  const width = Math.max(...rows.map(([name]) => name.length));
+  const width = maxOf(rows.map(([name]) => name.length));
   return [
     'jackdaw: a Kafka-compatible broker, and a CLI for Jackdaw and Kafka clusters',
     '',

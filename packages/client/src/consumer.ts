@@ -6,6 +6,7 @@
  * broker. Leader and epoch errors trigger a metadata refresh, and an out-of-range offset follows `autoOffsetReset`. With a
  * rack, the leader may redirect the consumer to a nearby replica; after an error there it returns to the leader.
  */
+import { pushAll } from '@jackdaw/base';
 import {
   ErrorCode,
   isRetriable as isRetriableCode,
@@ -172,7 +173,7 @@ export class Consumer {
         state.returnedCount + this.#options.maxPollRecords - taken.length,
       );
       state.returnedCount += records.length;
-      taken.push(...records);
+      pushAll(taken, records);
       // Move the partition to the end of the map, so that a busy one cannot starve the others.
       this.#partitions.delete(key);
       this.#partitions.set(key, state);

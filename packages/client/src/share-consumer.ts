@@ -4,6 +4,7 @@
  * Heartbeats deliver the assignment, which other members may share. The consumer fetches only during `poll`, so it holds no
  * records that another member could be processing. Records that are not acknowledged within the lock duration are redelivered.
  */
+import { maxOf } from '@jackdaw/base';
 import type { Cluster } from './cluster.ts';
 import type { AcknowledgeType, ShareConsumerOptions } from './consumer-options.ts';
 import { isRetriable } from './errors.ts';
@@ -84,7 +85,10 @@ export class ShareConsumer {
 
   /** The acquisition lock duration, or 0 before the first fetch response. */
   get lockTimeoutMs(): number {
-    return Math.max(0, ...[...this.#sessions.values()].map((session) => session.lockTimeoutMs));
+    return maxOf(
+      [...this.#sessions.values()].map((session) => session.lockTimeoutMs),
+      0,
+    );
   }
 
   /**

@@ -105,3 +105,17 @@ test('the history samples of all brokers are summed, omitting the incomplete las
   const settled = settledHistory([one ?? [], two ?? []], 18_000);
   assert.deepEqual(settled, [{ ...point, at: 10_000, bytesIn: 2, produceMs: null, fetchMs: null }]);
 });
+
+test('the lag of many groups on a wide topic does not visit every partition for each group', () => {
+  const table = new TopicTable();
+  report(table, 1, { topics: [leaderReport(Object.fromEntries(Array.from({ length: 100 }, (_, i) => [i, 11])))], seconds: 0 });
+  for (let i = 0; i < 100; i++) table.takeGroup(`g${i}`, [{ topic: 't', partitions: [0], offsets: [11], isWhole: true }]);
+  let reads = 0;
+  const get = (): number => {
+    reads++;
+    return 11;
+  };
+  for (const partition of table.partitionsOf('t').values()) Object.defineProperty(partition, 'end', { get });
+  assert.equal(table.totalsOf('t').lag, 99);
+  assert.ok(reads <= 300, `${reads} reads`);
+});

@@ -4,6 +4,7 @@
  * A shard goes from loading to active to resigned, once. It returns COORDINATOR_LOAD_IN_PROGRESS while loading and
  * NOT_COORDINATOR after resigning. A broker that regains leadership creates a new shard.
  */
+import type { PartitionOffsets } from './offsets/offset-store.ts';
 import { assert, sometimes } from '@jackdaw/base';
 import { ErrorCode } from '@jackdaw/protocol';
 import { AppendQueue } from './append-queue.ts';
@@ -316,6 +317,16 @@ export class GroupShard implements GroupShardApi {
 
   *committedOffsets(): Generator<GroupOffset> {
     if (this.#phase === 'active') yield* this.#state.offsets.committedOffsets();
+  }
+
+  /** Returns the ids of the groups that have offsets, or none if the shard is not active. */
+  groupIdsWithOffsets(): Iterable<string> {
+    return this.#phase === 'active' ? this.#state.offsets.groupIds() : [];
+  }
+
+  /** Returns a read-only view of a group's committed and pending offsets. */
+  offsetsByTopic(groupId: string): ReadonlyMap<string, PartitionOffsets> {
+    return this.#state.offsets.byTopic(groupId) ?? new Map();
   }
 
   /** False while the shard is loading and after it has resigned. */

@@ -3,7 +3,7 @@
  *
  * A group with members is loaded as Stable with its assignments, so a coordinator move costs members only a retry (D3, D8).
  */
-import { sometimes } from '@jackdaw/base';
+import { pushAll, sometimes } from '@jackdaw/base';
 import type { GroupMetadataValue } from '@jackdaw/protocol';
 import { ClassicGroup } from './classic/group.ts';
 import { newMember } from './classic/joining.ts';
@@ -172,7 +172,7 @@ function onClassicGroupLoaded(state: ShardState, group: ClassicGroup): void {
  */
 export function snapshotRecords(state: ShardState): CoordinatorRecord[] {
   const records: CoordinatorRecord[] = [];
-  for (const group of state.groups.values()) records.push(...group.snapshotRecords());
+  for (const group of state.groups.values()) pushAll(records, group.snapshotRecords());
   for (const groupId of state.offsets.groupIds()) {
     for (const [topic, partitions] of state.offsets.topicsOf(groupId) ?? []) {
       for (const [partition, { latest }] of partitions) {

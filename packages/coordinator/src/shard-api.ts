@@ -129,6 +129,6 @@ export interface GroupShardApi {
   /** Whether a snapshot may be written. It is briefly false after an append has failed. */
   readonly canSnapshot: boolean;
   counts(): GroupCounts;
-  /** Yields every committed offset of an active shard, for metrics. Consume it before making any other call on the shard. */
+  /** Yields every committed offset of an active shard. Consume it before making any other call on the shard. */
   committedOffsets(): Iterable<GroupOffset>;
 }

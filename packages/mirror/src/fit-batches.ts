@@ -4,6 +4,7 @@
  * Only the leader epoch is rewritten, which is not covered by the checksum. Gaps left by compaction at the source are filled
  * with empty batches, because local logs must be contiguous.
  */
+import { pushAll } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchLastOffset,
@@ -65,7 +66,7 @@ export function fitBatches(fetched: Uint8Array, { endOffset, leaderEpoch }: LogE
         );
       if (baseOffset > expected) {
         flush();
-        fitted.push(...emptyBatches({ endOffset: expected, leaderEpoch }, baseOffset));
+        pushAll(fitted, emptyBatches({ endOffset: expected, leaderEpoch }, baseOffset));
       }
       patchLeaderEpoch(fetched, position, leaderEpoch);
       if (start < 0) start = position;

@@ -6,7 +6,7 @@
  * the last fetched epoch, as a follower's does (KIP-595), but Kafka before 2.7 ignores it. The local log is never truncated
  * automatically.
  */
-import { assert, type Clock } from '@jackdaw/base';
+import { assert, maxOf, minOf, type Clock } from '@jackdaw/base';
 import {
   batchBaseOffset,
   batchBaseSequence,
@@ -144,7 +144,7 @@ export class PartitionCopy {
       ...(completeAsOfMs === null ? [] : [nowMs - completeAsOfMs]),
       ...(this.#timestamp < 0 ? [] : [this.#clock.wallMs() - this.#timestamp]),
     ].filter((ageMs) => ageMs >= 0);
-    return ages.length === 0 ? -1 : Math.max(1, Math.round(Math.min(...ages)));
+    return ages.length === 0 ? -1 : Math.max(1, Math.round(minOf(ages)));
   }
 
   /** Records an error that a retry may fix. The status shows it if it persists. */
@@ -218,7 +218,7 @@ export class PartitionCopy {
   #estimateCompleteness(): void {
     const wallMs = this.#clock.wallMs();
     const times = [this.partition.createdAtMs, this.#timestamp].filter((timeMs) => timeMs >= 0 && timeMs <= wallMs);
-    if (times.length > 0) this.#contact.onCompleteAsOf(this.#clock.monotonicMs() - (wallMs - Math.max(...times)));
+    if (times.length > 0) this.#contact.onCompleteAsOf(this.#clock.monotonicMs() - (wallMs - maxOf(times)));
   }
 
   /** The fetch offset and last fetched epoch for the next request. Valid after `prepare`. */

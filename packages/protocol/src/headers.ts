@@ -5,6 +5,7 @@
  * length in flexible headers, and the ApiVersions response never has a flexible header. Both must be readable before versions
  * have been negotiated (KIP-482, KIP-511).
  */
+import { pushAll } from '@jackdaw/base';
 import type { ApiDefinition } from './apis.ts';
 import { ApiKey, apiDefinitions } from './apis.ts';
 import { bodySteps, writeBody } from './codec.ts';
@@ -144,7 +145,7 @@ export function* responseFrameSteps<B, D>(
     size += writer.size;
     if (size > maxBytes) throw new MessageLimitError(`the response would be larger than ${maxBytes} bytes`);
     if (size > maxMessageBytes) throw new ProtocolError('message larger than 2 GiB');
-    chunks.push(...writer.takeChunks());
+    pushAll(chunks, writer.takeChunks());
   };
   for (const _step of bodySteps(schema, header.apiVersion, { writer, draft: body })) {
     takePiece();

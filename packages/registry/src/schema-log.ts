@@ -5,7 +5,7 @@
  * A single loop handles both, so the state cannot change during a decision: catch up with the topic → serve the reads → decide,
  * append and replay each write → wait for the commit → complete the writes.
  */
-import { errorMessageOf, Slices } from '@jackdaw/base';
+import { errorMessageOf, pushAll, Slices } from '@jackdaw/base';
 import { errorCodes, RegistryError, registryErrors, type Decision, type RegistryState, type Steps } from '@jackdaw/schemas';
 import type { RegistryHost } from './host.ts';
 
@@ -192,7 +192,7 @@ export class SchemaLog {
     for (const [i, write] of writes.entries()) {
       const isMoved = !(await this.#append(write, appended));
       if (!isMoved && this.#host.clock.monotonicMs() < endMs) continue;
-      this.#writes.unshift(...writes.slice(isMoved ? i : i + 1));
+      pushAll(this.#writes, [...writes.slice(isMoved ? i : i + 1), ...this.#writes.splice(0)]);
       break;
     }
     try {

@@ -4,7 +4,7 @@
  * The group id may be empty. v1 reports errors per partition, and later versions per group. Consumers older than Kafka 3.9
  * treat COORDINATOR_NOT_AVAILABLE as fatal here, so it is mapped to NOT_COORDINATOR, as in Kafka.
  */
-import { Slices } from '@jackdaw/base';
+import { pushAll, Slices } from '@jackdaw/base';
 import { offsetFetchGroupsOf, offsetFetchResponseOf, type OffsetFetchOfGroup } from '@jackdaw/coordinator';
 import { apis, ErrorCode, isError, type OffsetFetchRequest, type OffsetFetchResponse } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
@@ -35,7 +35,7 @@ export const offsetFetchHandler = defineHandler({
     for (let start = 0; start < groups.length; start += maxConcurrentGroups) {
       if (slices?.isOver === true) await new Promise<void>(slices.next);
       const some = groups.slice(start, start + maxConcurrentGroups);
-      results.push(...(await Promise.all(some.map((group) => fetchAllowed(broker, { group, requireStable }, context)))));
+      pushAll(results, await Promise.all(some.map((group) => fetchAllowed(broker, { group, requireStable }, context))));
     }
     return offsetFetchResponseOf(results, context.version);
   },

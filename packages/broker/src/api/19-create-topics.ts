@@ -5,6 +5,7 @@
  * As in Kafka, a topic that does not appear within the client's timeout gets REQUEST_TIMED_OUT, although it is still created.
  * v5+ returns the partition count, replication factor and configs, and v7 the topic id.
  */
+import { pushAll } from '@jackdaw/base';
 import { creationInParts, type MetadataImage } from '@jackdaw/metadata';
 import { apis, type CreateTopicsRequest, type CreateTopicsResponse, ErrorCode, errorName, zeroUuid } from '@jackdaw/protocol';
 import type { BrokerServices } from './broker-services.ts';
@@ -94,7 +95,7 @@ async function createInParts(broker: BrokerServices, request: CreateTopicsReques
   for (const part of creationInParts.divide(broker.image(), request, () => broker.config.view)) {
     const leftMs = Math.max(1, deadlineMs - broker.clock.monotonicMs());
     const result = await broker.controller.call(controllerApis.createTopics, part, leftMs);
-    topics.push(...result.topics);
+    pushAll(topics, result.topics);
   }
   return topics;
 }

@@ -3,7 +3,7 @@
  *
  * As in Kafka, the start offset is −1 if the group has no state for the partition or the state could not be read.
  */
-import { Slices } from '@jackdaw/base';
+import { pushAll, Slices } from '@jackdaw/base';
 import { apis, ErrorCode, errorName, authorizationErrorFor, isError, zeroUuid } from '@jackdaw/protocol';
 import type { DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponseDraft } from '@jackdaw/protocol';
 import { hasShareGroups } from '../groups/share-groups.ts';
@@ -41,7 +41,7 @@ export const describeShareGroupOffsetsHandler = defineHandler({
     for (let start = 0; start < requested.length && !context.connection.isClosed; start += maxConcurrentGroups) {
       if (slices.isOver) await new Promise<void>(slices.next);
       const some = requested.slice(start, start + maxConcurrentGroups);
-      groups.push(...(await Promise.all(some.map((group) => describeGroup(broker, group, context)))));
+      pushAll(groups, await Promise.all(some.map((group) => describeGroup(broker, group, context))));
     }
     return { throttleTimeMs: 0, groups };
   },

@@ -22,6 +22,7 @@ import type { RecentRequests } from '../observability/recent-requests.ts';
 import { disksOf } from '../storage/load-report.ts';
 import type { Partition } from '../replica/partition.ts';
 import type { ConsoleBroker } from './console-broker.ts';
+import { groupIdFilter, positionsFingerprint, topicsPerGroup } from './group-report-limits.ts';
 import { ShareProgressReporter, sharePartitionsOf } from './share-stats.ts';
 
 export interface StatsSources {
@@ -131,23 +132,28 @@ export class StatsReporter {
 
   async #changedGroups(slices: Slices): Promise<GroupStats[]> {
     const { broker } = this.#sources;
-    const groups = groupPositions(broker.groups.shards());
     const knowsWhole = jackdawLevel(broker.image()) >= jackdawLevels.guarded;
+    const counts: number[] = [];
+    for (const group of groupPositions(broker.groups.shards(), broker.image())) {
+      if (slices.isOver) await new Promise<void>(slices.next);
+      let count = 0;
+      for (const _topic of group.topics()) count++;
+      counts.push(count);
+    }
+    const maxTopics = topicsPerGroup(counts);
+    const isReported = groupIdFilter();
     const seen = new Map<string, string>();
     const changed: GroupStats[] = [];
-    for (const [id, group] of groups) {
+    for (const group of groupPositions(broker.groups.shards(), broker.image())) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      const text = groupFingerprint(group);
-      seen.set(id, text);
-      if (text === this.#groups.get(id)) continue;
-      const topics = Array.from(group.topics, ([topic, { offsets, isWhole }]) => {
-        return { topic, partitions: [...offsets.keys()], offsets: [...offsets.values()], isWhole: isWhole && knowsWhole };
-      });
-      const reported = topics.filter(({ partitions, isWhole }) => partitions.length > 0 || isWhole);
-      changed.push({ id, state: group.state, members: group.members, isShare: group.isShare, topics: reported });
+      if (!isReported(group.id)) continue;
+      const stats = groupStats(group, maxTopics, knowsWhole);
+      const text = groupFingerprint(stats);
+      seen.set(group.id, text);
+      if (text !== this.#groups.get(group.id)) changed.push(stats);
     }
     for (const id of this.#groups.keys())
-      if (!groups.has(id)) changed.push({ id, state: '', members: 0, isShare: false, topics: [] });
+      if (!seen.has(id)) changed.push({ id, state: '', members: 0, isShare: false, topics: [] });
     this.#groups = seen;
     return changed;
   }
@@ -191,12 +197,20 @@ function topicStats({ traffic }: ConsoleBroker, name: string, partitions: readon
 }
 
 /** Returns a fingerprint that changes with the group's state and committed offsets. */
-function groupFingerprint({ state, members, isShare, topics }: GroupPositions): string {
-  let sum = 0;
-  const whole: string[] = [];
-  for (const [topic, { offsets, isWhole }] of topics) {
-    if (isWhole) whole.push(topic);
-    for (const [partition, offset] of offsets) sum += (offset + 1) * (partition + 1);
+function groupFingerprint({ state, members, isShare, topics }: GroupStats): string {
+  return `${state} ${members} ${isShare} ${positionsFingerprint(topics)}`;
+}
+
+function groupStats(group: GroupPositions, maxTopics: number, knowsWhole: boolean): GroupStats {
+  const topics: GroupStats['topics'][number][] = [];
+  for (const { topic, offsets: entries, isWhole } of group.topics()) {
+    if (topics.length >= maxTopics) break;
+    const committed = [...entries].filter(([, entry]) => entry.committed !== null);
+    const isReportedWhole = isWhole && knowsWhole;
+    if (committed.length === 0 && !isReportedWhole) continue;
+    const partitions = committed.map(([partition]) => partition);
+    const offsets = committed.map(([, entry]) => entry.committed?.offset ?? 0);
+    topics.push({ topic, partitions, offsets, isWhole: isReportedWhole });
   }
-  return `${state} ${members} ${isShare} ${sum} ${whole.join()}`;
+  return { id: group.id, state: group.state, members: group.members, isShare: group.isShare, topics };
 }

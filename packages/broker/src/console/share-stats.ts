@@ -7,6 +7,7 @@ import type { ShareGroupStats, SharePartitionStats } from '@jackdaw/console';
 import { jackdawLevel, jackdawLevels } from '@jackdaw/metadata';
 import { recordState } from '@jackdaw/share';
 import type { ConsoleBroker } from './console-broker.ts';
+import { groupIdFilter, positionsFingerprint, topicsPerGroup } from './group-report-limits.ts';
 
 /** The maximum number of record ranges per response. The totals still include all ranges. */
 const maxRanges = 500;
@@ -53,25 +54,21 @@ export class ShareProgressReporter {
   async changed(broker: ConsoleBroker, slices: Slices): Promise<ShareGroupStats[]> {
     const seen = new Map<string, string>();
     const changed: ShareGroupStats[] = [];
-    for (const [id, topics] of await shareProgress(broker, slices)) {
+    const groups = await shareProgress(broker, slices);
+    const maxTopics = topicsPerGroup(Array.from(groups.values(), ({ size }) => size));
+    const isReported = groupIdFilter();
+    for (const [id, all] of groups) {
       if (slices.isOver) await new Promise<void>(slices.next);
-      const text = fingerprintOf(topics);
+      if (!isReported(id)) continue;
+      const topics = [...all].slice(0, maxTopics).map(([topic, progress]) => ({ topic, ...progress }));
+      const text = positionsFingerprint(topics);
       seen.set(id, text);
-      if (text === this.#reported.get(id)) continue;
-      changed.push({ id, topics: Array.from(topics, ([topic, progress]) => ({ topic, ...progress })) });
+      if (text !== this.#reported.get(id)) changed.push({ id, topics });
     }
     for (const id of this.#reported.keys()) if (!seen.has(id)) changed.push({ id, topics: [] });
     this.#reported = seen;
     return changed;
   }
-}
-
-/** Returns a fingerprint that changes when the group makes progress. */
-function fingerprintOf(topics: ReadonlyMap<string, TopicProgress>): string {
-  return Array.from(topics, ([topic, { partitions, offsets, isWhole }]) => {
-    const sum = offsets.reduce((all, offset, i) => all + (offset + 1) * ((partitions[i] ?? 0) + 1), 0);
-    return `${topic} ${partitions.length} ${sum} ${isWhole}`;
-  }).join();
 }
 
 /** Describes the group's loaded share partitions, which are those with current or recent members. */

@@ -2,6 +2,7 @@
  * Tracks the maximum and mean coordinator partition load time over the last minute, for metrics. It aggregates into two
  * 30-second windows instead of storing individual samples.
  */
+import { maxOf } from '@jackdaw/base';
 const halfMs = 30_000;
 
 interface Half {
@@ -31,7 +32,7 @@ export class LoadTimes {
     this.#forget(nowMs);
     if (this.#halves.length === 0) return null;
     const sum = (read: (half: Half) => number): number => this.#halves.reduce((total, half) => total + read(half), 0);
-    const longestMs = Math.max(...this.#halves.map((half) => half.longestMs));
+    const longestMs = maxOf(this.#halves.map((half) => half.longestMs));
     return { longestMs, meanMs: sum((half) => half.sumMs) / sum((half) => half.count) };
   }
 

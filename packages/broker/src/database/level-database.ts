@@ -105,8 +105,9 @@ function isFull(error: unknown): boolean {
 }
 
 /** Classifies an error. A missing file or a checksum mismatch is corruption, and anything else is an I/O error. */
-function kindOf(error: unknown): 'noSpace' | 'corrupt' | 'io' {
+function kindOf(error: unknown): 'noSpace' | 'noDescriptors' | 'corrupt' | 'io' {
   if (isFull(error)) return 'noSpace';
+  if (/too many open files/i.test(reasonOf(error))) return 'noDescriptors';
   return /corrupt|checksum|no such file|does not exist|missing files/i.test(reasonOf(error)) ? 'corrupt' : 'io';
 }
 

@@ -11,6 +11,7 @@ import { Buffer } from 'node:buffer';
 import { constants, existsSync, readFileSync } from 'node:fs';
 import { open, readdir, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { maxOf } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 
 export const syncMarkFile = 'sync-mark';
@@ -35,7 +36,10 @@ export function readSyncMark(directory: string): SyncMark | null {
 
 /** The number of the newest write-ahead log among these file names, or 0 if there is none. */
 export function newestLogNumber(names: readonly string[]): number {
-  return Math.max(0, ...names.filter((name) => /^\d+\.log$/.test(name)).map((name) => Number.parseInt(name, 10)));
+  return maxOf(
+    names.filter((name) => /^\d+\.log$/.test(name)).map((name) => Number.parseInt(name, 10)),
+    0,
+  );
 }
 
 export function logFileName(logNumber: number): string {

@@ -1,62 +1,80 @@
 /**
- * Collects the committed offsets and subscribed topics of this broker's groups, for computing lag.
+ * Reads the committed offsets and subscribed topics of this broker's groups, for computing lag.
  *
  * A partition without a committed offset is one that the consumer will read from its reset position, or has not reached yet.
  * Lag calculations must not treat it as fully consumed.
+ *
+ * Groups may fill the coordinator's memory, so nothing here copies their state. A caller may yield to the event loop while it
+ * iterates, and then sees later changes.
  */
 import type { GroupShard, GroupView } from '@jackdaw/coordinator';
+import type { MetadataImage } from '@jackdaw/metadata';
 
 export interface GroupPositions {
+  readonly id: string;
   readonly state: string;
   readonly members: number;
   /** Share groups have no committed offsets here. Their progress is stored by the share coordinators. */
   readonly isShare: boolean;
-  readonly topics: ReadonlyMap<string, TopicPositions>;
+  /** Yields the topics with committed offsets first, and then the other subscribed topics that exist. */
+  topics(): Generator<TopicPositions>;
 }
 
 export interface TopicPositions {
-  /** Committed offsets by partition. */
-  readonly offsets: Map<number, number>;
+  readonly topic: string;
+  /** By partition. `committed` is null while the first commit is being written. */
+  readonly offsets: ReadonlyMap<number, { readonly committed: { readonly offset: number } | null }>;
   /** True if the group consumes the whole topic, so partitions without a committed offset count as unread. */
   readonly isWhole: boolean;
 }
 
-interface Found {
-  readonly group: GroupView | null;
-  readonly topics: Map<string, TopicPositions>;
+type Topics = Pick<MetadataImage, 'topicsById' | 'topicByName'>;
+
+const noOffsets: TopicPositions['offsets'] = new Map();
+const noTopics: ReadonlySet<string> = new Set();
+
+export function* groupPositions(shards: Iterable<GroupShard>, image: Topics): Generator<GroupPositions> {
+  for (const shard of shards) {
+    const ids = new Set<string>();
+    const positionsOf = (id: string, group: GroupView | null): GroupPositions => ({
+      id,
+      state: group?.state ?? 'Empty',
+      members: group?.members.size ?? 0,
+      isShare: isShareGroup(group),
+      topics: () => topicsOf(shard.offsetsByTopic(id), group, image),
+    });
+    for (const group of shard.groups()) {
+      ids.add(group.groupId);
+      yield positionsOf(group.groupId, group);
+    }
+    for (const id of shard.groupIdsWithOffsets()) if (!ids.has(id)) yield positionsOf(id, null);
+  }
 }
 
-/** Returns the positions by group id. */
-export function groupPositions(shards: Iterable<GroupShard>): Map<string, GroupPositions> {
-  const found = new Map<string, Found>();
-  for (const shard of shards) {
-    for (const group of shard.groups()) {
-      const hasNoPositions = group.members.size === 0 || isShareGroup(group);
-      const subscribed = hasNoPositions ? [] : (group.subscribedTopics ?? []);
-      found.set(group.groupId, { group, topics: new Map(Array.from(subscribed, (topic) => [topic, positions(true)])) });
-    }
-    for (const { groupId, topic, partition, offset } of shard.committedOffsets()) {
-      const known = found.get(groupId) ?? { group: null, topics: new Map<string, TopicPositions>() };
-      found.set(groupId, known);
-      const ofTopic = known.topics.get(topic) ?? positions(wasSubscribed(known.group));
-      known.topics.set(topic, ofTopic);
-      ofTopic.offsets.set(partition, offset);
-    }
+function* topicsOf(
+  committed: ReadonlyMap<string, TopicPositions['offsets']>,
+  group: GroupView | null,
+  image: Topics,
+): Generator<TopicPositions> {
+  const hasSubscription = group !== null && group.members.size > 0 && !isShareGroup(group);
+  const subscribed = hasSubscription ? (group.subscribedTopics ?? noTopics) : noTopics;
+  for (const [topic, offsets] of committed) yield { topic, offsets, isWhole: subscribed.has(topic) || wasSubscribed(group) };
+  for (const topic of existingTopics(subscribed, image)) {
+    if (!committed.has(topic)) yield { topic, offsets: noOffsets, isWhole: true };
   }
-  return new Map(
-    Array.from(found, ([id, { group, topics }]) => [
-      id,
-      { state: group?.state ?? 'Empty', members: group?.members.size ?? 0, isShare: isShareGroup(group), topics },
-    ]),
-  );
+}
+
+/** A subscription may name any number of topics that do not exist, so this iterates over the smaller collection. */
+function* existingTopics(names: ReadonlySet<string>, image: Topics): Generator<string> {
+  if (names.size <= image.topicsById.size) {
+    for (const name of names) if (image.topicByName(name) !== null) yield name;
+  } else {
+    for (const { name } of image.topicsById.values()) if (names.has(name)) yield name;
+  }
 }
 
 function isShareGroup(group: GroupView | null): boolean {
   return group?.protocolType === 'share';
-}
-
-function positions(isWhole: boolean): TopicPositions {
-  return { offsets: new Map(), isWhole };
 }
 
 /** Whether this is an empty consumer group. It has no subscription, so the topics with committed offsets are used instead. */

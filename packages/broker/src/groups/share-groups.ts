@@ -6,6 +6,7 @@ import {
   configResourceTypes,
   groupConfigKeys,
   groupNumber,
+  groupOverride,
   shareVersionFeature,
   type ConfigView,
   type MetadataImage,
@@ -44,7 +45,7 @@ export interface ShareGroupRecordsConfig {
 /** Returns the group's current delivery settings. They are dynamic, so do not cache the result. */
 export function shareGroupConfigOf(groupId: string, image: MetadataImage, view: ConfigView): ShareGroupRecordsConfig {
   const overrides = image.overridesOf(configResourceTypes.group, groupId);
-  const text = (name: string): string => overrides.get(name) ?? groupConfigKeys.get(name)?.defaultValue ?? '';
+  const text = (name: string): string => groupOverride(name, overrides) ?? groupConfigKeys.get(name)?.defaultValue ?? '';
   const longestBackoffMs = view.number('group.share.max.release.backoff.ms');
   const backoff = text('share.release.backoff.mode');
   return {

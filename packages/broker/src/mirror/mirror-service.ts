@@ -2,7 +2,7 @@
  * Runs the mirrors on this broker. Each mirror copies the partitions that this broker leads. The live broker with the lowest id
  * also syncs topics, configs and committed offsets.
  */
-import { Slices } from '@jackdaw/base';
+import { minOf, Slices } from '@jackdaw/base';
 import {
   hasMirrorRecords,
   isMirrorConnectionKey,
@@ -206,7 +206,7 @@ export class MirrorService implements BrokerFeature {
   #chooseMetadataCopier(mirror: Mirror): void {
     const broker = this.#broker;
     const alive = [...broker.image().brokers.values()].filter(({ fenced }) => !fenced).map(({ brokerId }) => brokerId);
-    const isOurs = Math.min(...alive) === broker.nodeId;
+    const isOurs = minOf(alive) === broker.nodeId;
     if (isOurs === (mirror.metadataCopier !== null)) return;
     const { name } = mirror.definition;
     if (isOurs) {

@@ -6,7 +6,7 @@
  * with large responses wait, and connections that do not read their responses are closed, starting with the user who holds the
  * most.
  */
-import { RoundRobinQueue, type Clock, type Scheduler } from '@jackdaw/base';
+import { maxOf, RoundRobinQueue, type Clock, type Scheduler } from '@jackdaw/base';
 import { ReadBuffers } from '@jackdaw/log';
 import type { PoolClient } from './backpressure-pool.ts';
 
@@ -137,7 +137,7 @@ export class ResponseMemory {
     const minHeldByWaiters = this.#waiting.keys().reduce((least, owner) => Math.min(least, heldBy(owner)), Infinity);
     const fairShare = this.#maxBytes / new Set([...held.keys(), ...this.#waiting.keys()]).size;
     const backlogBytes = [...held.values()].reduce((sum, bytes) => sum + bytes, 0);
-    const maxHeldBytes = Math.max(0, ...held.values());
+    const maxHeldBytes = maxOf(held.values(), 0);
     let freedBytes = 0;
     for (const [client, backlog] of [...this.#backlogs].sort(([, a], [, b]) => heldBy(b.owner) - heldBy(a.owner))) {
       if (this.#usedBytes - freedBytes < this.#maxBytes) break;

@@ -217,30 +217,38 @@ function* partitionCounts(
   return counts;
 }
 
+/** The most partitions that one page examines for consumer lag. Groups times subscribed partitions can be far more. */
+const maxExaminedPartitions = 1_000_000;
+
 /**
  * Yields committed offsets, with the lag if this broker has a replica. A follower's high watermark may slightly trail the
  * leader's.
  */
-function* groupOffsets({ groups, replicas, image }: BrokerServices): Generator<GroupOffsetStats> {
-  for (const [group, { topics }] of groupPositions(groups.shards())) {
-    for (const [topic, { offsets, isWhole }] of topics) {
-      for (const [partition, committedOffset] of offsets) {
+function* groupOffsets({ groups, replicas, image }: BrokerServices): Generator<GroupOffsetStats | 'pause'> {
+  let examined = 0;
+  for (const positions of groupPositions(groups.shards(), image())) {
+    const { id: group } = positions;
+    yield 'pause';
+    for (const { topic, offsets, isWhole } of positions.topics()) {
+      for (const [partition, { committed }] of offsets) {
+        if (committed === null) continue;
         const end = replicas.get(topic, partition)?.bounds.visibleEndOffset ?? undefined;
-        yield {
-          group,
-          topic,
-          partition,
-          committedOffset,
-          lagRecords: end === undefined ? null : Math.max(0, end - committedOffset),
-        };
+        const lagRecords = end === undefined ? null : Math.max(0, end - committed.offset);
+        yield { group, topic, partition, committedOffset: committed.offset, lagRecords };
       }
       for (const partition of isWhole ? (image().topicByName(topic)?.partitions.keys() ?? []) : []) {
-        const bounds = offsets.has(partition) ? undefined : replicas.get(topic, partition)?.bounds;
-        const unread = (bounds?.visibleEndOffset ?? 0) - (bounds?.logStartOffset ?? 0);
+        if (++examined > maxExaminedPartitions) break;
+        if (examined % partitionsInStep === 0) yield 'pause';
+        const isCommitted = (offsets.get(partition)?.committed ?? null) !== null;
+        const unread = isCommitted ? 0 : recordCountOf(replicas.get(topic, partition));
         if (unread > 0) yield { group, topic, partition, committedOffset: null, lagRecords: unread };
       }
     }
   }
+}
+
+function recordCountOf(replica: Partition | undefined): number {
+  return replica === undefined ? 0 : (replica.bounds.visibleEndOffset ?? 0) - replica.bounds.logStartOffset;
 }
 
 function transactionStats({ services, replica }: MetricParts): TransactionStats {

@@ -127,10 +127,8 @@ export class ReplicaCore {
     return new ReplicaThrottle({
       clock: platform.clock,
       nodeId: config.nodeId,
-      replicasOf: (topicName) => {
-        const { leaderThrottledReplicas, followerThrottledReplicas } = this.topicConfigs.of(topicName);
-        return side === 'leader' ? leaderThrottledReplicas : followerThrottledReplicas;
-      },
+      key: `${side}ThrottledReplicas`,
+      configOf: (topicName) => this.topicConfigs.of(topicName),
       bytesPerSecond: () => {
         const rate = config.view.value(key);
         return typeof rate === 'number' ? rate : null;

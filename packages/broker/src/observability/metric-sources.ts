@@ -218,8 +218,8 @@ export interface MetricSources {
   features(): readonly FeatureMetrics[];
   /** Null if the API port is disabled. */
   web(): WebStats | null;
-  /** Committed offsets of groups that this broker coordinates; may be empty. */
-  groupOffsets(): Iterable<GroupOffsetStats>;
+  /** Committed offsets of groups that this broker coordinates; may be empty. At `pause`, other work may run. */
+  groupOffsets(): Iterable<GroupOffsetStats | 'pause'>;
   listeners(): Iterable<ListenerStats>;
   certificates(): Iterable<CertificateStats>;
   /** The number of authorization denials, or null without an authorizer. */

@@ -89,11 +89,14 @@ function once<T>(read: () => T): () => T {
 }
 
 /** Renders each item's labels once, because many families share them. Yields only empty parts. */
-function* labelled<T>(items: Iterable<T>, labelsOf: (item: T) => Labels): Generator<string, { labels: string; item: T }[]> {
+function* labelled<T>(
+  items: Iterable<T | 'pause'>,
+  labelsOf: (item: T) => Labels,
+): Generator<string, { labels: string; item: T }[]> {
   const all: { labels: string; item: T }[] = [];
   for (const item of items) {
-    all.push({ labels: labelsText(labelsOf(item)), item });
-    if (all.length % itemsInPart === 0) yield '';
+    if (item !== 'pause') all.push({ labels: labelsText(labelsOf(item)), item });
+    if (item === 'pause' || all.length % itemsInPart === 0) yield '';
   }
   return all;
 }
@@ -105,7 +108,7 @@ function partitionLabels({ topic, partition }: PartitionStats): Labels {
 function* take<T>(items: Iterable<T>, limit: number): Generator<T> {
   let count = 0;
   for (const item of items) {
-    if (count++ >= limit) return;
+    if (item !== 'pause' && count++ >= limit) return;
     yield item;
   }
 }

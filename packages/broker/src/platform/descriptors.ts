@@ -1,9 +1,10 @@
 /**
- * Divides up the process's file descriptors. A log cannot roll without one, and that failure takes its directory offline, so
- * clients must not use them all (F11). Sealed segments, which stay open for later reads, may use half of the share reserved for
- * files.
+ * Divides up the process's file descriptors. A log cannot roll or sync without one, so clients must not use them all (F11),
+ * whether with connections or with partitions. Sealed segments, which stay open for later reads, may use half of the share
+ * reserved for files, and active segments an eighth.
  */
 import { readFileSync } from 'node:fs';
+import type { OpenSegmentsLimits } from '@jackdaw/log';
 
 /** The descriptors reserved for files and inter-node links: this many, or `reserveShare` of the limit if that is smaller. */
 const maxReserve = 1024;
@@ -17,6 +18,13 @@ export function reservedForFiles(maxDescriptors: number): number {
 /** Returns how many sealed segments may stay open while they are not being read. */
 export function idleSegmentLimit(maxDescriptors: number): number {
   return Math.max(1, Math.floor(reservedForFiles(maxDescriptors) / 2));
+}
+
+/** Returns how many active segments may stay open. They leave a quarter of the unreserved descriptors to connections. */
+export function activeSegmentLimits(maxDescriptors: number): Pick<OpenSegmentsLimits, 'maxActiveFiles' | 'reserve'> {
+  const reserved = reservedForFiles(maxDescriptors);
+  const first = maxDescriptors - reserved;
+  return { maxActiveFiles: Math.floor(first * 0.75), reserve: { first, maxActiveFiles: Math.ceil(reserved / 8) } };
 }
 
 /** Returns the process's open file limit (`ulimit -n`), or infinity if it is unknown. */

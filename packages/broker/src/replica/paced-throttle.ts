@@ -5,7 +5,7 @@
  * The adaptive rate applies only to replicas that are being added. A replica that is recovering from a crash is needed, so it
  * gets full speed.
  */
-import type { Clock } from '@jackdaw/base';
+import { minOf, type Clock } from '@jackdaw/base';
 import { nextPace, ReplicationThrottle, type MeasuredLatency, type MovePace } from '@jackdaw/replication';
 import type { Partition } from './partition.ts';
 import type { ReplicaThrottle } from './replica-throttle.ts';
@@ -60,7 +60,10 @@ export class PacedThrottle {
   /** Returns the time until the first throttled replica may continue. */
   pauseMs(): number {
     const pauses = [this.#options.limit.pauseMs(), this.#throttle.throttleTimeMs(this.#options.clock.monotonicMs())];
-    return Math.min(...pauses.filter((throttleMs) => throttleMs > 0), adjustIntervalMs);
+    return minOf(
+      pauses.filter((throttleMs) => throttleMs > 0),
+      adjustIntervalMs,
+    );
   }
 
   record(partition: Moved, bytes: number, isInSync: boolean): void {

@@ -4,7 +4,8 @@
  * Topic configs list the replicas (`leader.` and `follower.replication.throttled.replicas`), and broker configs set the rate
  * (`….replication.throttled.rate`). There is one throttle per direction, shared by all streams.
  */
-import type { Clock, NodeId } from '@jackdaw/base';
+import { floorIndex, type Clock, type NodeId } from '@jackdaw/base';
+import type { TopicConfig } from '@jackdaw/metadata';
 import { ReplicationThrottle } from '@jackdaw/replication';
 import type { Partition } from './partition.ts';
 import type { Received } from './leader-link.ts';
@@ -12,10 +13,9 @@ import type { Received } from './leader-link.ts';
 export interface ReplicaThrottleOptions {
   readonly clock: Clock;
   readonly nodeId: NodeId;
-  /**
-   * Returns the topic's throttled replicas, as `partition:broker` or `*`. The same array is returned until the config changes.
-   */
-  readonly replicasOf: (topicName: string) => readonly string[];
+  readonly key: 'leaderThrottledReplicas' | 'followerThrottledReplicas';
+  /** Returns the same object until the topic's config changes. */
+  readonly configOf: (topicName: string) => TopicConfig;
   /** Returns the rate, or null for no limit. */
   readonly bytesPerSecond: () => number | null;
 }
@@ -25,8 +25,8 @@ type Named = Pick<Partition, 'topicName' | 'partition'>;
 export class ReplicaThrottle {
   readonly #options: ReplicaThrottleOptions;
   readonly #throttle: ReplicationThrottle;
-  /** Caches this broker's throttled partitions for each config list, so that a list is parsed only once. */
-  readonly #named = new WeakMap<readonly string[], ReadonlySet<number>>();
+  /** Caches this broker's throttled partitions for each config, in ascending order, so that a list is parsed only once. */
+  readonly #named = new WeakMap<TopicConfig, readonly number[]>();
 
   constructor(options: ReplicaThrottleOptions) {
     this.#options = options;
@@ -68,17 +68,20 @@ export class ReplicaThrottle {
   }
 
   #isThrottled({ topicName, partition }: Named): boolean {
-    const replicas = this.#options.replicasOf(topicName);
-    if (replicas.length === 0) return false;
-    return replicas[0] === '*' || this.#partitionsIn(replicas).has(partition);
+    const config = this.#options.configOf(topicName);
+    const replicas = config[this.#options.key];
+    if (replicas === '' || replicas === '*') return replicas === '*';
+    const partitions = this.#partitionsIn(config);
+    return partitions[floorIndex(partitions, partition, Number)] === partition;
   }
 
-  #partitionsIn(replicas: readonly string[]): ReadonlySet<number> {
-    const known = this.#named.get(replicas);
+  #partitionsIn(config: TopicConfig): readonly number[] {
+    const known = this.#named.get(config);
     if (known !== undefined) return known;
-    const pairs = replicas.map((replica) => replica.split(':').map(Number));
-    const named = new Set(pairs.flatMap(([partition = -1, broker]) => (broker === this.#options.nodeId ? [partition] : [])));
-    this.#named.set(replicas, named);
+    const pairs = config[this.#options.key].split(',').map((replica) => replica.split(':').map(Number));
+    const named = pairs.flatMap(([partition = -1, broker]) => (broker === this.#options.nodeId ? [partition] : []));
+    named.sort((a, b) => a - b);
+    this.#named.set(config, named);
     return named;
   }
 }

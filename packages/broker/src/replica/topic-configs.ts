@@ -81,6 +81,9 @@ const mirrorOverrides = { isDeleting: true, retentionMs: -1, retentionBytes: -1 
 
 const scheduleOverrides = { isCompact: false, isDelete: true, retentionMs: -1, retentionBytes: -1 } as const;
 
+/** Every read scans from the previous index entry, so without entries it would scan a whole segment. */
+const maxIndexIntervalBytes = 64 * 1024;
+
 /** Derives the log config from a topic's configuration. */
 export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogConfig {
   const config = ofTopic.mirrored === null ? ofTopic : { ...ofTopic, ...mirrorOverrides };
@@ -90,7 +93,7 @@ export function logConfigOf(ofTopic: TopicConfig, durability: Durability): LogCo
     segmentMs: config.isCompacting ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs,
     segmentJitterMs: config.segmentJitterMs,
     segmentIndexBytes: config.segmentIndexBytes,
-    indexIntervalBytes: config.indexIntervalBytes,
+    indexIntervalBytes: Math.min(config.indexIntervalBytes, maxIndexIntervalBytes),
     retentionMs: effectiveRetentionMs(config),
     retentionBytes: config.retentionBytes,
     hidesRecords: config.deliveryDelayMs > 0,

@@ -5,7 +5,7 @@
  * sent and retried until each target partition's leader responds. The sequence numbers deduplicate retries, even those by the
  * next leader.
  */
-import type { Offset } from '@jackdaw/base';
+import { maxOf, type Offset } from '@jackdaw/base';
 import { partitionForKey } from '@jackdaw/client';
 import { ErrorCode, errorName } from '@jackdaw/protocol';
 import {
@@ -266,7 +266,7 @@ export class DeliveryRounds {
   async #producerFor(key: string): Promise<Producer | null> {
     const known = this.#producers.get(key);
     this.#producers.delete(key);
-    const isUsable = known !== undefined && Math.max(0, ...known.nextSequences.values()) < maxSequence;
+    const isUsable = known !== undefined && maxOf(known.nextSequences.values(), 0) < maxSequence;
     try {
       const producer = isUsable ? known : { id: await this.#options.broker.nextProducerId(), nextSequences: new Map() };
       this.#producers.set(key, producer);

@@ -4,7 +4,7 @@
  * are reported before startup.
  */
 import type { X509Certificate } from 'node:crypto';
-import type { ValidationError } from '@jackdaw/base';
+import { minOf, type ValidationError } from '@jackdaw/base';
 import { issuerOf, subjectOf, type KeyEntry } from '@jackdaw/pki';
 import { isNamedFor } from '../rpc/link-security.ts';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -32,7 +32,7 @@ export function expectReplacement(settings: ListenerSettings, { before, after, n
 export function nextRevalidationMs({ before, after, nowMs }: Replacement): number {
   const starts = after.entries.flatMap(({ chain }) => chain.map(({ validFrom }) => Date.parse(validFrom)));
   const ends = before.entries.flatMap(({ chain }) => chain.map(({ validTo }) => Date.parse(validTo)));
-  return Math.min(...[...starts, ...ends].filter((ms) => ms > nowMs));
+  return minOf([...starts, ...ends].filter((ms) => ms > nowMs));
 }
 
 /**

@@ -7,7 +7,7 @@
  * version.
  */
 import type { Buffer } from 'node:buffer';
-import type { Clock, Timers } from '@jackdaw/base';
+import { minOf, type Clock, type Timers } from '@jackdaw/base';
 import { ErrorCode, type SaslAuthenticateResponseDraft, type SaslHandshakeResponseDraft } from '@jackdaw/protocol';
 import { sleep } from '../time/sleep.ts';
 import type { Principal } from './principal.ts';
@@ -183,7 +183,7 @@ export class SaslLogin {
       ...(maxReauthMs > 0 ? [maxReauthMs] : []),
       ...(expiresMs === null ? [] : [Math.max(0, expiresMs - clock.wallMs())]),
     ];
-    const endsMs = limits.length === 0 ? null : clock.monotonicMs() + Math.min(...limits);
+    const endsMs = limits.length === 0 ? null : clock.monotonicMs() + minOf(limits);
     this.#session = { mechanism, principal, endsMs };
     this.#conversation = null;
     events.onAccepted({ mechanism, principal, isAgain });

@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { X509Certificate } from 'node:crypto';
-import { errorMessageOf } from '@jackdaw/base';
+import { errorMessageOf, minOf } from '@jackdaw/base';
 import type { BrokerKey } from '@jackdaw/metadata';
 import { KeyStoreError, readKeyStore, readPem, type KeyEntry, type KeyStore } from '@jackdaw/pki';
 import type { ListenerSettings } from './listener-settings.ts';
@@ -137,7 +137,7 @@ function fileSignature(path: string | null): string | null {
 
 /** Returns the earliest expiry of all certificates that the listener presents. */
 export function soonestExpiry({ entries }: Pick<TlsIdentity, 'entries'>): number {
-  return Math.min(...entries.flatMap(({ chain }) => chain.map(({ validTo }) => Date.parse(validTo))));
+  return minOf(entries.flatMap(({ chain }) => chain.map(({ validTo }) => Date.parse(validTo))));
 }
 
 /** Returns the certificate chain as PEM, the format that Node expects. */

@@ -6,7 +6,7 @@
  * notified in time. In the last case, the rest of the cluster might still consider its replicas leaders.
  */
 import type { Timers } from '@jackdaw/base';
-import type { LogDirectory, LogManager } from '@jackdaw/log';
+import { StorageError, type LogDirectory, type LogManager } from '@jackdaw/log';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { cordonedPaths } from '../config/cordoned-log-dirs.ts';
 import type { Notices } from '../logging/notices.ts';
@@ -42,9 +42,10 @@ export class DirectoryFailures {
       return;
     }
     const fields = { directory: directory.path, replicas: directory.logs.size };
+    const remedy = cause instanceof StorageError && cause.kind === 'noDescriptors' ? 'ulimit -n is raised' : 'it is repaired';
     log.error(
       cause,
-      'a log directory failed: its replicas are offline until it is repaired and the broker restarts; the other ' +
+      `a log directory failed: its replicas are offline until ${remedy} and the broker restarts; the other ` +
         'directories keep serving',
       fields,
     );

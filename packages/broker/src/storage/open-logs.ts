@@ -21,7 +21,7 @@ import { cordonedPaths } from '../config/cordoned-log-dirs.ts';
 import { clusterIdOfConfig } from '../quorum/voters.ts';
 import { offsetsTopic } from '../groups/group-service.ts';
 import { logConfigOf } from '../replica/topic-configs.ts';
-import { idleSegmentLimit } from '../platform/descriptors.ts';
+import { activeSegmentLimits, idleSegmentLimit } from '../platform/descriptors.ts';
 import type { Platform } from '../platform/platform.ts';
 import type { Notices } from '../logging/notices.ts';
 import { forgetLastRegistration, wasRegisteredHere } from '../quorum/last-registration.ts';
@@ -82,7 +82,11 @@ async function openDirectories(config: BrokerConfig, options: OpenLogsOptions): 
     nodeId: config.nodeId,
     configOf: configsAtStart(config, !wasRegisteredHere(fs, config.logDirs)),
     maxProducerIdExpirationMs: () => config.view.number('producer.id.expiration.ms'),
-    openSegments: { ...defaultOpenSegmentsLimits, maxOpenSegments: idleSegmentLimit(options.platform.maxDescriptors) },
+    openSegments: {
+      ...defaultOpenSegmentsLimits,
+      ...activeSegmentLimits(options.platform.maxDescriptors),
+      maxOpenSegments: idleSegmentLimit(options.platform.maxDescriptors),
+    },
     tailCache: buggify('broker: no tail cache') ? { maxTotalBytes: 0, maxBytesPerLog: 0 } : tailCache,
     codecs: nodeCodecs,
     processes,

@@ -5,6 +5,7 @@
  * connects to every advertised address.
  */
 import { lookup } from 'node:dns/promises';
+import { pushAll } from '@jackdaw/base';
 import { missingDependencies } from '@jackdaw/broker/codecs';
 import {
   apis,
@@ -77,7 +78,7 @@ async function checkBootstrap(context: Context, findings: Finding[]): Promise<bo
     const finding = await dial(context, address, step);
     findings.push(finding);
     if (finding.verdict === 'ok') isReached = true;
-    else if (isHungUp(finding.text)) findings.push(...(await waitingBrokers(context, address.host)));
+    else if (isHungUp(finding.text)) pushAll(findings, await waitingBrokers(context, address.host));
   }
   return isReached;
 }

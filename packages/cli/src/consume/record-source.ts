@@ -1,6 +1,7 @@
 /**
  * The record sources of `jackdaw consume`: manually assigned partitions, or membership in a consumer group.
  */
+import { pushAll } from '@jackdaw/base';
 import { Consumer, GroupConsumer, partitionKey, type Cluster, type ConsumedRecord, type TopicPartition } from '@jackdaw/client';
 import { ErrorCode } from '@jackdaw/protocol';
 import { UsageError } from '../failure.ts';
@@ -50,7 +51,10 @@ export async function openPartitions({
     const missing = (partitions ?? []).find((number) => !known.includes(number));
     if (missing !== undefined)
       throw new UsageError(`${topic} has no partition ${missing}`, `it has ${known.length} partition(s), numbered from 0`);
-    all.push(...(partitions ?? known).map((partition) => ({ topic, partition })));
+    pushAll(
+      all,
+      (partitions ?? known).map((partition) => ({ topic, partition })),
+    );
   }
   const consumer = new Consumer(cluster, { isolationLevel, autoOffsetReset: 'earliest' });
   const { assignments, warnings } = await startsOf({ cluster, isolationLevel }, all, range);

@@ -6,6 +6,7 @@
  */
 import { lookup } from 'node:dns/promises';
 import { createServer } from 'node:net';
+import { maxOf } from '@jackdaw/base';
 import { CommandError, UsageError } from '../failure.ts';
 
 export interface PortPlan {
@@ -64,7 +65,7 @@ export async function choosePorts(plan: PortPlan): Promise<BrokerPorts[]> {
 /** Allocates ports for added brokers, continuing after the cluster's highest ports and avoiding those in use. */
 export async function nextPorts(count: number, existing: readonly BrokerPorts[]): Promise<BrokerPorts[]> {
   const taken = new Set(existing.flatMap(({ port, grpcPort, adminPort }) => [port, grpcPort, adminPort]));
-  const after = (of: 'port' | 'adminPort'): number => Math.max(...existing.map((one) => one[of])) + 1;
+  const after = (of: 'port' | 'adminPort'): number => maxOf(existing.map((one) => one[of])) + 1;
   const result: BrokerPorts[] = [];
   for (let [port, adminPort] = [after('port'), after('adminPort')]; result.length < count; port++, adminPort++) {
     const next = { port: 0, grpcPort: 0, adminPort: 0 };
@@ -79,7 +80,7 @@ export async function nextPorts(count: number, existing: readonly BrokerPorts[])
   }
   const registryPorts = existing.flatMap(({ registryPort }) => registryPort ?? []);
   for (const port of registryPorts) taken.add(port);
-  return withRegistryPorts(result, { taken, first: Math.max(firstRegistryPort - 1, ...registryPorts) + 1 });
+  return withRegistryPorts(result, { taken, first: maxOf(registryPorts, firstRegistryPort - 1) + 1 });
 }
 
 interface RegistryChoice {

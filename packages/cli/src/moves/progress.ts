@@ -3,6 +3,7 @@
  *
  * Brokers report sizes, not rates. The rate is computed from recent samples, so the first sample has none.
  */
+import { maxOf } from '@jackdaw/base';
 import {
   storageFanOut,
   partitionKey,
@@ -65,7 +66,7 @@ export class ProgressMeter {
     const measured = ongoing.map((move) => {
       const size = (id: number): number | undefined => sizes.get(id)?.get(partitionKey(move.topic, move.partition));
       const old = move.replicas.filter((id) => !move.adding.includes(id)).flatMap((id) => size(id) ?? []);
-      const whole = old.length === 0 ? null : Math.max(...old);
+      const whole = old.length === 0 ? null : maxOf(old);
       const movedBytes = move.adding.reduce((sum, id) => sum + Math.min(size(id) ?? 0, whole ?? Number.POSITIVE_INFINITY), 0);
       moved.set(partitionKey(move.topic, move.partition), movedBytes);
       const waitsFor = move.adding.filter((id) => reports.silent.has(id));

@@ -4,6 +4,7 @@
  *
  * These configs outlive the reassignments. The command that sees the last reassignment complete removes them.
  */
+import { minOf } from '@jackdaw/base';
 import {
   alterConfigs,
   BrokerFanOut,
@@ -73,7 +74,7 @@ export async function readThrottles(
   );
   const rates = [...ofBrokers.values()].flat().flatMap(({ name, entries }): [number, number][] => {
     const values = entries.flatMap(({ value }) => (value === null ? [] : [Number(value)]));
-    return values.length === 0 ? [] : [[Number(name), Math.min(...values)]];
+    return values.length === 0 ? [] : [[Number(name), minOf(values)]];
   });
   const limited = ofTopics.filter(({ entries }) => entries.some(({ value }) => value !== null && value !== ''));
   return { brokers: new Map(rates), topics: limited.map(({ name }) => name) };

@@ -1,6 +1,7 @@
 /**
  * Reproduces the output of `kafka-consumer-groups` column for column, for scripts that parse it.
  */
+import { maxOf } from '@jackdaw/base';
 import type { ListedGroup, TopicPartition } from '@jackdaw/client';
 import type { GroupView } from '../group-view.ts';
 
@@ -14,7 +15,10 @@ export function kafkaGroupList(
   groups: readonly Pick<ListedGroup, 'groupId' | 'type' | 'state'>[],
   { hasTypes, hasStates, isOfShares }: { readonly hasTypes: boolean; readonly hasStates: boolean; readonly isOfShares: boolean },
 ): string[] {
-  const longest = Math.max(15, ...groups.map(({ groupId }) => groupId.length));
+  const longest = maxOf(
+    groups.map(({ groupId }) => groupId.length),
+    15,
+  );
   if (isOfShares && hasStates) {
     return [['GROUP', 'STATE'], ...groups.map(({ groupId, state }) => [groupId, state])].map((cells) =>
       joinCells(cells, [longest]),
@@ -45,7 +49,11 @@ export function kafkaGroupOffsets({ group, rows: all }: GroupView, options: { re
   const text = (value: string | number | null): string => (value === null ? missing : String(value));
   const note = stateNote(group.groupId, group.state);
   if (rows.length === 0) return note;
-  const wide = (minimum: number, values: readonly string[]): number => Math.max(minimum, ...values.map((value) => value.length));
+  const wide = (minimum: number, values: readonly string[]): number =>
+    maxOf(
+      values.map((value) => value.length),
+      minimum,
+    );
   const widths = [
     wide(15, [group.groupId]),
     wide(
@@ -97,7 +105,11 @@ export function kafkaGroupOffsets({ group, rows: all }: GroupView, options: { re
 export function kafkaGroupMembers({ group }: GroupView, options: { readonly isVerbose: boolean }): string[] {
   const note = stateNote(group.groupId, group.state);
   if (group.members.length === 0) return note;
-  const wide = (minimum: number, values: readonly string[]): number => Math.max(minimum, ...values.map((value) => value.length));
+  const wide = (minimum: number, values: readonly string[]): number =>
+    maxOf(
+      values.map((value) => value.length),
+      minimum,
+    );
   const assignments = group.members.map(({ partitions, assigned }) => [
     String(assigned?.memberEpoch ?? missing),
     assignmentText(partitions),

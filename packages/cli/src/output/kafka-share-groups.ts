@@ -1,6 +1,7 @@
 /**
  * Reproduces the output of `kafka-share-groups --describe` column for column, for scripts that parse it.
  */
+import { maxOf } from '@jackdaw/base';
 import type { GroupView } from '../group-view.ts';
 import { assignmentText, joinCells } from './kafka-groups.ts';
 
@@ -69,6 +70,13 @@ function table(
   const note = state === 'Empty' ? ['', `Share group '${groupId}' has no active members.`] : [];
   if (rows.length === 1) return note;
   const fixed = rows[0]?.findIndex((name) => ['PARTITION', '#PARTITIONS', 'STATE'].includes(name)) ?? 0;
-  const wide = widths.map((width, i) => (i < fixed ? Math.max(width, ...rows.map((cells) => cells[i]?.length ?? 0)) : width));
+  const wide = widths.map((width, i) =>
+    i < fixed
+      ? maxOf(
+          rows.map((cells) => cells[i]?.length ?? 0),
+          width,
+        )
+      : width,
+  );
   return [...note, '', ...rows.map((cells) => joinCells(cells, wide))];
 }

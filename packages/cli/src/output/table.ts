@@ -4,6 +4,7 @@
  * Widths are measured in terminal cells rather than UTF-16 units, so that wide characters line up. Control characters in
  * client-supplied text (topics, keys, client ids) are escaped, because they could move the cursor or forge lines.
  */
+import { maxOf } from '@jackdaw/base';
 import { paintNothing, type Paint, type Tone } from './style.ts';
 
 export interface Column<Row> {
@@ -28,7 +29,10 @@ export function renderTable<Row>(rows: readonly Row[], columns: readonly Column<
   const shown = columns.filter((column) => column.wide !== true || options.wide === true);
   const cells = rows.map((row) => shown.map((column) => cellText(column.value(row))));
   const widths = shown.map((column, i) =>
-    Math.max(displayWidth(column.header), ...cells.map((line) => displayWidth(line[i] as string))),
+    maxOf(
+      cells.map((line) => displayWidth(line[i] as string)),
+      displayWidth(column.header),
+    ),
   );
   const header = shown.map((column, i) => paint('bold', pad(column.header, widths[i] as number, column.align)));
   const body = cells.map((line, r) =>
@@ -44,7 +48,11 @@ export function renderFacts(
   facts: readonly (readonly [name: string, value: string, tone?: Tone])[],
   paint: Paint = paintNothing,
 ): string[] {
-  const width = Math.max(0, ...facts.map(([name]) => displayWidth(name))) + 1;
+  const width =
+    maxOf(
+      facts.map(([name]) => displayWidth(name)),
+      0,
+    ) + 1;
   return facts.map(([name, value, tone]) =>
     `${paint('bold', pad(`${name}:`, width))} ${paint(tone ?? 'plain', escapeControls(value))}`.trimEnd(),
   );

@@ -1,6 +1,7 @@
 /**
  * Admin functions to describe and update feature levels (KIP-584).
  */
+import { maxOf, minOf } from '@jackdaw/base';
 import { apis, type ApiVersionsResponse } from '@jackdaw/protocol';
 import type { Cluster } from '../cluster.ts';
 import { ConnectionError, expectSuccess } from '../errors.ts';
@@ -61,7 +62,7 @@ export async function describeFeatures(
   const names = new Set([...finalized.keys(), ...supported.flatMap((features) => [...features.keys()])]);
   const features = [...names].sort().map((name) => {
     const { min, max } = commonLevels(supported, name);
-    const newestMax = Math.max(...supported.map((one) => one.get(name)?.max ?? 0));
+    const newestMax = maxOf(supported.map((one) => one.get(name)?.max ?? 0));
     const heldBackBy = [...byBroker.keys()].filter((_, i) => (supported[i]?.get(name)?.max ?? 0) < newestMax);
     return { name, level: finalized.get(name) ?? 0, minSupported: min, maxSupported: max, heldBackBy };
   });
@@ -70,7 +71,7 @@ export async function describeFeatures(
 
 function commonLevels(supported: readonly ReadonlyMap<string, Levels>[], name: string): Levels {
   const levels = supported.map((features) => features.get(name) ?? { min: 0, max: 0 });
-  return { min: Math.max(...levels.map(({ min }) => min)), max: Math.min(...levels.map(({ max }) => max)) };
+  return { min: maxOf(levels.map(({ min }) => min)), max: minOf(levels.map(({ max }) => max)) };
 }
 
 /**

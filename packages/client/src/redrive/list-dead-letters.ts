@@ -1,7 +1,7 @@
 /**
  * Lists the dead letters that have not been redriven, for choosing which to send back.
  */
-import { utf8Decode } from '@jackdaw/base';
+import { pushAll, utf8Decode } from '@jackdaw/base';
 import type { DeadLetterTopic } from './dead-letter-topic.ts';
 import { parseDeadLetter } from './dead-letter.ts';
 import type { PageRecord } from './page-reader.ts';
@@ -29,7 +29,10 @@ export async function listDeadLetters(topic: DeadLetterTopic, limit: number): Pr
       const empty = { offset: from, timestamp: -1, key: null, value: null, headers: [] };
       listed.push({ ...toListed(partition, empty), reason: `Cannot be read: ${unreadable}` });
     }
-    listed.push(...records.map((record) => toListed(partition, record)));
+    pushAll(
+      listed,
+      records.map((record) => toListed(partition, record)),
+    );
     if (listed.length >= limit) break;
   }
   return listed.slice(0, limit);

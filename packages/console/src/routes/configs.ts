@@ -8,9 +8,15 @@ import type { Call, Route } from '../http/call.ts';
 import { expectSuccess } from './topics.ts';
 
 export const configRoutes: readonly Route[] = [
-  ...routesFor('/topics/:name/config', ({ name }) => ({ type: 'topic', name })),
+  ...routesFor('/topics/:name/config', (call) => ({ type: 'topic', name: topicNameOf(call) })),
   ...routesFor('/brokers/:name/config', (call) => ({ type: 'broker', name: String(brokerIdOf(call)) })),
 ];
+
+/** Throws 404 for a missing topic, which the Kafka client would retry until it times out. The broker rejects other users. */
+function topicNameOf({ host, rights, name }: Call): string {
+  if (host.cluster().topicByName(name) !== null || !rights.on('TOPIC', name, 'DESCRIBE_CONFIGS')) return name;
+  throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`);
+}
 
 /** Returns the broker id from the path. Throws 404 if it is not registered. */
 export function brokerIdOf({ host, name }: Pick<Call, 'host' | 'name'>): number {

@@ -45,6 +45,8 @@ const emptyTotals: TopicTotals = { records: 0, bytes: 0, lag: null };
 export class TopicTable {
   readonly #topics = new Map<string, KnownTopic>();
   readonly #topicsOfGroup = new Map<string, readonly string[]>();
+  /** The lag of a group without committed offsets, cached for each version of a topic's partitions. */
+  readonly #unreadLags = new WeakMap<ReadonlyMap<number, PartitionStats>, Lag>();
   /** The number of reports from each broker. A topic that is missing from the latest report is idle. */
   readonly #rounds = new Map<number, number>();
 
@@ -72,9 +74,10 @@ export class TopicTable {
 
   takeGroup(groupId: string, topics: GroupStats['topics'], isShare = false): void {
     const names = topics.map(({ topic }) => topic);
+    const kept = new Set(names);
     for (const name of this.#topicsOfGroup.get(groupId) ?? []) {
       const topic = this.#topics.get(name);
-      if (topic === undefined || names.includes(name)) continue;
+      if (topic === undefined || kept.has(name)) continue;
       topic.groups.delete(groupId);
       topic.totals = null;
       this.#dropEmpty(name, topic);
@@ -148,18 +151,30 @@ export class TopicTable {
     return this.#topics.get(name)?.groups.get(groupId)?.isWhole === true;
   }
 
-  /** Returns the group's lag on the topic. */
+  /** Returns the group's lag on the topic. Only its committed offsets are visited, because many groups may share a wide topic. */
   lagOf(groupId: string, name: string): Lag {
     const positions = this.#topics.get(name)?.groups.get(groupId);
     if (positions === undefined) return { lag: 0, uncommitted: 0 };
     const { offsets, isWhole, isShare } = positions;
-    let [lag, uncommitted] = [0, 0];
-    for (const [partition, { start, end }] of this.partitionsOf(name)) {
-      const offset = offsets.get(partition) ?? (isWhole ? start : end);
+    const partitions = this.partitionsOf(name);
+    let { lag, uncommitted } = isWhole ? this.#unreadLagOf(partitions) : { lag: 0, uncommitted: 0 };
+    for (const [partition, offset] of offsets) {
+      const { start, end } = partitions.get(partition) ?? { start: offset, end: offset };
       lag += Math.max(0, end - (isShare ? Math.max(start, offset) : offset));
-      if (isWhole && !offsets.has(partition) && end > start) uncommitted++;
+      if (!isWhole || end <= start) continue;
+      lag -= end - start;
+      uncommitted--;
     }
     return { lag, uncommitted };
+  }
+
+  #unreadLagOf(partitions: ReadonlyMap<number, PartitionStats>): Lag {
+    const known = this.#unreadLags.get(partitions);
+    if (known !== undefined) return known;
+    const counts = Array.from(partitions.values(), ({ start, end }) => end - start).filter((count) => count > 0);
+    const unread = { lag: counts.reduce((sum, count) => sum + count, 0), uncommitted: counts.length };
+    this.#unreadLags.set(partitions, unread);
+    return unread;
   }
 
   #sum(name: string, topic: KnownTopic): TopicTotals {

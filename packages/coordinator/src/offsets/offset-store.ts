@@ -76,6 +76,11 @@ export class OffsetStore {
     }
   }
 
+  /** Returns the group's committed and pending offsets, without copying them. */
+  byTopic(groupId: string): ReadonlyMap<string, PartitionOffsets> | undefined {
+    return this.#groups.get(groupId)?.topics;
+  }
+
   groupIds(): Iterable<string> {
     return this.#groups.keys();
   }

@@ -4,6 +4,7 @@
  * A group becomes Dead as soon as its tombstones are submitted, so that no join or commit can follow them in the log. Clients
  * get a retriable error meanwhile, and find no group once the tombstones are committed.
  */
+import { pushAll } from '@jackdaw/base';
 import { ErrorCode, zeroUuid } from '@jackdaw/protocol';
 import { coordinatorErrorOf } from '../append-error.ts';
 import type { Group } from '../group.ts';
@@ -121,7 +122,11 @@ export function deleteGroups(state: ShardState, { request: groupIds, reply }: De
     const group = state.groups.get(groupId);
     if (group === undefined || group.state === 'Dead') return { groupId, errorCode: ErrorCode.GROUP_ID_NOT_FOUND };
     if (!group.isEmpty()) return { groupId, errorCode: ErrorCode.NON_EMPTY_GROUP };
-    offsets.push(...offsetsOf(state, groupId).map(({ key }) => key), ...onlyInTransactions(state, groupId));
+    pushAll(
+      offsets,
+      offsetsOf(state, groupId).map(({ key }) => key),
+    );
+    pushAll(offsets, onlyInTransactions(state, groupId));
     groups.push(group);
     return { groupId, errorCode: ErrorCode.NONE };
   });

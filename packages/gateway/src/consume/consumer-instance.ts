@@ -1,7 +1,7 @@
 /**
  * A REST API consumer instance, with its options, subscription and record source. Its requests run sequentially.
  */
-import { Slices } from '@jackdaw/base';
+import { pushAll, Slices } from '@jackdaw/base';
 import {
   commitOffsets,
   KafkaError,
@@ -204,7 +204,7 @@ export class ConsumerInstance {
         });
         if (records === null) continue;
         const fitting = records.slice(0, countWithin(records, maxBytes - bytes, taken.length === 0));
-        taken.push(...fitting);
+        pushAll(taken, fitting);
         const fittingBytes = fitting.reduce((sum, record) => sum + retainedBytesOf(record), 0);
         try {
           await scope.reserveSoon(fittingBytes);

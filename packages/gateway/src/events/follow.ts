@@ -10,17 +10,15 @@ import {
   Consumer,
   fetchBatches,
   isRetriable,
-  KafkaError,
   listOffsets,
   sleepUnlessAborted,
-  TimeoutError,
   type Cluster,
   type ConsumedRecord,
 } from '@jackdaw/client';
-import { ApiError, writeAndDrain, writeCostOf, type TopicState } from '@jackdaw/http';
+import { writeAndDrain, writeCostOf, type TopicState } from '@jackdaw/http';
 import { expectTopicAcl } from '../http/authorization.ts';
 import { responseSent, type Call, type Route } from '../http/call.ts';
-import { restProblemOf } from '../http/rest-error.ts';
+import { restProblemOf, type RestProblem } from '../http/rest-error.ts';
 import { isPrefetchFull, type PrefetchBuffer, type RecordPosition } from '../records/prefetch-buffers.ts';
 import { topicOf } from '../topics/find-topic.ts';
 import { eventQueryOf, type EventQuery } from './event-query.ts';
@@ -67,17 +65,19 @@ async function follow(call: Call): Promise<typeof responseSent> {
       await new Following(call, cluster, { topic, query }).run();
     } catch (error) {
       // Just end the stream. The client reconnects and then gets the error as an HTTP status.
-      if (error instanceof ApiError) writeReason(call, error);
-      else if (!isRetriable(error) && !(error instanceof KafkaError) && !(error instanceof TimeoutError)) host.onError(error);
+      const reason: unknown = scope.signal.aborted ? scope.signal.reason : error;
+      const problem = restProblemOf(reason);
+      if (problem !== null) writeReason(call, problem);
+      if (restProblemOf(error) === null && !isRetriable(error)) host.onError(error);
     }
   });
   return responseSent;
 }
 
 /** Writes the error as an SSE comment. Browsers just reconnect, but curl users can see why the stream ended. */
-function writeReason({ response }: Call, error: ApiError): void {
+function writeReason({ response }: Call, { code, message }: RestProblem): void {
   if (response.destroyed || response.writableEnded) return;
-  response.write(`: ${JSON.stringify({ error_code: restProblemOf(error)?.code, message: error.message })}\n\n`);
+  response.write(`: ${JSON.stringify({ error_code: code, message })}\n\n`);
 }
 
 /** If the user lacks READ, sends a fetch before the stream starts, so that the broker denies and audits it. */

@@ -4,6 +4,7 @@
  *
  * It starts with part of the topic id, because the offsets are meaningless once the topic has been recreated.
  */
+import { maxOf } from '@jackdaw/base';
 import type { TopicState } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
 
@@ -16,7 +17,7 @@ const pattern = /^[A-Za-z0-9]{8}(\.\d{0,16})*$/;
 export type Offsets = ReadonlyMap<number, number>;
 
 export function positionText({ id }: TopicState, offsets: Offsets): string {
-  const count = Math.max(-1, ...offsets.keys()) + 1;
+  const count = maxOf(offsets.keys(), -1) + 1;
   const parts = Array.from({ length: count }, (_, partition) => offsets.get(partition) ?? '');
   return [shortId(id), ...parts].join('.');
 }

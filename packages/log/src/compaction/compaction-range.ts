@@ -9,7 +9,7 @@ import type { Offset } from '@jackdaw/base';
 import type { LogConfig } from '../log-config.ts';
 import { maxRelativeOffset } from '../segment/offset-index.ts';
 import type { Segment } from '../segment/segment.ts';
-import type { SegmentList } from '../segment/segment-list.ts';
+import { maxSegmentsPerRemoval, type SegmentList } from '../segment/segment-list.ts';
 
 interface SegmentedLog {
   readonly config: LogConfig;
@@ -63,7 +63,7 @@ export function groupSegments({ segments, config }: SegmentedLog, end: Offset): 
     const next = segments.at(index + 1);
     if (next === undefined || segment.baseOffset >= end) break;
     const group = groups.at(-1);
-    const isRoom = sizeBytes + segment.sizeBytes <= config.segmentBytes;
+    const isRoom = sizeBytes + segment.sizeBytes <= config.segmentBytes && (group?.length ?? 0) < maxSegmentsPerRemoval;
     if (group !== undefined && isRoom && next.baseOffset - (group[0] as Segment).baseOffset <= maxRelativeOffset) {
       group.push(segment);
       sizeBytes += segment.sizeBytes;

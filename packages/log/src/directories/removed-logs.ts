@@ -26,6 +26,9 @@ interface PendingDelete {
   readonly dueMs: number;
 }
 
+/** With more directories waiting, the oldest do not wait for `file.delete.delay.ms`, which may be unlimited. */
+const maxPendingDeletes = 20_000;
+
 export class RemovedLogs {
   readonly #options: RemovedLogsOptions;
   /** The renames in progress, keyed by the lowercased directory name. */
@@ -90,8 +93,11 @@ export class RemovedLogs {
 
   /** Deletes the renamed directories whose delay has expired. */
   async removeDue(nowMs: number): Promise<void> {
-    const due = this.#pendingDeletes.filter((entry) => entry.dueMs <= nowMs && !entry.directory.isOffline);
-    this.#pendingDeletes = this.#pendingDeletes.filter((entry) => entry.dueMs > nowMs && !entry.directory.isOffline);
+    const pending = this.#pendingDeletes.filter(({ directory }) => !directory.isOffline);
+    const isDue = ({ dueMs }: PendingDelete, index: number): boolean =>
+      dueMs <= nowMs || index < pending.length - maxPendingDeletes;
+    const due = pending.filter(isDue);
+    this.#pendingDeletes = pending.filter((entry, index) => !isDue(entry, index));
     // Update the checkpoints first. Otherwise the next startup would report the deleted logs as missing.
     for (const directory of new Set(due.map((entry) => entry.directory))) await directory.checkpointRecoveryPoints();
     for (const { directory, path } of due) await directory.forgetHighWatermarkOf(path);

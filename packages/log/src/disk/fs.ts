@@ -80,6 +80,8 @@ export interface Fs {
 export type StorageErrorKind =
   /** No space or quota left. Recoverable without a restart once space is free (B10). */
   | 'noSpace'
+  /** The process or the system has too many open files. The disk is healthy, and the error is transient. */
+  | 'noDescriptors'
   /** The device failed. The log directory goes offline and the operation is never retried (B9). */
   | 'io'
   /** Another program has the file open, which blocks the operation on Windows. The error is transient. */
@@ -106,9 +108,12 @@ export class StorageError extends Error {
   }
 }
 
-/** Whether the error is transient (disk full, or file in use), so that a write that only speeds up recovery can be postponed. */
+/**
+ * Whether the error is transient (disk full, file in use, or too many open files), so that a write that only speeds up recovery
+ * can be postponed.
+ */
 export function isTransientError(error: unknown): boolean {
-  return error instanceof StorageError && (error.kind === 'noSpace' || error.kind === 'held');
+  return error instanceof StorageError && (error.kind === 'noSpace' || error.kind === 'held' || error.kind === 'noDescriptors');
 }
 
 /** Writes all of `buffers` at `position`, retrying short writes. Returns the number of bytes written. */

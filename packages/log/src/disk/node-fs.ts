@@ -216,6 +216,8 @@ const kindOfCode = new Map<string, StorageErrorKind>([
   ['ENOSPC', 'noSpace'],
   ['EDQUOT', 'noSpace'],
   ['EFBIG', 'noSpace'],
+  ['EMFILE', 'noDescriptors'],
+  ['ENFILE', 'noDescriptors'],
   ['ENOENT', 'notFound'],
   ['EEXIST', 'exists'],
 ]);

@@ -83,13 +83,18 @@ export class PartitionDirectory {
     this.#hasNewNames = true;
   }
 
+  get pendingRemovals(): number {
+    return this.#removals.size;
+  }
+
   /** Asynchronously deletes the files whose delay has expired. Rejects with StorageError. */
   async removeDue(nowMs: number): Promise<void> {
     // Until all renames are durable, recovery needs the `.deleted` file to distinguish a deleted segment from a lost one.
-    if (this.#hasNewNames && [...this.#removals.values()].some((dueMs) => dueMs <= nowMs))
-      await this.fs.syncDirectory(this.#path);
-    for (const [path, dueMs] of this.#removals) {
-      if (dueMs > nowMs) continue;
+    const due = [...this.#removals].filter(([, dueMs]) => dueMs <= nowMs).map(([path]) => path);
+    if (this.#hasNewNames && due.length > 0) await this.fs.syncDirectory(this.#path);
+    for (const path of due) {
+      // The directory may have been renamed meanwhile.
+      if (!this.#removals.has(path)) continue;
       try {
         await this.fs.remove(path);
       } catch (error) {

@@ -100,6 +100,11 @@ export class LogStatus {
     return new StorageError('offline', directory.path, `the log directory of ${name} is offline`, this.#failure);
   }
 
+  /** Like `expectStorageError`. An append opens its files before it writes, so it can be retried if that fails. */
+  expectAppendError(error: unknown): StorageError {
+    return error instanceof StorageError && error.kind === 'noDescriptors' ? error : this.expectStorageError(error);
+  }
+
   /** Handles and returns a StorageError, taking the directory offline unless the disk is merely full. Rethrows other errors. */
   expectStorageError(error: unknown): StorageError {
     if (!(error instanceof StorageError)) throw error;

@@ -5,7 +5,7 @@
  * ("settled"), after which that file can be reused. After an unclean shutdown, startup replays the journal into the logs
  * (`restore-logs.ts`). A clean shutdown syncs all logs and removes the journal.
  */
-import { buggify, sometimes, type BytePosition, type Offset } from '@jackdaw/base';
+import { buggify, pushAll, sometimes, type BytePosition, type Offset } from '@jackdaw/base';
 import { join } from 'node:path';
 import { journalFiles } from '../files/file-names.ts';
 import { StorageError, writeFully, type FileHandle, type Fs } from '../disk/fs.ts';
@@ -302,7 +302,7 @@ export class SyncJournal<Log extends Journaled> {
     next.firstNumber = this.#nextNumber;
     this.#current = next;
     for (const [name, number] of this.#lastNumbers) if (number < former.firstNumber) this.#lastNumbers.delete(name);
-    this.#unsettled.push(...former.pending);
+    pushAll(this.#unsettled, former.pending);
     return true;
   }
 

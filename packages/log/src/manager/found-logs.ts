@@ -56,7 +56,7 @@ export class FoundLogs {
       const config = this.#options.configOf(parsed.topicName);
       directory.add(await this.#parts.opener.open(directory, { name, topicId, config, isNew: false, path }));
     } catch (error) {
-      if (!(error instanceof StorageError)) throw error;
+      if (!(error instanceof StorageError) || error.kind === 'noDescriptors') throw error;
       if (error.kind !== 'corrupt') directory.goOffline(error);
       this.unreadable.push({ directory: path, error });
       if (error.kind !== 'corrupt') return;

@@ -26,6 +26,9 @@ import { RetentionClock } from './retention-clock.ts';
 
 type SharedOptions = LogManagerOptions & Pick<LogDirectoryOptions, 'loop'> & { readonly counts: { damagedFiles: number } };
 
+/** With more deleted files waiting, the logs with the most do not wait for `file.delete.delay.ms`, which may be unlimited. */
+const maxPendingRemovals = 100_000;
+
 export class LogManager {
   readonly #options: SharedOptions;
   readonly #directories: readonly LogDirectory[];
@@ -40,7 +43,7 @@ export class LogManager {
   readonly moves: LogMoves;
 
   private constructor(options: SharedOptions, directories: readonly LogDirectory[], unusable: readonly FailedDirectory[]) {
-    const opener = new LogOpener(options);
+    const opener = new LogOpener(options, () => [...this.logs()].reduce((sum, log) => sum + log.segmentCount, 0));
     const removed = new RemovedLogs(options);
     const moves = new LogMoves({ ...options, directories, removed, open: (directory, log) => opener.open(directory, log) });
     this.#options = options;
@@ -254,10 +257,13 @@ export class LogManager {
   /** Removes the segments and logs that were marked as deleted at least `file.delete.delay.ms` ago. */
   async removeDueFiles(nowMs: number): Promise<void> {
     const slices = new Slices('removal of deleted files', this.#loop);
-    for (const log of [...this.logs()]) {
+    const logs = [...this.logs()];
+    const isFull = logs.reduce((sum, log) => sum + log.upkeep.pendingRemovals, 0) > maxPendingRemovals;
+    for (const log of logs) {
       if (slices.isOver) await new Promise<void>(slices.next);
+      const isEarly = isFull && log.upkeep.pendingRemovals > maxPendingRemovals / logs.length;
       try {
-        if (!log.isOffline) await log.upkeep.removeDueFiles(nowMs);
+        if (!log.isOffline) await log.upkeep.removeDueFiles(isEarly ? Number.POSITIVE_INFINITY : nowMs);
       } catch (error) {
         if (!(error instanceof StorageError)) throw error;
       }

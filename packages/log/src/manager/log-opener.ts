@@ -6,6 +6,7 @@ import type { RemovedLogs } from '../directories/removed-logs.ts';
 import { rangeOf } from '../journal/found-journal.ts';
 import type { LogMoves, LogToOpen } from '../moves/log-moves.ts';
 import { PartitionLog } from '../partition/partition-log.ts';
+import { SmallRolls } from '../partition/small-rolls.ts';
 import { TailCacheBudget } from '../reading/tail-cache.ts';
 import { OpenSegments } from '../segment/open-segments.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
@@ -27,11 +28,13 @@ export class LogOpener {
   readonly #options: LogManagerOptions;
   readonly #tailCache: TailCacheBudget;
   readonly #openSegments: OpenSegments;
+  readonly #smallRolls: SmallRolls;
 
-  constructor(options: LogManagerOptions) {
+  constructor(options: LogManagerOptions, countSegments: () => number) {
     this.#options = options;
     this.#tailCache = new TailCacheBudget(options.tailCache);
     this.#openSegments = new OpenSegments(options.openSegments);
+    this.#smallRolls = new SmallRolls(options.clock, countSegments);
   }
 
   /** Rejects with StorageError. */
@@ -59,6 +62,7 @@ export class LogOpener {
       flusher: directory.flusher,
       tailCache: this.#tailCache,
       openSegments: this.#openSegments,
+      smallRolls: this.#smallRolls,
       onDamage: this.#options.onDamage,
       onDamagedFile: this.#options.onDamagedFile,
       onCorrupt: () =>

@@ -7,6 +7,7 @@
  * then receive every new partition and all of their load.
  */
 
+import { minOf } from '@jackdaw/base';
 import { StorageError, type Fs } from '../disk/fs.ts';
 import type { LogDirectory } from '../directories/log-directory.ts';
 
@@ -14,7 +15,7 @@ import type { LogDirectory } from '../directories/log-directory.ts';
 export function chooseDirectory(directories: readonly LogDirectory[], fs: Fs): LogDirectory | undefined {
   if (directories.length < 2) return directories[0];
   const sizes = directories.map((directory) => sizeOf(directory, fs));
-  const smallest = Math.min(...sizes);
+  const smallest = minOf(sizes);
   let chosen: LogDirectory | undefined;
   let lowestLoad = Number.POSITIVE_INFINITY;
   for (const [index, directory] of directories.entries()) {

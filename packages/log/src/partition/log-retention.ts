@@ -9,7 +9,7 @@ import type { Clock, Offset } from '@jackdaw/base';
 import { writeLeaderEpochs } from '../epochs/leader-epoch-file.ts';
 import { confirmTimestamp, segmentAge } from '../segment/segment-age.ts';
 import type { Segment } from '../segment/segment.ts';
-import type { SegmentList } from '../segment/segment-list.ts';
+import { maxSegmentsPerRemoval, type SegmentList } from '../segment/segment-list.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import { rollAt, type RollingLog } from './rolling.ts';
 
@@ -39,6 +39,19 @@ interface Retained {
  * Deletes expired segments and producers, and returns the number of segments deleted. `isOver` reports a closed or offline log.
  */
 export async function retainLog(log: RetainedLog, limits: RetentionLimits, isOver: () => boolean): Promise<number> {
+  const { fs, directory } = log.segments.context;
+  let deletedSegments = 0;
+  for (;;) {
+    const count = await retainOnce(log, limits, isOver);
+    deletedSegments += count;
+    if (count < maxSegmentsPerRemoval || isOver()) return deletedSegments;
+    // Other requests are served during the sync.
+    await fs.syncDirectory(directory.path);
+    if (isOver()) return deletedSegments;
+  }
+}
+
+async function retainOnce(log: RetainedLog, limits: RetentionLimits, isOver: () => boolean): Promise<number> {
   const { segments, epochs, producers } = log;
   for (let segment = firstUnconfirmed(log, limits); segment !== null; segment = firstUnconfirmed(log, limits)) {
     try {
@@ -76,7 +89,7 @@ function deleteOldSegments(log: RetainedLog, { nowMs, cleanupLimit }: RetentionL
   for (const isDeletable of rules) {
     const retained = deleteWhile(log, { nowMs, cleanupLimit }, isDeletable);
     deletedSegments += retained.deletedSegments;
-    if (retained.awaitedStart !== null) return { ...retained, deletedSegments };
+    if (retained.awaitedStart !== null || deletedSegments >= maxSegmentsPerRemoval) return { ...retained, deletedSegments };
   }
   return { deletedSegments, awaitedStart: null };
 }
@@ -103,6 +116,8 @@ function deleteWhile(
   for (; count < segments.count; count++) {
     const segment = segments.at(count);
     const next = segments.at(count + 1);
+    // A step can end only at a producer snapshot, as explained below.
+    if (segment !== undefined && count >= maxSegmentsPerRemoval && producers.hasSnapshotAt(segment.baseOffset)) break;
     if (segment === undefined || limits.cleanupLimit < (next?.baseOffset ?? segments.endOffset)) break;
     if (next === undefined && segment.sizeBytes === 0) break;
     if (!isDeletable(segment, next)) break;

@@ -42,6 +42,11 @@ export class LogUpkeep {
     return { deletedSegments };
   }
 
+  /** The number of `.deleted` files that wait for `removeDueFiles`. */
+  get pendingRemovals(): number {
+    return this.#log.current.segments.context.directory.pendingRemovals;
+  }
+
   /** Removes files that have been `.deleted` for `file.delete.delay.ms`, off the event loop. Rejects with StorageError. */
   removeDueFiles(nowMs: number): Promise<void> {
     return this.#log.current.segments.context.directory.removeDue(nowMs);

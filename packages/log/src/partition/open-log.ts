@@ -31,6 +31,7 @@ import type { RecoveryReport } from '../recovery/recovery-report.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { LockstepCopy } from './lockstep-copy.ts';
 import type { PartitionLogOptions } from './partition-log-options.ts';
+import { SmallRolls } from './small-rolls.ts';
 
 export class OpenLog {
   /** `<topic>-<partition>`. */
@@ -42,6 +43,7 @@ export class OpenLog {
   readonly epochs: LeaderEpochCache;
   readonly producers: ProducerState;
   readonly snapshotSchedule: SnapshotSchedule;
+  readonly smallRolls: SmallRolls;
   readonly durable: DurableEnd;
   readonly recoveryPoint: RecoveryPoint;
   readonly startCheckpoint: StartCheckpoint;
@@ -86,6 +88,7 @@ export class OpenLog {
     this.epochs = epochs;
     this.producers = producers;
     this.snapshotSchedule = new SnapshotSchedule(segments, producers);
+    this.smallRolls = options.smallRolls ?? new SmallRolls(options.clock, () => segments.count);
     this.tail = new TailCache(options.tailCache);
     const durable = new DurableEnd(segments, report.wasUnclean ? Math.min(options.recoveryPoint, endOffset) : endOffset);
     this.durable = durable;

@@ -10,6 +10,7 @@ import type { LogConfig } from '../log-config.ts';
 import type { SharedFlusher } from '../flush/log-flusher.ts';
 import type { OpenSegments } from '../segment/open-segments.ts';
 import type { TailCacheBudget } from '../reading/tail-cache.ts';
+import type { SmallRolls } from './small-rolls.ts';
 
 export interface PartitionLogOptions {
   fs: Fs;
@@ -37,6 +38,8 @@ export interface PartitionLogOptions {
   flusher: SharedFlusher;
   tailCache: TailCacheBudget;
   openSegments: OpenSegments;
+  /** The limit that all logs of a broker share. By default the log has its own. */
+  smallRolls?: SmallRolls;
   /** Used to decompress batches in timestamp lookups. Without codecs, a lookup returns the batch's base offset. */
   codecs?: Codecs;
   /** Throws a `noSpace` StorageError if the disk lacks room for `bytes`. By default no space is reserved. */

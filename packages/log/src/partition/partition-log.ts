@@ -158,7 +158,7 @@ export class PartitionLog implements Flushable {
       if (result.kind === 'appended') this.#afterAppend();
       return result;
     } catch (error) {
-      return storageError(status.expectStorageError(error));
+      return storageError(status.expectAppendError(error));
     }
   }
 
@@ -173,7 +173,7 @@ export class PartitionLog implements Flushable {
     try {
       return { lastOffset: appendFollower(this.current, batches, { nowMs: clock.wallMs(), isForReaders }) };
     } catch (error) {
-      if (error instanceof StorageError) status.expectStorageError(error);
+      if (error instanceof StorageError) status.expectAppendError(error);
       throw error;
     } finally {
       if (this.logEndOffset > before) this.#afterAppend();

@@ -10,6 +10,7 @@ import type { ProducerState } from '../producers/producer-state.ts';
 import type { SnapshotSchedule } from '../producers/snapshot-schedule.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import { Segment } from '../segment/segment.ts';
+import type { SmallRolls } from './small-rolls.ts';
 
 /** The parts of a log that a segment roll uses. */
 export interface RollingLog {
@@ -22,6 +23,7 @@ export interface RollingLog {
   readonly snapshotSchedule: SnapshotSchedule;
   readonly durable: DurableEnd;
   readonly recoveryPoint: RecoveryPoint;
+  readonly smallRolls: SmallRolls;
 }
 
 /** A summary of consecutive batches that are appended to the same segment. */
@@ -46,10 +48,20 @@ export function rollIfFull(
   const isOld = active.sizeBytes > 0 && ageMs(active, group.maxTimestamp, nowMs) > config.segmentMs - active.jitterMs;
   if (isOld) sometimes('log: segment rolled by its age');
   const isForced = active.sizeBytes > 0 && buggify('log: segment rolled early');
-  if (!isTooLong && !isOverflow && !isOld && !isForced && !isDue && !active.indexes.isFull(config.segmentIndexBytes)) return;
+  const isRequired = isTooLong || isOverflow || isForced || isDue;
+  const isWanted = isOld || active.indexes.isFull(config.segmentIndexBytes);
+  if (!isRequired && !(isWanted && mayRoll(log, nowMs))) return;
   // Keep segments contiguous, unless the batch is too far ahead for a 32-bit relative offset (B13).
   const fromLogEnd = group.lastOffset - segments.endOffset <= 0x7fff_ffff;
   rollAt(log, fromLogEnd ? segments.endOffset : group.baseOffset, nowMs);
+}
+
+function mayRoll({ segments, producers, smallRolls }: RollingLog, nowMs: number): boolean {
+  const { sizeBytes, createdMs } = segments.active;
+  const { producerCount } = producers;
+  return (
+    sizeBytes > 0 && smallRolls.tryRoll({ sizeBytes, ageMs: nowMs - createdMs, segmentCount: segments.count, producerCount })
+  );
 }
 
 /** Returns the segment's age for `segment.ms`, from record timestamps if available and otherwise from the wall clock. */

@@ -3,7 +3,7 @@
  * so that distance must stay short.
  */
 import type { Offset } from '@jackdaw/base';
-import { StorageError } from '../disk/fs.ts';
+import { isTransientError } from '../disk/fs.ts';
 import type { SegmentList } from '../segment/segment-list.ts';
 import type { ProducerState } from './producer-state.ts';
 
@@ -27,7 +27,7 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Takes a snapshot if one is due. Ignores a full disk, which only lengthens the next replay, and throws any other
+   * Takes a snapshot if one is due. Ignores a transient error, which only lengthens the next replay, and throws any other
    * StorageError.
    */
   onAppended(sizeBytes: number): void {
@@ -38,7 +38,7 @@ export class SnapshotSchedule {
     try {
       this.#producers.takeSnapshot();
     } catch (error) {
-      if (error instanceof StorageError && error.kind === 'noSpace') return;
+      if (isTransientError(error)) return;
       throw error;
     }
     this.#deleteOld();

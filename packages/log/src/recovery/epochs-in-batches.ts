@@ -46,7 +46,6 @@ async function beginsAt(segment: Segment, { epoch, startOffset }: EpochEntry, is
     return seen < 2;
   });
   segment.release();
-  segment.context.openSegments.touch(segment);
   return wrong < 2;
 }
 
@@ -62,14 +61,15 @@ export async function rebuildEpochs(epochs: LeaderEpochCache, segments: readonly
   let damaged: Segment | null = null;
   for (const segment of segments) {
     const range = { start: 0, end: segment.sizeBytes, verifyCrc: false };
-    const end = await scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
-      const epoch = batchLeaderEpoch(bytes, position);
-      const startOffset = batchBaseOffset(bytes, position);
-      if (raise !== null && epoch >= raise.epoch) epochs.assign(raise.epoch, raise.startOffset);
-      raise = epoch > (epochs.latestEpoch() ?? -1) && segment.canHold(startOffset) ? { epoch, startOffset } : null;
-      return true;
-    });
-    segment.context.openSegments.touch(segment);
+    const end = await segment.whilePinned(() =>
+      scanBatches(segment.context.fs, segment.file(), range, (bytes, position) => {
+        const epoch = batchLeaderEpoch(bytes, position);
+        const startOffset = batchBaseOffset(bytes, position);
+        if (raise !== null && epoch >= raise.epoch) epochs.assign(raise.epoch, raise.startOffset);
+        raise = epoch > (epochs.latestEpoch() ?? -1) && segment.canHold(startOffset) ? { epoch, startOffset } : null;
+        return true;
+      }),
+    );
     if (end < range.end) damaged ??= segment;
   }
   // TypeScript's narrowing does not see the assignment in the callback.

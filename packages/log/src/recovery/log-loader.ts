@@ -95,6 +95,10 @@ export async function loadLog(options: LoadOptions): Promise<LoadedLog> {
   return loader.load();
 }
 
+function hasValidBatchFrom(segment: Segment, position: BytePosition): Promise<boolean> {
+  return segment.whilePinned(() => hasValidBatch(segment.indexedLog(), position));
+}
+
 /** Holds the state of one `loadLog` call. */
 class Loader {
   readonly #options: LoadOptions;
@@ -352,13 +356,13 @@ class Loader {
       if (segment === undefined) break;
       if (!chain.canContinueWith(segment)) {
         if (chain.suspect !== null) return chain.suspect;
-        this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasValidBatch(segment.indexedLog(), 0));
+        this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasValidBatchFrom(segment, 0));
         if (this.#report.wasCutInTheMiddle) this.#options.onDamage?.();
         this.#dropFrom(index, this.#wasSynced(chain.nextOffset));
         break;
       }
       this.#takeSnapshotAt(index);
-      const end = await this.#walk(segment, chain);
+      const end = await segment.whilePinned(() => this.#walk(segment, chain));
       if (end < segment.sizeBytes && chain.suspect !== null) return chain.suspect;
       if (end === segment.sizeBytes && this.#emptied.includes(segment)) {
         this.#cutAtEmptied(index);
@@ -369,14 +373,14 @@ class Loader {
       const hasNext = index + 1 < this.#segments.count;
       const isCovered = this.#isCovered(segment.indexes.nextOffset);
       // Corruption counts even in the last batch or if the journal has a copy, since later records may have been acknowledged.
-      const isTorn = (await examineDamage(segment.indexedLog(), end)).kind === 'torn';
-      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasValidBatch(segment.indexedLog(), end))));
+      const isTorn = (await segment.whilePinned(() => examineDamage(segment.indexedLog(), end))).kind === 'torn';
+      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasValidBatchFrom(segment, end))));
       if (this.#report.wasCutInTheMiddle) {
         sometimes('log: damage in the middle found by recovery');
         this.#options.onDamage?.();
       } else sometimes('log: torn end cut');
       const isKept = !isTorn || this.#wasSynced(segment.indexes.nextOffset);
-      if (isKept) await this.#keepEnd(segment, end);
+      if (isKept) await segment.whilePinned(() => this.#keepEnd(segment, end));
       this.#dropFrom(index + 1, isKept);
       this.#report.truncatedBytes += segment.sizeBytes - end;
       segment.truncateTo(end, segment.indexes);
@@ -492,7 +496,6 @@ class Loader {
    * is damaged, in which case recovery must start at that segment.
    */
   async #replayProducers(endIndex: number, limit: Offset): Promise<boolean> {
-    const { openSegments } = this.#options.context;
     for (let index = this.#segments.indexFor(this.#producers.endOffset); index < endIndex; index++) {
       const segment = this.#segments.at(index);
       if (segment === undefined || this.#producers.endOffset >= limit) break;
@@ -500,9 +503,8 @@ class Loader {
       const isCollecting = this.#aborted.toRebuild.has(segment);
       // An earlier replay may have collected them already.
       if (isCollecting) segment.aborted = segment.aborted.filter(({ lastOffset }) => lastOffset < this.#producers.endOffset);
-      const isIntact = await this.#replaySegment(segment, isCollecting ? segment : null);
+      const isIntact = await segment.whilePinned(() => this.#replaySegment(segment, isCollecting ? segment : null));
       if (isCollecting) segment.hasUnsavedIndexes = true;
-      if (!segment.isActive) openSegments.touch(segment);
       if (isIntact) continue;
       this.#recoverFrom(segment);
       return false;

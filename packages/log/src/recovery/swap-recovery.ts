@@ -6,7 +6,7 @@
  * unfinished.
  */
 
-import { sometimes } from '@jackdaw/base';
+import { minOf, sometimes } from '@jackdaw/base';
 import type { Offset } from '@jackdaw/base';
 import { batchLastOffset } from '@jackdaw/protocol';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ export async function recoverInterruptedSwaps(fs: Fs, directory: string): Promis
   const names = fs.list(directory);
   const leftOver = names.filter((name) => name.endsWith(deletedSuffix) || name.endsWith(cleanedSuffix));
   const cleanedOffsets = names.filter((name) => name.endsWith(cleanedSuffix)).map(offsetIn);
-  const firstCleaned = Math.min(...cleanedOffsets, Number.POSITIVE_INFINITY);
+  const firstCleaned = minOf(cleanedOffsets);
   const swaps = names.filter((name) => name.endsWith(swapSuffix));
   const invalid = swaps.filter((name) => offsetIn(name) >= firstCleaned);
   if (leftOver.length > 0) sometimes('log: left-over files removed');

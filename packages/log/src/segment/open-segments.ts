@@ -1,8 +1,10 @@
 /**
- * An LRU cache that limits the open files and in-memory indexes of sealed segments across all logs.
+ * Limits the open segment files, and the in-memory indexes of sealed segments, across all logs.
  *
- * Each log keeps its active segment open. Sealed segments are opened on demand, and the least recently used are closed when a
- * limit is exceeded. A segment that is pinned by a read is never closed (B14).
+ * Files are opened on demand. When a limit is exceeded, the least recently used sealed segments are closed. Active segments have
+ * their own limit and are closed in the order in which they were opened, so that an append needs no bookkeeping. A segment that
+ * is pinned by a read or a sync is never closed (B14). A file with unsynced data may be closed, because a sync covers the writes
+ * made through any descriptor.
  */
 import { assert } from '@jackdaw/base';
 
@@ -11,12 +13,18 @@ export interface Evictable {
   readonly isPinned: boolean;
   /** Bytes of memory in loaded indexes. */
   readonly indexBytes: number;
-  /** Closes the file and drops the indexes; they load again when needed. */
+  /** Closes the file and drops the indexes unless they are unsaved; they load again when needed. */
   evict(): void;
+  closeIfUnpinned(): void;
 }
 
 export interface OpenSegmentsLimits {
+  /** The limit on sealed segments. */
   maxOpenSegments: number;
+  /** The limit on the open files of active segments. Default: none. */
+  maxActiveFiles?: number;
+  /** The descriptors from `first` on are kept for syncs and checkpoints, so active segments may hold only a few of them. */
+  reserve?: { readonly first: number; readonly maxActiveFiles: number };
   maxIndexBytes: number;
 }
 
@@ -27,6 +35,9 @@ export class OpenSegments {
   /** The index size of each open segment, least recently used first. */
   readonly #sizes = new Map<Evictable, number>();
   #indexBytes = 0;
+  /** The active segments whose files may be open, oldest first. */
+  readonly #active = new Set<Evictable>();
+  readonly #activeInReserve = new Set<Evictable>();
 
   constructor(limits: OpenSegmentsLimits = defaultOpenSegmentsLimits) {
     this.#limits = limits;
@@ -49,8 +60,26 @@ export class OpenSegments {
     }
   }
 
-  /** Stops tracking a segment that was deleted or became active. */
+  /** Tracks an active segment's open file, which may close others. */
+  addActive(segment: Evictable, descriptor: number): void {
+    this.forget(segment);
+    const { maxActiveFiles = Number.POSITIVE_INFINITY, reserve } = this.#limits;
+    // The system hands out the lowest free descriptor, so a high one shows that connections and logs have taken the others.
+    const isInReserve = reserve !== undefined && descriptor >= reserve.first;
+    const [open, limit] = isInReserve ? [this.#activeInReserve, reserve.maxActiveFiles] : [this.#active, maxActiveFiles];
+    open.add(segment);
+    for (const other of open) {
+      if (open.size <= limit) return;
+      if (other === segment || other.isPinned) continue;
+      open.delete(other);
+      other.closeIfUnpinned();
+    }
+  }
+
+  /** Stops tracking a segment. */
   forget(segment: Evictable): void {
+    this.#active.delete(segment);
+    this.#activeInReserve.delete(segment);
     this.#indexBytes -= this.#sizes.get(segment) ?? 0;
     this.#sizes.delete(segment);
     assert(this.#sizes.size > 0 || this.#indexBytes === 0, 'index memory is released with its segment', this.#indexBytes);

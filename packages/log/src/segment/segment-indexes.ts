@@ -16,6 +16,12 @@ import { maxRelativeOffset, OffsetIndex, type IndexEntry } from './offset-index.
 import { TimeIndex, type TimeIndexEntry } from './time-index.ts';
 
 const headerBytes = 61;
+/**
+ * An active segment's indexes are in memory, and with `index.interval.bytes=0` they would be a third as large as the segment.
+ * After this many entries, the interval is therefore at least Kafka's default.
+ */
+const maxDenseIndexEntries = 1_024;
+const defaultIntervalBytes = 4_096;
 
 export class SegmentIndexes {
   readonly baseOffset: Offset;
@@ -64,7 +70,8 @@ export class SegmentIndexes {
       this.maxTimestamp = timestamp;
       this.maxTimestampOffset = lastOffset;
     }
-    if (this.#bytesSinceEntry > at.interval) {
+    const interval = this.offsets.count < maxDenseIndexEntries ? at.interval : Math.max(at.interval, defaultIntervalBytes);
+    if (this.#bytesSinceEntry > interval) {
       this.offsets.append(lastOffset, at.filePosition);
       this.times.maybeAppend(this.maxTimestamp, this.maxTimestampOffset);
       this.#bytesSinceEntry = 0;

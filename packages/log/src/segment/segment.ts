@@ -1,8 +1,8 @@
 /**
  * One segment of a log: `<baseOffset>.log` and its indexes.
  *
- * The last segment of a log is active: its file stays open for appends and its indexes are in memory. Sealed segments
- * load on demand and are bounded by `OpenSegments`. Index files are written by `saveIndexes`, as part of the flush
+ * The last segment of a log is active: it takes the appends, and its indexes are in memory. Sealed segments load on demand.
+ * `OpenSegments` may close any file that is not pinned. Index files are written by `saveIndexes`, as part of the flush
  * that follows a roll, and when the log closes; until then recovery would rebuild them.
  */
 
@@ -121,7 +121,7 @@ export class Segment {
   }
 
   get isPinned(): boolean {
-    return this.#pins > 0 || this.hasUnsavedIndexes;
+    return this.#pins > 0;
   }
 
   get indexBytes(): number {
@@ -212,9 +212,10 @@ export class Segment {
 
   /** Makes this the active segment. */
   becomeActive(indexes: SegmentIndexes): void {
-    this.context.openSegments.forget(this);
     this.#indexes = indexes;
     this.isActive = true;
+    if (this.#file === null) this.context.openSegments.forget(this);
+    else this.context.openSegments.addActive(this, this.#file);
   }
 
   /** Installs indexes that a scan has built. The next flush saves them. */
@@ -231,6 +232,7 @@ export class Segment {
       this.#confirmedTimestamp = Math.max(this.#confirmedTimestamp, this.indexes.maxTimestamp);
     this.hasUnsavedIndexes = true;
     this.isActive = false;
+    this.context.openSegments.touch(this);
   }
 
   // Reading -----------------------------------------------------------------------------------------------------
@@ -243,6 +245,16 @@ export class Segment {
     } catch (error) {
       this.release();
       throw error;
+    }
+  }
+
+  /** Keeps the file open while `use` runs, without loading the indexes. */
+  async whilePinned<T>(use: () => Promise<T>): Promise<T> {
+    this.#pins++;
+    try {
+      return await use();
+    } finally {
+      this.release();
     }
   }
 
@@ -291,10 +303,18 @@ export class Segment {
     };
   }
 
-  /** Returns the `.log` file's handle, opening it if necessary. A deleted segment's file is never recreated. */
+  /**
+   * Returns the `.log` file's handle, opening it if necessary. Pin the segment to use the handle after an `await`. A deleted
+   * segment's file is never recreated.
+   */
   file(): FileHandle {
-    this.#file ??= this.context.fs.open(this.path(logSuffix), this.#isDeleted ? 'read' : 'write');
-    return this.#file;
+    if (this.#file !== null) return this.#file;
+    const { fs, openSegments } = this.context;
+    const file = fs.open(this.path(logSuffix), this.#isDeleted ? 'read' : 'write');
+    this.#file = file;
+    if (this.isActive) openSegments.addActive(this, file);
+    else if (!this.#isDeleted) openSegments.touch(this);
+    return file;
   }
 
   /** Closes the file unless the segment is pinned. It is reopened on demand. */
@@ -304,7 +324,7 @@ export class Segment {
 
   evict(): void {
     if (this.#indexes !== null) this.#knownTimestamp = this.maxTimestamp;
-    this.#indexes = null;
+    if (!this.hasUnsavedIndexes || this.#isDeleted) this.#indexes = null;
     this.#closeFile();
   }
 

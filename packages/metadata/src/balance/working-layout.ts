@@ -5,7 +5,7 @@
  * the placement rules that all steps share: broker eligibility and rack diversity.
  */
 
-import { expectDefined, type NodeId } from '@jackdaw/base';
+import { expectDefined, maxOf, type NodeId } from '@jackdaw/base';
 import type { BrokerBalanceRole, Layout, LayoutPartition, LayoutTopic } from './layout.ts';
 import { StepMeter, type Steps } from '../steps.ts';
 
@@ -189,7 +189,7 @@ const emptyBroker = { replicaCount: 0, leaderCount: 0, sizeBytes: 0, roomBytes: 
 
 /** Computes broker weights. A broker that has not reported its disk size gets the maximum weight. */
 function weightsOf(brokers: Layout['brokers']): ReadonlyMap<NodeId, number> {
-  const largest = Math.max(...brokers.map(({ disk }) => disk?.totalBytes ?? 0));
+  const largest = maxOf(brokers.map(({ disk }) => disk?.totalBytes ?? 0));
   const weightOf = (totalBytes: number): number => Math.max(1, Math.round((8 * totalBytes) / largest)) / 8;
   return new Map(brokers.map(({ id, disk }) => [id, disk === null || largest === 0 ? 1 : weightOf(disk.totalBytes)]));
 }

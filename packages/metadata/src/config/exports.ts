@@ -33,7 +33,7 @@ export {
   type ForeignKey,
 } from './foreign-keys.ts';
 export { guardKeys, guardProblem, guardRemedy, missingGuard, type GuardKey } from './guard-keys.ts';
-export { groupBrokerKey, groupNumber, limitedGroupKeys } from './group-config.ts';
+export { groupBrokerKey, groupNumber, groupOverride, limitedGroupKeys } from './group-config.ts';
 export { clientMetricsConfigKeys, groupConfigKeys } from './group-keys.ts';
 export { brokerKeyNamed, listenerKeyOf, listenerKeyPrefix, saslMechanismNames, type ListenerKey } from './listener-keys.ts';
 export { isMirrorConnectionKey, mirrorConfigKeys, mirrorTokenUrlKey } from './mirror-keys.ts';

@@ -7,6 +7,8 @@
 import type { NumberKey } from './broker-key-names.ts';
 import type { ValidationError } from '@jackdaw/base';
 import type { ConfigMap, ConfigView } from './config-view.ts';
+import { groupConfigKeys } from './group-keys.ts';
+import { canonicalConfigText } from './parse-value.ts';
 
 /** The numeric group configs that have broker-level bounds. */
 export const limitedGroupKeys = [
@@ -69,9 +71,33 @@ export function checkGroupLimits({ overrides, changes }: GroupChange, view: Conf
   return isInternal ? `${deadLetterTopic}: DLQ topic name must not start with '__'` : null;
 }
 
+interface CanonicalText {
+  readonly text: string;
+  readonly canonical: string;
+}
+
+const maxUncachedLength = 256;
+/** The canonical form of each long override, with the text that it was made from. A group's overrides are changed in place. */
+const canonicalTexts = new WeakMap<ConfigMap, Map<string, CanonicalText>>();
+
+/** Returns a group's override without padding. It is cached, because a value may be 32 KB long and is read for each partition. */
+export function groupOverride(name: string, overrides: ConfigMap): string | undefined {
+  const text = overrides.get(name);
+  if (text === undefined || text.length <= maxUncachedLength) return text?.trim();
+  const known = canonicalTexts.get(overrides)?.get(name);
+  if (known?.text === text) return known.canonical;
+  const key = groupConfigKeys.get(name);
+  const canonical = key === undefined ? text : canonicalConfigText(key, text);
+  canonicalTexts.set(
+    overrides,
+    (canonicalTexts.get(overrides) ?? new Map<string, CanonicalText>()).set(name, { text, canonical }),
+  );
+  return canonical;
+}
+
 /** Returns the effective value of a numeric group config, clamped to the broker's bounds. */
 export function groupNumber(name: LimitedGroupKey, overrides: ConfigMap, view: ConfigView): number {
-  const text = overrides.get(name);
+  const text = groupOverride(name, overrides);
   if (text === undefined) return view.number(groupBrokerKey(name));
   return Math.min(Math.max(Number(text), view.number(groupBrokerKey(name, 'min'))), view.number(groupBrokerKey(name, 'max')));
 }

@@ -31,15 +31,15 @@ export interface TopicConfig {
   readonly fileDeleteDelayMs: number;
   readonly flushMessages: number;
   readonly flushMs: number;
-  /** The throttled replicas as `partition:broker` pairs, or `*` for all. */
-  readonly followerThrottledReplicas: readonly string[];
+  /** Comma-separated `partition:broker` pairs, or `*` for all. As a list, they would take several times the memory. */
+  readonly followerThrottledReplicas: string;
   /** Whether record keys must reference a schema that is registered for the topic. */
   readonly areKeySchemasChecked: boolean;
   readonly areValueSchemasChecked: boolean;
   readonly keySubjectStrategy: string;
   readonly valueSubjectStrategy: string;
   readonly indexIntervalBytes: number;
-  readonly leaderThrottledReplicas: readonly string[];
+  readonly leaderThrottledReplicas: string;
   readonly maxCompactionLagMs: number;
   readonly maxDecompressedMessageBytes: number;
   readonly maxMessageBytes: number;
@@ -73,10 +73,10 @@ export function effectiveTopicConfig(overrides: ConfigMap, view: ConfigView, mir
     return parsed.value;
   };
   const number = (name: string): number => Number(value(name));
-  const list = (name: string): readonly string[] => {
+  const list = (name: string): string => {
     const items = value(name);
     const texts: readonly string[] = Array.isArray(items) ? items : [];
-    return texts.filter((text) => text !== '');
+    return texts.filter((text) => text !== '').join(',');
   };
   const policies = value('cleanup.policy');
   const hasPolicy = (policy: string): boolean => Array.isArray(policies) && policies.includes(policy);

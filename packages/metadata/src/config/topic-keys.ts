@@ -91,7 +91,7 @@ delete.retention.ms long 86400000 >=0 cluster medium
 errors.deadletterqueue.group.enable boolean false - cluster medium
   Whether share groups may use this topic as a dead-letter topic.
 file.delete.delay.ms long 60000 >=0 cluster medium
-  Delay between removing a segment from the log and deleting its files.
+  Delay between removing a segment from the log and deleting its files. It is cut short if too many files are waiting.
 flush.messages long 9223372036854775807 >=1 cluster medium
   Number of records after which the log is flushed to disk. In fsync mode, every acknowledged record is already flushed.
 flush.ms long 9223372036854775807 >=0 cluster medium
@@ -99,7 +99,8 @@ flush.ms long 9223372036854775807 >=0 cluster medium
 follower.replication.throttled.replicas list '' @throttled-replicas cluster medium
   Replicas to which follower.replication.throttled.rate applies, as partition:broker pairs, or * for all.
 index.interval.bytes int 4096 >=0 cluster medium
-  Number of log bytes between entries in the offset index.
+  Number of log bytes between entries in the offset index. At most 64 KiB, and at least 4 KiB after a segment's first 1,024
+  entries.
 leader.replication.throttled.replicas list '' @throttled-replicas cluster medium
   Replicas to which leader.replication.throttled.rate applies, as partition:broker pairs, or * for all.
 max.compaction.lag.ms long 9223372036854775807 >=1 cluster medium
@@ -128,11 +129,12 @@ retention.ms long 604800000 >=-1 cluster medium
 segment.bytes int 1073741824 >=1048576 cluster medium
   Size at which the active segment is rolled.
 segment.index.bytes int 10485760 >=4 cluster medium
-  Maximum size of a segment's offset index. The segment is rolled when its index is full.
+  Maximum size of a segment's offset index. The segment is rolled when its index is full. Rolls of segments below 1 MiB are
+  rate-limited.
 segment.jitter.ms long 0 >=0 cluster medium
   Maximum random amount subtracted from segment.ms, so that segments do not all roll at once.
 segment.ms long 604800000 >=1 cluster medium
-  Age at which the active segment is rolled even if it is not full.
+  Age at which the active segment is rolled even if it is not full. Rolls of segments below 1 MiB are rate-limited.
 unclean.leader.election.enable boolean false - cluster medium
   Whether an out-of-sync replica may become leader if no in-sync replica is available. This can lose acknowledged records.
 `;

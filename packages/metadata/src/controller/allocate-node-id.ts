@@ -6,7 +6,7 @@
  */
 
 import type { AllocateNodeIdRequest, AllocateNodeIdResponseDraft } from '@jackdaw/protocol';
-import type { NodeId } from '@jackdaw/base';
+import { maxOf, type NodeId } from '@jackdaw/base';
 import { jackdawLevel, jackdawLevels, jackdawVersionFeature } from '../features.ts';
 import type { MetadataImage } from '../image.ts';
 import { configResourceTypes, nextNodeIdConfig } from '../records.ts';
@@ -43,7 +43,7 @@ export function failedAllocateNodeId(error: ApiError): Response {
 }
 
 function highestId(image: MetadataImage, takenIds: readonly NodeId[]): NodeId {
-  let highest = Math.max(0, ...image.brokers.keys(), ...takenIds);
+  let highest = maxOf([...image.brokers.keys(), ...takenIds], 0);
   for (const topic of image.topicsById.values()) {
     for (const { replicas } of topic.partitions.values()) for (const id of replicas) highest = Math.max(highest, id);
   }

@@ -4,7 +4,7 @@
  * Each entity is changed atomically. An entity that appears twice in a request is rejected (`ClientQuotaControlManager`).
  */
 
-import type { ValidationError } from '@jackdaw/base';
+import { pushAll, type ValidationError } from '@jackdaw/base';
 import type { AlterClientQuotasRequest, AlterClientQuotasResponseDraft } from '@jackdaw/protocol';
 import { quotaEntityKey } from '../access/access-image.ts';
 import type { AccessRecord, QuotaEntityPart } from '../access/access-records.ts';
@@ -30,7 +30,7 @@ export function alterClientQuotas(image: MetadataImage, request: Request): Opera
       ? apiError('INVALID_REQUEST', `Ignoring duplicate entity ${entityText(entry.entity)}`)
       : recordsFor(image, entry);
     if (!Array.isArray(outcome)) return { ...outcome, entity: entry.entity };
-    records.push(...outcome);
+    pushAll(records, outcome);
     return { ...noError, entity: entry.entity };
   });
   return { records: request.validateOnly ? [] : records, response: { throttleTimeMs: 0, entries }, events: [] };

@@ -5,6 +5,7 @@
  * BROKER_LOGGER resources never reach the controller, because each broker keeps its own log levels.
  */
 
+import { pushAll } from '@jackdaw/base';
 import type {
   AlterConfigsRequest,
   AlterConfigsResponseDraft,
@@ -85,7 +86,7 @@ function alterResources<R extends ConfigResource & { readonly configs: readonly 
     const outcome = isRepeated
       ? apiError('INVALID_REQUEST', 'Each resource must appear at most once.')
       : alterOne(resource, alteration, limits);
-    if (Array.isArray(outcome)) records.push(...outcome);
+    if (Array.isArray(outcome)) pushAll(records, outcome);
     return { ...(Array.isArray(outcome) ? noError : outcome), resourceType, resourceName };
   });
   if (!request.validateOnly) for (const record of [...records, ...clearElrRecords(image, records)]) decision.push(record);

@@ -1,6 +1,7 @@
 /**
  * AlterMirrorTopics (Jackdaw-specific): moves mirrored topics through the states of a promotion. Requires `jackdaw.version` 3.
  */
+import { pushAll } from '@jackdaw/base';
 import {
   mirrorActions,
   type AlterMirrorTopicsRequest,
@@ -49,7 +50,7 @@ export function alterMirrorTopics(
       checkBrokerAction(image, topic, action, requested) ??
       transitionRecords({ ...topic, copiedEndOffsets: action === 'complete' ? requested.copiedEndOffsets : [] }, action, context);
     if (!Array.isArray(outcome)) return { name, ...outcome };
-    records.push(...outcome);
+    pushAll(records, outcome);
     return { name, ...noError };
   });
   return { records, response: { throttleTimeMs: 0, results }, events: [] };

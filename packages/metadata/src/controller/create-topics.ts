@@ -5,7 +5,7 @@
  * The broker that received the request has already authorized it.
  */
 
-import { sometimes } from '@jackdaw/base';
+import { pushAll, sometimes } from '@jackdaw/base';
 import type { CreateTopicsRequest, CreateTopicsResponseDraft } from '@jackdaw/protocol';
 import type { NodeId } from '@jackdaw/base';
 import type { ConfigView } from '../config/config-view.ts';
@@ -49,7 +49,7 @@ export function createTopics(
   const topics: TopicResult[] = requested.map((topic) => {
     const created = createOne(creation, topic);
     if ('errorCode' in created) return failedTopic(topic.name, created);
-    records.push(...created.records);
+    pushAll(records, created.records);
     return created.result;
   });
   for (const name of duplicates) topics.push(failedTopic(name, apiError('INVALID_REQUEST', 'Duplicate topic name.')));

@@ -6,7 +6,7 @@
  * collects the values of each field, and the second converts the nested messages.
  */
 import protobuf from 'protobufjs';
-import { errorMessageOf } from '@jackdaw/base';
+import { errorMessageOf, pushAll } from '@jackdaw/base';
 import { exactText } from './exact-text.ts';
 import { InvalidDataError } from './invalid-data-error.ts';
 import { doubleJson, floatJson } from './json-number.ts';
@@ -233,7 +233,7 @@ class Decoder {
     this.#scan(range, depth, (number, wireType) => {
       if (number === 1 && wireType === keyType.wireType) key = this.#scalar(keyType);
       else if (number !== 2 || wireType !== info.wireType) return false;
-      else if (type instanceof protobuf.Type) parts.push(...this.#range());
+      else if (type instanceof protobuf.Type) pushAll(parts, this.#range());
       else value = this.#scalar(info);
       return true;
     });

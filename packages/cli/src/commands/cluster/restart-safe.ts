@@ -4,6 +4,7 @@
  * Exits with code 0 if, without the broker, every partition keeps `min.insync.replicas` and the quorum keeps a majority.
  * Partitions that any restart would interrupt are listed but do not affect the result.
  */
+import { maxOf } from '@jackdaw/base';
 import { describeCluster, describeQuorum, type Cluster, type QuorumDescription } from '@jackdaw/client';
 import { hasVoterToSpare, restartVerdict, someNames, votersThatSpareOne, type SyncedPartition } from '@jackdaw/metadata';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -102,7 +103,7 @@ async function quorumObstacle(cluster: Cluster, broker: number | null, fenced: R
 const silentMs = 5_000;
 
 export function silentVoters({ voters }: Pick<QuorumDescription, 'voters'>): number[] {
-  const newest = Math.max(...voters.map(({ lastFetchTimestamp }) => lastFetchTimestamp));
+  const newest = maxOf(voters.map(({ lastFetchTimestamp }) => lastFetchTimestamp));
   return voters.filter(({ lastFetchTimestamp }) => newest - lastFetchTimestamp > silentMs).map(({ replicaId }) => replicaId);
 }
 

@@ -1,6 +1,7 @@
 /**
  * `jackdaw dev add [N]`: adds brokers to a running development cluster and waits until they serve clients.
  */
+import { maxOf } from '@jackdaw/base';
 import { expectBalancer } from '../../balance/balance-state.ts';
 import { defineCommand, type Context } from '../../command.ts';
 import { spawnOptionsOf } from '../../dev/broker-environment.ts';
@@ -36,7 +37,7 @@ export const command = defineCommand({
     expectQuorum(before);
     await withCluster(before, context, expectBalancer);
     const ports = await nextPorts(count, before.brokers);
-    const firstId = Math.max(...before.brokers.map(({ id }) => id)) + 1;
+    const firstId = maxOf(before.brokers.map(({ id }) => id)) + 1;
     const added = ports.map((one, i) => ({ id: firstId + i, ...one, ...brokerPaths(directory, firstId + i), process: null }));
     const state = { ...before, hasChanged: true, brokers: [...before.brokers, ...added] };
     writeState(directory, state);

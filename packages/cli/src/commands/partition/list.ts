@@ -2,6 +2,7 @@
  * `jackdaw partition list`: lists ongoing reassignments with their progress and estimated remaining time.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { minOf } from '@jackdaw/base';
 import { listReassignments, type Cluster, type OngoingReassignment } from '@jackdaw/client';
 import { defineCommand, type Context } from '../../command.ts';
 import { exitCodes, type ExitCode } from '../../failure.ts';
@@ -82,7 +83,7 @@ async function changeThrottle(context: Context, cluster: Cluster, throttle: numb
 async function reportLeftoverThrottle(context: Context, cluster: Cluster): Promise<void> {
   const { brokers } = await currentLimits(cluster);
   if (brokers.size === 0) return;
-  const rate = formatBytes(Math.min(...brokers.values()));
+  const rate = formatBytes(minOf(brokers.values()));
   const text = `a reassignment throttle of ${rate}/s is still set on broker ${[...brokers.keys()].join(', ')}`;
   context.out.note(`${text}; remove it with \`jackdaw partition list --throttle off\``);
 }

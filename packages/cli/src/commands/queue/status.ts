@@ -1,6 +1,7 @@
 /**
  * `jackdaw queue status`: shows the waiting, in-flight, delayed and dead jobs of one queue or of all.
  */
+import { pushAll } from '@jackdaw/base';
 import { defineCommand } from '../../command.ts';
 import { exitCodes } from '../../failure.ts';
 import type { Column } from '../../output/table.ts';
@@ -27,7 +28,7 @@ export const command = defineCommand({
     const rows: QueueStatus[] = [];
     for (let start = 0; start < names.length; start += maxConcurrentQueues) {
       const some = names.slice(start, start + maxConcurrentQueues);
-      rows.push(...(await Promise.all(some.map((one) => describeQueue(cluster, one, isJackdaw)))));
+      pushAll(rows, await Promise.all(some.map((one) => describeQueue(cluster, one, isJackdaw))));
     }
     await out.listing({
       rows,

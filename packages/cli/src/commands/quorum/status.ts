@@ -1,6 +1,7 @@
 /**
  * `jackdaw quorum status`: describes the metadata quorum. `-o kafka` matches `kafka-metadata-quorum describe --status`.
  */
+import { maxOf } from '@jackdaw/base';
 import { describeCluster, describeQuorum, type QuorumDescription, type QuorumReplica } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { flag } from '../../input/options.ts';
@@ -133,6 +134,6 @@ function kafkaReplication(rows: readonly (QuorumReplica & { readonly role: strin
       ].map(String),
     ),
   ];
-  const widths = (table[0] as string[]).map((_header, i) => Math.max(...table.map((line) => (line[i] as string).length)));
+  const widths = (table[0] as string[]).map((_header, i) => maxOf(table.map((line) => (line[i] as string).length)));
   return table.map((line) => line.map((cell, i) => `${cell.padEnd(widths[i] as number)}\t`).join(''));
 }

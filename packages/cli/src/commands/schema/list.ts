@@ -1,6 +1,7 @@
 /**
  * `jackdaw schema list`: lists subjects with their latest versions.
  */
+import { pushAll } from '@jackdaw/base';
 import { defineCommand } from '../../command.ts';
 import { flag } from '../../input/options.ts';
 import { registryOf, registryOption, type RegistryClient } from '../../schema/registry-client.ts';
@@ -26,7 +27,7 @@ async function allOf(registry: RegistryClient, query: string): Promise<Described
   const all: DescribedSchema[] = [];
   for (;;) {
     const page = await registry.request<DescribedSchema[]>(`/schemas?${query}&offset=${all.length}&limit=${pageSize}`);
-    all.push(...page);
+    pushAll(all, page);
     if (page.length < pageSize) return all;
   }
 }

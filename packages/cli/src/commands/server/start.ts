@@ -89,7 +89,10 @@ function explainFatal(error: unknown, config: BrokerConfig): unknown {
     return new CommandError(idTaken, error.message, { hint: 'remedy' in error ? String(error.remedy) : '', cause: error });
   }
   if (!(error instanceof Error) || !(error.cause instanceof Error) || error.cause.name !== 'StorageError') return error;
-  const hint = 'make sure that the disk is healthy and writable before you restart the broker';
+  const isOutOfDescriptors = 'kind' in error.cause && error.cause.kind === 'noDescriptors';
+  const hint = isOutOfDescriptors
+    ? descriptorsHint
+    : 'make sure that the disk is healthy and writable before you restart the broker';
   return new CommandError('STORAGE', `${error.message}: ${error.cause.message}`, { hint, cause: error });
 }
 
@@ -130,6 +133,8 @@ function ownerOfPort({ admin, api, controllerListener, listeners }: BrokerConfig
   return admin?.port === port ? { what: 'metrics and health checks', key: 'admin.port' } : { what: 'unknown', key: '--set' };
 }
 
+const descriptorsHint = 'raise the limit on open files (ulimit -n, or LimitNOFILE for systemd); the disk is not at fault';
+
 /** The error code and hint for each kind of StorageError. */
 const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new Map([
   ['exists', { code: 'DIRECTORY_IN_USE', hint: 'stop the other process, or give this node its own directory in log.dirs' }],
@@ -142,6 +147,7 @@ const storageFailures: ReadonlyMap<string, { code: string; hint: string }> = new
     'held',
     { code: 'STORAGE', hint: 'close the program that has the file open, grant this user write access, or change log.dirs' },
   ],
+  ['noDescriptors', { code: 'STORAGE', hint: descriptorsHint }],
   ['io', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
   ['notFound', { code: 'STORAGE', hint: 'make sure that the disk is healthy and writable, or change log.dirs' }],
 ]);
@@ -160,5 +166,6 @@ const damagedQuorum = {
 
 function kindOfSystemError(code: string): string {
   if (code === 'ENOSPC' || code === 'EDQUOT') return 'noSpace';
+  if (code === 'EMFILE' || code === 'ENFILE') return 'noDescriptors';
   return ['EROFS', 'EIO', 'ENOTDIR', 'EEXIST', 'ELOOP', 'ENAMETOOLONG', 'EPERM'].includes(code) ? 'io' : '';
 }

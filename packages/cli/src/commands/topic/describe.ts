@@ -3,6 +3,7 @@
  *
  * With `--watch`, the output is refreshed every second, in place on a terminal.
  */
+import { pushAll } from '@jackdaw/base';
 import {
   describeConfigs,
   describeTopics,
@@ -202,7 +203,7 @@ function humanLines(item: DescribedTopic, view: View, { paint, isWide }: { paint
     const shown = shownConfigs(item.configs, view);
     for (const entry of shown) lines.push(`  ${entry.name}=${entry.value ?? '(secret)'}  ${paint('dim', `(${entry.source})`)}`);
   }
-  if (view.withPartitions) lines.push(...renderTable(item.partitions, partitionColumns, { wide: isWide, paint }));
+  if (view.withPartitions) pushAll(lines, renderTable(item.partitions, partitionColumns, { wide: isWide, paint }));
   return lines;
 }
 

@@ -1,0 +1,69 @@
+/**
+ * Limits how often the logs of a broker roll a small segment.
+ *
+ * A roll costs several files and syncs, and each segment stays in memory. With a low `segment.ms` or `segment.index.bytes`, or
+ * with timestamps far apart, a producer could cause a roll for every batch. A roll that is postponed is tried again at the next
+ * append. Rolls for `segment.bytes`, for 32-bit offsets and for retention are never postponed.
+ */
+import type { Clock } from '@jackdaw/base';
+
+/** The lowest `segment.bytes` that Kafka accepts. A segment of this size always rolls when it is due. */
+const smallSegmentBytes = 1024 * 1024;
+const maxSmallRollsAtOnce = 1_000;
+const smallRollsPerSecond = 50;
+/** Each roll writes a producer snapshot, so this many producers count as one more roll. */
+const producersPerRoll = 1_000;
+/** From these segment counts on, small segments roll only by `guaranteedAgeMs`. */
+const maxSegmentsPerLog = 2_000;
+const maxSegmentsPerBroker = 100_000;
+const recountIntervalMs = 1_000;
+const minuteMs = 60_000;
+const dayMs = 86_400_000;
+
+/** An active segment that is due to roll. */
+export interface DueRoll {
+  readonly sizeBytes: number;
+  /** The wall-clock time since the segment was created, which record timestamps cannot affect. */
+  readonly ageMs: number;
+  /** The number of segments and producers in its log. */
+  readonly segmentCount: number;
+  readonly producerCount: number;
+}
+
+export class SmallRolls {
+  readonly #clock: Clock;
+  readonly #countSegments: () => number;
+  #tokens = maxSmallRollsAtOnce;
+  #refilledMs: number;
+  #totalSegments = 0;
+  #countedMs = Number.NEGATIVE_INFINITY;
+
+  /** `countSegments` returns the number of segments in all logs. */
+  constructor(clock: Clock, countSegments: () => number) {
+    this.#clock = clock;
+    this.#countSegments = countSegments;
+    this.#refilledMs = clock.monotonicMs();
+  }
+
+  /** Returns whether the segment may roll now, and counts the roll if so. */
+  tryRoll({ sizeBytes, ageMs, segmentCount, producerCount }: DueRoll): boolean {
+    if (sizeBytes >= smallSegmentBytes || ageMs >= guaranteedAgeMs(segmentCount)) return true;
+    if (segmentCount >= maxSegmentsPerLog) return false;
+    const nowMs = this.#clock.monotonicMs();
+    this.#tokens = Math.min(maxSmallRollsAtOnce, this.#tokens + ((nowMs - this.#refilledMs) * smallRollsPerSecond) / 1_000);
+    this.#refilledMs = nowMs;
+    if (this.#tokens < 1) return false;
+    if (nowMs - this.#countedMs >= recountIntervalMs) {
+      this.#totalSegments = this.#countSegments();
+      this.#countedMs = nowMs;
+    }
+    if (this.#totalSegments >= maxSegmentsPerBroker) return false;
+    this.#tokens -= 1 + Math.floor(producerCount / producersPerRoll);
+    return true;
+  }
+}
+
+/** The age at which a segment rolls even if other logs have used up the limits, so that retention and compaction continue. */
+function guaranteedAgeMs(segmentCount: number): number {
+  return Math.min(segmentCount ** 2 * minuteMs, dayMs);
+}
