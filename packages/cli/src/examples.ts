@@ -29,6 +29,21 @@ export const examples: ReadonlyMap<string, readonly Example[]> = new Map<string,
     ],
   ],
   ['mirror status', [['mirror status old --watch', 'show the lag and the estimated time to catch up']]],
+  [
+    'mirror verify',
+    [
+      ['mirror verify old', 'compare topics, offsets, configs, groups, ACLs and quotas'],
+      ['mirror verify old orders --deep', 'also compare the records of one topic'],
+    ],
+  ],
+  [
+    'mirror alter',
+    [
+      ['mirror alter old --source client.properties', 'change the address or the password'],
+      ["mirror alter old --rate 20MB --exclude 'test-*'", ''],
+    ],
+  ],
+  ['mirror recopy', [['mirror recopy old orders', '']]],
   ['mirror pause', [['mirror pause old', '']]],
   ['mirror resume', [['mirror resume old', '']]],
   [

@@ -389,6 +389,21 @@ export const groups: readonly CommandGroup[] = [
         load: () => import('./commands/mirror/create.ts'),
       },
       { usage: 'status [name]', describe: 'Show mirroring progress', load: () => import('./commands/mirror/status.ts') },
+      {
+        usage: 'verify <name> [topics..]',
+        describe: 'Check that everything selected has been copied',
+        load: () => import('./commands/mirror/verify.ts'),
+      },
+      {
+        usage: 'alter <name>',
+        describe: 'Change the source, the rate or the selection',
+        load: () => import('./commands/mirror/alter.ts'),
+      },
+      {
+        usage: 'recopy <name> <topics..>',
+        describe: 'Delete read-only copies and copy them again',
+        load: () => import('./commands/mirror/recopy.ts'),
+      },
       { usage: 'pause <name>', describe: 'Pause a mirror', load: () => import('./commands/mirror/pause.ts') },
       { usage: 'resume <name>', describe: 'Resume a mirror', load: () => import('./commands/mirror/resume.ts') },
       {

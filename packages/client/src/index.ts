@@ -111,6 +111,12 @@ export {
   type PromotedTopic,
 } from './admin/mirror-status.ts';
 export { alterMirrorTopics, promotionObstacle, type PromotionAction, type PromotionObstacle } from './admin/mirror-promotion.ts';
+export {
+  describeMirrorSource,
+  fetchMirrorSource,
+  type MirrorSourceListing,
+  type MirrorSourceQuery,
+} from './admin/mirror-source.ts';
 export { addVoter, quorumRisk, removeVoter, type NewVoter, type VoterIdentity } from './admin/voters.ts';
 export {
   alterShareOffsets,

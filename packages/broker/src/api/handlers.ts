@@ -66,6 +66,7 @@ import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offs
 import { unregisterControllerHandler } from './94-unregister-controller.ts';
 import { alterPartitionReassignmentsHandler, listPartitionReassignmentsHandler } from './reassignments.ts';
 import { importUsersHandler } from './import-users.ts';
+import { describeMirrorSourceHandler, fetchMirrorSourceHandler } from './mirror-source.ts';
 import { alterMirrorTopicsHandler, describeMirrorsHandler } from './mirrors.ts';
 import { alterScheduledRecordsHandler, listScheduledRecordsHandler } from './scheduled-records.ts';
 import { describeShareBacklogHandler } from './share-backlog.ts';
@@ -161,6 +162,8 @@ export const handlers: readonly ApiHandler[] = [
   describeShareBacklogHandler,
   describeMirrorsHandler,
   alterMirrorTopicsHandler,
+  describeMirrorSourceHandler,
+  fetchMirrorSourceHandler,
 ];
 
 /** The API keys that ApiVersions advertises. */

@@ -16,9 +16,11 @@ import {
   Copier,
   definitionOf,
   MetadataCopier,
+  SourceSessions,
   type CopyProgress,
   type MirrorDefinition,
   type MirrorHost,
+  type MirrorSource,
 } from '@jackdaw/mirror';
 import { ErrorCode, mirrorTopicStates, type DescribeMirrorsRequest, type DescribeMirrorsResponse } from '@jackdaw/protocol';
 import type { AppendCheck } from '../append/append-check.ts';
@@ -52,6 +54,7 @@ interface CopyTask extends LeaderTask {
 
 export class MirrorService implements BrokerFeature {
   readonly leaderTasks: LeaderTasks<Mirror, CopyTask>;
+  readonly sourceSessions: SourceSessions;
   readonly #broker: MirroringBroker;
   readonly #host: MirrorHost;
   readonly #mirrors = new Map<string, Mirror>();
@@ -61,6 +64,7 @@ export class MirrorService implements BrokerFeature {
   constructor(broker: MirroringBroker) {
     this.#broker = broker;
     this.#host = { platform: broker.platform, onProblem: broker.onProblem };
+    this.sourceSessions = new SourceSessions(broker.platform);
     this.leaderTasks = new LeaderTasks({
       keyOf: (topicName) => this.#mirrorOf(topicName),
       start: (leadership, mirror) => this.#startCopy(leadership, mirror),
@@ -92,6 +96,12 @@ export class MirrorService implements BrokerFeature {
     const progress = task.mirror.copier.progressOf(task.partition);
     const problem = task.mirror.connectionProblem;
     return progress === null || problem === null ? progress : { ...progress, problem };
+  }
+
+  /** Returns null if the mirror does not exist. */
+  sourceOf(name: string): MirrorSource | null {
+    const mirror = this.#mirrors.get(name);
+    return mirror === undefined ? null : { definition: mirror.definition, connect: () => this.#connect(name) };
   }
 
   /** Describes the mirrors, with the progress of the partitions that this broker leads. */
@@ -148,6 +158,7 @@ export class MirrorService implements BrokerFeature {
   }
 
   close(): void {
+    this.sourceSessions.close();
     for (const name of [...this.#mirrors.keys()]) this.#end(name);
   }
 

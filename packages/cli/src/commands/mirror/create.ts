@@ -1,16 +1,16 @@
 /**
  * `jackdaw mirror create`: starts copying topics from a running Kafka cluster, preserving offsets.
  */
-import { alterConfigs, Cluster, listMirrors, type ConfigChange } from '@jackdaw/client';
+import { alterConfigs, listMirrors, type ConfigChange } from '@jackdaw/client';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError } from '../../failure.ts';
 import { flag, namesFrom, repeated, text } from '../../input/options.ts';
 import { parseBytes } from '../../input/quantities.ts';
-import { securityOptions } from '../../input/security.ts';
-import { preview, type PreviewedTopic } from '../../mirror/preview.ts';
+import { preview } from '../../mirror/preview.ts';
+import { printPreview } from '../../mirror/preview-output.ts';
+import { withSource } from '../../mirror/source-connection.ts';
 import { keptProperties } from '../../mirror/source-properties.ts';
 import { sourceProperties } from '../../settings.ts';
-import type { Listing } from '../../output/output.ts';
 import { shellQuote } from '../../invocation.ts';
 
 export const command = defineCommand({
@@ -24,6 +24,7 @@ export const command = defineCommand({
       .option('topic', repeated('Topics to copy, such as orders*; default: all'))
       .option('exclude', repeated('Topics to exclude'))
       .option('group', repeated('Groups whose offsets are copied, such as billing*; default: all'))
+      .option('exclude-group', repeated('Groups to exclude'))
       .option('prefix', text('prefix', 'Prefix for the names of the copied topics'))
       .option('rate', text('rate', 'Rate limit per broker, in bytes per second, such as 50MB'))
       .option('acls', flag('Also copy ACLs'))
@@ -40,16 +41,12 @@ export const command = defineCommand({
     }
     const topics = { included: orAll(namesFrom([], args.topic)), excluded: namesFrom([], args.exclude) };
     const prefix = args.prefix ?? '';
-    const bootstrapServers = properties.get('bootstrap.servers') ?? '';
-    const source = await Cluster.connect({ bootstrapServers, ...securityOptions(properties) });
-    try {
-      if (source.clusterId === target.clusterId)
-        throw new UsageError(`--source: ${bootstrapServers} is the target cluster itself`);
-      const found = await preview(source, target, { topics, prefix });
-      await context.out.listing(listingOf(found));
-    } finally {
-      await source.close();
-    }
+    const groups = { included: orAll(namesFrom([], args.group)), excluded: namesFrom([], args['exclude-group']) };
+    const rate = args.rate === undefined ? '' : String(parseBytes(args.rate, '--rate'));
+    const found = await withSource({ argument: args.source, properties, target, timeoutMs: context.timeoutMs }, (source) =>
+      preview(source, target, { topics, groups, prefix }),
+    );
+    await printPreview(context.out, found);
     context.out.note('not copied: users (use `jackdaw user import`), delegation tokens and transactional ids');
     if (args['dry-run']) return;
     const settings = new Map([
@@ -57,8 +54,9 @@ export const command = defineCommand({
       ...given('topics', topics.included.join(',')),
       ...given('topics.exclude', topics.excluded.join(',')),
       ...given('groups', namesFrom([], args.group).join(',')),
+      ...given('groups.exclude', groups.excluded.join(',')),
       ...given('prefix', prefix),
-      ...given('bytes.per.second', args.rate === undefined ? '' : String(parseBytes(args.rate, '--rate'))),
+      ...given('bytes.per.second', rate),
       ...given('acl.sync.enable', args.acls ? 'true' : ''),
       ...given('quota.sync.enable', args.quotas ? 'true' : ''),
     ]);
@@ -77,22 +75,4 @@ function orAll(names: readonly string[]): readonly string[] {
 
 function given(name: string, value: string): [string, string][] {
   return value === '' ? [] : [[name, value]];
-}
-
-function notCopied({ obstacle, skippedConfigs }: PreviewedTopic): string | null {
-  return obstacle ?? (skippedConfigs.length === 0 ? null : `configs: ${skippedConfigs.join(', ')}`);
-}
-
-function listingOf(rows: readonly PreviewedTopic[]): Listing<PreviewedTopic> {
-  return {
-    rows,
-    columns: [
-      { header: 'TOPIC', value: ({ name }) => name },
-      { header: 'HERE', value: ({ nameHere }) => nameHere },
-      { header: 'PARTITIONS', align: 'right', value: ({ partitions }) => partitions },
-      { header: 'NOT COPIED', value: notCopied, tone: () => 'warn' },
-    ],
-    name: ({ name }) => name,
-    whenEmpty: 'the source has no matching topics yet',
-  };
 }

@@ -1,31 +1,60 @@
 /**
- * `jackdaw mirror delete`: deletes a mirror. Fails if it still copies any topics, because they would stay read-only forever.
+ * `jackdaw mirror delete`: deletes a mirror. It fails if the mirror still copies any topics, because they would stay read-only
+ * forever. Unless it is forced, it also fails if the source has something that would be left behind.
  */
-import { describeConfigs, mirroredTopics } from '@jackdaw/client';
-import { defineCommand } from '../../command.ts';
+import type { Cluster } from '@jackdaw/client';
+import { abridged, mirrorStatus, type FindingCode } from '@jackdaw/mirror';
+import { defineCommand, type Context } from '../../command.ts';
 import { CommandError } from '../../failure.ts';
-import { changeMirror } from '../../mirror/change-mirror.ts';
+import { flag } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
+import { changeMirror, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
+import { cannotVerify, findingsOf, quickTimeoutMs, reportFindings } from '../../mirror/findings.ts';
+
+/** Something selected was never copied, or the source has received records since the promotion. */
+const leftBehind: ReadonlySet<FindingCode> = new Set([
+  'topic-missing',
+  'group-missing',
+  'acl-missing',
+  'quota-missing',
+  'source-grew',
+]);
 
 export const command = defineCommand({
-  build: (yargs) => yargs.positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' }),
-  run: async ({ name }, context) => {
+  build: (yargs) =>
+    yargs
+      .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
+      .option('force', flag('Delete the mirror even if the source has data that was not copied')),
+  run: async ({ name, force }, context) => {
     const cluster = await context.connect();
-    const topics = await mirroredTopics(cluster, name);
+    await expectMirror(cluster, name);
+    const { topics } = await mirrorStatus(cluster, name);
     if (topics.length > 0) {
-      const some = topics.slice(0, 3).map(({ topic }) => topic);
-      const names = topics.length > some.length ? `${some.join(', ')} and ${topics.length - some.length} more` : some.join(', ');
-      throw new CommandError('MIRROR_IN_USE', `mirror ${name} is still copying ${names}`, {
+      throw new CommandError('MIRROR_IN_USE', `mirror ${name} is still copying ${abridged(topics.map(({ topic }) => topic))}`, {
         hint: `promote them with \`jackdaw mirror promote ${shellQuote(name)}\`, or delete them`,
       });
     }
-    const [settings] = await describeConfigs(cluster, [{ type: 'mirror', name }]);
-    const set = settings?.entries.filter(({ source }) => source === 'mirror') ?? [];
+    if (!force) await expectNothingLeft(context, cluster, name);
+    const keys = [...(await mirrorOverrides(cluster, name)).keys()];
     await changeMirror(
       cluster,
       name,
-      set.map(({ name: key }) => ({ key, value: null, operation: 'delete' })),
+      keys.map((key) => ({ key, value: null, operation: 'delete' })),
     );
     context.out.note(`deleted mirror ${name}; its topics are kept`);
   },
 });
+
+async function expectNothingLeft({ out, timeoutMs }: Context, cluster: Cluster, name: string): Promise<void> {
+  const findings = await findingsOf(cluster, name, { timeoutMs: Math.min(timeoutMs, quickTimeoutMs) });
+  if (findings === null) return out.warn(cannotVerify);
+  const obstacles = findings.filter(({ code }) => leftBehind.has(code));
+  const others = findings.filter(
+    ({ severity, code }) => severity !== 'warning' && code !== 'nothing-selected' && !leftBehind.has(code),
+  );
+  reportFindings(out, [...obstacles, ...others.map((finding) => ({ ...finding, severity: 'warning' as const }))]);
+  if (obstacles.length === 0) return;
+  throw new CommandError('MIRROR_INCOMPLETE', `mirror ${name} was not deleted, because its source has data that is not here`, {
+    hint: 'resolve the differences, or pass --force to delete the mirror anyway',
+  });
+}

@@ -1,110 +1,84 @@
 /**
- * `jackdaw mirror promote`: stops mirroring topics and makes them writable. Waits until all source records have been copied,
- * unless `--now` accepts losing the remainder.
+ * `jackdaw mirror promote`: stops mirroring topics and makes them writable. It verifies them first, and waits until the source is
+ * idle and everything is copied, unless `--now` accepts losing the remainder.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  alterConfigs,
-  describeConfigs,
-  mirroredTopics,
-  mirrorLag,
-  problemOf,
-  type Cluster,
-  type MirroredTopic,
-  type Outcome,
-} from '@jackdaw/client';
-import { defineCommand, type Context } from '../../command.ts';
-import { CommandError, exitCodes } from '../../failure.ts';
-import { confirm } from '../../input/confirm.ts';
+import { alterMirrorTopics, describeFeatures, type Cluster, type MirrorStatus } from '@jackdaw/client';
+import { jackdawLevels, jackdawVersionFeature } from '@jackdaw/metadata';
+import { mirrorStatus } from '@jackdaw/mirror';
+import { defineCommand } from '../../command.ts';
+import { CommandError, UsageError, type ExitCode } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
-import { expectMirror } from '../../mirror/change-mirror.ts';
-import { printOutcomes } from '../../outcomes.ts';
 import { shellQuote } from '../../invocation.ts';
-
-const intervalMs = 300;
-const remindMs = 5_000;
+import { expectCopies, expectMirror } from '../../mirror/change-mirror.ts';
+import { confirmLoss, expectIdleSource, verifyAfter, verifyBefore, type Promotion } from '../../mirror/promotion-checks.ts';
+import { waitUntilPromoted } from '../../mirror/promotion-wait.ts';
+import { printOutcomes } from '../../outcomes.ts';
 
 export const command = defineCommand({
-  build: (yargs) =>
-    yargs
+  build: (yargs) => {
+    yargs.default('timeout', '20s');
+    return yargs
       .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
       .positional('topics', { type: 'string', array: true, describe: 'Only these topics, by their names in this cluster' })
-      .option('now', flag('Promote immediately; records that have not been copied are lost')),
+      .option('now', flag('Promote immediately; whatever has not been copied is lost'))
+      .option('cancel', flag('Cancel a promotion that is still waiting for the source'));
+  },
   run: async (args, context) => {
+    if (args.now && args.cancel) throw new UsageError('--now and --cancel cannot be combined');
+    const { name: mirror } = args;
     const cluster = await context.connect();
-    await expectMirror(cluster, args.name);
-    const named = args.topics ?? [];
-    const copied = await mirroredTopics(cluster, args.name, named.length === 0 ? undefined : named);
-    const topics = chosen(copied, named, args.name);
-    if (args.now) await confirmLoss(context, topics);
-    else await expectRunning(cluster, args.name);
-    const outcomes = await Promise.all(topics.map(({ topic }) => end(cluster, topic, args.now ? 'promoting' : 'finishing')));
-    const begun = outcomes.filter(({ error }) => error === undefined).map(({ name }) => name);
-    await waitUntilPromoted(context, cluster, { mirror: args.name, topics: begun });
-    return printOutcomes(context.out, outcomes, { done: 'open to clients' });
+    await expectMirror(cluster, mirror);
+    const named = args.topics?.length === 0 ? undefined : args.topics;
+    const promotion: Promotion = { context, cluster, mirror, named };
+    const status = await mirrorStatus(cluster, mirror, named);
+    expectCopies(status, named ?? []);
+    if (args.cancel) return cancel(promotion, status);
+    if (args.now) {
+      const topics = expectSome(status);
+      await confirmLoss(promotion, status);
+      return promote(promotion, 'promoteNow', topics);
+    }
+    expectRunning(status);
+    await verifyBefore(promotion);
+    const hasRecords = await hasMirrorRecords(cluster);
+    if (!hasRecords) await expectIdleSource(promotion);
+    // The mirror may have created more topics during the verification.
+    const topics = expectSome(await mirrorStatus(cluster, mirror, named));
+    const exitCode = await promote(promotion, 'promote', topics);
+    if (hasRecords && exitCode === 0) await verifyAfter(promotion, topics);
+    return exitCode;
   },
 });
 
-function chosen(copied: readonly MirroredTopic[], names: readonly string[], mirror: string): readonly MirroredTopic[] {
-  const missing = names.find((name) => !copied.some(({ topic }) => topic === name));
-  if (missing !== undefined) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${mirror} does not copy topic ${missing}`);
-  if (copied.length === 0) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${mirror} has no topics`);
-  return names.length === 0 ? copied : copied.filter(({ topic }) => names.includes(topic));
+async function promote(promotion: Promotion, action: 'promote' | 'promoteNow', topics: readonly string[]): Promise<ExitCode> {
+  const outcomes = await alterMirrorTopics(promotion.cluster, promotion.mirror, action, topics);
+  const begun = outcomes.filter(({ error }) => error === undefined).map(({ name }) => name);
+  await waitUntilPromoted(promotion, begun);
+  return printOutcomes(promotion.context.out, outcomes, { done: 'open to clients' });
+}
+
+async function cancel({ context, cluster, mirror }: Promotion, { topics }: MirrorStatus): Promise<ExitCode> {
+  const pending = topics.filter(({ state }) => state !== 'mirroring').map(({ topic }) => topic);
+  if (pending.length === 0) context.out.note('no promotion is in progress');
+  const outcomes = pending.length === 0 ? [] : await alterMirrorTopics(cluster, mirror, 'cancel', pending);
+  return printOutcomes(context.out, outcomes, { done: 'mirroring' });
+}
+
+function expectSome({ name, topics }: MirrorStatus): string[] {
+  if (topics.length === 0) throw new CommandError('RESOURCE_NOT_FOUND', `mirror ${name} has no topics`);
+  return topics.map(({ topic }) => topic);
 }
 
 /** Throws if the mirror is paused, because it would never catch up with the source. */
-async function expectRunning(cluster: Cluster, mirror: string): Promise<void> {
-  const [configs] = await describeConfigs(cluster, [{ type: 'mirror', name: mirror }], { keys: ['mirror.state'] });
-  if (configs?.entries[0]?.value !== 'paused') return;
-  throw new CommandError('MIRROR_PAUSED', `mirror ${mirror} is paused, so it cannot copy the remaining records`, {
-    hint: `run \`jackdaw mirror resume ${shellQuote(mirror)}\`, or pass --now to promote without them`,
+function expectRunning({ name, isPaused }: MirrorStatus): void {
+  if (!isPaused) return;
+  throw new CommandError('MIRROR_PAUSED', `mirror ${name} is paused, so it cannot copy the remaining records`, {
+    hint: `run \`jackdaw mirror resume ${shellQuote(name)}\`, or pass --now to promote without them`,
   });
 }
 
-async function confirmLoss(context: Context, topics: readonly MirroredTopic[]): Promise<void> {
-  const lines = topics.flatMap(({ topic, partitions }) =>
-    partitions.flatMap(({ partition, logEndOffset, sourceEndOffset }) => {
-      if (sourceEndOffset < 0) return [`${topic}-${partition}: unknown, because the source is not responding`];
-      return sourceEndOffset > logEndOffset ? [`${topic}-${partition}: ${sourceEndOffset - logEndOffset} record(s)`] : [];
-    }),
-  );
-  if (lines.length === 0) return;
-  const warning = `these records have not been copied and will be lost:\n${lines.join('\n')}\n`;
-  await confirm(context, { warning, answer: 'yes', withoutTerminal: 'refuse' });
-}
-
-async function end(cluster: Cluster, topic: string, state: 'promoting' | 'finishing'): Promise<Outcome> {
-  return alterConfigs(cluster, { type: 'topic', name: topic }, [{ key: 'mirror.topic.state', value: state, operation: 'set' }]);
-}
-
-/**
- * Waits until the topics are promoted. Reports the remaining lag periodically, so that the user notices producers still writing
- * to the source.
- */
-async function waitUntilPromoted(
-  context: Context,
-  cluster: Cluster,
-  { mirror, topics }: { readonly mirror: string; readonly topics: readonly string[] },
-): Promise<void> {
-  let reportedMs = performance.now();
-  for (;;) {
-    const left = await mirroredTopics(cluster, mirror, topics);
-    if (left.length === 0) return;
-    if (performance.now() - reportedMs > remindMs) {
-      reportedMs = performance.now();
-      for (const topic of left) context.out.note(`${topic.topic}: ${problemOf(topic) ?? describeLag(topic)}`);
-    }
-    await sleep(intervalMs, undefined, { signal: context.signal }).catch(() => {
-      throw new CommandError('CANCELLED', 'the promotion continues in the background; see `jackdaw mirror status`', {
-        exitCode: exitCodes.interrupted,
-      });
-    });
-  }
-}
-
-function describeLag(topic: MirroredTopic): string {
-  const records = mirrorLag(topic);
-  // If syncing the group offsets takes long, the broker logs give the reason.
-  if (records === 0) return 'all records are copied; copying the final group offsets';
-  return `${records ?? 'unknown'} record(s) missing`;
+/** Whether the brokers wait for an idle source, and remember the topics that they have promoted. */
+async function hasMirrorRecords(cluster: Cluster): Promise<boolean> {
+  const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
+  return features.some(({ name, level }) => name === jackdawVersionFeature && level >= jackdawLevels.since040);
 }

@@ -1,0 +1,116 @@
+/**
+ * `jackdaw mirror alter`: changes a mirror's source address and credentials, its rate limit, or what it selects.
+ */
+import { describeConfigs, describeMirrorSource, UnsupportedError, type Cluster, type ConfigChange } from '@jackdaw/client';
+import { mirrorStatus } from '@jackdaw/mirror';
+import { zeroUuid } from '@jackdaw/protocol';
+import { defineCommand, type Context } from '../../command.ts';
+import { CommandError, UsageError } from '../../failure.ts';
+import { duration, flag, namesFrom, repeated, text } from '../../input/options.ts';
+import { parseBytes } from '../../input/quantities.ts';
+import { changeMirror, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
+import { mirrorSettings } from '../../mirror/connection-keys.ts';
+import { quickTimeoutMs } from '../../mirror/findings.ts';
+import { withSource } from '../../mirror/source-connection.ts';
+import { keptProperties } from '../../mirror/source-properties.ts';
+import { sourceProperties } from '../../settings.ts';
+
+/** How many copies are compared by topic id, to recognize the source cluster. */
+const maxComparedTopics = 100;
+
+export const command = defineCommand({
+  build: (yargs) =>
+    yargs
+      .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
+      .option('source', text('source', 'Replace the address and credentials: host:port, or a client properties file'))
+      .option('force', flag('Accept a --source that is a different cluster'))
+      .option('rate', text('rate', 'Rate limit per broker, in bytes per second, such as 50MB, or none'))
+      .option('topic', repeated('Replace the topics to copy, such as orders*'))
+      .option('exclude', repeated('Add topics to the exclusions'))
+      .option('unexclude', repeated('Remove topics from the exclusions'))
+      .option('group', repeated('Replace the groups whose offsets are copied'))
+      .option('exclude-group', repeated('Add groups to the exclusions'))
+      .option('unexclude-group', repeated('Remove groups from the exclusions'))
+      .option('acls', { type: 'boolean', describe: 'Copy ACLs; --no-acls stops copying them' })
+      .option('quotas', { type: 'boolean', describe: 'Copy quotas; --no-quotas stops copying them' })
+      .option('promotion-idle', duration('promotion-idle', 'How long the source must be idle before a promotion completes')),
+  run: async (args, context) => {
+    const { name, source: argument } = args;
+    const target = await context.connect();
+    await expectMirror(target, name);
+    const before = await mirrorOverrides(target, name);
+    const values = new Map<string, string | number | boolean | undefined>([
+      ['bytes.per.second', args.rate === undefined ? undefined : args.rate === 'none' ? -1 : parseBytes(args.rate, '--rate')],
+      ['topics', args.topic && namesFrom([], args.topic).join(',')],
+      ['topics.exclude', editedList(before.get('topics.exclude'), args.exclude, args.unexclude)],
+      ['groups', args.group && namesFrom([], args.group).join(',')],
+      ['groups.exclude', editedList(before.get('groups.exclude'), args['exclude-group'], args['unexclude-group'])],
+      ['acl.sync.enable', args.acls],
+      ['quota.sync.enable', args.quotas],
+      ['promotion.idle.ms', args['promotion-idle']],
+    ]);
+    const changes = [...values].flatMap(([key, value]): ConfigChange[] =>
+      value === undefined ? [] : [{ key, value: String(value), operation: 'set' }],
+    );
+    if (argument !== undefined) {
+      const properties = sourceProperties(argument, context.env);
+      await withSource({ argument, properties, target, timeoutMs: context.timeoutMs }, async (source) =>
+        checkIdentity(context, await isSameSource(target, name, source), args.force),
+      );
+      changes.push(...connectionChanges(before, keptProperties(properties)));
+    }
+    if (changes.length === 0) throw new UsageError('nothing to change', 'see `jackdaw mirror alter --help`');
+    await changeMirror(target, name, changes);
+    context.out.note(`changed mirror ${name}`);
+    if (args.topic !== undefined || args.exclude !== undefined) {
+      context.out.note('topics that already have a copy are still mirrored, until you promote or delete them');
+    }
+  },
+});
+
+/** Returns undefined if there is nothing to add or remove. */
+function editedList(before: string | undefined, added?: readonly string[], removed?: readonly string[]): string | undefined {
+  if (added === undefined && removed === undefined) return undefined;
+  const items = new Set(namesFrom([before ?? ''], added));
+  for (const item of namesFrom([], removed)) {
+    if (!items.delete(item)) throw new UsageError(`${item} is not excluded`, `the exclusions are: ${before ?? 'none'}`);
+  }
+  return [...items].join(',');
+}
+
+/** Deletes the old connection configs that the new ones lack, so that no stored password is sent to the new address. */
+function connectionChanges(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): ConfigChange[] {
+  const obsolete = [...before.keys()].filter((key) => mirrorSettings.has(key) && !after.has(key));
+  return [
+    ...obsolete.map((key): ConfigChange => ({ key, value: null, operation: 'delete' })),
+    ...Array.from(after, ([key, value]): ConfigChange => ({ key, value, operation: 'set' })),
+  ];
+}
+
+function checkIdentity({ out }: Context, isSame: boolean | null, isForced: boolean): void {
+  if (isSame === null) out.warn('cannot tell whether --source is the cluster that the mirror has copied so far');
+  if (isSame !== false) return;
+  const message = '--source is not the cluster that the mirror has copied so far, so its offsets would not match the copies';
+  if (!isForced) throw new CommandError('DIFFERENT_CLUSTER', message, { hint: 'create another mirror for it, or pass --force' });
+  out.warn(message);
+}
+
+/** Compares cluster ids, or topic ids if the old address or credentials no longer work. Returns null if neither is known. */
+async function isSameSource(target: Cluster, mirror: string, source: Cluster): Promise<boolean | null> {
+  const old = await describeMirrorSource(target, 'topics', { mirror, topics: [], timeoutMs: quickTimeoutMs }).catch(
+    (error: unknown) => {
+      if (error instanceof UnsupportedError) return null;
+      throw error;
+    },
+  );
+  const clusterId = old?.sourceClusterId ?? null;
+  if (clusterId !== null && source.clusterId !== null) return clusterId === source.clusterId;
+  const copies = (await mirrorStatus(target, mirror)).topics.slice(0, maxComparedTopics);
+  if (copies.length === 0) return null;
+  const resources = copies.map(({ topic }) => ({ type: 'topic' as const, name: topic }));
+  const configs = await describeConfigs(target, resources, { keys: ['mirror.source.topic.id'] });
+  const ids = new Set(configs.flatMap(({ entries }) => entries.map(({ value }) => value ?? '')).filter((id) => id !== ''));
+  const { topics } = await source.fetchMetadata(copies.map(({ sourceTopic }) => sourceTopic));
+  if (ids.size === 0) return null;
+  return topics.some(({ topicId }) => topicId !== zeroUuid && ids.has(topicId));
+}

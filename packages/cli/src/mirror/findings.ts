@@ -1,0 +1,39 @@
+/**
+ * Runs a verification for the mirror commands, and formats its findings.
+ */
+import { UnsupportedError, type Cluster } from '@jackdaw/client';
+import { verifyMirror, type Finding, type VerifyOptions } from '@jackdaw/mirror';
+import type { Output } from '../output/output.ts';
+import type { Paint } from '../output/style.ts';
+import { escapeControls } from '../output/table.ts';
+
+/** The timeout for commands that must also work when the source is gone. */
+export const quickTimeoutMs = 5_000;
+
+export const cannotVerify = 'the brokers run a release that cannot verify a mirror; upgrade them to 0.4.0 or later';
+
+/** Returns null if all brokers run release 0.3.0. */
+export async function findingsOf(cluster: Cluster, mirror: string, options: VerifyOptions): Promise<readonly Finding[] | null> {
+  try {
+    return (await verifyMirror(cluster, mirror, options)).findings;
+  } catch (error) {
+    if (error instanceof UnsupportedError) return null;
+    throw error;
+  }
+}
+
+/** Lists the findings with their remedies, warnings last. */
+export function findingLines(findings: readonly Finding[], out: Output, paint: Paint): string[] {
+  const rank = ({ severity }: Finding): number => ['difference', 'unknown', 'warning'].indexOf(severity);
+  return findings
+    .toSorted((a, b) => rank(a) - rank(b))
+    .flatMap(({ severity, message, remedy }) => [
+      `${paint(severity === 'warning' ? 'warn' : 'bad', `${severity}:`)} ${escapeControls(message)}`,
+      `  remedy: ${escapeControls(out.expandCommands(remedy))}`,
+    ]);
+}
+
+/** Prints findings to stderr, for a command whose result is something else. */
+export function reportFindings(out: Output, findings: readonly Finding[]): void {
+  out.errorLines(findingLines(findings, out, out.paintErr));
+}

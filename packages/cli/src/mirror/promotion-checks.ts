@@ -1,0 +1,105 @@
+/**
+ * The verifications before and after a promotion.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster, MirrorStatus } from '@jackdaw/client';
+import { abridged, lastKnownLag, mirrorStatus, type Finding } from '@jackdaw/mirror';
+import type { Context } from '../command.ts';
+import { CommandError, exitCodes } from '../failure.ts';
+import { confirm } from '../input/confirm.ts';
+import { shellQuote } from '../invocation.ts';
+import { escapeControls } from '../output/table.ts';
+import { cannotVerify, findingsOf, quickTimeoutMs, reportFindings } from './findings.ts';
+
+export interface Promotion {
+  readonly context: Context;
+  readonly cluster: Cluster;
+  readonly mirror: string;
+  /** The topics on the command line, or undefined for everything that the mirror selects. */
+  readonly named: readonly string[] | undefined;
+}
+
+const retryMs = 1_000;
+/** The default of `promotion.idle.ms`, which a cluster below `jackdaw.version` 3 does not have. */
+const idleMs = 5_000;
+
+/**
+ * Throws if there is a difference that the promotion would not resolve. The mirror gets until the timeout for those that it may
+ * resolve by itself, such as a new topic.
+ */
+export async function verifyBefore({ context, cluster, mirror, named }: Promotion): Promise<void> {
+  const { out, timeoutMs } = context;
+  const deadlineMs = performance.now() + timeoutMs;
+  for (let isFirst = true; ; isFirst = false) {
+    const findings = await findingsOf(cluster, mirror, { topics: named, timeoutMs });
+    if (findings === null) return out.warn(cannotVerify);
+    const open = findings.filter(({ severity, resolvedBy }) => severity !== 'warning' && resolvedBy !== 'promotion');
+    const obstacles = open.filter(isObstacle);
+    const [first] = obstacles;
+    if (first === undefined) return reportFindings(out, [...open, ...findings.filter(({ severity }) => severity === 'warning')]);
+    if (obstacles.some(({ resolvedBy }) => resolvedBy === 'operator') || performance.now() >= deadlineMs) {
+      reportFindings(out, obstacles);
+      throw new CommandError('MIRROR_INCOMPLETE', `mirror ${mirror} is not complete, so nothing was promoted`, {
+        hint: 'resolve the differences, promote only the topics that are complete, or pass --now to accept the loss',
+      });
+    }
+    if (isFirst) out.note(`waiting for the mirror: ${escapeControls(first.message)}`);
+    await pause(context, retryMs);
+  }
+}
+
+/**
+ * Two kinds of unknowns do not stop a promotion, because they result from ACLs that are enough for mirroring: items that the
+ * source may hide, and local groups that the operator may not describe. The broker copies the groups' offsets in any case.
+ */
+function isObstacle({ code }: Finding): boolean {
+  return code !== 'hidden' && code !== 'local-unreadable';
+}
+
+/** Throws if the source grows within a few seconds. Below `jackdaw.version` 3, the brokers do not check that. */
+export async function expectIdleSource({ context, cluster, mirror, named }: Promotion): Promise<void> {
+  const before = sourceEnds(await mirrorStatus(cluster, mirror, named));
+  await pause(context, idleMs);
+  const after = sourceEnds(await mirrorStatus(cluster, mirror, named));
+  const growing = [...after].filter(([name, end]) => end > (before.get(name) ?? Infinity)).map(([name]) => name);
+  if (growing.length === 0) return;
+  throw new CommandError('MIRROR_INCOMPLETE', `the source of ${abridged(growing)} is still being written; nothing was promoted`, {
+    hint: 'stop the producers first',
+  });
+}
+
+function sourceEnds({ topics }: MirrorStatus): Map<string, number> {
+  const known = topics.flatMap(({ partitions }) => partitions).filter(({ sourceEndOffset }) => sourceEndOffset >= 0);
+  return new Map(known.map(({ topic, partition, sourceEndOffset }) => [`${topic}-${partition}`, sourceEndOffset]));
+}
+
+/** Asks for confirmation if anything is missing or cannot be checked. */
+export async function confirmLoss({ context, cluster, mirror, named }: Promotion, status: MirrorStatus): Promise<void> {
+  const findings = await findingsOf(cluster, mirror, { topics: named, timeoutMs: Math.min(context.timeoutMs, quickTimeoutMs) });
+  // A forced promotion aborts open transactions without waiting.
+  const losses = (findings ?? lastKnownLag(status)).filter(
+    ({ severity, code }) => severity !== 'warning' || code === 'transaction',
+  );
+  const lines = [...(findings === null ? [cannotVerify] : []), ...losses.map(({ message }) => escapeControls(message))];
+  if (lines.length === 0) return;
+  const warning = `${lines.join('\n')}\nwhatever has not been copied will be lost`;
+  await confirm(context, { warning, answer: 'yes', withoutTerminal: 'refuse' });
+}
+
+/** Throws if the promoted topics differ from the source, which happens if a client used the source at the last moment. */
+export async function verifyAfter({ context, cluster, mirror }: Promotion, topics: readonly string[]): Promise<void> {
+  const findings = (await findingsOf(cluster, mirror, { topics, timeoutMs: context.timeoutMs })) ?? [];
+  const open = findings.filter((finding) => finding.severity !== 'warning' && isObstacle(finding));
+  reportFindings(context.out, open);
+  if (!open.some(({ severity }) => severity === 'difference')) return;
+  throw new CommandError('MIRROR_INCOMPLETE', 'the topics are promoted, but differ from the source', {
+    hint: `keep the source until \`jackdaw mirror verify ${shellQuote(mirror)}\` succeeds`,
+    exitCode: exitCodes.partial,
+  });
+}
+
+async function pause({ signal }: Context, delayMs: number): Promise<void> {
+  await sleep(delayMs, undefined, { signal }).catch(() => {
+    throw new CommandError('CANCELLED', 'nothing was promoted', { exitCode: exitCodes.interrupted });
+  });
+}

@@ -1,0 +1,41 @@
+/**
+ * Connects the CLI to the cluster that `--source` names. The usual hints for connection and authentication errors refer to the
+ * target cluster's options, so they are replaced.
+ */
+import { existsSync } from 'node:fs';
+import { Cluster } from '@jackdaw/client';
+import { CommandError, describeFailure, UsageError } from '../failure.ts';
+import { securityOptions } from '../input/security.ts';
+
+export interface SourceArgument {
+  /** The value of `--source`: a file or an address. */
+  readonly argument: string;
+  readonly properties: ReadonlyMap<string, string>;
+  readonly target: Cluster;
+  readonly timeoutMs: number;
+}
+
+/** Runs `use` with a connection to the source, and closes it afterwards. */
+export async function withSource<T>(given: SourceArgument, use: (source: Cluster) => Promise<T>): Promise<T> {
+  const { argument, properties, target, timeoutMs } = given;
+  const bootstrapServers = properties.get('bootstrap.servers') ?? '';
+  const options = { bootstrapServers, deadlineMs: timeoutMs, requestTimeoutMs: timeoutMs, ...securityOptions(properties) };
+  const source = await Cluster.connect(options).catch((error: unknown) => {
+    const { code, message, exitCode } = describeFailure(error);
+    throw new CommandError(code, `source cluster: ${message}`, { hint: hintFor(code, argument), exitCode, cause: error });
+  });
+  try {
+    if (source.clusterId === target.clusterId) throw new UsageError(`--source: ${bootstrapServers} is the target cluster itself`);
+    return await use(source);
+  } finally {
+    await source.close();
+  }
+}
+
+function hintFor(code: string, argument: string): string {
+  if (!existsSync(argument)) {
+    return 'check the address given with --source; if the source needs TLS or SASL, pass a client properties file instead';
+  }
+  const settings = code.includes('SASL') ? 'the sasl.* settings' : 'bootstrap.servers, security.protocol and the ssl.* settings';
+  return `check ${settings} in ${argument}, the file given with --source`;
+}

@@ -1,0 +1,121 @@
+/**
+ * Compares a source group's offsets and configs with those of the group in this cluster.
+ */
+import { partitionKey, type MirrorStatus } from '@jackdaw/client';
+import { ErrorCode } from '@jackdaw/protocol';
+import {
+  abridged,
+  localUnreadable,
+  reportedProblem,
+  retryRemedy,
+  type Finding,
+  type LocalGroup,
+  type Unreadable,
+} from './findings.ts';
+import type { SourceGroup } from './source-groups.ts';
+
+export interface GroupContext {
+  readonly status: MirrorStatus;
+  /** The end of the copied records, by local topic and partition. */
+  readonly ends: ReadonlyMap<string, ReadonlyMap<number, number>>;
+  readonly promoted: ReadonlySet<string>;
+}
+
+type Position = SourceGroup['offsets'][number] & { readonly here: number | undefined };
+
+export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable, context: GroupContext): Finding[] {
+  const { groupId: resource, type } = source;
+  const group = `${type === 'share' || type === 'streams' ? `${type} ` : ''}group ${resource}`;
+  if (source.errorCode !== ErrorCode.NONE) return [unreadable(source, group, context.status)];
+  if ('error' in local) return [localUnreadable(resource, group, local)];
+  const localOffsets = new Map(local.offsets.map(({ topic, partition, offset }) => [partitionKey(topic, partition), offset]));
+  const positions = source.offsets.map((one) => ({ ...one, here: localOffsets.get(partitionKey(one.topic, one.partition)) }));
+  // A copied offset never lies beyond the copied records. If records are missing, the topic's finding says so.
+  const expected = ({ topic, partition, offset }: Position): number =>
+    Math.min(offset, context.ends.get(topic)?.get(partition) ?? Infinity);
+  const findings: Finding[] = [];
+  const addDifference = (code: Finding['code'], summary: string, all: readonly Position[]): void => {
+    for (const isPromoted of [false, true]) {
+      const some = all.filter(({ topic }) => context.promoted.has(topic) === isPromoted);
+      if (some.length === 0) continue;
+      const message = `${group} ${summary}: ${positionsText(some)}`;
+      findings.push({
+        severity: 'difference',
+        code,
+        resource,
+        message,
+        ...remedyOf(resource, local, isPromoted, context.status),
+      });
+    }
+  };
+  const missing = positions.filter(({ here }) => here === undefined);
+  addDifference('group-missing', 'has no offset here', missing);
+  const behind = positions.filter((one) => one.here !== undefined && one.here < expected(one));
+  addDifference('group-behind', 'is behind here, and would process records again', behind);
+
+  const warning = { severity: 'warning', resource, resolvedBy: 'operator' } as const;
+  const ahead = positions.filter(({ here, offset }) => here !== undefined && here > offset);
+  if (ahead.length > 0) {
+    const message = `${group} is ahead here, as it is after moving to this cluster: ${positionsText(ahead)}`;
+    findings.push({ ...warning, code: 'group-ahead', message, remedy: 'if it has not moved, reset its offsets here' });
+  }
+  const configs = source.configs.filter(
+    ({ name, value }) => !local.configs.some((one) => one.name === name && one.value === value),
+  );
+  if (configs.length > 0) {
+    const message = `${group} has configs that a mirror does not copy: ${configs.map(({ name, value }) => `${name}=${value}`).join(', ')}`;
+    findings.push({ ...warning, code: 'group-config', message, remedy: 'set them here if you need them' });
+  }
+  return findings;
+}
+
+function remedyOf(
+  groupId: string,
+  { hasMembers }: LocalGroup,
+  isPromoted: boolean,
+  status: MirrorStatus,
+): Pick<Finding, 'remedy' | 'resolvedBy'> {
+  if (isPromoted) {
+    const remedy =
+      'a mirror does not copy the offsets of promoted topics; stop the group at the source, and reset its offsets here';
+    return { remedy, resolvedBy: 'operator' };
+  }
+  if (hasMembers) {
+    const remedy = `the group has members here; stop them until its offsets are copied, or ${excludeRemedy(groupId, status)}`;
+    return { remedy, resolvedBy: 'operator' };
+  }
+  const problem = reportedProblem(status, 'group', groupId);
+  return problem === undefined ? { remedy: retryRemedy, resolvedBy: 'promotion' } : { remedy: problem, resolvedBy: 'mirror' };
+}
+
+function unreadable({ groupId, errorCode, errorMessage }: SourceGroup, group: string, status: MirrorStatus): Finding {
+  const isDenied = errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED;
+  return {
+    severity: 'unknown',
+    code: 'source-unreadable',
+    resource: groupId,
+    message: `cannot read the offsets of ${group} at the source: ${errorMessage ?? `error ${errorCode}`}`,
+    remedy: isDenied
+      ? `grant the mirror's user DESCRIBE on the group at the source, or ${excludeRemedy(groupId, status)}`
+      : 'verify again once its coordinator is available',
+    resolvedBy: isDenied ? 'operator' : 'mirror',
+  };
+}
+
+function excludeRemedy(groupId: string, { name }: MirrorStatus): string {
+  return `exclude it with \`jackdaw mirror alter ${name} --exclude-group ${shellArgument(groupId)}\``;
+}
+
+/** Unlike a topic name, a group id may contain any character. */
+function shellArgument(text: string): string {
+  return /^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}
+
+function positionsText(positions: readonly Position[]): string {
+  return abridged(
+    positions.map(
+      ({ topic, partition, offset, here }) =>
+        `${topic}-${partition} (${offset} at the source${here === undefined ? '' : `, ${here} here`})`,
+    ),
+  );
+}

@@ -1,0 +1,109 @@
+/**
+ * The inputs and results of a verification, which compares what a mirror selects in its source with what this cluster has.
+ */
+import type { MirrorSourceListing, MirrorStatus } from '@jackdaw/client';
+import type { SourceGroup } from './source-groups.ts';
+import type { AclEntry, QuotaEntry } from './source-inventory.ts';
+
+export type FindingCode =
+  | 'source-unreadable'
+  | 'local-unreadable'
+  | 'hidden'
+  | 'not-selected'
+  | 'nothing-selected'
+  | 'topic-missing'
+  | 'source-topic-missing'
+  | 'source-topic-recreated'
+  | 'partitions'
+  | 'copy-stopped'
+  | 'records-missing'
+  | 'records-deleted'
+  | 'records-differ'
+  | 'source-growing'
+  | 'source-grew'
+  | 'transaction'
+  | 'config'
+  | 'group-missing'
+  | 'group-behind'
+  | 'group-ahead'
+  | 'group-config'
+  | 'acl-missing'
+  | 'quota-missing'
+  | 'quota-differs';
+
+export interface Finding {
+  /** `unknown` means that something could not be checked. Only warnings leave a migration complete. */
+  readonly severity: 'difference' | 'unknown' | 'warning';
+  readonly code: FindingCode;
+  /** A local topic name or a group id, or '' if the finding concerns the whole mirror. */
+  readonly resource: string;
+  readonly message: string;
+  readonly remedy: string;
+  /**
+   * `mirror`: it may go away while the mirror runs. `promotion`: a promotion resolves it or waits for it. `operator`: waiting
+   * does not help.
+   */
+  readonly resolvedBy: 'mirror' | 'promotion' | 'operator';
+}
+
+/** A section is null if it was not read. */
+export interface SourceInventory {
+  readonly topics: MirrorSourceListing;
+  readonly groups: MirrorSourceListing | null;
+  readonly acls: MirrorSourceListing | null;
+  readonly quotas: MirrorSourceListing | null;
+}
+
+/** Stands for something in this cluster that the caller could not read. */
+export interface Unreadable {
+  readonly error: string;
+}
+
+export interface LocalTopic {
+  /** The effective configs. */
+  readonly configs: ReadonlyMap<string, string>;
+  /** By partition. */
+  readonly startOffsets: readonly number[];
+}
+
+export interface LocalGroup {
+  readonly hasMembers: boolean;
+  readonly offsets: SourceGroup['offsets'];
+  readonly configs: SourceGroup['configs'];
+}
+
+export interface LocalInventory {
+  readonly status: MirrorStatus;
+  /** The mirrored and promoted topics. */
+  readonly topics: ReadonlyMap<string, LocalTopic | Unreadable>;
+  readonly groups: ReadonlyMap<string, LocalGroup | Unreadable>;
+  readonly acls: readonly AclEntry[] | Unreadable;
+  readonly quotas: readonly QuotaEntry[] | Unreadable;
+}
+
+export const retryRemedy = 'verify again once the mirror has synced';
+
+export function isComplete(findings: readonly Finding[]): boolean {
+  return findings.every(({ severity }) => severity === 'warning');
+}
+
+/** Returns the problem that the mirror itself reports for a resource, which usually says why a difference persists. */
+export function reportedProblem({ problems }: MirrorStatus, kind: string, resource: string): string | undefined {
+  return problems.find((problem) => problem.kind === kind && problem.resource === resource)?.message;
+}
+
+export function localUnreadable(resource: string, what: string, { error }: Unreadable): Finding {
+  return {
+    severity: 'unknown',
+    code: 'local-unreadable',
+    resource,
+    message: `cannot read ${what} in this cluster: ${error}`,
+    remedy: 'check your ACLs and `jackdaw cluster health`, and verify again',
+    resolvedBy: 'operator',
+  };
+}
+
+/** Joins the first few items, and counts the rest. */
+export function abridged(items: readonly string[], shown = 3): string {
+  return items.slice(0, shown).join(', ') + (items.length > shown ? ` and ${items.length - shown} more` : '');
+}

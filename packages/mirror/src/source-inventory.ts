@@ -1,0 +1,71 @@
+/**
+ * Answers DescribeMirrorSource: one page of the topics, groups, ACLs or quotas that a mirror selects in its source cluster.
+ */
+import { KafkaError, listAcls, listQuotas, type Cluster } from '@jackdaw/client';
+import { ErrorCode, type DescribeMirrorSourceResponse, type MirrorSourceSection } from '@jackdaw/protocol';
+import { describeSourceGroups } from './source-groups.ts';
+import type { InventoryContext, InventoryPage } from './source-page.ts';
+import { describeSourceTopics } from './source-topics.ts';
+
+export type AclEntry = DescribeMirrorSourceResponse['acls'][number];
+export type QuotaEntry = DescribeMirrorSourceResponse['quotas'][number];
+
+const maxEntriesPerPage = 5_000;
+
+/** Rejects if the source cannot list the section. */
+export async function describeSourcePage(context: InventoryContext, section: MirrorSourceSection): Promise<InventoryPage> {
+  const { source, definition, cursor } = context;
+  switch (section) {
+    case 'topics':
+      return describeSourceTopics(context);
+    case 'groups':
+      return describeSourceGroups(context);
+    case 'acls': {
+      if (!definition.copiesAcls) return countOnly(aclEntries(source));
+      const { items, nextCursor } = pageAfter(await aclEntries(source), aclKey, cursor);
+      return { acls: items, nextCursor };
+    }
+    case 'quotas': {
+      if (!definition.copiesQuotas) return countOnly(quotaEntries(source));
+      const { items, nextCursor } = pageAfter(await quotaEntries(source), quotaKey, cursor);
+      return { quotas: items, nextCursor };
+    }
+  }
+}
+
+/** A cluster without an authorizer has no ACLs. */
+export async function aclEntries(cluster: Cluster): Promise<AclEntry[]> {
+  try {
+    return await listAcls(cluster);
+  } catch (error) {
+    if (error instanceof KafkaError && error.code === ErrorCode.SECURITY_DISABLED) return [];
+    throw error;
+  }
+}
+
+export async function quotaEntries(cluster: Cluster): Promise<QuotaEntry[]> {
+  return (await listQuotas(cluster)).flatMap(({ entity, values }) => {
+    const parts = Object.entries(entity).map(([type, name]) => ({ type, name }));
+    parts.sort((a, b) => (a.type < b.type ? 1 : -1));
+    return Object.entries(values).map(([key, value]) => ({ entity: parts, key, value }));
+  });
+}
+
+export function aclKey({ resourceType, resourceName, patternType, principal, host, operation, permission }: AclEntry): string {
+  return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission]);
+}
+
+export function quotaKey({ entity, key }: QuotaEntry): string {
+  return JSON.stringify([entity.map(({ type, name }) => [type, name]), key]);
+}
+
+/** The mirror's user needs no access to a section that is not copied, so a failure is not an error. */
+async function countOnly(listing: Promise<readonly unknown[]>): Promise<InventoryPage> {
+  return { unselectedCount: (await listing.catch(() => [])).length };
+}
+
+function pageAfter<T>(all: readonly T[], keyOf: (item: T) => string, cursor: string | null) {
+  const remaining = all.map((item) => ({ item, key: keyOf(item) })).filter(({ key }) => cursor === null || key > cursor);
+  const page = remaining.sort((a, b) => (a.key < b.key ? -1 : 1)).slice(0, maxEntriesPerPage);
+  return { items: page.map(({ item }) => item), nextCursor: page.length < remaining.length ? (page.at(-1)?.key ?? null) : null };
+}
