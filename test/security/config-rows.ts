@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { alterConfigs, describeConfigs, mirroredTopics } from '@jackdaw/client';
+import { alterConfigs, describeConfigs, describeMirrorSource, fetchMirrorSource, mirroredTopics } from '@jackdaw/client';
 import { allow, type Configs, type Rows, type Tenants } from './tenants.ts';
 
 const denied = 'CLUSTER_AUTHORIZATION_FAILED';
@@ -118,6 +118,24 @@ export const configRows: Rows = {
     await grant(...needed);
     assert.deepEqual(await listed(names), names);
     await revoke(...acls, ...needed);
+  },
+
+  'Read a mirror’s source with `jackdaw mirror verify`': async (tenants) => {
+    const { red, ops, admin, settle, grant, revoke } = tenants;
+    await withPausedMirror(tenants);
+    assert.equal(await admin.createTopic('red.verified', copy), 'NONE');
+    await settle();
+    const query = { mirror: 'paused', timeoutMs: 1_000 };
+    const fetch = { ...query, topic: 'red.verified', partition: 0, offset: 0, isReadCommitted: false, maxBytes: 1 };
+    await assert.rejects(describeMirrorSource(red.kafka, 'topics', query), { codeName: denied });
+    await assert.rejects(fetchMirrorSource(red.kafka, fetch), { codeName: denied });
+    await assert.doesNotReject(describeMirrorSource(ops.kafka, 'topics', query));
+    await assert.rejects(fetchMirrorSource(ops.kafka, fetch), { codeName: 'TOPIC_AUTHORIZATION_FAILED' });
+    const read = allow('ops', 'READ', 'TOPIC:red.*');
+    await grant(read);
+    await assert.doesNotReject(fetchMirrorSource(ops.kafka, fetch));
+    await assert.rejects(fetchMirrorSource(ops.kafka, { ...fetch, topic: 'red.other' }), { codeName: 'INVALID_REQUEST' });
+    await revoke(read);
   },
 
   'Make a mirror copy ACLs, or change the source of such a mirror': async (tenants) => {

@@ -11,7 +11,6 @@ export type { CopyProgress } from './partition-copy.ts';
 export type { FinishedCopy, GroupKey, LocalOffset, NewMirroredTopic, TargetCluster, TargetTopic, TopicCopy } from './target.ts';
 export { isClusterSpecific, settingsToCopy, skippedSettings, type LocalConfigs } from './topic-settings.ts';
 export { compareInventories, lastKnownLag } from './compare-inventories.ts';
-export { compareBatches, compareKeyStates, type ComparedRange, type ReadChunk } from './compare-records.ts';
 export { abridged, type Finding, type FindingCode, type LocalInventory, type SourceInventory } from './findings.ts';
 export { describeSourcePage } from './source-inventory.ts';
 export { maxSourceSessions, SourceSessions, type MirrorSource } from './source-sessions.ts';

@@ -1,0 +1,210 @@
+/** Tests that `jackdaw mirror verify` catches each way in which a migration can be incomplete. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  alterQuotas,
+  alterShareOffsets,
+  apis,
+  commitOffsets,
+  createAcls,
+  createPartitions,
+  createTopics,
+  deleteRecords,
+  deleteTopics,
+  describeMirrorSource,
+  setPassword,
+  TransactionalProducer,
+  type Cluster,
+} from '@jackdaw/client';
+import type { Verification } from '@jackdaw/mirror';
+import { allow } from '../security/tenants.ts';
+import { migration, setConfigs, untilCaughtUp } from './commands.ts';
+import { asKafka11 } from './older-source.ts';
+import { mirror, promote, until } from './two-clusters.ts';
+
+const authorizer = { 'authorizer.class.name': 'StandardAuthorizer' };
+const openAuthorizer = { config: { ...authorizer, 'super.users': 'User:ANONYMOUS' } };
+
+async function commit(cluster: Cluster, groupId: string, offset: number, topic = 'orders'): Promise<void> {
+  await commitOffsets(cluster, groupId, { offsets: [{ topic, partition: 0, offset }] });
+}
+
+test('verify succeeds for a complete mirror, and names everything that changes during a pause', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context, openAuthorizer, openAuthorizer);
+  await source.createTopic('orders', { partitions: 1 });
+  await source.produce('orders', ['one', 'two', 'three']);
+  await commit(from, 'billing', 1);
+  await commit(from, 'moved', 1);
+  await alterShareOffsets(from, 'workers', [{ topic: 'orders', partition: 0, offset: 1 }]);
+  await createAcls(from, [allow('alice', 'READ', 'TOPIC:orders')]);
+  await alterQuotas(from, { user: 'alice' }, { producer_byte_rate: 1_000 });
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'acl.sync.enable': 'true', 'quota.sync.enable': 'true' });
+  await untilComplete();
+  await expect('verify old --deep', 0, /is complete: 1 topic\(s\), 1 partition\(s\), 3 group\(s\), 1 ACL\(s\) and 1 quota\(s\) match, and so/);
+
+  await expect('pause old', 0);
+  await source.produce('orders', ['four', 'five']);
+  await createPartitions(from, [{ name: 'orders', partitions: 2 }]);
+  await setConfigs(from, 'topic', 'orders', { 'retention.ms': '31536000000', 'unclean.leader.election.enable': 'true' });
+  await source.createTopic('payments');
+  await commit(from, 'billing', 3);
+  await commit(from, 'late', 2);
+  await commit(to, 'moved', 3);
+  await alterShareOffsets(from, 'workers', [{ topic: 'orders', partition: 0, offset: 2 }]);
+  await setConfigs(from, 'group', 'workers', { 'share.auto.offset.reset': 'earliest' });
+  await createAcls(from, [allow('bob', 'WRITE', 'TOPIC:orders')]);
+  await alterQuotas(from, { user: 'alice' }, { producer_byte_rate: 2_000 });
+  await expect(
+    'verify old',
+    1,
+    /^difference: topic orders lacks 2 record\(s\) in partition 0\n {2}remedy: run `.*mirror resume old/m,
+    /^difference: topic orders has 2 partition\(s\) at the source, and 1 here/m,
+    /^difference: topic orders has retention\.ms=31536000000 at the source, and 604800000 here/m,
+    /^difference: topic payments \(0 record\(s\)\) is selected, but has no copy yet/m,
+    /^difference: group billing is behind here.*orders-0 \(3 at the source, 1 here\)/m,
+    /^difference: group late has no offset here/m,
+    /^difference: share group workers is behind here/m,
+    /^difference: 1 ACL\(s\) are missing here: User:bob is allowed WRITE on topic orders/m,
+    /^difference: the quota producer_byte_rate of user alice is 2000 at the source, and 1000 here/m,
+    /^warning: group moved is ahead here/m,
+    /^warning: share group workers has configs that a mirror does not copy: share\.auto\.offset\.reset=earliest/m,
+    /^warning: topic orders has unclean\.leader\.election\.enable=true at the source/m,
+    /not complete: 9 difference\(s\), 0 unknown/,
+  );
+  const report = JSON.parse((await expect('verify old payments -o json', 1)).stdout) as Verification;
+  assert.deepEqual(
+    report.findings.map(({ severity, code, resource }) => [severity, code, resource]),
+    [['difference', 'topic-missing', 'payments']],
+  );
+  await expect('verify old nosuch', 1, /the source has no such topic/);
+  await expect('resume old', 0);
+  await untilComplete();
+
+  await source.stop();
+  await expect('verify old --timeout 2s', 1, /^unknown: cannot read the topics of the source cluster/m);
+});
+
+test('verify finds the topics and groups that the source hides, or says that it cannot', async (context) => {
+  const { source, from, to, expect, findings } = await migration(context, { secure: true, config: authorizer });
+  for (const topic of ['orders', 'secret']) await source.createTopic(topic);
+  await commit(from, 'billing', 0);
+  await setPassword(from, 'mirror', { password: 'correct', mechanisms: ['SCRAM-SHA-512'], iterations: 4_096 });
+  await createAcls(from, [allow('mirror', 'READ', 'TOPIC:orders'), allow('mirror', 'DESCRIBE_CONFIGS', 'TOPIC:orders')]);
+  await mirror(to, {
+    'bootstrap.servers': source.bootstrapServers,
+    'security.protocol': 'SASL_SSL',
+    'ssl.truststore.certificates': source.login?.ca ?? '',
+    'sasl.mechanism': 'SCRAM-SHA-512',
+    'sasl.username': 'mirror',
+    'sasl.password': 'correct',
+  });
+  await untilCaughtUp(to, 1);
+  await expect('verify old', 1, /^unknown: the source may have selected topics that it hides/m, /selected groups that it hides/);
+
+  await createAcls(from, [allow('mirror', 'DESCRIBE', 'CLUSTER:kafka-cluster')]);
+  await until('the new ACL', async () => (await findings()).every(({ code }) => code !== 'hidden'));
+  await expect(
+    'verify old',
+    1,
+    /^difference: topic secret is selected, but has no copy: the mirror's user may not describe it/m,
+    /^unknown: cannot read the offsets of group billing at the source/m,
+    /^warning: the source has 3 ACL\(s\) that the mirror does not select/m,
+  );
+  await expect('promote old', 1, /nothing was promoted/);
+  await expect('alter old --exclude secret --exclude-group billing', 0);
+  await expect('verify old', 0, /^warning: the source has 1 topic\(s\) that the mirror does not select/m);
+});
+
+test('verify reports a source topic that was recreated or deleted', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context);
+  for (const topic of ['orders', 'gone']) await source.createTopic(topic);
+  await source.produce('orders', ['old']);
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  await deleteTopics(from, ['orders', 'gone']);
+  await source.createTopic('orders');
+  await source.produce('orders', ['new']);
+  await expect('verify old', 1, /^difference: topic orders was deleted and recreated/m, /^unknown: topic gone was deleted at the source/m);
+
+  await expect('recopy old gone --yes', 1, /nothing was deleted/);
+  await expect('recopy old orders', 2, /requires confirmation/);
+  await expect('recopy old orders --yes', 0, /orders +copying again/);
+  await deleteTopics(to, ['gone']);
+  await untilComplete();
+  await expect('verify old --deep', 0);
+});
+
+test('verify --deep finds records that differ at the same offsets', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(context);
+  const fill = async (last: string): Promise<void> => {
+    await source.createTopic('orders', { partitions: 1 });
+    await source.createTopic('state', { partitions: 1, configs: { 'cleanup.policy': 'compact' } });
+    for (const topic of ['orders', 'state']) await source.produce(topic, [{ key: 'a', value: last }]);
+  };
+  await fill('one');
+  // Kafka 1.1 has no topic ids, so nothing but the records shows that a topic was replaced.
+  await mirror(to, { 'bootstrap.servers': await asKafka11(context, source.bootstrapServers) });
+  await untilComplete();
+  await expect('verify old --deep', 0);
+  await expect('pause old', 0);
+  await deleteTopics(from, ['orders', 'state']);
+  await fill('two');
+  await expect('verify old', 0);
+  await expect(
+    'verify old --deep',
+    1,
+    /^difference: topic orders, partition 0: the batch at offset 0 has a different checksum/m,
+    /^difference: topic state, partition 0: the record at offset 0 has a different checksum/m,
+  );
+});
+
+test('verify checks promoted topics, and delete fails only if the source has new records', async (context) => {
+  const { source, target, from, to, expect, untilComplete } = await migration(context);
+  for (const topic of ['orders', 'aborted', 'committed']) await source.createTopic(topic, { partitions: 1 });
+  await source.produce('orders', ['one', 'two']);
+  const begin = async (topic: string): Promise<TransactionalProducer> => {
+    const producer = await TransactionalProducer.open(from, { transactionalId: topic });
+    producer.begin();
+    await producer.send({ topic, value: 'open' });
+    return producer;
+  };
+  const [aborting, committing] = [await begin('aborted'), await begin('committed')];
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  await expect('verify old', 0, /^warning: topic aborted has an open transaction .* which a promotion would abort/m);
+  await expect('promote old --now', 2, /open transaction/, /requires confirmation/);
+  for (const topic of ['orders', 'aborted', 'committed']) await promote(to, topic, 'promoting');
+  await target.produce('orders', ['here']);
+  await aborting.abort();
+  await expect('verify old orders aborted --deep', 0);
+
+  await committing.commit();
+  await setConfigs(to, 'topic', 'orders', { 'retention.ms': '3600000' });
+  await deleteRecords(to, [{ topic: 'orders', partition: 0, beforeOffset: 1 }]);
+  await source.produce('orders', ['forgotten']);
+  await expect(
+    'verify old',
+    1,
+    /^difference: topic committed has a transaction that the promotion aborted and the source later committed/m,
+    /^difference: topic orders no longer has records that the source still has: partition 0 starts at 1 here, and at 0 there/m,
+    /^difference: topic orders lacks 1 record\(s\) in partition 0, which the source received after the promotion/m,
+  );
+  await expect('delete old', 1, /topic orders lacks 1 record/, /--force/);
+  await deleteTopics(to, ['orders']);
+  await expect('delete old', 0, /^warning: topic committed/m, /deleted mirror old/);
+});
+
+test('the inventory of a large source is complete across pages', async (context) => {
+  const { source, from, to } = await migration(context);
+  const names = Array.from({ length: 320 }, (_, i) => `topic-${String(i).padStart(3, '0')}`);
+  await createTopics(
+    from,
+    names.map((name) => ({ name, partitions: 1 })),
+  );
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'mirror.state': 'paused' });
+  const query = { mirror: 'old', timeoutMs: 60_000 };
+  const first = await to.callAny(apis.describeMirrorSource, { ...query, section: 0, topics: null, cursor: null });
+  assert.notEqual(first.nextCursor, null);
+  const { topics } = await describeMirrorSource(to, 'topics', query);
+  assert.deepEqual(topics.map(({ name }) => name).sort(), names);
+});
