@@ -31,7 +31,6 @@ export async function migration(context: TestContext, sourceOptions: ClusterOpti
   /** Runs a command, and checks its exit code and output. */
   const expect = async (args: string, code: number, ...patterns: RegExp[]): Promise<CommandResult> => {
     const result = await run(...args.split(' '));
-    context.diagnostic(`jackdaw mirror ${args}\n${result.text}`);
     assert.equal(result.code, code, result.text);
     for (const pattern of patterns) assert.match(result.text, pattern);
     return result;
@@ -40,10 +39,15 @@ export async function migration(context: TestContext, sourceOptions: ClusterOpti
     (await verifyMirror(to, 'old', { timeoutMs: 10_000, ...options })).findings;
   const untilComplete = (): Promise<void> =>
     until('a complete mirror', async () => (await verifyMirror(to, 'old', { timeoutMs: 10_000 })).isComplete);
-  return { source, target, from, to, run, expect, findings, untilComplete };
+  return { source, target, from, to, expect, findings, untilComplete };
 }
 
-export async function setConfigs(cluster: Cluster, type: 'mirror' | 'topic' | 'group', name: string, configs: Record<string, string>) {
+export async function setConfigs(
+  cluster: Cluster,
+  type: 'mirror' | 'topic' | 'group',
+  name: string,
+  configs: Record<string, string>,
+) {
   const changes = Object.entries(configs).map(([key, value]) => ({ key, value, operation: 'set' as const }));
   const { error } = await alterConfigs(cluster, { type, name }, changes);
   assert.equal(error, undefined, error?.message);

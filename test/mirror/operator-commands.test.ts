@@ -5,6 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { expectDefined } from '@jackdaw/base';
 import {
   alterMirrorTopics,
   apis,
@@ -15,6 +16,7 @@ import {
   setPassword,
   type Cluster,
 } from '@jackdaw/client';
+import { jackdawVersionFeature, supportedFeatures } from '@jackdaw/metadata';
 import { maxSourceSessions, mirrorStatus } from '@jackdaw/mirror';
 import { errorName } from '@jackdaw/protocol';
 import { startCluster } from '@jackdaw/testing';
@@ -56,7 +58,15 @@ test('promote cancels itself while the source is being written, and succeeds onc
 });
 
 test('below jackdaw.version 3, promote checks by itself that the source is idle', async (context) => {
-  const { source, to, expect } = await migration(context, {}, { config: { 'jackdaw.initial.features': 'jackdaw.version=2' } });
+  // A new cluster starts at the highest level that its brokers support.
+  const feature = expectDefined(
+    supportedFeatures.find(({ name }) => name === jackdawVersionFeature),
+    'it is supported',
+  );
+  const original = { ...feature };
+  Object.assign(feature, { maxSupportedVersion: 2 });
+  context.after(() => Object.assign(feature, original));
+  const { source, to, expect } = await migration(context);
   await source.createTopic('orders', { partitions: 1 });
   await expect(`create old --source ${source.bootstrapServers}`, 0);
   await untilCaughtUp(to, 1);
@@ -71,7 +81,7 @@ test('below jackdaw.version 3, promote checks by itself that the source is idle'
     await writing;
   }
   await expect('promote old', 0, /orders +open to clients/);
-  await expect('delete old', 0);
+  await expect('delete old', 0, /topics that are already promoted cannot be checked/);
 });
 
 test('status, promote and delete name a selected topic that has no copy', async (context) => {
@@ -129,8 +139,10 @@ test('the dry run shows sizes, groups and unreadable topics, and alter replaces 
   const { source, target, from, to, expect, untilComplete } = await migration(context, { secure: true, config });
   for (const topic of ['orders', 'unreadable']) await source.createTopic(topic, { partitions: 1 });
   await source.produce('orders', ['x'.repeat(2_000)]);
-  for (const group of ['billing', 'test']) await commitOffsets(from, group, { offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });
-  const changePassword = (password: string) => setPassword(from, 'mirror', { password, mechanisms: ['SCRAM-SHA-512'], iterations: 4_096 });
+  for (const group of ['billing', 'test'])
+    await commitOffsets(from, group, { offsets: [{ topic: 'orders', partition: 0, offset: 1 }] });
+  const changePassword = (password: string) =>
+    setPassword(from, 'mirror', { password, mechanisms: ['SCRAM-SHA-512'], iterations: 4_096 });
   await changePassword('first');
   await createAcls(from, [
     allow('mirror', 'READ', 'TOPIC:orders'),
@@ -142,10 +154,17 @@ test('the dry run shows sizes, groups and unreadable topics, and alter replaces 
   writeFileSync(ca, source.login?.ca ?? '');
   const write = (password: string, trust = `ssl.ca.location=${ca}`): void => {
     const login = ['sasl.mechanism=SCRAM-SHA-512', 'sasl.username=mirror', `sasl.password=${password}`];
-    writeFileSync(file, [`bootstrap.servers=${source.bootstrapServers}`, 'security.protocol=SASL_SSL', trust, ...login].join('\n'));
+    writeFileSync(
+      file,
+      [`bootstrap.servers=${source.bootstrapServers}`, 'security.protocol=SASL_SSL', trust, ...login].join('\n'),
+    );
   };
   write('wrong');
-  await expect(`create old --source ${file}`, 1, /^hint: check the sasl\.\* settings in .*source\.properties, the file given with --source/m);
+  await expect(
+    `create old --source ${file}`,
+    1,
+    /^hint: check the sasl\.\* settings in .*source\.properties, the file given with --source/m,
+  );
   write('first', '');
   await expect(`create old --source ${file}`, 3, /^hint: check .* the ssl\.\* settings in .*source\.properties/m);
   write('first');
@@ -158,7 +177,11 @@ test('the dry run shows sizes, groups and unreadable topics, and alter replaces 
     /^groups to copy: billing$/m,
   );
   await createAcls(from, [allow('mirror', 'DESCRIBE', 'CLUSTER:kafka-cluster')]);
-  await expect(`create old --source ${file} --exclude unreadable`, 0, /^to copy: 2\.0 KiB; disk space needed with replication: 2\.0 KiB/m);
+  await expect(
+    `create old --source ${file} --exclude unreadable`,
+    0,
+    /^to copy: 2\.0 KiB; disk space needed with replication: 2\.0 KiB/m,
+  );
   await setConfigs(to, 'mirror', 'old', { 'promotion.idle.ms': '0', 'refresh.interval.ms': '200' });
   await untilComplete();
 

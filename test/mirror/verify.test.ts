@@ -40,7 +40,11 @@ test('verify succeeds for a complete mirror, and names everything that changes d
   await alterQuotas(from, { user: 'alice' }, { producer_byte_rate: 1_000 });
   await mirror(to, { 'bootstrap.servers': source.bootstrapServers, 'acl.sync.enable': 'true', 'quota.sync.enable': 'true' });
   await untilComplete();
-  await expect('verify old --deep', 0, /is complete: 1 topic\(s\), 1 partition\(s\), 3 group\(s\), 1 ACL\(s\) and 1 quota\(s\) match, and so/);
+  await expect(
+    'verify old --deep',
+    0,
+    /is complete: 1 topic\(s\), 1 partition\(s\), 3 group\(s\), 1 ACL\(s\) and 1 quota\(s\) match, and so/,
+  );
 
   await expect('pause old', 0);
   await source.produce('orders', ['four', 'five']);
@@ -124,7 +128,12 @@ test('verify reports a source topic that was recreated or deleted', async (conte
   await deleteTopics(from, ['orders', 'gone']);
   await source.createTopic('orders');
   await source.produce('orders', ['new']);
-  await expect('verify old', 1, /^difference: topic orders was deleted and recreated/m, /^unknown: topic gone was deleted at the source/m);
+  await expect(
+    'verify old',
+    1,
+    /^difference: topic orders was deleted and recreated/m,
+    /^unknown: topic gone was deleted at the source/m,
+  );
 
   await expect('recopy old gone --yes', 1, /nothing was deleted/);
   await expect('recopy old orders', 2, /requires confirmation/);
@@ -143,7 +152,11 @@ test('verify --deep finds records that differ at the same offsets', async (conte
   };
   await fill('one');
   // Kafka 1.1 has no topic ids, so nothing but the records shows that a topic was replaced.
-  await mirror(to, { 'bootstrap.servers': await asKafka11(context, source.bootstrapServers) });
+  await mirror(to, {
+    'bootstrap.servers': await asKafka11(context, source.bootstrapServers),
+    topics: 'orders,state',
+    groups: 'none',
+  });
   await untilComplete();
   await expect('verify old --deep', 0);
   await expect('pause old', 0);

@@ -28,7 +28,13 @@ function rangeOf(source: readonly Entry[], local: readonly Entry[], endOffset: n
   return { topic: 't', partition: 0, startOffset: 0, endOffset, source: reader(source), local: reader(local) };
 }
 
-const [a0, b1, a2, deleteB3, c4] = [[0, 'a', '1'], [1, 'b', '1'], [2, 'a', '2'], [3, 'b', null], [4, 'c', '1']] as const;
+const [a0, b1, a2, deleteB3, c4] = [
+  [0, 'a', '1'],
+  [1, 'b', '1'],
+  [2, 'a', '2'],
+  [3, 'b', null],
+  [4, 'c', '1'],
+] as const;
 const all = [a0, b1, a2, deleteB3, c4];
 
 test('batches are compared by offset and checksum', async () => {
@@ -60,7 +66,15 @@ test('a missed tombstone and a missed update are differences', async () => {
 
 test('a record that only the source has aborted is a difference', async () => {
   const marker = (isCommit: boolean): Uint8Array =>
-    encodeEndTxnMarker({ producerId: 7, producerEpoch: 0, isCommit, coordinatorEpoch: 0, timestamp: 1, leaderEpoch: 0, baseOffset: 1 });
+    encodeEndTxnMarker({
+      producerId: 7,
+      producerEpoch: 0,
+      isCommit,
+      coordinatorEpoch: 0,
+      timestamp: 1,
+      leaderEpoch: 0,
+      baseOffset: 1,
+    });
   const source = readerOf([batchOf(a0, 7), marker(false)], [{ producerId: 7, firstOffset: 0 }]);
   const range = { ...rangeOf([], [], 2), source, local: readerOf([batchOf(a0, 7), marker(true)]) };
   assert.equal(await compareKeyStates(range, codecs), 'the key of the record at offset 0 has no value at the source');
@@ -71,6 +85,9 @@ test('every key is compared if the keys do not fit in memory at once', async () 
   assert.equal(await compareKeyStates(rangeOf(entries, entries, 40), codecs, 5), null);
   for (const [offset, key] of entries) {
     const changed = entries.with(offset, [offset, key, 'other']);
-    assert.equal(await compareKeyStates(rangeOf(entries, changed, 40), codecs, 5), `the record at offset ${offset} has a different checksum`);
+    assert.equal(
+      await compareKeyStates(rangeOf(entries, changed, 40), codecs, 5),
+      `the record at offset ${offset} has a different checksum`,
+    );
   }
 });

@@ -1,7 +1,8 @@
 /**
  * Runs a verification for the mirror commands, and formats its findings.
  */
-import { UnsupportedError, type Cluster } from '@jackdaw/client';
+import { describeFeatures, UnsupportedError, type Cluster } from '@jackdaw/client';
+import { jackdawLevels, jackdawVersionFeature } from '@jackdaw/metadata';
 import { verifyMirror, type Finding, type VerifyOptions } from '@jackdaw/mirror';
 import type { Output } from '../output/output.ts';
 import type { Paint } from '../output/style.ts';
@@ -36,4 +37,17 @@ export function findingLines(findings: readonly Finding[], out: Output, paint: P
 /** Prints findings to stderr, for a command whose result is something else. */
 export function reportFindings(out: Output, findings: readonly Finding[]): void {
   out.errorLines(findingLines(findings, out, out.paintErr));
+}
+
+/** Whether the brokers wait for an idle source, and remember the topics that they have promoted. */
+export async function hasMirrorRecords(cluster: Cluster): Promise<boolean> {
+  const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
+  return features.some(({ name, level }) => name === jackdawVersionFeature && level >= jackdawLevels.since040);
+}
+
+export async function warnIfPromotionsAreForgotten(out: Output, cluster: Cluster): Promise<void> {
+  if (await hasMirrorRecords(cluster)) return;
+  out.warn(
+    `topics that are already promoted cannot be checked, because ${jackdawVersionFeature} is below ${jackdawLevels.since040}`,
+  );
 }

@@ -9,7 +9,7 @@ import { CommandError } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
 import { changeMirror, expectMirror, mirrorOverrides } from '../../mirror/change-mirror.ts';
-import { cannotVerify, findingsOf, quickTimeoutMs, reportFindings } from '../../mirror/findings.ts';
+import { cannotVerify, findingsOf, quickTimeoutMs, reportFindings, warnIfPromotionsAreForgotten } from '../../mirror/findings.ts';
 
 /** Something selected was never copied, or the source has received records since the promotion. */
 const leftBehind: ReadonlySet<FindingCode> = new Set([
@@ -48,6 +48,7 @@ export const command = defineCommand({
 async function expectNothingLeft({ out, timeoutMs }: Context, cluster: Cluster, name: string): Promise<void> {
   const findings = await findingsOf(cluster, name, { timeoutMs: Math.min(timeoutMs, quickTimeoutMs) });
   if (findings === null) return out.warn(cannotVerify);
+  await warnIfPromotionsAreForgotten(out, cluster);
   const obstacles = findings.filter(({ code }) => leftBehind.has(code));
   const others = findings.filter(
     ({ severity, code }) => severity !== 'warning' && code !== 'nothing-selected' && !leftBehind.has(code),

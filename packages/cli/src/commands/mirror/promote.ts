@@ -2,14 +2,14 @@
  * `jackdaw mirror promote`: stops mirroring topics and makes them writable. It verifies them first, and waits until the source is
  * idle and everything is copied, unless `--now` accepts losing the remainder.
  */
-import { alterMirrorTopics, describeFeatures, type Cluster, type MirrorStatus } from '@jackdaw/client';
-import { jackdawLevels, jackdawVersionFeature } from '@jackdaw/metadata';
+import { alterMirrorTopics, type MirrorStatus } from '@jackdaw/client';
 import { mirrorStatus } from '@jackdaw/mirror';
 import { defineCommand } from '../../command.ts';
 import { CommandError, UsageError, type ExitCode } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
 import { shellQuote } from '../../invocation.ts';
 import { expectCopies, expectMirror } from '../../mirror/change-mirror.ts';
+import { hasMirrorRecords } from '../../mirror/findings.ts';
 import { confirmLoss, expectIdleSource, verifyAfter, verifyBefore, type Promotion } from '../../mirror/promotion-checks.ts';
 import { waitUntilPromoted } from '../../mirror/promotion-wait.ts';
 import { printOutcomes } from '../../outcomes.ts';
@@ -75,10 +75,4 @@ function expectRunning({ name, isPaused }: MirrorStatus): void {
   throw new CommandError('MIRROR_PAUSED', `mirror ${name} is paused, so it cannot copy the remaining records`, {
     hint: `run \`jackdaw mirror resume ${shellQuote(name)}\`, or pass --now to promote without them`,
   });
-}
-
-/** Whether the brokers wait for an idle source, and remember the topics that they have promoted. */
-async function hasMirrorRecords(cluster: Cluster): Promise<boolean> {
-  const { features } = await describeFeatures(cluster, { onSilent: () => undefined });
-  return features.some(({ name, level }) => name === jackdawVersionFeature && level >= jackdawLevels.since040);
 }

@@ -19,14 +19,12 @@ const intervalMs = 300;
 
 export const command = defineCommand({
   build: (yargs) =>
-    yargs
-      .positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' })
-      .positional('topics', {
-        type: 'string',
-        array: true,
-        demandOption: true,
-        describe: 'Topics, by their names in this cluster',
-      }),
+    yargs.positional('name', { type: 'string', demandOption: true, describe: 'Name of the mirror' }).positional('topics', {
+      type: 'string',
+      array: true,
+      demandOption: true,
+      describe: 'Topics, by their names in this cluster',
+    }),
   run: async ({ name, topics }, context) => {
     const cluster = await context.connect();
     await expectMirror(cluster, name);

@@ -8,7 +8,7 @@ import { defineCommand } from '../../command.ts';
 import { CommandError, exitCodes } from '../../failure.ts';
 import { flag } from '../../input/options.ts';
 import { expectMirror } from '../../mirror/change-mirror.ts';
-import { cannotVerify, findingLines } from '../../mirror/findings.ts';
+import { cannotVerify, findingLines, warnIfPromotionsAreForgotten } from '../../mirror/findings.ts';
 
 export const command = defineCommand({
   build: (yargs) =>
@@ -29,6 +29,7 @@ export const command = defineCommand({
     }).catch((error: unknown) => {
       throw error instanceof UnsupportedError ? new CommandError('UNSUPPORTED', cannotVerify, { cause: error }) : error;
     });
+    await warnIfPromotionsAreForgotten(out, cluster);
     await out.sheet({
       data: verification,
       name: args.name,
