@@ -63,7 +63,8 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
     ({ name, value }) => !local.configs.some((one) => one.name === name && one.value === value),
   );
   if (configs.length > 0) {
-    const message = `${group} has configs that a mirror does not copy: ${configs.map(({ name, value }) => `${name}=${value}`).join(', ')}`;
+    const pairs = configs.map(({ name, value }) => `${name}=${value}`);
+    const message = `${group} has configs that a mirror does not copy: ${pairs.join(', ')}`;
     findings.push({ ...warning, code: 'group-config', message, remedy: 'set them here if you need them' });
   }
   return findings;

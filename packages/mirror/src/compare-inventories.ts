@@ -57,7 +57,7 @@ function checkCoverage(section: keyof typeof sections, listing: MirrorSourceList
   const { plural, counted, option } = sections[section];
   if (listing.sourceError !== null) {
     const message = `cannot read the ${plural} of the source cluster: ${listing.sourceError}`;
-    const remedy = `check the source and the mirror's ACLs there; \`jackdaw mirror alter ${name} --source FILE\` changes the address and credentials`;
+    const remedy = `check the source and its ACLs, or update the credentials with \`jackdaw mirror alter ${name} --source FILE\``;
     return [{ severity: 'unknown', code: 'source-unreadable', resource: '', message, remedy, resolvedBy: 'mirror' }];
   }
   const findings: Finding[] = [];

@@ -141,7 +141,8 @@ function compareMirrored(source: SourceTopic, copy: MirrorTopicStatus, status: M
   }
   const open = source.partitions.filter(({ lastStableOffset, endOffset }) => lastStableOffset < endOffset);
   if (open.length === 0) return findings;
-  const message = `topic ${copy.topic} has an open transaction at the source (${partitionsText(open)}), which a promotion would abort`;
+  const where = partitionsText(open);
+  const message = `topic ${copy.topic} has an open transaction at the source (${where}), which a promotion would abort`;
   const remedy = 'let its producer commit or abort it';
   return [...findings, { severity: 'warning', code: 'transaction', message, remedy, resolvedBy: 'operator' }];
 }
