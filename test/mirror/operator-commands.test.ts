@@ -103,6 +103,16 @@ test('status, promote and delete name a selected topic that has no copy', async 
   await expect('delete old --force', 0);
 });
 
+test('a topic that was promoted with a loss does not block the promotion of the others', async (context) => {
+  const { source, to, expect, untilComplete } = await migration(context);
+  for (const topic of ['orders', 'payments']) await source.createTopic(topic, { partitions: 1 });
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  await expect('promote old orders', 0);
+  await source.produce('orders', ['forgotten']);
+  await expect('promote old', 0, /payments +open to clients/, /^difference: topic orders lacks 1 record/m);
+});
+
 test('with a dead source, promote --now asks and delete only warns', async (context) => {
   const { source, to, expect, untilComplete } = await migration(context);
   await source.createTopic('orders');

@@ -20,7 +20,7 @@ import type { Verification } from '@jackdaw/mirror';
 import { allow } from '../security/tenants.ts';
 import { migration, setConfigs, untilCaughtUp } from './commands.ts';
 import { asKafka11 } from './older-source.ts';
-import { mirror, promote, until } from './two-clusters.ts';
+import { mirror, promote, recordsOf, until } from './two-clusters.ts';
 
 const authorizer = { 'authorizer.class.name': 'StandardAuthorizer' };
 const openAuthorizer = { config: { ...authorizer, 'super.users': 'User:ANONYMOUS' } };
@@ -169,6 +169,24 @@ test('verify --deep finds records that differ at the same offsets', async (conte
     /^difference: topic orders, partition 0: the batch at offset 0 has a different checksum/m,
     /^difference: topic state, partition 0: the record at offset 0 has a different checksum/m,
   );
+});
+
+test('verify --deep accepts a compressed topic that only the source has compacted', async (context) => {
+  const { source, from, to, expect, untilComplete } = await migration(
+    context,
+    { config: { 'log.cleaner.backoff.ms': 100 } },
+    { brokers: 3, config: { 'log.cleaner.enable': false, 'default.replication.factor': 3 } },
+  );
+  const configs = { 'cleanup.policy': 'compact', 'compression.type': 'gzip', 'segment.ms': '100' };
+  await source.createTopic('state', { partitions: 1, configs: { ...configs, 'min.cleanable.dirty.ratio': '0.01' } });
+  await mirror(to, { 'bootstrap.servers': source.bootstrapServers });
+  await untilComplete();
+  await until('compaction at the source', async () => {
+    await source.produce('state', [{ key: 'a', value: 'again' }]);
+    await untilComplete();
+    return (await recordsOf(from, 'state')).length < (await recordsOf(to, 'state')).length;
+  });
+  await expect('verify old --deep', 0, /and so do the records/);
 });
 
 test('verify checks promoted topics, and delete fails only if the source has new records', async (context) => {

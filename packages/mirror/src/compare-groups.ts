@@ -44,6 +44,7 @@ export function compareGroup(source: SourceGroup, local: LocalGroup | Unreadable
         code,
         resource,
         message,
+        isPromoted,
         ...remedyOf(resource, local, isPromoted, context.status),
       });
     }

@@ -29,7 +29,8 @@ export function compareTopic(
   status: MirrorStatus,
 ): Finding[] {
   const { localName: resource } = source;
-  const withResource = (findings: readonly TopicFinding[]): Finding[] => findings.map((one) => ({ ...one, resource }));
+  const subject = { resource, isPromoted: copy !== undefined && isPromoted(copy) };
+  const withResource = (findings: readonly TopicFinding[]): Finding[] => findings.map((one) => ({ ...one, ...subject }));
   if (source.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return withResource([absentAtSource(source, copy, status)]);
   if (copy === undefined || local === undefined) return withResource([notCopied(source, status)]);
   if (source.errorCode !== ErrorCode.NONE) return withResource([unreadable(source)]);

@@ -44,6 +44,8 @@ export interface Finding {
    * does not help.
    */
   readonly resolvedBy: 'mirror' | 'promotion' | 'operator';
+  /** True if it concerns only topics that are already promoted. */
+  readonly isPromoted?: boolean;
 }
 
 /** A section is null if it was not read. */

@@ -34,7 +34,8 @@ export async function verifyBefore({ context, cluster, mirror, named }: Promotio
     const findings = await findingsOf(cluster, mirror, { topics: named, timeoutMs });
     if (findings === null) return out.warn(cannotVerify);
     const open = findings.filter(({ severity, resolvedBy }) => severity !== 'warning' && resolvedBy !== 'promotion');
-    const obstacles = open.filter(isObstacle);
+    // What went wrong in an earlier promotion is reported, but cannot be repaired by delaying this one.
+    const obstacles = open.filter((finding) => isObstacle(finding) && finding.isPromoted !== true);
     const [first] = obstacles;
     if (first === undefined) return reportFindings(out, [...open, ...findings.filter(({ severity }) => severity === 'warning')]);
     if (obstacles.some(({ resolvedBy }) => resolvedBy === 'operator') || performance.now() >= deadlineMs) {
@@ -78,7 +79,7 @@ export async function confirmLoss({ context, cluster, mirror, named }: Promotion
   const findings = await findingsOf(cluster, mirror, { topics: named, timeoutMs: Math.min(context.timeoutMs, quickTimeoutMs) });
   // A forced promotion aborts open transactions without waiting.
   const losses = (findings ?? lastKnownLag(status)).filter(
-    ({ severity, code }) => severity !== 'warning' || code === 'transaction',
+    ({ severity, code, isPromoted }) => isPromoted !== true && (severity !== 'warning' || code === 'transaction'),
   );
   const lines = [...(findings === null ? [cannotVerify] : []), ...losses.map(({ message }) => escapeControls(message))];
   if (lines.length === 0) return;
