@@ -85,6 +85,18 @@ test('requests run in order, and only writes overlap with earlier requests', asy
   }
 });
 
+test('F8: a response waits for the responses to earlier requests', async (context) => {
+  const { client, slots } = await connected(context);
+  let received = '';
+  client.on('data', (chunk: Buffer) => (received += chunk.toString()));
+  client.write(frames(write, write));
+  await until(() => slots.length === 2);
+  slots[1]?.send([Buffer.from('second')]);
+  slots[0]?.send([Buffer.from('first')]);
+  await until(() => received.includes('first') && received.includes('second'));
+  assert.match(received, /first.*second/s);
+});
+
 test('requests beyond the in-flight limit wait for a slot', async (context) => {
   const { client, slots } = await connected(context, { maxOpenRequests: 3 });
   client.write(frames(0, 0, 0, 0, 0));

@@ -66,6 +66,18 @@ test('B3, A18: once corruption is truncated, later startups cannot claim an olde
   assert.deepEqual(named(fs, fourth, 4), [id(3)], 'the controller has not heard of that one');
 });
 
+test('B3, A18: a crash right after corruption is truncated does not hide the loss from the next startup', async () => {
+  const fs = new MemoryFs();
+  const first = await start(fs);
+  named(fs, first, 1);
+  await write(first, 3);
+  rot(fs);
+  assert.equal((await start(fs)).damagedLogs, 1);
+  const next = await start(fs);
+  assert.equal(next.damagedLogs, 0);
+  assert.deepEqual(named(fs, next, 2), []);
+});
+
 test('A18: no registration is claimed after a page-cache crash, or from an invalid or old-format file', async () => {
   const fs = new MemoryFs();
   await write(await start(fs), 3);

@@ -127,6 +127,36 @@ test('new entries are snapshotted after metadata.log.max.snapshot.interval.ms', 
   assert.equal(quorum.snapshots, 2);
 });
 
+test('B17: no entry is applied while a snapshot is written in time slices', async (context) => {
+  let applied = 0;
+  let proposal: Promise<unknown> | null = null;
+  const appliedDuringSnapshot: number[] = [];
+  const quorum = await startQuorum(context, {
+    snapshotBytes: 100,
+    snapshotIntervalMs: 0,
+    application: {
+      apply: () => ++applied,
+      skip: () => 1,
+      restore: () => 1,
+      *snapshot() {
+        const before = applied;
+        proposal ??= Promise.resolve().then(() => quorum.driver.propose(new Uint8Array(1)).committed);
+        // Each step uses up a slice. The real time lets the store write the proposal, if the driver hands it over.
+        for (const endMs = performance.now() + 200; performance.now() < endMs && applied === before;) {
+          quorum.clock.advance(10);
+          yield;
+        }
+        appliedDuringSnapshot.push(applied - before);
+        return new Uint8Array(1);
+      },
+    },
+  });
+  await quorum.driver.propose(new Uint8Array(100)).committed;
+  await quorum.driver.propose(new Uint8Array(1)).committed;
+  await Promise.resolve(proposal);
+  assert.deepEqual(appliedDuringSnapshot, [0]);
+});
+
 test('without an interval, only the byte threshold triggers a snapshot', async (context) => {
   const quorum = await startQuorum(context, { snapshotBytes: 100, snapshotIntervalMs: 0 });
   quorum.clock.advance(1_000_000);

@@ -386,3 +386,19 @@ test('A30: an election waits beyond the session timeout for a running ELR member
     silence.mock.restore();
     assert.deepEqual(readAll(sweep), values(20));
   }));
+
+test('A20: a corrupt leader epoch is not rewritten while a stopped replica has the original', () =>
+  withCluster(3, (sweep) => {
+    const { cluster, victim } = sweep;
+    const original = Uint8Array.from(victim.disk.contentOf(segment) ?? []);
+    for (const id of [2, 3]) cluster.node(id).stop();
+    sweep.until('broker 1 is alone in the ISR', () => partitionOf(sweep)?.isr.length === 1);
+    victim.kill('killed', 'processOnly');
+    // The third byte of the last batch's leader epoch.
+    victim.disk.flipBit(segment, ((batchesIn(victim.disk, segment).at(-1) ?? 0) + 14) * 8);
+    victim.start();
+    sweep.run(10_000);
+    startInOrder(sweep, [2, 3]);
+    sweep.until('all replicas are in sync', () => partitionOf(sweep)?.isr.length === 3);
+    for (const id of [1, 2, 3]) assert.deepEqual(Uint8Array.from(cluster.node(id).disk.contentOf(segment) ?? []), original);
+  }));
