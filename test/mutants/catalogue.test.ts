@@ -73,7 +73,7 @@ test('a mutant file with a missing or unknown part is rejected', () => {
   const wrong: [string, RegExp][] = [
     [`bug: b\nbreaks: A1\n${file}${hunk}`, /no header seen/],
     [`${header}fix: f\n${file}${hunk}`, /fix is no header/],
-    [`bug: b\nseen: s\nbreaks: G1\n${file}${hunk}`, /G1 is no statement/],
+    [`bug: b\nseen: s\nbreaks: Z1\n${file}${hunk}`, /Z1 is no statement/],
     [`${header}outside: o\n${file}${hunk}`, /belong together/],
     [`${header}${hunk}`, /a hunk before any file/],
     [`${header}${file}`, /a file without hunks/],

@@ -226,7 +226,7 @@ export const programs: readonly RegExp[] = [
   /^packages\/client\/src\/security\/exports\.ts$/,
   /^packages\/cli\/src\/main\.ts$/,
   /^packages\/testing\/src\/installed\.ts$/,
-  /^packages\/sim\/src\/(main|batch\/worker-main|sweep\/main)\.ts$/,
+  /^packages\/sim\/src\/(main|batch\/worker-main|(sweep|mirror)\/main)\.ts$/,
   /^packages\/sim\/test\/batch\/fake-worker\.ts$/,
   /^packages\/broker\/src\/config\/docs-main\.ts$/,
   // The bundler resolves the console's imports, and test/console/bundle.test.ts checks for unused files.

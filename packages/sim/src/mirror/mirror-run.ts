@@ -1,0 +1,172 @@
+/**
+ * Simulates one migration: applications write to a source cluster, a mirror copies it under faults, and the topics are promoted
+ * while a broker crashes. The seed decides the faults, the kind of promotion, and the step at which the crash happens.
+ */
+import { expectDefined, Prng } from '@jackdaw/base';
+import { alterConfigs, alterMirrorTopics, problemOf, promotionObstacle } from '@jackdaw/client';
+import { CheckFailure } from '../checks/check.ts';
+import { Trace } from '../kernel/trace.ts';
+import type { SimNode } from '../node/sim-node.ts';
+import { expectCompleteCopy, expectNewWritesStored, expectNoAbortedRecords, expectPartialCopy } from './mirror-checks.ts';
+import { anyNode, configureMirror, crash, mirrorFaults, mirrorName, recopyIfAsked, statusOf } from './mirror-faults.ts';
+import { SourceApplications } from './source-applications.ts';
+import { TwoClusters, type Stage } from './two-clusters.ts';
+
+export interface MirrorPlan {
+  readonly seed: number;
+  /** Names of `mirrorFaults`, in order. */
+  readonly faults: readonly string[];
+  readonly isForced: boolean;
+}
+
+export interface MirrorRunResult {
+  /** The failed check and its detail, or null. */
+  readonly failure: string | null;
+  /** The faults, recoveries and promotion steps that the run included. */
+  readonly reached: ReadonlySet<string>;
+  /** The trace hash, which is identical for two runs of the same seed. */
+  readonly hash: string;
+}
+
+const topics = ['events', 'table'];
+const faultsPerRun = 3;
+const maxRunMs = 1_800_000;
+
+/** Tests on a target broker whether a promotion has reached a step. */
+const promotionSteps: Readonly<Record<string, (node: SimNode) => boolean>> = {
+  'is recorded': (node) => statesOn(node).some((state) => state !== 'mirroring'),
+  'passes the point of no return': (node) => statesOn(node).some((state) => state === 'finishing' || state === 'promoting'),
+  'appends an end marker': (node) => progressOn(node).some((one) => one.copiedEndOffset < one.logEndOffset && one.isEnding),
+  'replicates an end marker': (node) => progressOn(node).some(({ isFinished }) => isFinished),
+  'excludes the topics': ({ services }) => services?.image().mirrors.configs.get(mirrorName)?.has('topics.exclude') === true,
+  'is complete': (node) => statesOn(node).includes('promoted'),
+};
+
+export const promotionStepNames: readonly string[] = Object.keys(promotionSteps).map(
+  (step) => `crash when the promotion ${step}`,
+);
+
+export function drawMirrorPlan(seed: number): MirrorPlan {
+  const prng = new Prng(seed);
+  return { seed, faults: prng.shuffled(Object.keys(mirrorFaults)).slice(0, faultsPerRun), isForced: prng.chance(0.35) };
+}
+
+/** Must be called from a callback of Node's event loop, never from a promise continuation. */
+export function runMirror(plan: MirrorPlan, story: ((line: string) => void) | null = null): MirrorRunResult {
+  const trace = new Trace(story);
+  const clusters = new TwoClusters(plan.seed, trace);
+  const reached = new Set<string>();
+  const onRejection = (reason: unknown): void => {
+    if (clusters.world.loop.current?.isDead !== true) clusters.fail(reason);
+  };
+  const outcome = { isComplete: false };
+  process.on('unhandledRejection', onRejection);
+  try {
+    clusters.startAll();
+    clusters.spawn(async () => {
+      await migrate(clusters, plan, reached);
+      outcome.isComplete = true;
+    });
+    clusters.world.loop.run(maxRunMs, () => outcome.isComplete || clusters.failure !== null);
+  } finally {
+    clusters.world.loop.onSettled = null;
+    clusters.close();
+    process.off('unhandledRejection', onRejection);
+  }
+  const error = clusters.failure ?? (outcome.isComplete ? null : new CheckFailure('Convergence', 'the migration does not end'));
+  const failure = error instanceof CheckFailure ? `${error.check}: ${error.message}` : (error?.stack ?? null);
+  return { failure, reached, hash: trace.hash };
+}
+
+async function migrate(clusters: TwoClusters, { faults, isForced }: MirrorPlan, reached: Set<string>): Promise<void> {
+  const { prng } = clusters;
+  const stage: Stage = { clusters, source: await clusters.connect('source'), target: await clusters.connect('target') };
+  const enter = (what: string): void => {
+    clusters.note(what);
+    reached.add(what);
+  };
+  const applications = new SourceApplications(clusters, await clusters.connect('source'));
+  await applications.start();
+  await clusters.sleep(prng.between(0, 15_000));
+  await configureMirror(stage, {
+    'bootstrap.servers': clusters.bootstrapOf('source').join(),
+    topics: '*',
+    'refresh.interval.ms': '2000',
+    'promotion.idle.ms': '3000',
+  });
+  for (const name of faults) {
+    await untilCopying(stage, enter);
+    await clusters.sleep(prng.between(0, 5_000));
+    enter(name);
+    await expectDefined(mirrorFaults[name], `there is no fault "${name}"`)(stage);
+  }
+  await untilCopying(stage, enter);
+  // From here on the logs keep their start, so that they can be compared.
+  const keepAll = [{ key: 'retention.ms', value: '-1', operation: 'set' as const }];
+  await clusters.retrying('keep events', () => alterConfigs(stage.source, { type: 'topic', name: 'events' }, keepAll));
+  await clusters.sleep(5_000);
+
+  enter(isForced ? 'forced promotion' : 'orderly promotion');
+  if (isForced) {
+    // The groups get ahead of the copy, and then the source is lost.
+    await configureMirror(stage, { 'bytes.per.second': '50' });
+    await clusters.sleep(prng.between(0, 16_000));
+    clusters.eachLink((from, to) => clusters.world.network.block(from, to));
+  } else await applications.stop();
+  await promote(stage, isForced, enter);
+
+  await expectNoAbortedRecords(stage);
+  if (isForced) await applications.stop();
+  await (isForced ? expectPartialCopy(stage) : expectCompleteCopy(stage));
+  await expectNewWritesStored(stage);
+}
+
+/** Waits until both topics are being copied and are at most a few seconds behind. */
+function untilCopying(stage: Stage, enter: (what: string) => void): Promise<void> {
+  return stage.clusters.until('MirrorContinues', 90_000, async () => {
+    if (await recopyIfAsked(stage)) enter('copy again');
+    const status = await statusOf(stage);
+    if (status.topics.length < topics.length) return `only ${status.topics.length} topic(s) are mirrored`;
+    const obstacles = status.topics.flatMap((topic) => promotionObstacle(topic, 0)?.message ?? []);
+    return obstacles.length === 0 ? null : obstacles.join('; ');
+  });
+}
+
+async function promote(stage: Stage, isForced: boolean, enter: (what: string) => void): Promise<void> {
+  const { clusters, target } = stage;
+  const { prng, world, nodes } = clusters;
+  const [step, isReached] = expectDefined(prng.shuffled(Object.entries(promotionSteps))[0], 'there are steps');
+  const crashes: Promise<void>[] = [];
+  world.loop.onSettled = () => {
+    const witness = nodes.target.find(isReached);
+    if (witness === undefined) return;
+    world.loop.onSettled = null;
+    enter(`crash when the promotion ${step}`);
+    // The first target broker coordinates the mirror.
+    const victims = [[witness], nodes.target.slice(0, 1), nodes.target, [witness, anyNode(stage, 'source')]];
+    for (const node of victims[prng.below(victims.length)] ?? []) crashes.push(crash(stage, node));
+  };
+  await clusters.retrying('promote', () => alterMirrorTopics(target, mirrorName, isForced ? 'promoteNow' : 'promote', topics));
+  await clusters.until('PromotionEnds', 120_000, async () => {
+    const status = await statusOf(stage);
+    const states = status.topics.map((topic) => `${topic.topic} is ${topic.state}: ${problemOf(topic) ?? 'no problem'}`);
+    return status.promoted.length === topics.length ? null : [...states, ...status.problems.map((one) => one.message)].join('; ');
+  });
+  await Promise.all(crashes);
+  // Every broker must have applied the promotion before it is written to.
+  await clusters.sleep(5_000);
+}
+
+function statesOn({ services }: SimNode): string[] {
+  return Array.from(services?.image().mirrors.topics.values() ?? [], ({ state }) => state);
+}
+
+function progressOn({
+  services,
+}: SimNode): { logEndOffset: number; copiedEndOffset: number; isFinished: boolean; isEnding: boolean }[] {
+  return [...(services?.replicas.partitions() ?? [])].flatMap((replica) => {
+    const progress = services?.features.mirrors.progressOf(replica) ?? null;
+    const state = services?.image().mirrors.copyOf(replica.topicName)?.state;
+    return progress === null ? [] : [{ ...progress, isEnding: state === 'finishing' || state === 'promoting' }];
+  });
+}
