@@ -52,13 +52,13 @@ export const elsewhere: readonly Elsewhere[] = [
     command: /^jackdaw (mirror (create|status|promote|delete)|user import) /,
     step: 'migration from a running Kafka',
     file: 'test/peer/mirror/main.ts',
-    words: 'docs/coming-from-kafka.md',
+    words: 'docs/migration.md',
   },
   {
     command: /^connect-mirror-maker\.sh /,
     step: 'client matrix: a slice',
     file: 'test/clients/matrix/drivers/mirror.ts',
-    words: 'docs/coming-from-kafka.md',
+    words: 'docs/migration.md',
   },
 ];
 
