@@ -59,3 +59,13 @@ export function untilCaughtUp(to: Cluster, topicCount: number): Promise<void> {
     return status?.topics.filter((topic) => mirrorLag(topic) === 0).length === topicCount;
   });
 }
+
+/** Pauses the mirror, and waits until its last fetch has returned. That fetch would still copy new records. */
+export async function pauseMirror(to: Cluster): Promise<void> {
+  await setConfigs(to, 'mirror', 'old', { 'mirror.state': 'paused' });
+  await until('the end of the last fetch', async () => {
+    const [status] = await describeMirrors(to, { mirror: 'old' });
+    const partitions = status?.topics.flatMap((topic) => topic.partitions) ?? [];
+    return partitions.every(({ lastContactAgeMs }) => (lastContactAgeMs ?? 0) > 2_000);
+  });
+}

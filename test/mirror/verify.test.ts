@@ -18,7 +18,7 @@ import {
 } from '@jackdaw/client';
 import type { Verification } from '@jackdaw/mirror';
 import { allow } from '../security/tenants.ts';
-import { migration, setConfigs, untilCaughtUp } from './commands.ts';
+import { migration, pauseMirror, setConfigs, untilCaughtUp } from './commands.ts';
 import { asKafka11 } from './older-source.ts';
 import { mirror, promote, recordsOf, until } from './two-clusters.ts';
 
@@ -46,7 +46,7 @@ test('verify succeeds for a complete mirror, and names everything that changes d
     /is complete: 1 topic\(s\), 1 partition\(s\), 3 group\(s\), 1 ACL\(s\) and 1 quota\(s\) match, and so/,
   );
 
-  await expect('pause old', 0);
+  await pauseMirror(to);
   await source.produce('orders', ['four', 'five']);
   await createPartitions(from, [{ name: 'orders', partitions: 2 }]);
   await setConfigs(from, 'topic', 'orders', { 'retention.ms': '31536000000', 'unclean.leader.election.enable': 'true' });
@@ -159,7 +159,7 @@ test('verify --deep finds records that differ at the same offsets', async (conte
   });
   await untilComplete();
   await expect('verify old --deep', 0);
-  await expect('pause old', 0);
+  await pauseMirror(to);
   await deleteTopics(from, ['orders', 'state']);
   await fill('two');
   await expect('verify old', 0);

@@ -2,6 +2,7 @@
  * Compares a source topic with its copy: existence, partitions, offsets and effective configs. Findings about several partitions
  * of a topic are merged into one.
  */
+import { pushAll } from '@jackdaw/base';
 import { mirrorLag, problemOf, type MirrorStatus, type MirrorTopicStatus, type PromotedTopic } from '@jackdaw/client';
 import { ErrorCode, mirrorSourceTails } from '@jackdaw/protocol';
 import {
@@ -131,7 +132,7 @@ function compareMirrored(source: SourceTopic, copy: MirrorTopicStatus, status: M
   const ends = copiedEnds(copy);
   const behind = source.partitions.filter(({ partition, endOffset }) => endOffset > (ends.get(partition) ?? Infinity));
   if (behind.length > 0) add('records-missing', ` lacks ${missingText(behind, ends)}`, waitRemedy(status), 'promotion');
-  findings.push(...compareLostEnds(source, copy, recopyRemedy(status, copy)));
+  pushAll(findings, compareLostEnds(source, copy, recopyRemedy(status, copy)));
   const idleMs = copy.partitions.reduce((least, { sourceIdleMs }) => Math.min(least, sourceIdleMs ?? 0), Infinity);
   if (!status.isPaused && problem === null && idleMs < status.promotionIdleMs) {
     const message =

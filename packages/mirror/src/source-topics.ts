@@ -1,7 +1,7 @@
 /**
  * Lists the source topics that a mirror selects or has copied, with their effective configs and offsets.
  */
-import { expectDefined, grouped } from '@jackdaw/base';
+import { expectDefined, grouped, pushAll } from '@jackdaw/base';
 import {
   describeConfigs,
   eachFetchedBatch,
@@ -156,7 +156,7 @@ async function withTails(source: Cluster, copy: RecordedCopy, result: Partitions
   };
   const partitions: SourcePartition[] = [];
   for (let start = 0; start < result.partitions.length; start += tailsAtOnce) {
-    partitions.push(...(await Promise.all(result.partitions.slice(start, start + tailsAtOnce).map(withTail))));
+    pushAll(partitions, await Promise.all(result.partitions.slice(start, start + tailsAtOnce).map(withTail)));
   }
   return { ...result, partitions };
 }

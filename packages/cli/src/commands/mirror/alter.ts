@@ -1,6 +1,7 @@
 /**
  * `jackdaw mirror alter`: changes a mirror's source address and credentials, its rate limit, or what it selects.
  */
+import { pushAll } from '@jackdaw/base';
 import { describeConfigs, describeMirrorSource, UnsupportedError, type Cluster, type ConfigChange } from '@jackdaw/client';
 import { mirrorStatus } from '@jackdaw/mirror';
 import { zeroUuid } from '@jackdaw/protocol';
@@ -57,7 +58,7 @@ export const command = defineCommand({
       await withSource({ argument, properties, target, timeoutMs: context.timeoutMs }, async (source) =>
         checkIdentity(context, await isSameSource(target, name, source), args.force),
       );
-      changes.push(...connectionChanges(before, keptProperties(properties)));
+      pushAll(changes, connectionChanges(before, keptProperties(properties)));
     }
     if (changes.length === 0) throw new UsageError('nothing to change', 'see `jackdaw mirror alter --help`');
     await changeMirror(target, name, changes);
