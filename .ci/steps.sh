@@ -71,6 +71,7 @@ step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/t
 
 suite schemas 'Avro, Protobuf and JSON Schema data, compared with other implementations'
 step "data conversion compared with other implementations" 15 program packages/schemas/dist/test/differential/main.js
+step "Confluent's serializers with public .proto files" 15 program dist/test/schema-registry/public-protos/main.js
 
 suite upgrade 'rolling upgrades from the older releases (the gate covers the latest)'
 step "upgrade from 0.1.0" 10 bash test/upgrade/run.sh ae3bfb1

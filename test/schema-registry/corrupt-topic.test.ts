@@ -10,8 +10,8 @@ import { electLeaders } from '@jackdaw/client';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { registryConfig, requestRegistry } from './registry-client.ts';
 
-/** Registers the subjects first, second and third, and restarts the leader with a flipped bit in the batch of the second. */
-async function startWithCorruptLeader(context: TestContext, brokers: number): Promise<TestCluster> {
+/** Registers the subjects first, second and third, and restarts the leader with a flipped bit in the batch of one. */
+async function startWithCorruptLeader(context: TestContext, brokers: number, damaged = 'second'): Promise<TestCluster> {
   const cluster = await startCluster({ brokers, config: { ...registryConfig, 'auto.leader.rebalance.enable': false } });
   context.after(() => cluster.stop());
   for (const subject of ['first', 'second', 'third']) await register(cluster, subject);
@@ -20,7 +20,7 @@ async function startWithCorruptLeader(context: TestContext, brokers: number): Pr
   await cluster.broker(leader).stop();
   const path = join(cluster.directory, String(leader), '_schemas-0', '00000000000000000000.log');
   const bytes = readFileSync(path);
-  const position = bytes.indexOf('second');
+  const position = bytes.indexOf(damaged);
   bytes.writeUInt8(bytes.readUInt8(position) ^ 1, position);
   writeFileSync(path, bytes);
   await cluster.broker(leader).start();
@@ -39,6 +39,16 @@ test('B3: with one replica, the registry loses only the corrupt batch and accept
   assert.deepEqual((await requestRegistry(cluster, ['GET', '/subjects'])).body, ['first', 'third']);
   assert.equal((await requestRegistry(cluster, ['GET', '/schemas/ids/2'])).status, 404);
   assert.equal(await register(cluster, 'fourth'), 4);
+});
+
+test('B3: the id in a lost last batch is not issued again, even after a restart', async (context) => {
+  const cluster = await startWithCorruptLeader(context, 1, 'third');
+  assert.deepEqual((await requestRegistry(cluster, ['GET', '/subjects'])).body, ['first', 'second']);
+  await cluster.broker(1).stop();
+  await cluster.broker(1).start();
+  const id = Number(await register(cluster, 'fourth'));
+  assert.ok(id > 3, `id ${id} was issued twice`);
+  assert.equal(await register(cluster, 'fifth'), id + 1);
 });
 
 test('B3: with three replicas, a corrupt batch on the leader loses no schema', async (context) => {

@@ -1,8 +1,8 @@
 /**
  * The types for registry routes and their requests, and helpers for reading request parameters.
  */
-import type { Decision, RegistryState, SchemaVersion, Steps } from '@jackdaw/schemas';
-import type { Caller, RegistryPermission } from './host.ts';
+import { registryErrors, type Decision, type RegistryState, type Steps } from '@jackdaw/schemas';
+import type { Caller, RegistryHost, RegistryPermission } from './host.ts';
 import { nameIn, type Parameters } from './paths.ts';
 
 export interface Call {
@@ -12,6 +12,7 @@ export interface Call {
   /** The schema context that applies to unqualified subject names. */
   readonly context: string;
   readonly caller: Caller;
+  readonly host: Pick<RegistryHost, 'whyNoNewSetting'>;
 }
 
 /** In a route's path, `:name` matches one segment. */
@@ -61,9 +62,10 @@ export function isTrue({ query }: Call, name: string): boolean {
   return query.get(name)?.toLowerCase() === 'true';
 }
 
-/** Returns the schema as stored, or serialized if the request has `format=serialized`. */
-export function textOf(state: RegistryState, { query }: Call, version: SchemaVersion): string {
-  return query.get('format') === 'serialized' ? state.schemas.serialized(version) : version.content.text;
+/** Throws if the request sets one of these query parameters, which Confluent's registry has and this one lacks. */
+export function rejectParameters({ query }: Call, ...names: readonly string[]): void {
+  const name = names.find((one) => query.getAll(one).some((value) => value !== ''));
+  if (name !== undefined) throw registryErrors.notPermitted(`The query parameter ${name} is not supported; omit it`);
 }
 
 /** Applies the `offset` and `limit` query parameters, returning at most `maxItems` items. */

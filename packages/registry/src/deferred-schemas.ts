@@ -4,8 +4,15 @@
  * decision. Retrying is always safe, because a decision has no side effects until it completes.
  */
 import { createHash } from 'node:crypto';
-import { InvalidSchemaError, type Formats, type Imports, type ParsedSchema, type SchemaFormat } from '@jackdaw/schemas';
-import type { SchemaSource, SchemaWork, WorkResult } from './schema-work.ts';
+import {
+  InvalidSchemaError,
+  type CompatibilityPolicy,
+  type Formats,
+  type Imports,
+  type ParsedSchema,
+  type SchemaFormat,
+} from '@jackdaw/schemas';
+import { printed, type SchemaSource, type SchemaWork, type TextKind, type WorkResult } from './schema-work.ts';
 
 export class WorkNeededError extends Error {
   override readonly name = 'WorkNeededError';
@@ -68,44 +75,56 @@ export class DeferredSchemas {
   }
 }
 
-type LocalSchema = ParsedSchema & { readonly serialized?: () => string };
-
 class DeferredSchema implements ParsedSchema {
   readonly text: string;
   readonly #source: SchemaSource;
   /** The locally parsed schema, or null if it is parsed only on the worker thread. */
-  readonly #local: LocalSchema | null;
+  readonly #local: ParsedSchema | null;
   readonly #work: DeferredSchemas;
   #digest: string | null = null;
 
-  constructor(source: SchemaSource, local: LocalSchema | null, work: DeferredSchemas) {
+  constructor(source: SchemaSource, local: ParsedSchema | null, work: DeferredSchemas) {
     this.#source = source;
     this.#local = local;
     this.#work = work;
-    this.text = local?.text ?? this.#textOf('text');
+    this.text = this.#textOf('text');
+  }
+
+  identity(): string {
+    return this.#textOf('identity');
   }
 
   normalized(): string {
-    return this.#local?.normalized() ?? this.#textOf('normalized');
+    return this.#textOf('normalized');
   }
 
   serialized(): string {
-    return this.#local === null ? this.#textOf('serialized') : (this.#local.serialized?.() ?? this.text);
+    return this.#textOf('serialized');
   }
 
-  problemsReading(writer: ParsedSchema): readonly string[] {
+  resolved(): string {
+    return this.#textOf('resolved');
+  }
+
+  problemsReading(writer: ParsedSchema, policy: CompatibilityPolicy = 'STRICT'): readonly string[] {
     if (!(writer instanceof DeferredSchema)) return ['the schemas have different formats'];
     const maxCharacters = maxQuickComparisons.get(this.#source.type) ?? maxQuickCharacters;
     const isQuick =
       this.text.length + writer.text.length <= maxCharacters &&
       !mayHavePatterns(this.#source) &&
       !mayHavePatterns(writer.#source);
-    if (isQuick && this.#local !== null && writer.#local !== null) return this.#local.problemsReading(writer.#local);
-    const key = `problems ${this.#key()} ${writer.#key()}`;
-    return this.#work.resultOf(key, { kind: 'problems', schema: this.#source, writer: writer.#source }) as readonly string[];
+    if (isQuick && this.#local !== null && writer.#local !== null) return this.#local.problemsReading(writer.#local, policy);
+    const key = `problems ${policy} ${this.#key()} ${writer.#key()}`;
+    return this.#work.resultOf(key, {
+      kind: 'problems',
+      schema: this.#source,
+      writer: writer.#source,
+      policy,
+    }) as readonly string[];
   }
 
-  #textOf(kind: 'text' | 'normalized' | 'serialized'): string {
+  #textOf(kind: TextKind): string {
+    if (this.#local !== null) return printed(this.#local, kind);
     return this.#work.resultOf(`${kind} ${this.#key()}`, { kind, schema: this.#source }) as string;
   }
 

@@ -1,7 +1,10 @@
 /**
  * Converts schemas to the REST API's format, omitting empty fields.
  */
-import type { Registered, SchemaContent, SchemaVersion } from '@jackdaw/schemas';
+import { referredSubject, registryErrors, shortened } from '@jackdaw/schemas';
+import type { Registered, RegistryState, SchemaContent, SchemaVersion } from '@jackdaw/schemas';
+import { expectReadableReferences } from './authorization.ts';
+import { rejectParameters, type Call } from './call.ts';
 
 export function describeVersion(described: Registered | SchemaVersion): object {
   const { subject, version, id, content } = described;
@@ -18,4 +21,34 @@ export function describeContent({ guid, type, text, references, metadata, ruleSe
     ...(ruleSet !== null && { ruleSet }),
     schema: text,
   };
+}
+
+/** Returns the fields of a response that the query parameters `format` and `referenceFormat` change. */
+export function formattedFields(state: RegistryState, call: Call, version: SchemaVersion): object {
+  rejectParameters(call, 'findTags');
+  const { references } = version.content;
+  const isQualified = choiceOf(call, 'referenceFormat', ['qualified']) !== null && references.length > 0;
+  return {
+    ...(isQualified && {
+      references: references.map((one) => ({ ...one, subject: referredSubject(version.subject, one.subject) })),
+    }),
+    schema: textOf(state, call, version),
+  };
+}
+
+/** Returns the schema as stored, or in the form that the query parameter `format` selects. */
+export function textOf(state: RegistryState, call: Call, version: SchemaVersion): string {
+  const { subject, content } = version;
+  const format = choiceOf(call, 'format', ['serialized', 'resolved']);
+  if (format === null || (format === 'resolved' && content.type !== 'AVRO')) return content.text;
+  if (format === 'resolved') expectReadableReferences(state, { subject, references: content.references }, call.caller);
+  return state.schemas.formatted(version, format);
+}
+
+/** Returns null if the query parameter is absent or `default`. Throws if its value is not among the choices. */
+function choiceOf<Choice extends string>({ query }: Call, name: string, choices: readonly Choice[]): Choice | null {
+  const value = query.get(name)?.toLowerCase() ?? '';
+  const choice = choices.find((one) => one === value) ?? null;
+  if (choice !== null || value === '' || value === 'default') return choice;
+  throw registryErrors.notPermitted(`${name}=${shortened(value, 100)} is not supported; use ${choices.join(' or ')}, or omit it`);
 }

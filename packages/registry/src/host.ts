@@ -34,6 +34,10 @@ export interface RegistryHost extends EventLoop {
    * Returns the reason why the registry is read-only, such as another registry writing to the topic, or null if it is writable.
    */
   whyReadOnly(): string | null;
+  /**
+   * Returns the reason why a setting that 0.3.0 ignores cannot be changed yet, or null once no such broker can join the cluster.
+   */
+  whyNoNewSetting(name: string): string | null;
   /** The limit on `RegistryState.sizeBytes`. If omitted, there is no limit. */
   readonly maxSizeBytes?: number;
   /** Runs expensive work on a worker thread. If omitted, the work runs on the event loop. */
@@ -41,16 +45,21 @@ export interface RegistryHost extends EventLoop {
   onError(error: unknown): void;
 }
 
+/** A run of offsets whose records were lost or compacted. */
+export interface RecordGap {
+  readonly missingRecords: number;
+}
+
 export interface ReadRecords {
   /** Can be iterated only once. */
-  readonly records: Iterable<RegistryRecord>;
+  readonly records: Iterable<RegistryRecord | RecordGap>;
   /** The offset after the last record. */
   readonly next: number;
   readonly isEnd: boolean;
 }
 
 /**
- * A registry permission. `configure` covers compatibility levels and modes. `import` allows choosing schema ids, which affects
+ * A registry permission. `configure` covers configs and modes. `import` allows choosing schema ids, which affects
  * all subjects.
  */
 export type RegistryPermission = 'read' | 'write' | 'delete' | 'configure' | 'import';

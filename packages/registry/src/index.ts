@@ -1,6 +1,14 @@
 /**
  * The schema registry's REST API. `host.ts` defines its interface to the broker.
  */
-export type { Caller, ReadRecords, RegistryResponse, RegistryHost, RegistryRequest, RegistryPermission } from './host.ts';
+export type {
+  Caller,
+  ReadRecords,
+  RecordGap,
+  RegistryResponse,
+  RegistryHost,
+  RegistryRequest,
+  RegistryPermission,
+} from './host.ts';
 export { SchemaRegistry, type NewSchema, type RegistryStats } from './schema-registry.ts';
 export { SchemaWorker, type SchemaWork, type WorkResult } from './schema-work.ts';

@@ -168,7 +168,8 @@ export class SchemaLog {
       let count = 0;
       for (const record of read.records) {
         if (count++ % recordsPerClockCheck === 0 && slices.isOver) await new Promise<void>(slices.next);
-        this.#state.replay(record);
+        if ('missingRecords' in record) this.#state.replayGap(record.missingRecords);
+        else this.#state.replay(record);
       }
       this.#next = read.next;
       if (read.isEnd) return;

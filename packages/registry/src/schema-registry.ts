@@ -31,6 +31,7 @@ import {
   type Steps,
   type StoredSchema,
 } from '@jackdaw/schemas';
+import { aliasesIn, resolveAlias, withAliasResolved } from './aliases.ts';
 import { expectAuthorized, ForbiddenError } from './authorization.ts';
 import { DeferredSchemas, WorkNeededError } from './deferred-schemas.ts';
 import { PlainText, subjectOf, type Call, type ReadRoute, type Route, type WriteRoute } from './call.ts';
@@ -168,18 +169,27 @@ export class SchemaRegistry {
   latestOf(subject: string, caller: Caller): Promise<StoredSchema | null> {
     return audited(caller, async () => {
       expectAuthorized({ caller }, 'read', subject);
-      return this.#log.read((state) => storedSchemaOf(state, state.latest(subject), caller));
+      return this.#log.read((state) =>
+        storedSchemaOf(state, state.latest(resolveAlias(state, subject, { caller, right: 'read' })), caller),
+      );
     });
   }
 
   /**
-   * Whether the schema with this id or GUID is registered under a matching subject. Soft-deleted versions count. Every schema
-   * that was registered before the monotonic time `asOfMs` is found, so lookups with the same time share one read of the topic.
+   * Whether the schema with this id or GUID is registered under a matching subject, or under the target of a matching alias.
+   * Soft-deleted versions count. Every schema that was registered before the monotonic time `asOfMs` is found, so lookups with
+   * the same time share one read of the topic.
    */
   async isRegistered(schema: number | string, matchesSubject: (subject: string) => boolean, asOfMs: number): Promise<boolean> {
     const isThere = (state: RegistryState): boolean => {
       const ids = typeof schema === 'number' ? [{ context: defaultContext, id: schema }] : idsOfGuid(state, schema).ids;
-      return ids.some(({ context, id }) => state.withId(context, id).some(({ subject }) => matchesSubject(subject)));
+      const isUnder = (matches: (subject: string) => boolean): boolean =>
+        ids.some(({ context, id }) => state.withId(context, id).some(({ subject }) => matches(subject)));
+      if (isUnder(matchesSubject)) return true;
+      if (!isUnder(() => true)) return false;
+      const targets = new Set<string>();
+      for (const { alias, target } of aliasesIn(state)) if (matchesSubject(alias)) targets.add(target);
+      return isUnder((subject) => targets.has(subject));
     };
     await this.#refresher.whenFresh();
     const { known, syncedAtMs } = this.#log;
@@ -210,7 +220,7 @@ export class SchemaRegistry {
     const { pathname, searchParams: query } = new URL(url);
     const { parts, context } = parsePath(pathname);
     const { route, parameters } = findRoute(request.method, parts);
-    const call: Call = { parameters, query, context, caller, body: request.body };
+    const call: Call = { parameters, query, context, caller, host: this.#host, body: request.body };
     if ('read' in route) {
       return successResponse(await audited(caller, () => this.#withWork(caller, () => this.#read(route, call, scope))));
     }
@@ -242,7 +252,8 @@ export class SchemaRegistry {
   }
 
   async #read(route: ReadRoute, call: Call, scope: RequestScope | undefined): Promise<unknown> {
-    const readState = (state: RegistryState): unknown => during(workOf(route), () => route.read(state, call));
+    const readState = (state: RegistryState): unknown =>
+      during(workOf(route), () => route.read(state, withAliasResolved(state, route, call)));
     if (route.isImmutable === true) {
       const refreshed = this.#refresher.whenFresh();
       if (refreshed !== null) await (scope?.resumeAfter(refreshed) ?? refreshed);
@@ -280,7 +291,9 @@ export class SchemaRegistry {
     const { registered } = route;
     if (registered !== undefined && this.#host.leadership() === 'elsewhere' && this.#host.whyReadOnly() === null) {
       // Only look for an existing version. The leader checks a new schema's compatibility anyway.
-      const known = await this.#log.read((state) => during(workOf(route), () => registered(state, call)));
+      const known = await this.#log.read((state) =>
+        during(workOf(route), () => registered(state, withAliasResolved(state, route, call))),
+      );
       if (known !== null) return successResponse(known);
       if (this.#host.leadership() === 'elsewhere') return forward();
     }
@@ -295,7 +308,7 @@ export class SchemaRegistry {
   }
 
   #decide(state: RegistryState, route: WriteRoute, call: Call): ReturnType<WriteRoute['write']> {
-    const decision = route.write(state, call);
+    const decision = route.write(state, withAliasResolved(state, route, call));
     const maxBytes = this.#host.maxSizeBytes;
     if (route.addsData !== true || maxBytes === undefined) return decision;
     return withinSizeLimit(state, decision, { caller: call.caller, maxBytes });

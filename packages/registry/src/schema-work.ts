@@ -2,7 +2,14 @@
  * The worker thread's tasks: parsing large schemas and running expensive compatibility checks. The worker caches recently
  * parsed schemas.
  */
-import { InvalidSchemaError, shortened, type Formats, type ParsedSchema, type SchemaFormat } from '@jackdaw/schemas';
+import {
+  InvalidSchemaError,
+  shortened,
+  type CompatibilityPolicy,
+  type Formats,
+  type ParsedSchema,
+  type SchemaFormat,
+} from '@jackdaw/schemas';
 
 export interface SchemaSource {
   readonly type: string;
@@ -12,9 +19,17 @@ export interface SchemaSource {
   readonly imports: readonly (readonly [name: string, text: string])[];
 }
 
+/** The forms in which a schema can be printed. */
+export type TextKind = 'text' | 'identity' | 'normalized' | 'serialized' | 'resolved';
+
 export type SchemaWork =
-  | { readonly kind: 'text' | 'normalized' | 'serialized'; readonly schema: SchemaSource }
-  | { readonly kind: 'problems'; readonly schema: SchemaSource; readonly writer: SchemaSource };
+  | { readonly kind: TextKind; readonly schema: SchemaSource }
+  | {
+      readonly kind: 'problems';
+      readonly schema: SchemaSource;
+      readonly writer: SchemaSource;
+      readonly policy?: CompatibilityPolicy;
+    };
 
 export interface WorkResult {
   readonly value: string | readonly string[];
@@ -52,17 +67,8 @@ export class SchemaWorker {
   }
 
   #valueOf(work: SchemaWork): string | readonly string[] {
-    const schema: ParsedSchema & { readonly serialized?: () => string } = this.#parsed(work.schema);
-    switch (work.kind) {
-      case 'text':
-        return schema.text;
-      case 'normalized':
-        return schema.normalized();
-      case 'serialized':
-        return schema.serialized?.() ?? schema.text;
-      case 'problems':
-        return schema.problemsReading(this.#parsed(work.writer));
-    }
+    const schema = this.#parsed(work.schema);
+    return work.kind === 'problems' ? schema.problemsReading(this.#parsed(work.writer), work.policy) : printed(schema, work.kind);
   }
 
   #parsed(source: SchemaSource): ParsedSchema {
@@ -84,6 +90,11 @@ export class SchemaWorker {
     if (format === undefined) throw new InvalidSchemaError(`unknown schema type ${type}`);
     return format.parse(text, new Map(imports));
   }
+}
+
+/** Returns the plain text if the schema's format does not have this form. */
+export function printed(schema: ParsedSchema, kind: TextKind): string {
+  return kind === 'text' ? schema.text : (schema[kind]?.() ?? schema.text);
 }
 
 /** Limits the size of a result, because it is copied to the main thread and cached there. */

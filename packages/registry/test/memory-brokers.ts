@@ -6,7 +6,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Timers } from '@jackdaw/base';
 import { RequestScopes } from '@jackdaw/http';
-import type { RegistryRecord } from '@jackdaw/schemas';
+import type { Formats, RegistryRecord } from '@jackdaw/schemas';
 import type { Caller, RegistryHost } from '../src/host.ts';
 import { SchemaRegistry } from '../src/schema-registry.ts';
 import type { SchemaWork, SchemaWorker, WorkResult } from '../src/schema-work.ts';
@@ -35,6 +35,7 @@ export class MemoryBrokers {
   /** If set, reads of the topic return this instead. */
   outage: (() => Promise<never>) | null = null;
   readOnlyReason: string | null = null;
+  hasOldBrokers = false;
   /** Call counts and reported errors. */
   readonly calls = { read: 0, forward: 0, work: 0, errors: [] as unknown[] };
   /** How far the clock advances each time that it is read. */
@@ -53,9 +54,13 @@ export class MemoryBrokers {
     this.#worker = worker;
   }
 
-  static async start(count = 1, worker: SchemaWorker | null = null): Promise<MemoryBrokers> {
+  static async start(
+    count = 1,
+    worker: SchemaWorker | null = null,
+    formats: Formats = { formats: [wordFormat] },
+  ): Promise<MemoryBrokers> {
     const brokers = new MemoryBrokers(worker);
-    for (let i = 0; i < count; i++) await brokers.#add(i);
+    for (let i = 0; i < count; i++) await brokers.#add(i, formats);
     return brokers;
   }
 
@@ -114,8 +119,8 @@ export class MemoryBrokers {
     }
   }
 
-  async #add(index: number): Promise<void> {
-    const registry = new SchemaRegistry(this.#hostOf(index), { formats: [wordFormat] });
+  async #add(index: number, formats: Formats): Promise<void> {
+    const registry = new SchemaRegistry(this.#hostOf(index), formats);
     const clock = { monotonicMs: () => performance.now(), wallMs: () => 0 };
     const scheduler = { ...timers, defer: (next: () => void) => void setImmediate(next) };
     const scopes = new RequestScopes({ name: 'the schema registry', maxBytes: 32 * 1024 * 1024, clock, scheduler });
@@ -151,6 +156,7 @@ export class MemoryBrokers {
         this.calls.forward++;
         return this.#registries[this.leader]!.handleForwarded(request, caller);
       },
+      whyNoNewSetting: (name) => (this.hasOldBrokers ? `${name} needs an upgrade` : null),
       whyReadOnly: () => this.readOnlyReason,
       ...(this.#worker !== null && { work: (work: SchemaWork) => this.#work(work) }),
       prepareWrite: () => Promise.resolve(),

@@ -114,7 +114,7 @@ test('compatibility levels and modes can be set, read and deleted globally, per 
     assert.deepEqual(await broker.get('/config'), { compatibilityLevel: 'BACKWARD' });
     assert.deepEqual(await broker.send('PUT', '/config', { compatibility: 'full' }), { compatibility: 'FULL' });
     assert.deepEqual(await broker.get('/config/s?defaultToGlobal=true'), { compatibilityLevel: 'FULL' });
-    assert.deepEqual(await broker.send('PUT', '/config/s', { compatibility: 'NONE', alias: 'x' }), { compatibility: 'NONE' });
+    assert.deepEqual(await broker.send('PUT', '/config/s', { compatibility: 'NONE' }), { compatibility: 'NONE' });
     assert.deepEqual(await broker.get('/config/s'), { compatibilityLevel: 'NONE' });
     assert.deepEqual(await broker.send('DELETE', '/config/s'), { compatibilityLevel: 'NONE' });
     assert.equal(await broker.send('PUT', '/config', { compatibility: 'SOME' }), 42203);

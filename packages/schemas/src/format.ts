@@ -14,14 +14,23 @@ export interface SchemaFormat {
   parse(text: string, imports: Imports): ParsedSchema;
 }
 
+/** LENIENT allows more changes to the properties of a JSON Schema. The other formats ignore the policy. */
+export type CompatibilityPolicy = 'STRICT' | 'LENIENT';
+
 export interface ParsedSchema {
-  /** The text that the registry stores, compares and returns, in the same form as Confluent's registry. */
+  /** The text that the registry stores and returns. */
   readonly text: string;
+  /** Returns a text that is equal for all spellings of the schema. If the method is absent, `text` is such a text. */
+  identity?(): string;
+  /** Protobuf only. Returns the base64-encoded FileDescriptorProto, for clients that cannot parse source text. */
+  serialized?(): string;
+  /** Avro only. Returns the text with the referenced types inlined. */
+  resolved?(): string;
   /** Returns the canonical text that `normalize=true` stores. Equivalent schemas have the same one. */
   normalized(): string;
   /**
    * Returns the reasons why this schema cannot read data written with `writer`, or none if it can. A comparison that exceeds
    * its step budget also returns a reason.
    */
-  problemsReading(writer: ParsedSchema): readonly string[];
+  problemsReading(writer: ParsedSchema, policy?: CompatibilityPolicy): readonly string[];
 }

@@ -2,7 +2,7 @@
  * The package's entry point: parsing, canonical text and compatibility checks for Avro, JSON Schema and Protobuf, record
  * codecs, and the schema registry's state machine.
  */
-export type { Imports, ParsedSchema, SchemaFormat, SchemaType } from './format.ts';
+export type { CompatibilityPolicy, Imports, ParsedSchema, SchemaFormat, SchemaType } from './format.ts';
 export { dataCodecOf, schemaIdOf, schemaLengthOf, type DataCodec, type StoredSchema } from './data/data-codec.ts';
 export { NotQuickError, type Effort } from './data/data-limits.ts';
 export { exactJsonText, limitedJsonText, parseExactJson } from './data/exact-json.ts';
@@ -11,6 +11,9 @@ export { avroFormat, storedAvroFormat } from './avro/avro-format.ts';
 export { InvalidSchemaError } from './invalid-schema-error.ts';
 export type { SchemaReference } from './registry/content-fields.ts';
 export type { SchemaContent } from './registry/contents.ts';
+export type { Config, ConfigChange } from './registry/config.ts';
+export { parseMetadata, parseRuleSet } from './registry/contract-validation.ts';
+export { hasRuleOfType, isEmpty } from './registry/data-contract.ts';
 export type { Decision, Steps } from './registry/decision.ts';
 export { deleteSubject, deleteVersion } from './registry/delete.ts';
 export type { Md5 } from './registry/guid.ts';
@@ -19,6 +22,7 @@ export {
   idsOfGuid,
   inAnyContext,
   latestWith,
+  prefixMatcher,
   subjectsWith,
   usesOf,
   versionOf,
@@ -27,12 +31,15 @@ export {
   type Deleted,
 } from './registry/queries.ts';
 export type { RegistryRecord, Scope } from './registry/records.ts';
-export { lookUp, problemsOf, register, registeredAs, type Registered, type SchemaRequest } from './registry/register.ts';
+export { lookUp, registeredAs } from './registry/identity.ts';
+export { problemsOf, register, type Registered } from './registry/register.ts';
+export type { SchemaRequest } from './registry/schema-request.ts';
 export { errorCodes, RegistryError, registryErrors } from './registry/registry-error.ts';
 export { RegistryState } from './registry/registry-state.ts';
 export { latestVersion, type Formats } from './registry/schema-parser.ts';
 export type { SchemaVersion } from './registry/schema-version.ts';
 export {
+  aliasTarget,
   configFor,
   deleteConfig,
   deleteMode,
@@ -42,8 +49,6 @@ export {
   scopeOf,
   setConfig,
   setMode,
-  type Config,
-  type ConfigChange,
   type Mode,
 } from './registry/settings.ts';
 export {

@@ -129,6 +129,10 @@ class BrokerRegistryHost implements RegistryHost {
     return this.#featureLevelError() ?? topic.problem ?? (this.leadership() === 'here' ? others.reason : null);
   }
 
+  whyNoNewSetting(name: string): string | null {
+    return checkFeatureLevel(jackdawLevels.since040, this.#options.image(), `setting ${name}`)?.errorMessage ?? null;
+  }
+
   async forward({ method, url, body }: RegistryRequest, caller: Caller): Promise<RegistryResponse> {
     const { topic, peers, timers, userOf } = this.#options;
     const { principal, address } = userOf(caller);

@@ -4,6 +4,7 @@
  */
 import {
   batchBaseOffset,
+  batchLastOffset,
   batchRecordsCount,
   batchSizeInBytes,
   eachBatch,
@@ -12,12 +13,14 @@ import {
   uncompressedRecords,
   type Codecs,
 } from '@jackdaw/protocol';
+import type { RecordGap } from '@jackdaw/registry';
 import type { RegistryRecord } from '@jackdaw/schemas';
 
 interface Batch {
   /** The decompressed records. */
   readonly records: Buffer;
   readonly baseOffset: number;
+  readonly lastOffset: number;
 }
 
 /** The decompressed size limit for one batch. Other clients can write to the topic too. */
@@ -26,14 +29,14 @@ const maxDecompressedBytes = 256 * 1024 * 1024;
 const maxBytesPerRead = 16 * 1024 * 1024;
 
 interface RecordsRead {
-  readonly records: Iterable<RegistryRecord>;
+  readonly records: Iterable<RegistryRecord | RecordGap>;
   /** The offset of the first batch that was left for the next read, or null if all were decompressed. */
   readonly stoppedAt: number | null;
 }
 
 /**
- * Returns the keyed records from an offset on. It validates all batches first, so that a corrupt one cannot cause a partial
- * replay.
+ * Returns the keyed records and the gaps from an offset on. It validates all batches first, so that a corrupt one
+ * cannot cause a partial replay.
  */
 export function recordsIn(chunks: readonly Uint8Array[], from: number, codecs: Codecs): RecordsRead {
   const batches: Batch[] = [];
@@ -57,12 +60,14 @@ function checkedBatch(batch: Uint8Array, codecs: Codecs): Batch {
   const baseOffset = batchBaseOffset(batch, 0);
   let count = 0;
   for (const cursor = new RecordCursor(records); !cursor.isAtEnd(); cursor.advance()) count++;
-  if (count === batchRecordsCount(batch, 0)) return { records, baseOffset };
+  if (count === batchRecordsCount(batch, 0)) return { records, baseOffset, lastOffset: batchLastOffset(batch, 0) };
   throw new Error(`the batch at offset ${baseOffset} claims ${batchRecordsCount(batch, 0)} records, and has ${count}`);
 }
 
-function* eachRecord(batches: readonly Batch[], from: number): Generator<RegistryRecord> {
-  for (const { records, baseOffset } of batches) {
+function* eachRecord(batches: readonly Batch[], from: number): Generator<RegistryRecord | RecordGap> {
+  for (const { records, baseOffset, lastOffset } of batches) {
+    // A salvage covers lost offsets with an empty batch, and so does compaction.
+    if (records.length === 0 && lastOffset >= from) yield { missingRecords: lastOffset + 1 - Math.max(from, baseOffset) };
     const cursor = new RecordCursor(records);
     while (!cursor.isAtEnd()) {
       cursor.advance();

@@ -1,10 +1,14 @@
 /**
- * Parses the schema in a request body. It tolerates unknown fields and empty values for unused ones, because clients send both.
+ * Parses the schema in a request body. It tolerates empty values and unknown fields, because clients send back whole responses.
+ * A field that is unsupported, has the wrong type or is a misspelling of a known one is rejected.
  */
 import { fieldsOf } from '@jackdaw/http';
 import {
+  isEmpty,
   latestVersion,
   objectOrNull,
+  parseMetadata,
+  parseRuleSet,
   referredSubject,
   registryErrors,
   type RegistryState,
@@ -16,23 +20,30 @@ import { isTrue, subjectOf, type Call } from '../call.ts';
 
 const maxVersion = 2 ** 31 - 1;
 const maxReferences = 1_000;
+const supportedFields = ['schema', 'schemaType', 'references', 'metadata', 'ruleSet', 'version', 'id'];
+const tagFields = new Set(['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']);
 
 export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest {
-  const { schema, schemaType, references, metadata, ruleSet, version, id } = fieldsOf(call.body);
+  const fields = fieldsOf(call.body);
+  expectSupportedFields(fields);
+  const { schema, schemaType, references, metadata, ruleSet, version, id } = fields;
+  if (!isEmpty(references) && !Array.isArray(references)) throw registryErrors.invalidSchema('references must be an array');
   const subject = subjectOf(call);
   if (Array.isArray(references) && references.length > maxReferences) {
     throw registryErrors.invalidSchema(`The schema has ${references.length} references; the limit is ${maxReferences}`);
   }
   const request = {
     subject,
-    type: typeof schemaType === 'string' && schemaType !== '' ? schemaType : 'AVRO',
-    text: typeof schema === 'string' ? schema : '',
+    type: stringOf('schemaType', schemaType) || 'AVRO',
+    text: stringOf('schema', schema),
     references: Array.isArray(references) ? (references as unknown[]).map(referenceOf) : [],
-    metadata: objectOrNull(metadata),
-    ruleSet: objectOrNull(ruleSet),
-    version: requested('version', version),
+    metadata: parseMetadata('metadata', metadata),
+    ruleSet: parseRuleSet('ruleSet', ruleSet),
+    version: version === latestVersion ? latestVersion : requested('version', version),
     id: requested('id', id),
     isNormalized: isTrue(call, 'normalize'),
+    isForced: isTrue(call, 'force'),
+    mayRead: (other: string) => call.caller.may('read', other),
   };
   // Responses can reveal referenced schemas, so the caller must be allowed to read them.
   for (const reference of request.references) expectAuthorized(call, 'read', referredSubject(subject, reference.subject));
@@ -49,23 +60,38 @@ export function versionIn(text: string): number {
   throw registryErrors.invalidVersion(text.slice(0, 100));
 }
 
-/** Parses an optional id or version. A value that overflows int32 is rejected, not ignored. */
-function requested(field: 'id' | 'version', value: unknown): number | null {
-  if (typeof value === 'number' && value > maxVersion) {
-    throw registryErrors.invalidSchema(`The ${field} is ${value}; it must be between 1 and ${maxVersion}`);
+function expectSupportedFields(fields: Readonly<Record<string, unknown>>): void {
+  for (const [name, value] of Object.entries(fields)) {
+    if (supportedFields.includes(name) || value === false || isEmpty(value)) continue;
+    if (tagFields.has(name))
+      throw registryErrors.invalidSchema(`${name} is not supported; put the tags in the schema or in metadata.tags`);
+    const intended = supportedFields.find((one) => one.toLowerCase() === name.replace(/[-_]/, '').toLowerCase());
+    if (intended !== undefined) throw registryErrors.invalidSchema(`Unknown field ${name}; use ${intended}`);
   }
-  return positive(value);
 }
 
-/** Returns null unless the value is a positive int32. Clients send 0 or −1 for "not set". */
-function positive(value: unknown): number | null {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value > 0 && value <= maxVersion ? value : null;
+function stringOf(field: string, value: unknown): string {
+  if (typeof value === 'string' || value === undefined || value === null) return value ?? '';
+  throw registryErrors.invalidSchema(`${field} must be a string`);
+}
+
+/** Parses an optional id or version. Clients send 0 or −1 for "not set". */
+function requested(field: 'id' | 'version', given: unknown): number | null {
+  const value = typeof given === 'string' && /^-?\d{1,20}$/.test(given) ? Number(given) : given;
+  if (isEmpty(value) || value === 0 || value === -1) return null;
+  if (isPositive(value)) return value;
+  const shown = typeof value === 'number' ? value : 'not a number';
+  throw registryErrors.invalidSchema(`The ${field} is ${shown}; it must be between 1 and ${maxVersion}`);
+}
+
+function isPositive(value: unknown): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value > 0 && value <= maxVersion;
 }
 
 function referenceOf(value: unknown): SchemaReference {
   const { name, subject, version } = objectOrNull(value) ?? {};
-  const isVersion = version === latestVersion || positive(version) !== null;
-  if (typeof name === 'string' && typeof subject === 'string' && isVersion) return { name, subject, version: version as number };
+  const isVersion = version === latestVersion || isPositive(version);
+  if (typeof name === 'string' && typeof subject === 'string' && isVersion) return { name, subject, version };
   throw registryErrors.invalidSchema(
     `Invalid reference: ${JSON.stringify(value).slice(0, 200)}; it needs a name, a subject and a version`,
   );

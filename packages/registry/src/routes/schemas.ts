@@ -3,8 +3,10 @@
  */
 import {
   defaultContext,
+  hasRuleOfType,
   parseSubject,
   idsOfGuid,
+  prefixMatcher,
   registryErrors,
   subjectsWith,
   usesOf,
@@ -13,9 +15,10 @@ import {
   type RegistryState,
   type SchemaVersion,
 } from '@jackdaw/schemas';
+import { aliasesIn } from '../aliases.ts';
 import { ForbiddenError, readableVersion } from '../authorization.ts';
-import { isTrue, pageOf, PlainText, textOf, type Call, type Route } from '../call.ts';
-import { describeContent, describeVersion } from '../described.ts';
+import { isTrue, pageOf, PlainText, rejectParameters, type Call, type Route } from '../call.ts';
+import { describeContent, describeVersion, formattedFields, textOf } from '../described.ts';
 import { nameIn } from '../paths.ts';
 
 /** The maximum number of schemas per response. */
@@ -47,15 +50,39 @@ export const schemaRoutes: readonly Route[] = [
 ];
 
 function listSchemas(state: RegistryState, call: Call): readonly object[] {
-  return pageOf(call, listedVersions(state, call), maxListed).map(describeVersion);
+  rejectParameters(call, 'resourceType', 'associationType', 'lifecycle');
+  const prefix = nameIn(call.context, call.query.get('subjectPrefix') ?? '');
+  const aliases = isTrue(call, 'aliases') ? aliasesByTarget(state, call, prefix) : new Map<string, string[]>();
+  const matching = subjectsWith(state, prefix, isTrue(call, 'deleted') ? 'with' : 'without');
+  const subjects = aliases.size === 0 ? matching : [...new Set([...matching, ...aliases.keys()])].sort();
+  return pageOf(call, listedVersions(state, call, subjects), maxListed).map((version) => ({
+    ...describeVersion(version),
+    ...(aliases.has(version.subject) && { aliases: aliases.get(version.subject) }),
+  }));
+}
+
+/** Groups the readable aliases that have the prefix by their targets. */
+function aliasesByTarget(state: RegistryState, { caller }: Call, prefix: string): Map<string, string[]> {
+  const aliases = new Map<string, string[]>();
+  const hasPrefix = prefixMatcher(prefix);
+  for (const { alias, target } of aliasesIn(state)) {
+    if (!hasPrefix(alias) || !caller.may('read', alias)) continue;
+    const others = aliases.get(target);
+    if (others === undefined) aliases.set(target, [alias]);
+    else others.push(alias);
+  }
+  return aliases;
 }
 
 /** Lists versions lazily, because a page needs at most a thousand out of possibly a million. */
-function* listedVersions(state: RegistryState, call: Call): Iterable<SchemaVersion> {
+function* listedVersions(state: RegistryState, call: Call, subjects: readonly string[]): Iterable<SchemaVersion> {
   const deleted = isTrue(call, 'deleted') ? 'with' : 'without';
   const isLatestOnly = isTrue(call, 'latestOnly');
-  for (const subject of subjectsWith(state, nameIn(call.context, call.query.get('subjectPrefix') ?? ''), deleted)) {
-    if (call.caller.may('read', subject)) yield* versionsOf(state, subject, deleted).slice(isLatestOnly ? -1 : 0);
+  const ruleType = call.query.get('ruleType') ?? '';
+  for (const subject of subjects) {
+    if (!call.caller.may('read', subject)) continue;
+    const versions = versionsOf(state, subject, deleted).slice(isLatestOnly ? -1 : 0);
+    yield* ruleType === '' ? versions : versions.filter(({ content }) => hasRuleOfType(content.ruleSet, ruleType));
   }
 }
 
@@ -66,7 +93,7 @@ function readById(state: RegistryState, call: Call): object {
     // A schema can belong to many subjects, so return one only if the request names it.
     ...(call.query.has('subject') && { subject, version }),
     ...describeContent(content),
-    schema: textOf(state, call, found),
+    ...formattedFields(state, call, found),
     ...(isTrue(call, 'fetchMaxId') && { maxId: state.maxId(call.context) }),
   };
 }
@@ -96,7 +123,7 @@ function readByGuid(state: RegistryState, call: Call): object {
   const readable = versions.find(({ subject }) => call.caller.may('read', subject));
   if (readable === undefined)
     throw new ForbiddenError('read', versions[0]?.subject ?? null, `The user is not authorized to read schema ${guid}`);
-  return { ...describeContent(content), schema: textOf(state, call, readable) };
+  return { ...describeContent(content), ...formattedFields(state, call, readable) };
 }
 
 function listIdsOfGuid(state: RegistryState, { parameters, caller }: Call): readonly object[] {
@@ -113,5 +140,9 @@ function listContexts(state: RegistryState, call: Call): readonly string[] {
     const { context } = parseSubject(subject);
     if (state.contexts.has(context) && !visible.has(context) && caller.may('read', subject)) visible.add(context);
   }
-  return pageOf(call, [defaultContext, ...[...visible].sort()]);
+  const prefix = call.query.get('contextPrefix') ?? '';
+  return pageOf(
+    call,
+    [defaultContext, ...[...visible].sort()].filter((context) => context.startsWith(prefix)),
+  );
 }

@@ -10,7 +10,9 @@ import {
   modeFor,
   ownConfig,
   ownMode,
+  referredSubject,
   RegistryError,
+  registryErrors,
   scopeOf,
   setConfig,
   setMode,
@@ -22,6 +24,18 @@ import {
 import { expectAuthorized, expectImportAuthorized } from '../authorization.ts';
 import { isTrue, subjectOf, type Call, type Route } from '../call.ts';
 import type { RegistryPermission } from '../host.ts';
+
+/** The settings that a 0.3.0 broker ignores. As the leader, it would register schemas without the configured rules. */
+const newSettings = [
+  'alias',
+  'validateNewSchemas',
+  'compatibilityPolicy',
+  'compatibilityGroup',
+  'defaultMetadata',
+  'overrideMetadata',
+  'defaultRuleSet',
+  'overrideRuleSet',
+] as const;
 
 export const settingRoutes: readonly Route[] = ['', '/:subject'].flatMap((scope): readonly Route[] => [
   { method: 'GET', path: `/config${scope}`, read: readConfig },
@@ -52,15 +66,16 @@ function readConfig(state: RegistryState, call: Call): Config {
   throw new RegistryError(errorCodes.noCompatibility, message);
 }
 
-/** Unknown settings are ignored. */
 function changeConfig(state: RegistryState, call: Call): Decision<object> {
-  const { compatibility, normalize } = fieldsOf(call.body);
-  // Stringify other types, so that they are rejected as unknown compatibility levels.
-  const level = typeof compatibility === 'string' || compatibility === null ? compatibility : JSON.stringify(compatibility);
-  const { records, result } = setConfig(state, scopeIn(call, 'configure'), {
-    ...(compatibility !== undefined && { compatibility: level }),
-    ...((typeof normalize === 'boolean' || normalize === null) && { normalize }),
-  });
+  const scope = scopeIn(call, 'configure');
+  const change = fieldsOf(call.body);
+  const { records, result } = setConfig(state, scope, change);
+  const before = ownConfig(state, scope);
+  const changed = newSettings.find((name) => JSON.stringify(result[name]) !== JSON.stringify(before?.[name]));
+  const reason = changed === undefined ? null : call.host.whyNoNewSetting(changed);
+  if (reason !== null) throw registryErrors.notPermitted(reason);
+  // Broker-side validation follows an alias, and reveals whether the target has a schema id.
+  if (result.alias !== undefined && 'alias' in change) expectAuthorized(call, 'read', referredSubject(scope ?? '', result.alias));
   const { compatibilityLevel, ...others } = result;
   return { records, result: { ...others, compatibility: compatibilityLevel } };
 }
@@ -82,6 +97,6 @@ function changeMode(state: RegistryState, call: Call): Decision<object> {
 }
 
 function removeMode(state: RegistryState, call: Call): Decision<object> {
-  const { records, result } = deleteMode(state, scopeIn(call, 'configure'));
+  const { records, result } = deleteMode(state, scopeIn(call, 'configure'), { isRecursive: isTrue(call, 'recursive') });
   return { records, result: { mode: result } };
 }

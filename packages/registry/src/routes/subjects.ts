@@ -24,8 +24,8 @@ import {
   type Steps,
 } from '@jackdaw/schemas';
 import { expectAuthorized, expectImportAuthorized, unreadableReference } from '../authorization.ts';
-import { isTrue, pageOf, PlainText, subjectOf, textOf, type Call, type Route } from '../call.ts';
-import { describeVersion } from '../described.ts';
+import { isTrue, pageOf, PlainText, subjectOf, type Call, type Route } from '../call.ts';
+import { describeVersion, formattedFields, textOf } from '../described.ts';
 import { nameIn } from '../paths.ts';
 import { schemaRequestOf, versionIn } from './schema-request.ts';
 
@@ -81,7 +81,7 @@ function findSchema(state: RegistryState, call: Call): object {
   const found = inAnyContext(state, subject, (name) => lookUp(state, { ...request, subject: name }, { withDeleted }));
   if (found !== null) {
     expectAuthorized(call, 'read', found.subject);
-    return describeVersion(found);
+    return describeFormatted(state, call, found);
   }
   throw state.hasSubjects(subject, { withDeleted }) ? registryErrors.schemaNotFound() : registryErrors.subjectNotFound(subject);
 }
@@ -92,7 +92,7 @@ function findWithMetadata(state: RegistryState, call: Call): object {
   const values = call.query.getAll('value');
   const pairs = call.query.getAll('key').flatMap((key, i) => (values[i] === undefined ? [] : [[key, values[i]] as const]));
   const found = latestWith(state, subject, { properties: new Map(pairs), deleted: deletedIn(call) });
-  if (found !== null) return describeVersion(found);
+  if (found !== null) return describeFormatted(state, call, found);
   const isThere = state.hasSubjects(subject, { withDeleted: isTrue(call, 'deleted') });
   throw isThere ? registryErrors.schemaNotFound() : registryErrors.subjectNotFound(subject);
 }
@@ -100,11 +100,12 @@ function findWithMetadata(state: RegistryState, call: Call): object {
 function listVersions(state: RegistryState, call: Call): readonly number[] {
   const subject = subjectOf(call);
   expectAuthorized(call, 'read', subject);
-  const deleted = deletedIn(call);
+  const isSigned = isTrue(call, 'deletedAsNegative');
+  const deleted = isSigned ? 'with' : deletedIn(call);
   if (!state.hasSubjects(subject, { withDeleted: deleted !== 'without' })) throw registryErrors.subjectNotFound(subject);
   return pageOf(
     call,
-    versionsOf(state, subject, deleted).map(({ version }) => version),
+    versionsOf(state, subject, deleted).map(({ version, isDeleted }) => (isSigned && isDeleted ? -version : version)),
   );
 }
 
@@ -112,9 +113,11 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
   expectAuthorized(call, 'write', subjectOf(call));
   const request = schemaRequestOf(state, call);
   if (request.id !== null && registeredAs(state, request) === null) expectImportAuthorized(call);
+  // Skipping the check has the same effect as setting the compatibility level to NONE.
+  if (request.isForced) expectAuthorized(call, 'configure', request.subject);
   try {
     const { records, result } = yield* register(state, request);
-    return { records, result: describeVersion(result) };
+    return { records, result: describeFormatted(state, call, { isDeleted: false, ...result }) };
   } catch (error) {
     const isIncompatible = error instanceof RegistryError && error.code === errorCodes.incompatible;
     if (!isIncompatible || mayCompare(state, call, versionsOf(state, request.subject, 'without'))) throw error;
@@ -125,7 +128,7 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
 function findRegistered(state: RegistryState, call: Call): object | null {
   expectAuthorized(call, 'write', subjectOf(call));
   const found = registeredAs(state, schemaRequestOf(state, call));
-  return found === null ? null : describeVersion(found);
+  return found === null ? null : describeFormatted(state, call, found);
 }
 
 function removeSubject(state: RegistryState, call: Call): Decision<readonly number[]> {
@@ -151,8 +154,11 @@ function readVersion(state: RegistryState, call: Call): SchemaVersion {
 }
 
 function describeOne(state: RegistryState, call: Call): object {
-  const found = readVersion(state, call);
-  return { ...describeVersion(found), schema: textOf(state, call, found) };
+  return describeFormatted(state, call, readVersion(state, call));
+}
+
+function describeFormatted(state: RegistryState, call: Call, version: SchemaVersion): object {
+  return { ...describeVersion(version), ...formattedFields(state, call, version) };
 }
 
 /** Lists the ids of the schemas that reference a version. */

@@ -8,6 +8,7 @@ import { differOnlyIn } from '../documentation.ts';
 import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { parseJson } from '../json.ts';
+import { sortedJson } from '../json-schema/json-text.ts';
 import { Budget } from './budget.ts';
 import { problemsReading } from './compatibility.ts';
 import { legacyNames, strictNames } from './names.ts';
@@ -81,6 +82,15 @@ class ParsedAvro implements ParsedSchema {
     this.#schema = schema;
     this.#imported = imported;
     this.text = this.#write({ isNormal: false });
+  }
+
+  /** Java's Avro ignores the order of custom properties when it compares schemas. */
+  identity(): string {
+    return sortedJson(this.text);
+  }
+
+  resolved(): string {
+    return schemaText(this.#schema, { written: new Set(), isNormal: false, budget: new Budget('the text of the schema') });
   }
 
   normalized(): string {

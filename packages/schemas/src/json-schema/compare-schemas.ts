@@ -2,12 +2,13 @@
  * Finds the differences between two JSON schemas, like Confluent's registry. Schemas can be recursive and each `oneOf` compares
  * all pairs of subschemas, so results are memoized and the work is limited by {@link maxSteps}.
  */
+import type { CompatibilityPolicy } from '../format.ts';
 import { compareArrays } from './compare-arrays.ts';
 import { compareCombined } from './compare-combined.ts';
 import { compareObjects } from './compare-objects.ts';
 import { compareEnums, compareNumbers, compareStrings } from './compare-values.ts';
 import type { Compare } from './comparison.ts';
-import { isAllowed, type Difference } from './differences.ts';
+import { isAllowed, underPolicy, type Difference } from './differences.ts';
 import type { CombinedSchema, Schema } from './model.ts';
 
 /** The maximum number of schema pairs examined in one comparison. */
@@ -25,11 +26,11 @@ export class TooComplexError extends Error {}
  * out not to be, results that relied on the assumption are wrong, so the comparison is repeated with the known incompatible
  * pairs until all assumptions hold.
  */
-export function compareSchemas(original: Schema, update: Schema): readonly Difference[] {
+export function compareSchemas(original: Schema, update: Schema, policy: CompatibilityPolicy = 'STRICT'): readonly Difference[] {
   const unfit = new Pairs();
   let steps = 0;
   for (;;) {
-    const round = new Round(unfit, steps);
+    const round = new Round(unfit, steps, policy);
     const found = round.compare(original, update);
     if (round.assumptionsHold()) return found;
     round.addUnfitTo(unfit);
@@ -57,14 +58,16 @@ class Pairs {
 
 class Round {
   readonly #knownUnfit: Pairs;
+  readonly #policy: CompatibilityPolicy;
   readonly #done = new Pairs();
   readonly #open = new Map<Schema, Set<Schema>>();
   #depth = 0;
   readonly #assumedToFit: (readonly [Schema, Schema])[] = [];
   steps: number;
 
-  constructor(knownUnfit: Pairs, steps: number) {
+  constructor(knownUnfit: Pairs, steps: number, policy: CompatibilityPolicy) {
     this.#knownUnfit = knownUnfit;
+    this.#policy = policy;
     this.steps = steps;
   }
 
@@ -107,7 +110,8 @@ class Round {
     if (this.#depth === maxDepth) throw new TooComplexError(`they are nested more than ${maxDepth} levels deep`);
     this.#open.set(original, open.add(update));
     this.#depth += 1;
-    const found = mostImportant(this.#throughOneOf(original, update) ?? this.#compareAlike(original, update));
+    const all = this.#throughOneOf(original, update) ?? this.#compareAlike(original, update);
+    const found = mostImportant(underPolicy(all, this.#policy));
     this.#depth -= 1;
     open.delete(update);
     this.#done.set(original, update, found);

@@ -3,6 +3,7 @@
  * and rules are those of Confluent's `SchemaDiff`, so both registries accept the same schemas. The other modules find
  * differences, and only this table classifies them.
  */
+import type { CompatibilityPolicy } from '../format.ts';
 import { maxQuotedLength, shortened } from '../shortened.ts';
 
 const maxStepLength = 200;
@@ -127,6 +128,24 @@ export interface Difference {
 
 export function isAllowed({ kind }: Difference): boolean {
   return differenceKinds[kind] === null;
+}
+
+/** The differences that the policy LENIENT also allows. They are safe if producers write only the properties they declare. */
+const lenientKinds: ReadonlySet<DifferenceKind> = new Set([
+  'ADDITIONAL_PROPERTIES_NARROWED',
+  'ADDITIONAL_PROPERTIES_REMOVED',
+  'UNEVALUATED_PROPERTIES_NARROWED',
+  'UNEVALUATED_PROPERTIES_REMOVED',
+  'REQUIRED_PROPERTY_WITH_DEFAULT_ADDED_TO_OPEN_CONTENT_MODEL',
+  'OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL',
+  'PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL',
+  'PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
+  'PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL',
+]);
+
+/** Removes the differences that only this policy allows. */
+export function underPolicy(differences: readonly Difference[], policy: CompatibilityPolicy): readonly Difference[] {
+  return policy === 'STRICT' ? differences : differences.filter(({ kind }) => !lenientKinds.has(kind));
 }
 
 export function describeDifference({ kind, path, isTruncated = false }: Difference): string {

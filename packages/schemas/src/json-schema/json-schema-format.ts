@@ -3,7 +3,7 @@
  * This is the folder's entry point.
  */
 import { differOnlyIn } from '../documentation.ts';
-import type { Imports, ParsedSchema, SchemaFormat } from '../format.ts';
+import type { CompatibilityPolicy, Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { compareSchemas, TooComplexError } from './compare-schemas.ts';
 import { describeDifference, isAllowed } from './differences.ts';
@@ -44,10 +44,10 @@ class JsonSchema implements ParsedSchema {
     return sortedJson(this.text);
   }
 
-  problemsReading(writer: ParsedSchema): readonly string[] {
+  problemsReading(writer: ParsedSchema, policy?: CompatibilityPolicy): readonly string[] {
     if (!(writer instanceof JsonSchema)) return ['the previous schema is not a JSON Schema'];
     try {
-      return compareSchemas(writer.#schema, this.#schema)
+      return compareSchemas(writer.#schema, this.#schema, policy)
         .filter((found) => !isAllowed(found))
         .map(describeDifference);
     } catch (error) {

@@ -13,19 +13,28 @@ export interface ImportedFile {
   readonly file: ProtoFile;
 }
 
-/** Returns the transitive imports. Missing files are skipped, because they matter only if one of their types is used. */
+/**
+ * Returns the transitive imports. A reference may be named differently from its import path, so all references are included if a
+ * file is missing. That is not an error, because a missing file matters only if one of its types is used.
+ */
 export function importedFiles(names: readonly string[], imports: Imports): readonly ImportedFile[] {
   const found = new Map<string, ImportedFile>();
   const pending = new Set(names);
+  let hasAllReferences = false;
   // The set grows during this loop.
   for (const name of pending) {
     const text = imports.get(name);
     const file = text === undefined ? knownFile(name) : { text, file: readImport(name, text) };
-    if (file === undefined) continue;
+    if (file === undefined) {
+      if (!hasAllReferences) for (const other of imports.keys()) pending.add(other);
+      hasAllReferences = true;
+      continue;
+    }
     found.set(name, file);
     for (const further of file.file.dependency) pending.add(further);
   }
-  return [...found.values()];
+  // One file may be referenced under two names.
+  return [...new Map(Array.from(found.values(), (one) => [one.text, one])).values()];
 }
 
 function readImport(name: string, text: string): ProtoFile {

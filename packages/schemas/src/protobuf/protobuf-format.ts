@@ -9,6 +9,7 @@ import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { compareFiles } from './compare-files.ts';
 import type { NamedFile } from './comparison.ts';
 import { describeDifference, isAllowed } from './differences.ts';
+import { identityForm } from './identity-form.ts';
 import { importedFiles, type ImportedFile } from './imported-files.ts';
 import { namesIn } from './names.ts';
 import { OptionTypes } from './option-types.ts';
@@ -59,6 +60,10 @@ class ParsedFile implements ProtobufSchema {
     this.#optionTypes = optionTypesOf({ file, text: this.text }, imported, { isStored });
     this.#named = nameAll(file, imported, { optionTypes: this.#optionTypes, isStored });
     checkOptions(this.#named.file, this.#optionTypes);
+  }
+
+  identity(): string {
+    return printFile(identityForm(this.#named.file), this.#optionTypes);
   }
 
   normalized(): string {

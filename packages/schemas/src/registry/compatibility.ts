@@ -3,14 +3,17 @@
  * read its data, and FULL both. Transitive levels check all versions, and the others only the latest.
  */
 import type { ParsedSchema } from '../format.ts';
+import type { Config } from './config.ts';
+import type { JsonObject } from './content-fields.ts';
+import { propertyOf } from './data-contract.ts';
 import type { Steps } from './decision.ts';
 import type { RegistryState } from './registry-state.ts';
 import type { SchemaVersion } from './schema-version.ts';
-import type { CompatibilityLevel } from './settings.ts';
 
 export interface Candidate {
   readonly type: string;
   readonly schema: ParsedSchema;
+  readonly metadata: JsonObject | null;
 }
 
 /** The maximum length of an old schema's text in a response. */
@@ -23,12 +26,16 @@ const maxShownCharacters = 10 * 1024;
 export function* incompatibilities(
   state: RegistryState,
   candidate: Candidate,
-  { versions, level }: { readonly versions: readonly SchemaVersion[]; readonly level: CompatibilityLevel },
+  { versions, config }: { readonly versions: readonly SchemaVersion[]; readonly config: Config },
 ): Steps<string[]> {
+  const { compatibilityLevel: level, compatibilityGroup: group } = config;
   if (level === 'NONE') return [];
-  const compared = level.endsWith('_TRANSITIVE') ? versions.toReversed() : versions.slice(-1);
+  const inGroup = versions.filter(
+    ({ content }) => group === undefined || propertyOf(content.metadata, group) === propertyOf(candidate.metadata, group),
+  );
+  const compared = level.endsWith('_TRANSITIVE') ? inGroup.toReversed() : inGroup.slice(-1);
   for (const version of compared) {
-    const problems = problemsWithVersion(state, candidate, { version, level });
+    const problems = problemsWithVersion(state, candidate, { version, config });
     if (problems.length > 0) return [...problems, `{validateFields: 'false', compatibility: '${level}'}`];
     yield;
   }
@@ -38,13 +45,14 @@ export function* incompatibilities(
 function problemsWithVersion(
   state: RegistryState,
   { type, schema }: Candidate,
-  { version, level }: { readonly version: SchemaVersion; readonly level: CompatibilityLevel },
+  { version, config }: { readonly version: SchemaVersion; readonly config: Config },
 ): string[] {
   if (version.content.type !== type) return ['Incompatible because of different schema type'];
+  const { compatibilityLevel: level, compatibilityPolicy: policy } = config;
   const old = state.schemas.ofVersion(version);
   const problems = [
-    ...(level.startsWith('BACKWARD') ? [] : old.problemsReading(schema)),
-    ...(level.startsWith('FORWARD') ? [] : schema.problemsReading(old)),
+    ...(level.startsWith('BACKWARD') ? [] : old.problemsReading(schema, policy)),
+    ...(level.startsWith('FORWARD') ? [] : schema.problemsReading(old, policy)),
   ];
   if (problems.length === 0) return [];
   const { text } = version.content;

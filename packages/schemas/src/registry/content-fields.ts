@@ -16,7 +16,7 @@ export interface ContentFields {
   readonly type: string;
   readonly text: string;
   readonly references: readonly SchemaReference[];
-  /** Client-side tags and properties, stored as received, like `ruleSet`. Null if absent. */
+  /** Tags and properties for clients. Null if absent. */
   readonly metadata: JsonObject | null;
   readonly ruleSet: JsonObject | null;
 }

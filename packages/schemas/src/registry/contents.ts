@@ -2,12 +2,15 @@
  * Interns the registry's distinct schemas, so that a text shared by many subjects and versions is held in memory once.
  */
 import type { JsonObject, SchemaReference, ContentFields } from './content-fields.ts';
+import { fingerprintOf } from './fingerprint.ts';
 import { guidOf, type Md5 } from './guid.ts';
 
 /** An interned schema. Two registered schemas are equal only if they are the same object. */
 export interface SchemaContent extends ContentFields {
   /** A content hash, which is the same in every registry. */
   readonly guid: string;
+  /** Equal for different spellings of one schema. */
+  readonly fingerprint: number;
   /** The estimated memory usage. */
   readonly sizeBytes: number;
 }
@@ -19,7 +22,7 @@ interface Counted extends SchemaContent {
 const contentOverheadBytes = 300;
 const referenceOverheadBytes = 200;
 /** Parsed JSON can take many times the memory of its text. */
-const bytesPerJsonCharacter = 16;
+export const bytesPerJsonCharacter = 16;
 
 export class Contents {
   /** The estimated memory usage of all schemas. */
@@ -28,6 +31,7 @@ export class Contents {
   /** Schemas by text. One text has several entries if their references or rules differ. */
   readonly #byText = new Map<string, Counted[]>();
   readonly #byGuid = new Map<string, Counted>();
+  readonly #byFingerprint = new Map<number, Counted[]>();
 
   constructor(md5: Md5) {
     this.#md5 = md5;
@@ -46,10 +50,24 @@ export class Contents {
     return this.#byGuid.get(guid) ?? null;
   }
 
+  /** Returns the schemas with this fingerprint, oldest first. */
+  withFingerprint(fingerprint: number): readonly SchemaContent[] {
+    return this.#byFingerprint.get(fingerprint) ?? [];
+  }
+
   /** Computes the content that `fields` would have if registered, without interning it. */
   describe(fields: ContentFields): SchemaContent {
     const { type, text, references, metadata, ruleSet } = fields;
-    return { type, text, references, metadata, ruleSet, guid: guidOf(fields, this.#md5), sizeBytes: sizeOf(fields) };
+    return {
+      type,
+      text,
+      references,
+      metadata,
+      ruleSet,
+      guid: guidOf(fields, this.#md5),
+      fingerprint: fingerprintOf(fields),
+      sizeBytes: sizeOf(fields),
+    };
   }
 
   /**
@@ -73,6 +91,7 @@ export class Contents {
         metadata,
         ruleSet,
         guid: guidOf(fields, this.#md5),
+        fingerprint: fingerprintOf(fields),
         sizeBytes: sizeOf(fields),
         uses: 0,
       };
@@ -80,6 +99,9 @@ export class Contents {
       if (same === undefined) this.#byText.set(text, [content]);
       else same.push(content);
       this.#byGuid.set(content.guid, content);
+      const similar = this.#byFingerprint.get(content.fingerprint);
+      if (similar === undefined) this.#byFingerprint.set(content.fingerprint, [content]);
+      else similar.push(content);
     }
     content.uses++;
     return content;
@@ -92,6 +114,9 @@ export class Contents {
     same.splice(same.indexOf(counted), 1);
     this.sizeBytes -= counted.sizeBytes;
     if (same.length === 0) this.#byText.delete(content.text);
+    const similar = this.#byFingerprint.get(counted.fingerprint) ?? [];
+    similar.splice(similar.lastIndexOf(counted), 1);
+    if (similar.length === 0) this.#byFingerprint.delete(counted.fingerprint);
     if (this.#byGuid.get(content.guid) === counted) this.#byGuid.delete(content.guid);
   }
 }

@@ -64,16 +64,21 @@ export function idsOfGuid(
   return { content, ids };
 }
 
-/**
- * Returns the sorted subjects that start with the prefix. A prefix such as `:.sales:ord` searches one context, and `:*:`
- * searches all.
- */
-export function subjectsWith(state: RegistryState, prefix: string, deleted: Deleted): string[] {
+/** Returns a test for subjects that start with the prefix. `:.sales:ord` matches in one context, and `:*:ord` in all. */
+export function prefixMatcher(prefix: string): (subject: string) => boolean {
   const isEverywhere = prefix.startsWith(anyContext);
   const requested = isEverywhere ? { context: '', name: prefix.slice(anyContext.length) } : parseSubject(prefix);
-  return state.subjects.filter((subject) => {
+  return (subject) => {
     const { context, name } = parseSubject(subject);
-    if (!name.startsWith(requested.name) || (!isEverywhere && context !== requested.context)) return false;
+    return name.startsWith(requested.name) && (isEverywhere || context === requested.context);
+  };
+}
+
+/** Returns the sorted subjects that start with the prefix. */
+export function subjectsWith(state: RegistryState, prefix: string, deleted: Deleted): string[] {
+  const hasPrefix = prefixMatcher(prefix);
+  return state.subjects.filter((subject) => {
+    if (!hasPrefix(subject)) return false;
     return matchesDeleted(
       state.versions(subject).every(({ isDeleted }) => isDeleted),
       deleted,

@@ -33,6 +33,7 @@ export const errorCodes = {
   referenceExists: 42206,
   invalidSubject: 42208,
   schemaTooLarge: 42209,
+  invalidRuleSet: 42210,
   contextNotEmpty: 42211,
   store: 50001,
   timeout: 50002,

@@ -1,7 +1,8 @@
 /**
  * Estimates the memory of the registry's state, in total and by subject, for the limit `schema.registry.max.bytes`.
  */
-import type { SchemaContent } from './contents.ts';
+import type { JsonObject } from './content-fields.ts';
+import { bytesPerJsonCharacter, type SchemaContent } from './contents.ts';
 
 /** The estimated size of a version or setting, including its index entries. */
 const entryOverheadBytes = 160;
@@ -21,9 +22,11 @@ export class RegistrySize {
     this.#addToSubject(subject, change * (bytes + content.sizeBytes));
   }
 
-  onSetting(subject: string, change: 1 | -1): void {
-    this.entryBytes += change * entryOverheadBytes;
-    this.#addToSubject(subject, change * entryOverheadBytes);
+  /** `setting` is a mode or a config. */
+  onSetting(subject: string, setting: string | JsonObject, change: 1 | -1): void {
+    const bytes = entryOverheadBytes + (typeof setting === 'string' ? 0 : variableBytesOf(setting));
+    this.entryBytes += change * bytes;
+    this.#addToSubject(subject, change * bytes);
   }
 
   #addToSubject(subject: string, bytes: number): void {
@@ -37,4 +40,10 @@ export class RegistrySize {
       this.entryBytes -= nameBytes;
     }
   }
+}
+
+/** Estimates the size of a config's names, metadata and rules. The entry overhead covers the other fields. */
+function variableBytesOf(config: JsonObject): number {
+  const values = Object.entries(config).filter(([name, value]) => name !== 'compatibilityLevel' && typeof value !== 'boolean');
+  return values.reduce((sum, [, value]) => sum + bytesPerJsonCharacter * JSON.stringify(value).length, 0);
 }

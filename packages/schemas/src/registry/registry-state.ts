@@ -29,6 +29,8 @@ interface ContextState {
   maxId: number;
   /** The highest id ever seen in the lower half of the id range. */
   maxLowId: number;
+  /** The topic's count of missing records when the highest id was issued. */
+  missingAtMaxId: number;
 }
 
 /** Records carry the id as a signed 32-bit integer. */
@@ -53,9 +55,10 @@ export class RegistryState {
   readonly #strayKeys = new Map<string, string[]>();
   readonly #subjectNames = new SortedNames(this.#subjects);
   readonly #size = new RegistrySize();
+  #missingRecords = 0;
 
   constructor({ md5, ...formats }: Formats & { readonly md5: Md5 }) {
-    this.schemas = new SchemaParser(formats, this);
+    this.schemas = new SchemaParser(formats, this, md5);
     this.contents = new Contents(md5);
   }
 
@@ -119,12 +122,16 @@ export class RegistryState {
   /**
    * Returns the id for a new schema, or null if none is left. If an import has taken the maximum id, allocation continues after
    * the highest id in the lower half of the range.
+   *
+   * One id is skipped for each record that is missing after the context's highest id. That record may have issued the id, and
+   * consumers would decode its data with the wrong schema.
    */
   nextId(context: string): number | null {
     const state = this.#byContext.get(context);
-    if (state === undefined) return 1;
-    if (state.maxId < maxSchemaId) return state.maxId + 1;
-    let id = state.maxLowId + 1;
+    const skipped = this.#missingRecords - (state?.missingAtMaxId ?? 0);
+    if (state === undefined) return skipped < maxSchemaId ? skipped + 1 : null;
+    if (state.maxId + skipped < maxSchemaId) return state.maxId + skipped + 1;
+    let id = state.maxLowId + skipped + 1;
     while (state.versionsById.has(id)) id++;
     return id <= maxSchemaId ? id : null;
   }
@@ -150,6 +157,11 @@ export class RegistryState {
       if (error instanceof RangeError) return false;
       throw error;
     }
+  }
+
+  /** Notes offsets whose records are gone. The log does not show whether they were lost or compacted. */
+  replayGap(missingRecords: number): void {
+    this.#missingRecords += missingRecords;
   }
 
   #apply(record: ParsedRecord): boolean {
@@ -181,8 +193,10 @@ export class RegistryState {
     }
   }
 
-  #setOrDelete<Value>(settings: Map<Scope, Value>, scope: Scope, value: Value | null): boolean {
-    if (settings.has(scope) !== (value !== null)) this.#size.onSetting(scope ?? '', value === null ? -1 : 1);
+  #setOrDelete<Value extends string | ConfigFields>(settings: Map<Scope, Value>, scope: Scope, value: Value | null): boolean {
+    const old = settings.get(scope);
+    if (value !== null) this.#size.onSetting(scope ?? '', value, 1);
+    if (old !== undefined) this.#size.onSetting(scope ?? '', old, -1);
     if (value === null) settings.delete(scope);
     else settings.set(scope, value);
     return true;
@@ -212,6 +226,9 @@ export class RegistryState {
     if (sameId === undefined) context.versionsById.set(id, [stored]);
     else sameId.push(stored);
     context.ids.set(content, id);
+    // A soft delete rewrites its version, so that record may come after the loss of a higher id.
+    const isHighest = id > (context.maxId < maxSchemaId ? context.maxId : context.maxLowId);
+    if (isHighest && !deleted) context.missingAtMaxId = this.#missingRecords;
     context.maxId = Math.max(context.maxId, id);
     if (id < firstHighId) context.maxLowId = Math.max(context.maxLowId, id);
     for (const reference of content.references) this.#referrersOf(stored, reference).add(stored);
@@ -255,7 +272,10 @@ export class RegistryState {
     const { context } = parseSubject(subject);
     let state = this.#byContext.get(context);
     if (state === undefined) {
-      this.#byContext.set(context, (state = { versionsById: new Map(), ids: new Map(), maxId: 0, maxLowId: 0 }));
+      this.#byContext.set(
+        context,
+        (state = { versionsById: new Map(), ids: new Map(), maxId: 0, maxLowId: 0, missingAtMaxId: 0 }),
+      );
       // Topics from old registries can have subjects in contexts that have no CONTEXT record.
       if (contextPrefix(context) !== '') this.contexts.add(context);
     }

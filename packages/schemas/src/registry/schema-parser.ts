@@ -5,7 +5,8 @@
 import type { ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import type { SchemaReference } from './content-fields.ts';
-import { registryErrors } from './registry-error.ts';
+import type { Md5 } from './guid.ts';
+import { RegistryError, registryErrors } from './registry-error.ts';
 import type { SchemaVersion, VersionLookup } from './schema-version.ts';
 import { referredSubject } from './subject-name.ts';
 
@@ -39,8 +40,12 @@ export class SchemaParser {
   /** The LRU cache of parsed schemas, with the most recently used last. */
   readonly #cache = new Map<SchemaVersion, ParsedSchema>();
   #cachedCharacters = 0;
+  /** The identities of the versions that have been compared. Null if a version cannot be parsed. */
+  readonly #identities = new WeakMap<SchemaVersion, string | null>();
+  readonly #md5: Md5;
 
-  constructor({ formats, storedFormats = [] }: Formats, state: VersionLookup) {
+  constructor({ formats, storedFormats = [] }: Formats, state: VersionLookup, md5: Md5) {
+    this.#md5 = md5;
     this.#formats = new Map(formats.map((format) => [format.type, format]));
     this.#storedFormats = new Map([...formats, ...storedFormats].map((format) => [format.type, format]));
     this.#state = state;
@@ -51,11 +56,14 @@ export class SchemaParser {
   }
 
   /**
-   * Parses a schema. Throws a {@link RegistryError} if it is invalid or a reference is missing. A new schema is parsed
-   * strictly, and may not reference deleted versions.
+   * Parses a schema. Throws a {@link RegistryError} if it is invalid or a reference is missing. A new schema may not
+   * reference deleted versions, and is parsed strictly by default.
    */
-  parse({ subject, type, text, references }: SchemaSource, { isNew }: { readonly isNew: boolean }): ParsedSchema {
-    const format = (isNew ? this.#formats : this.#storedFormats).get(type);
+  parse(
+    { subject, type, text, references }: SchemaSource,
+    { isNew, isStrict = isNew }: { readonly isNew: boolean; readonly isStrict?: boolean },
+  ): ParsedSchema {
+    const format = (isStrict ? this.#formats : this.#storedFormats).get(type);
     if (format === undefined) throw registryErrors.invalidSchema(`Invalid schema type ${type}`);
     const imports = this.importsOf(subject, references, { withDeleted: !isNew });
     try {
@@ -80,13 +88,28 @@ export class SchemaParser {
     return parsed;
   }
 
-  /**
-   * Returns a Protobuf schema's serialized descriptor, for clients that cannot parse source text. Other formats return their
-   * text.
-   */
-  serialized(version: SchemaVersion): string {
-    const schema: ParsedSchema & { readonly serialized?: () => string } = this.ofVersion(version);
-    return schema.serialized?.() ?? version.content.text;
+  /** Returns a version's text in another form, or its stored text if its format lacks that form. */
+  formatted(version: SchemaVersion, form: 'serialized' | 'resolved'): string {
+    return this.ofVersion(version)[form]?.() ?? version.content.text;
+  }
+
+  /** Returns a digest that is equal for all spellings of a schema. */
+  identityOf(schema: ParsedSchema): string {
+    return this.#md5([schema.identity?.() ?? schema.text]);
+  }
+
+  /** Returns null if the version cannot be parsed, as when another registry has stored an invalid schema. */
+  identityOfVersion(version: SchemaVersion): string | null {
+    let identity = this.#identities.get(version);
+    if (identity !== undefined) return identity;
+    try {
+      identity = this.identityOf(this.ofVersion(version));
+    } catch (error) {
+      if (!(error instanceof RegistryError || error instanceof InvalidSchemaError)) throw error;
+      identity = null;
+    }
+    this.#identities.set(version, identity);
+    return identity;
   }
 
   forget(version: SchemaVersion): void {

@@ -1,49 +1,27 @@
 /**
- * Compatibility levels and modes. A subject uses its own setting, or else its context's, or else the global context's. The
+ * Configs and modes. A subject uses its own setting, or else its context's, or else the global context's. The
  * default context's setting is the one stored without a subject.
  */
+import { changedConfig, configIn, type Config, type ConfigChange } from './config.ts';
 import type { Decision } from './decision.ts';
 import { clearSubjectRecord, named, schemaKey, settingKey, type RegistryRecord, type Scope } from './records.ts';
 import { errorCodes, RegistryError, registryErrors } from './registry-error.ts';
-import type { ConfigFields, RegistryState } from './registry-state.ts';
-import { contextPrefix, expectScope, globalContext, isInScope, parseSubject } from './subject-name.ts';
-
-export const compatibilityLevels = [
-  ...(['NONE', 'BACKWARD', 'BACKWARD_TRANSITIVE', 'FORWARD', 'FORWARD_TRANSITIVE', 'FULL', 'FULL_TRANSITIVE'] as const),
-];
-export type CompatibilityLevel = (typeof compatibilityLevels)[number];
+import type { RegistryState } from './registry-state.ts';
+import {
+  contextPrefix,
+  expectScope,
+  expectSubject,
+  globalContext,
+  isInScope,
+  parseSubject,
+  referredSubject,
+} from './subject-name.ts';
 
 const modes = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT', 'FORWARD'] as const;
 export type Mode = (typeof modes)[number];
 
-export interface Config {
-  readonly compatibilityLevel: CompatibilityLevel;
-  /** Whether schemas are normalized even if the request does not ask for it. */
-  readonly normalize?: boolean;
-}
-
-/** A config update. An omitted field is unchanged, and null clears the field. */
-export interface ConfigChange {
-  readonly compatibility?: string | null;
-  readonly normalize?: boolean | null;
-}
-
-/** The order of properties in a CONFIG record. */
-const configOrder = [
-  'alias',
-  'aliasForDeks',
-  'normalize',
-  'validateFields',
-  'validateNewSchemas',
-  'validateRules',
-  'compatibilityLevel',
-  'compatibilityPolicy',
-  'compatibilityGroup',
-  'defaultMetadata',
-  'overrideMetadata',
-  'defaultRuleSet',
-  'overrideRuleSet',
-];
+/** The fields that a subject with its own config still inherits from the top-level config. */
+const inheritedFields = ['normalize', 'validateNewSchemas', 'compatibilityPolicy', 'compatibilityGroup'];
 const globalScope = contextPrefix(globalContext);
 
 /** Returns the canonical scope for a subject or context name. The default context maps to null. */
@@ -56,9 +34,16 @@ export function scopeOf(subject: string | null): Scope {
 /** Returns a subject's effective config, including inherited settings. */
 export function configFor(state: RegistryState, subject: Scope): Config {
   const own = state.configs.get(subject);
-  const config = configIn(own ?? inherited(state.configs, subject) ?? {});
-  const general = state.configs.get(null)?.['normalize'];
-  return config.normalize === undefined && typeof general === 'boolean' ? { ...config, normalize: general } : config;
+  const fields = { ...(own ?? { ...inherited(state.configs, subject), alias: null }) } as Record<string, unknown>;
+  const general = state.configs.get(null);
+  for (const name of inheritedFields) fields[name] ??= general?.[name];
+  return configIn(fields);
+}
+
+/** Returns the subject that this one is an alias for, or null. An alias of an alias is not followed. */
+export function aliasTarget(state: RegistryState, subject: string): string | null {
+  const alias = state.configs.get(subject)?.['alias'];
+  return typeof alias === 'string' && alias !== '' && parseSubject(subject).name !== '' ? referredSubject(subject, alias) : null;
 }
 
 /** Returns the config set on this scope, or null if the scope inherits it. */
@@ -76,6 +61,11 @@ export function ownMode(state: RegistryState, scope: Scope): Mode | null {
   return modeIn(state.modes.get(scope)) ?? (isTop(scope) ? 'READWRITE' : null);
 }
 
+export function isImporting(state: RegistryState, subject: string): boolean {
+  const mode = modeFor(state, subject);
+  return mode === 'IMPORT' || mode === 'FORWARD';
+}
+
 export function expectNotReadOnly(state: RegistryState, scope: Scope): void {
   if (!modeFor(state, scope).startsWith('READONLY')) return;
   throw registryErrors.notPermitted(`${inContext(scope)} is in read-only mode`);
@@ -87,16 +77,15 @@ export function inContext(subject: Scope): string {
 }
 
 export function setConfig(state: RegistryState, scope: Scope, change: ConfigChange): Decision<Config> {
-  const level = change.compatibility === undefined ? undefined : levelNamed(change.compatibility);
+  const fields = changedConfig(state.configs.get(scope) ?? {}, change);
   if (scope !== null) expectScope(scope);
   expectNotReadOnly(state, scope);
-  const fields: ConfigFields = {
-    ...state.configs.get(scope),
-    ...(level !== undefined && { compatibilityLevel: level }),
-    ...(change.normalize !== undefined && { normalize: change.normalize }),
-  };
-  const stored = configOrder.flatMap((name) => ((fields[name] ?? null) === null ? [] : [[name, fields[name]] as const]));
-  const value = JSON.stringify({ ...named(scope), ...Object.fromEntries(stored) });
+  const { alias } = change;
+  if (typeof alias === 'string' && alias !== '') {
+    if (scope === null || parseSubject(scope).name === '') throw registryErrors.notPermitted('Only a subject can have an alias');
+    expectSubject(alias);
+  }
+  const value = JSON.stringify({ ...named(scope), ...fields });
   const records = state.withStrayKeys({ key: settingKey('CONFIG', scope), value });
   return { records, result: configIn(fields) };
 }
@@ -124,10 +113,14 @@ export function setMode(
   return { records: [...(isNewImport ? emptied(state, scope) : []), ...state.withStrayKeys(record)], result: mode };
 }
 
-export function deleteMode(state: RegistryState, scope: Scope): Decision<Mode> {
+/** Deletes a scope's mode. If `isRecursive` is set and the scope is a context, also deletes the modes of its subjects. */
+export function deleteMode(state: RegistryState, scope: Scope, { isRecursive = false } = {}): Decision<Mode> {
   const result = ownMode(state, scope);
   if (result === null) throw registryErrors.subjectNotFound(scope ?? '');
-  return { records: tombstoneOf(state, settingKey('MODE', scope)), result };
+  const { context, name } = parseSubject(scope ?? '');
+  const isInside = (other: Scope): boolean => other !== scope && parseSubject(other ?? '').context === context;
+  const scopes = [scope, ...(isRecursive && name === '' ? [...state.modes.keys()].filter(isInside) : [])];
+  return { records: scopes.flatMap((one) => tombstoneOf(state, settingKey('MODE', one))), result };
 }
 
 /** Returns tombstones for a key and all of its alternative spellings. */
@@ -158,18 +151,6 @@ function inherited<Value>(settings: ReadonlyMap<Scope, Value>, subject: Scope): 
 /** Whether this is a top-level scope, which has default settings even without a record. */
 function isTop(scope: Scope): boolean {
   return scope === null || scope === globalScope;
-}
-
-function configIn({ compatibilityLevel, normalize }: ConfigFields): Config {
-  const level = compatibilityLevels.find((one) => one === compatibilityLevel) ?? 'BACKWARD';
-  return { ...(typeof normalize === 'boolean' && { normalize }), compatibilityLevel: level };
-}
-
-function levelNamed(name: string | null): CompatibilityLevel | null {
-  const level = name === null ? null : compatibilityLevels.find((one) => one === name.toUpperCase());
-  if (level !== undefined) return level;
-  const values = 'none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive';
-  throw new RegistryError(errorCodes.invalidCompatibility, `Invalid compatibility level. Valid values are ${values}`);
 }
 
 function modeIn(name: string | undefined): Mode | null {

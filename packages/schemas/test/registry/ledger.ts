@@ -1,7 +1,8 @@
 /** A test registry with an in-memory topic, which writes and replays decisions and can simulate compaction. */
 import type { Decision, Steps } from '../../src/registry/decision.ts';
 import type { RegistryRecord } from '../../src/registry/records.ts';
-import { register, type Registered, type SchemaRequest } from '../../src/registry/register.ts';
+import { register, type Registered } from '../../src/registry/register.ts';
+import type { SchemaRequest } from '../../src/registry/schema-request.ts';
 import type { RegistryState } from '../../src/registry/registry-state.ts';
 import { newState } from './word-format.ts';
 
@@ -38,7 +39,7 @@ export class Ledger {
 
 export function schemaRequest(subject: string, text: string, more: Partial<SchemaRequest> = {}): SchemaRequest {
   const nothing = { references: [], metadata: null, ruleSet: null, version: null, id: null };
-  return { subject, text, type: 'AVRO', isNormalized: false, ...nothing, ...more };
+  return { subject, text, type: 'AVRO', isNormalized: false, isForced: false, mayRead: () => true, ...nothing, ...more };
 }
 
 export function allSteps<Result>(steps: Steps<Result>): Result {

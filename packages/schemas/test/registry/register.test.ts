@@ -1,8 +1,10 @@
 /** Tests schema registration: ids, versions, contexts, references, imports and each compatibility level. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lookUp, problemsOf } from '../../src/registry/register.ts';
-import { compatibilityLevels, setConfig, setMode } from '../../src/registry/settings.ts';
+import { compatibilityLevels } from '../../src/registry/config.ts';
+import { lookUp } from '../../src/registry/identity.ts';
+import { problemsOf } from '../../src/registry/register.ts';
+import { setConfig, setMode } from '../../src/registry/settings.ts';
 import { deleteSubject, deleteVersion } from '../../src/registry/delete.ts';
 import { allSteps, Ledger, schemaRequest } from './ledger.ts';
 
@@ -124,7 +126,7 @@ test('a normalized schema is found by a lookup that also normalizes', () => {
 
 test('rules are inherited by the next version, and may be omitted in a lookup', () => {
   const ledger = new Ledger();
-  const ruleSet = { domainRules: [{ name: 'encrypt', kind: 'TRANSFORM', type: 'ENCRYPT', mode: 'WRITEREAD' }] };
+  const ruleSet = { domainRules: [{ name: 'encrypt', kind: 'TRANSFORM', type: 'ENCRYPT', mode: 'WRITEREAD', disabled: false }] };
   ledger.register('s', 'a', { ruleSet });
   assert.equal(ledger.register('s', 'a').version, 1);
   assert.deepEqual(ledger.register('s', 'a [b]').content.ruleSet, ruleSet);
@@ -159,4 +161,14 @@ test('an invalid schema, an unknown type and an invalid subject name are rejecte
   for (const name of ['', 'a\nb', '__GLOBAL', ':.__GLOBAL:x', ':.c:']) {
     assert.throws(() => ledger.register(name, 'a'), registryError(42208), JSON.stringify(name));
   }
+});
+
+test('each context skips one id for every record that is missing after its highest id', () => {
+  const ledger = new Ledger();
+  ledger.register('a', 'a');
+  ledger.state.replayGap(2);
+  assert.equal(ledger.register('same', 'a').id, 1);
+  assert.equal(ledger.register('b', 'b').id, 4);
+  assert.equal(ledger.register('c', 'c').id, 5);
+  assert.equal(ledger.register(':.new:a', 'a').id, 3);
 });

@@ -47,6 +47,11 @@ export function installConfluentRegistry(version: string): Promise<Command> {
   return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/confluent-registry.js');
 }
 
+/** Installs the same client, with the driver for public .proto files. */
+export function installConfluentProtobuf(version: string): Promise<Command> {
+  return installPackages(`@confluentinc/schemaregistry@${version}`, '../drivers/public-protos.js');
+}
+
 async function installPackages(packageSpec: string, driver: string, extras: readonly string[] = []): Promise<Command> {
   const directory = await cached(`node/${packageSpec.replace('/', '-')}`, (prefix) =>
     install(packageSpec, [

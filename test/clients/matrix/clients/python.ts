@@ -78,6 +78,12 @@ function kafkaPythonFor(version: string): string[] {
   return version === '0.7.2' ? ['kafka-python==2.0.2'] : [];
 }
 
+/** Installs Confluent's Protobuf serializer, with protoc. It is not in the matrix, because it only talks to the registry. */
+export function installConfluentProtobuf(version: string): Promise<Command> {
+  const name = 'confluent-kafka[protobuf]';
+  return installPackages({ name, version, driver: 'public_protos.py', extras: ['grpcio-tools==1.86.0'] });
+}
+
 interface PackageSpec {
   readonly name: string;
   readonly version: string;

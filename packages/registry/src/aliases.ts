@@ -1,0 +1,47 @@
+/**
+ * Redirects requests for a subject that is an alias. The caller needs the permission on both the alias and its target, so an
+ * alias grants nothing. `/config` and `/mode` address the alias itself.
+ */
+import { aliasTarget, type RegistryState } from '@jackdaw/schemas';
+import { expectAuthorized, ForbiddenError } from './authorization.ts';
+import { subjectOf, type Call, type Route } from './call.ts';
+import type { Caller, RegistryPermission } from './host.ts';
+import { nameIn } from './paths.ts';
+
+/** Returns the call with its subject replaced by the alias's target, or unchanged if the subject is not an alias. */
+export function withAliasResolved(state: RegistryState, route: Route, call: Call): Call {
+  if (route.path.includes('/subjects/:subject')) {
+    const right = 'needs' in route ? route.needs : 'read';
+    const subject = resolveAlias(state, subjectOf(call), { caller: call.caller, right });
+    return subject === subjectOf(call) ? call : { ...call, parameters: { ...call.parameters, subject } };
+  }
+  const hint = route.path.startsWith('/schemas/ids/') ? call.query.get('subject') : null;
+  const alias = hint === null ? null : nameIn(call.context, hint);
+  // Here the subject only selects a context, and the route authorizes the schema that it finds.
+  const target = alias === null || !call.caller.may('read', alias) ? null : aliasTarget(state, alias);
+  if (target === null) return call;
+  const query = new URLSearchParams(call.query);
+  query.set('subject', target);
+  return { ...call, query };
+}
+
+/** Returns the alias's target after authorizing both names, or the subject itself if it is not an alias. */
+export function resolveAlias(
+  state: RegistryState,
+  subject: string,
+  { caller, right }: { readonly caller: Caller; readonly right: RegistryPermission },
+): string {
+  const target = aliasTarget(state, subject);
+  if (target === null) return subject;
+  expectAuthorized({ caller }, right, subject);
+  if (caller.may(right, target)) return target;
+  throw new ForbiddenError(right, target, `The user is not authorized to ${right} the subject that ${subject} is an alias for`);
+}
+
+/** Lists all aliases with their targets. */
+export function* aliasesIn(state: RegistryState): Iterable<{ readonly alias: string; readonly target: string }> {
+  for (const alias of state.configs.keys()) {
+    const target = alias === null ? null : aliasTarget(state, alias);
+    if (alias !== null && target !== null) yield { alias, target };
+  }
+}

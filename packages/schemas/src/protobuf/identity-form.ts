@@ -1,0 +1,36 @@
+/**
+ * Removes from a resolved .proto file what differs between its source text, its compiled descriptor and the text that another
+ * registry prints for it. Unlike normalization, this keeps the order of imports, and of fields other than maps and groups.
+ */
+import { isMapEntry, type ProtoField, type ProtoFile, type ProtoMessage } from './proto-file.ts';
+
+export function identityForm(file: ProtoFile): ProtoFile {
+  return {
+    ...file,
+    syntax: file.syntax === 'proto2' ? undefined : file.syntax,
+    messageType: file.messageType.map(plainMessage),
+    extension: file.extension.map(plainField),
+  };
+}
+
+function plainMessage(message: ProtoMessage): ProtoMessage {
+  const nested = message.nestedType.map(plainMessage);
+  const entries = new Set(nested.filter(isMapEntry).map(({ name }) => name));
+  const declaresType = ({ type, typeName = '' }: ProtoField): boolean =>
+    type === 'TYPE_GROUP' || entries.has(typeName.slice(typeName.lastIndexOf('.') + 1));
+  const fields = message.field.map(plainField);
+  return {
+    ...message,
+    // Printing a descriptor can move maps and groups behind the other fields.
+    field: [...fields.filter((one) => !declaresType(one)), ...fields.filter(declaresType)],
+    // Confluent's registry prints all map fields before the nested messages.
+    nestedType: [...nested.filter(isMapEntry), ...nested.filter((one) => !isMapEntry(one))],
+    extension: message.extension.map(plainField),
+  };
+}
+
+/** Drops a JSON name that equals the default. Some compilers write one for every field. */
+function plainField(field: ProtoField): ProtoField {
+  const defaultName = field.name.replace(/_+(.?)/g, (_, letter: string) => letter.toUpperCase());
+  return field.jsonName === defaultName ? { ...field, jsonName: undefined } : field;
+}

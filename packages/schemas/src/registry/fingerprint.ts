@@ -1,0 +1,67 @@
+/**
+ * Hashes the names in a schema's text, without parsing it. Different spellings of one schema have the same fingerprint, so a
+ * lookup has to parse only the few stored schemas that share the request's. Equal fingerprints prove nothing.
+ */
+
+/** The whitespace and short comments between two tokens of a .proto file. */
+const gap = String.raw`(?:\s|/\*[^*]{0,200}\*/){0,200}`;
+const protobufTokens = [
+  String.raw`//.*`,
+  String.raw`/\*[^]*?(?:\*/|$)`,
+  String.raw`"[^"\\\n]*(?:\\.[^"\\\n]*)*"?`,
+  String.raw`'[^'\\\n]*(?:\\.[^'\\\n]*)*'?`,
+  // The name of a field or an enum value.
+  String.raw`(\w+)(?=${gap}=${gap}-?\d)`,
+  // Any other name, including the `.part` of a custom option, which a descriptor spells differently.
+  String.raw`[\w.]+`,
+];
+
+/** The first group of each pattern captures a name. All patterns run in linear time, even on malformed text. */
+const namePatterns: ReadonlyMap<string, RegExp> = new Map([
+  ['AVRO', /"name"\s*:\s*"([^"\\]*(?:\\.[^"\\]*)*)"/g],
+  ['JSON', /"([^"\\]*(?:\\.[^"\\]*)*)"?/g],
+  ['PROTOBUF', new RegExp(protobufTokens.join('|'), 'g')],
+]);
+
+/** Names that only some spellings of a .proto file have: a map entry's fields, and a default written as `0.5` or `.5`. */
+const optionalProtobufNames: ReadonlySet<string> = new Set(['key', 'value', 'default']);
+
+const validString = /^(?:[ !#-[\]-\uffff]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*$/;
+/** Fingerprints are computed on the event loop, so a text with more tokens gets `unknownFingerprint`. */
+const maxTokens = 20_000;
+const unknownFingerprint = -1;
+
+export function fingerprintOf({ type, text }: { readonly type: string; readonly text: string }): number {
+  const pattern = namePatterns.get(type);
+  if (pattern === undefined) return 0;
+  const names = new Set<string>();
+  let tokens = 0;
+  for (const [, name] of text.matchAll(pattern)) {
+    if (++tokens > maxTokens) return unknownFingerprint;
+    if (name === undefined || (type === 'PROTOBUF' && optionalProtobufNames.has(name))) continue;
+    const plain = name.includes('\\') ? unescaped(name) : name;
+    // An Avro name may or may not include its namespace.
+    names.add(type === 'AVRO' ? plain.slice(plain.lastIndexOf('.') + 1) : plain);
+  }
+  // A sum does not depend on the order. It is kept to 30 bits, which V8 stores without allocating.
+  let sum = 0;
+  for (const name of names) sum = (sum + fnv1a(name)) & 0x3f_ff_ff_ff;
+  return sum;
+}
+
+/** Whether two texts with these fingerprints can be spellings of one schema. */
+export function mayBeSame(a: number, b: number): boolean {
+  return a === b || a === unknownFingerprint || b === unknownFingerprint;
+}
+
+/** Decodes the inside of a JSON string, or returns it unchanged if it has an invalid escape. */
+function unescaped(name: string): string {
+  return validString.test(name) ? (JSON.parse(`"${name}"`) as string) : name;
+}
+
+function fnv1a(text: string): number {
+  let hash = 0x81_1c_9d_c5;
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01_00_01_93);
+  // Mix in the high bits, so that similar names do not give equal sums.
+  return Math.imul(hash ^ (hash >>> 15), 0x2c_1b_3c_6d) >>> 2;
+}

@@ -1,0 +1,179 @@
+/**
+ * Finds the registered schema that a request denotes. Two schemas are the same if their parsed forms, references, metadata and
+ * rules are.
+ *
+ * An exact text is preferred, because the topic may hold several spellings of a schema under different ids, and each must keep
+ * its id.
+ */
+import type { ContentFields, SchemaReference } from './content-fields.ts';
+import type { SchemaContent } from './contents.ts';
+import { isSameMetadata, isSameRuleSet, propertyOf, versionProperty, withVersionProperty } from './data-contract.ts';
+import type { DataContract } from './data-contract.ts';
+import { fingerprintOf, mayBeSame } from './fingerprint.ts';
+import { RegistryError } from './registry-error.ts';
+import type { RegistryState } from './registry-state.ts';
+import { latestVersion } from './schema-parser.ts';
+import { addsToContracts, hasText, mergedContract, prepare, withLatestSchema } from './schema-request.ts';
+import type { Prepared, SchemaRequest } from './schema-request.ts';
+import type { SchemaVersion } from './schema-version.ts';
+import { configFor, isImporting } from './settings.ts';
+import { expectSubject, parseSubject } from './subject-name.ts';
+
+type VersionFilter = (version: SchemaVersion) => boolean;
+
+/** The maximum number of stored schemas that one search parses. The most recent ones are chosen. */
+const maxParsedCandidates = 20;
+
+/** Returns the existing version that `register` would return without writing. Null if it would write a record or fail. */
+export function registeredAs(state: RegistryState, request: SchemaRequest): SchemaVersion | null {
+  const { subject, version: wanted, id } = request;
+  expectSubject(subject);
+  const live = state.versions(subject).filter(({ isDeleted }) => !isDeleted);
+  const versions =
+    wanted === latestVersion ? live.slice(-1) : live.filter(({ version }) => wanted === null || wanted === version);
+  if (versions.length === 0) return null;
+  // A version without the config's rules does not count, so that re-registering its schema adds them.
+  const matchesAsSent = isImporting(state, subject) || (hasText(request) && !addsToContracts(configFor(state, subject)));
+  const filters = [...(matchesAsSent ? [hasContract(request)] : []), hasMergedContract(state, request)];
+  const same = findVersion(state, withLatestSchema(state, request), { versions, filters });
+  return id === null || id === same?.id ? same : null;
+}
+
+/** Returns the subject's version with this schema, or null if there is none. As a last resort, omitted rules match any. */
+export function lookUp(
+  state: RegistryState,
+  request: SchemaRequest,
+  { withDeleted }: { readonly withDeleted: boolean },
+): SchemaVersion | null {
+  const versions = state.versions(request.subject).filter(({ isDeleted }) => withDeleted || !isDeleted);
+  // Skip parsing for contexts that do not have the subject.
+  if (versions.length === 0) return null;
+  const hasGivenParts: VersionFilter = (version) => {
+    const { metadata, ruleSet } = version.content;
+    return hasContract({ metadata: request.metadata ?? metadata, ruleSet: request.ruleSet ?? ruleSet })(version);
+  };
+  return findVersion(state, request, {
+    versions,
+    filters: [hasContract(request), hasMergedContract(state, request), hasGivenParts],
+  });
+}
+
+/**
+ * Returns the content whose id a new version shares, or null if the schema is new to the context. Another spelling is shared only
+ * if the caller may read it, because its text can have comments.
+ */
+export function sharedContent(state: RegistryState, request: SchemaRequest, prepared: Prepared): SchemaContent | null {
+  const { context } = parseSubject(request.subject);
+  const exact = state.contents.find(prepared);
+  if (prepared.isNormalized || (request.id === null && exact !== null && state.idOf(context, exact) !== null)) return exact;
+  const ids =
+    request.id === null
+      ? state.contents
+          .withFingerprint(fingerprintOf(prepared))
+          .slice(-maxParsedCandidates)
+          .flatMap((content) => state.idOf(context, content) ?? [])
+      : [request.id];
+  const candidates = ids
+    .flatMap((id) => state.withId(context, id).find(({ subject }) => request.mayRead(subject)) ?? [])
+    .filter(({ content }) => differsOnlyInText(content, prepared));
+  return withSameSchema(state, candidates, prepared)?.content ?? exact;
+}
+
+function differsOnlyInText(a: ContentFields, b: ContentFields): boolean {
+  return (
+    a.type === b.type &&
+    areSameReferences(a.references, b.references) &&
+    propertyOf(a.metadata, versionProperty) === propertyOf(b.metadata, versionProperty) &&
+    isSameMetadata(a.metadata, b.metadata) &&
+    isSameRuleSet(a.ruleSet, b.ruleSet)
+  );
+}
+
+function hasContract({ metadata, ruleSet }: DataContract): VersionFilter {
+  const wanted = propertyOf(metadata, versionProperty);
+  return ({ version, content }) =>
+    (wanted === null || wanted === (propertyOf(content.metadata, versionProperty) ?? String(version))) &&
+    isSameMetadata(metadata, content.metadata) &&
+    isSameRuleSet(ruleSet, content.ruleSet);
+}
+
+function hasMergedContract(state: RegistryState, request: SchemaRequest): VersionFilter {
+  const { metadata, ruleSet } = mergedContract(state, request);
+  // An inherited version property belongs to the latest version, and must not rule out the others.
+  const isInherited = request.metadata === null && metadata !== null;
+  return hasContract({ metadata: isInherited ? withVersionProperty(metadata, null) : metadata, ruleSet });
+}
+
+interface Search {
+  readonly versions: readonly SchemaVersion[];
+  /** Conditions on the metadata and rules, in order of preference. */
+  readonly filters: readonly VersionFilter[];
+}
+
+/** Returns the latest version that has the requested schema and passes the first filter that any such version passes. */
+function findVersion(state: RegistryState, request: SchemaRequest, { versions, filters }: Search): SchemaVersion | null {
+  const prepared = prepare(state, request, { isNew: false });
+  const { type, references } = prepared;
+  const comparable = versions.filter(
+    ({ content }) => content.type === type && (references.length === 0 || areSameReferences(references, content.references)),
+  );
+  const tried = new Set<SchemaVersion>();
+  for (const filter of filters) {
+    const candidates = comparable.filter((version) => !tried.has(version) && filter(version));
+    const same =
+      candidates.findLast(({ content }) => content.text === request.text && !prepared.isNormalized) ??
+      withSameSchema(state, candidates, prepared) ??
+      (references.length === 0 ? withInlinedReferences(state, candidates, request) : null);
+    if (same !== null) return same;
+    for (const version of candidates) tried.add(version);
+  }
+  return null;
+}
+
+/** Returns the latest candidate with the same text, or else the latest with the same parsed form. */
+function withSameSchema(state: RegistryState, candidates: readonly SchemaVersion[], prepared: Prepared): SchemaVersion | null {
+  const exact = candidates.findLast(({ content }) => content.text === prepared.text);
+  if (exact !== undefined || candidates.length === 0) return exact ?? null;
+  const fingerprint = fingerprintOf(prepared);
+  const similar = candidates.filter(({ content }) => mayBeSame(content.fingerprint, fingerprint)).slice(-maxParsedCandidates);
+  if (similar.length === 0) return null;
+  const { schemas } = state;
+  const identity = schemas.identityOf(prepared.isNormalized ? schemas.parse(prepared, { isNew: false }) : prepared.schema);
+  const same = similar.findLast((version) => schemas.identityOfVersion(version) === identity);
+  if (same !== undefined || prepared.type !== 'JSON') return same ?? null;
+  // Karapace sorts the keys of the JSON schemas that it stores.
+  const sorted = schemas.identityOf(schemas.parse({ ...prepared, text: prepared.schema.normalized() }, { isNew: false }));
+  return similar.findLast((version) => schemas.identityOfVersion(version) === sorted) ?? null;
+}
+
+/**
+ * Returns the latest candidate that the request equals once the candidate's references are inlined, which is how Avro clients
+ * send a schema. Parsing such a request with the candidate's references yields the candidate's schema.
+ */
+function withInlinedReferences(
+  state: RegistryState,
+  candidates: readonly SchemaVersion[],
+  request: SchemaRequest,
+): SchemaVersion | null {
+  const isInlinedForm = (version: SchemaVersion): boolean => {
+    try {
+      const prepared = prepare(state, { ...request, references: version.content.references }, { isNew: false });
+      return withSameSchema(state, [version], prepared) !== null;
+    } catch (error) {
+      if (error instanceof RegistryError) return false;
+      throw error;
+    }
+  };
+  const referring = candidates.filter(({ content }) => content.references.length > 0);
+  return referring.slice(-maxParsedCandidates).findLast(isInlinedForm) ?? null;
+}
+
+/** Compares references in any order, because a serializer lists them in the order of the imports. */
+function areSameReferences(a: readonly SchemaReference[], b: readonly SchemaReference[]): boolean {
+  const keyOf = (references: readonly SchemaReference[]): string =>
+    references
+      .map(({ name, subject, version }) => JSON.stringify([name, subject, version]))
+      .sort()
+      .join();
+  return a.length === b.length && keyOf(a) === keyOf(b);
+}
