@@ -59,6 +59,7 @@ test('a mirrored schedule or retry topic starts delivering its pending records o
   assert.deepEqual(await listScheduledRecords(to, { limit: 10 }), []);
   assert.equal(await endOf(to, 'orders'), 1);
 
+  await assert.rejects(listScheduledRecords(to, { topic: 'later', limit: 1 }), /while mirror old copies it/);
   await promote(to, 'later', 'finishing');
   assert.deepEqual(await target.values('orders', { count: 2 }), ['own', 'scheduled']);
   await promote(to, 'retry', 'finishing');

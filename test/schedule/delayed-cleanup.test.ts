@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { alterConfigs, deleteRecords, listOffsets, type Cluster } from '@jackdaw/client';
-import { ErrorCode } from '@jackdaw/protocol';
+import { alterConfigs, deleteRecords, fetchBatches, listOffsets, TransactionalProducer, type Cluster } from '@jackdaw/client';
+import { batchRecordsCount, ErrorCode } from '@jackdaw/protocol';
 import { startCluster, type TestCluster } from '@jackdaw/testing';
 import { until } from '../mirror/two-clusters.ts';
 
@@ -98,4 +98,28 @@ test('DeleteRecords stops at the visible end', async (context) => {
   const deleteBefore = (beforeOffset: number) => deleteRecords(client, [{ topic: 'delayed', partition: 0, beforeOffset }]);
   await assert.rejects(deleteBefore(2), { code: ErrorCode.OFFSET_OUT_OF_RANGE });
   assert.equal((await deleteBefore(-1))[0]?.logStartOffset, 1);
+});
+
+test('the largest timestamp is found although compaction has emptied the last visible batch', async (context) => {
+  const { cluster, client } = await start(context);
+  const compacted = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' };
+  await cluster.createTopic('delayed', { partitions: 1, configs: { ...appendTime, ...compacted } });
+  await setDelay(client, 'delayed', '1');
+  const partition = { topic: 'delayed', partition: 0 };
+  const offsetAt = async (at: 'latest' | 'maxTimestamp') => (await listOffsets(client, [{ ...partition, at }]))[0]?.offset;
+  await cluster.produce('delayed', [{ key: 'kept', value: 'x' }]);
+  const producer = await TransactionalProducer.open(client, { transactionalId: 'aborting' });
+  producer.begin();
+  await producer.send({ ...partition, key: 'aborted', value: 'x' });
+  await until('two visible records', async () => (await offsetAt('latest')) === 2);
+  await setDelay(client, 'delayed', '3600000');
+  await producer.abort();
+  await producer.close();
+  await until('an empty batch', async () => {
+    await cluster.produce('delayed', [{ key: 'hidden', value: 'x' }]);
+    const from = [{ partition: 0, offset: 1 }];
+    const [range] = await fetchBatches(client, { topic: 'delayed', from, isolationLevel: 'read_uncommitted', maxBytes: 1_000 });
+    return range !== undefined && range.bytes.length > 0 && batchRecordsCount(range.bytes, 0) === 0;
+  });
+  assert.equal(await offsetAt('maxTimestamp'), 0);
 });

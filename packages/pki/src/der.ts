@@ -102,7 +102,7 @@ function valueAt(bytes: Buffer, at: number): DerValue {
     start += lengthBytes;
   }
   const end = start + length;
-  if (end > bytes.length) throw new DerError("a value's length exceeds the remaining bytes");
+  if (end > bytes.length) throw new DerError('the data is truncated or corrupt');
   return { tag, contents: bytes.subarray(start, end), whole: bytes.subarray(at, end) };
 }
 

@@ -133,7 +133,11 @@ function find(broker: BrokerServices, name: string, index: number): SchedulePart
   const leaderPartition = isError(topic) ? topic : findLeaderPartition(broker, topic, index);
   if (isError(leaderPartition)) return errorOf(leaderPartition);
   if (broker.topicConfigs.scheduledOf(name) === null) {
-    const errorMessage = `${name} is not a schedule topic: it has neither jackdaw.schedule.enable=true nor jackdaw.retry.to`;
+    const { mirrored } = broker.topicConfigs.of(name);
+    const errorMessage =
+      mirrored === null
+        ? `${name} is not a schedule topic: it has neither jackdaw.schedule.enable=true nor jackdaw.retry.to`
+        : `${name} has no pending records while mirror ${mirrored.mirror} copies it; ask the source cluster, or promote the topic`;
     return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
   }
   const waiting = broker.features.schedules.waitingIn(leaderPartition.replica);

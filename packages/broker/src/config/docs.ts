@@ -32,7 +32,8 @@ A broker reads its configuration from these sources, in order of precedence:
 
 Keys marked *per broker* or *cluster-wide* can also be changed at runtime with \`kafka-configs.sh\` or AlterConfigs. A dynamic
 broker config overrides the dynamic cluster default, and both override the sources above. A topic uses its own config if set,
-then the broker config in the column "Default from", then the default.
+then the broker config in the column "Default from", then the default. As in Kafka, each broker applies a change
+shortly after it is acknowledged, so a request in between still sees the old value.
 
 An invalid value prevents startup. So does a misspelled key (\`num.partitons\`), and the error suggests the correct one. Other
 unknown keys are ignored with a warning, because they are often meant for another Kafka version or for an application

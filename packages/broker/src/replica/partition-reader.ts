@@ -14,9 +14,12 @@ import {
   type ReadResult,
   type TimestampOffset,
 } from '@jackdaw/log';
-import { batchMaxTimestamp, ErrorCode, isError } from '@jackdaw/protocol';
+import { batchBaseOffset, batchMaxTimestamp, batchRecordsCount, ErrorCode, isError } from '@jackdaw/protocol';
 import type { EpochEndOffset, PartitionFollower, PartitionLeader } from '@jackdaw/replication';
 import type { ReadAhead } from './read-ahead.ts';
+
+/** Bounds the reads of one ListOffsets request. */
+const maxEmptyBatches = 1_000;
 
 export type ReaderRole = PartitionLeader | PartitionFollower;
 
@@ -65,12 +68,22 @@ export class PartitionReader {
 
   /** Finds the record with the largest timestamp below `endOffset`. The topic must use LogAppendTime. */
   async lastAppendTimeOffset(role: ReaderRole, endOffset: Offset, maxBytes: number): Promise<TimestampOffset | null | ErrorCode> {
-    if (endOffset <= (this.#replica.log?.logStartOffset ?? 0)) return null;
-    const read = await this.read(role, { fetchOffset: endOffset - 1, maxOffset: endOffset, maxBytes: 1, minOneBatch: true });
-    if (isError(read)) return read;
-    if (read.kind === 'corrupt') return ErrorCode.KAFKA_STORAGE_ERROR;
-    const [batch] = read.kind === 'data' ? read.chunks : [];
-    return batch === undefined ? null : await this.offsetForTimestamp(role, batchMaxTimestamp(batch, 0), endOffset, maxBytes);
+    // Compaction can leave empty batches at the end, whose timestamps belong to no record.
+    for (
+      let end = endOffset, skipped = 0;
+      end > (this.#replica.log?.logStartOffset ?? 0) && skipped < maxEmptyBatches;
+      skipped++
+    ) {
+      const read = await this.read(role, { fetchOffset: end - 1, maxOffset: end, maxBytes: 1, minOneBatch: true });
+      if (isError(read)) return read;
+      if (read.kind === 'corrupt') return ErrorCode.KAFKA_STORAGE_ERROR;
+      const [batch] = read.kind === 'data' ? read.chunks : [];
+      if (batch === undefined) break;
+      if (batchRecordsCount(batch, 0) > 0)
+        return await this.offsetForTimestamp(role, batchMaxTimestamp(batch, 0), endOffset, maxBytes);
+      end = Math.min(end - 1, batchBaseOffset(batch, 0));
+    }
+    return null;
   }
 
   /** Returns where the leader epoch ends in this log. Both values are −1 if the epoch is unknown (KIP-320). */
