@@ -65,6 +65,7 @@ suite kafka 'comparisons with a running Apache Kafka and with its libraries'
 step "responses compared with Kafka's" 5 program dist/test/peer/responses/main.js
 step "responses compared with Kafka's, with ACLs" 10 program dist/test/peer/responses/main.js --acls
 step "migration from a running Kafka" 8 program dist/test/peer/mirror/main.js
+step "migration of Streams and Connect from a secured Kafka" 12 program dist/test/peer/mirror/secured.js
 step "queues on a running Kafka" 6 program dist/test/peer/queue.js
 step "message definitions compared with Kafka's" 2 definitions
 step "Avro compatibility compared with Java's" 5 program packages/schemas/dist/test/avro/beside-java/main.js

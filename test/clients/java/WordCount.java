@@ -49,7 +49,9 @@ public class WordCount {
     // Short intervals, so that a kill always interrupts a transaction and the killed member is replaced quickly.
     config.put("consumer.max.poll.records", "50");
     config.put("producer.transaction.timeout.ms", "3000");
-    config.put("main.consumer.group.instance.id", name);
+    String protocol = System.getProperty("group.protocol", "classic");
+    config.put("group.protocol", protocol);
+    if (protocol.equals("classic")) config.put("main.consumer.group.instance.id", name);
     KafkaStreams streams = new KafkaStreams(builder.build(), config);
     streams.setUncaughtExceptionHandler(error -> {
       error.printStackTrace();

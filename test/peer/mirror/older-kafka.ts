@@ -73,7 +73,7 @@ export async function startOlderKafka(
   run('kafka.Kafka', file);
   await whenListening(port, children);
   const stays = (): Promise<void> => Promise.reject(new Error(`Kafka ${version} has only one broker, which has to stay`));
-  return { ports: [port], logDirs: [logDir], stopBroker: stays, killBroker: stays, startBroker: stays };
+  return { ports: [port], securedPorts: [], logDirs: [logDir], stopBroker: stays, killBroker: stays, startBroker: stays };
 }
 
 export function isAtLeast(version: string, major: number, minor: number): boolean {

@@ -38,14 +38,19 @@ export interface StageOptions {
   readonly version: string;
   /** Whether source brokers will be killed, which needs a shorter session timeout. */
   readonly hasKills: boolean;
+  /** Additional broker settings. */
+  readonly sourceSettings?: Readonly<Record<string, string>>;
+  readonly targetSettings?: readonly string[];
 }
 
 const program = fileURLToPath(new URL('../../../../packages/cli/bin/jackdaw.js', import.meta.url));
 /** A timeout that only a failure can reach, even on a busy machine. */
 const timeoutMs = 300_000;
-const sourceSettings = { 'log.cleaner.backoff.ms': '500', 'metadata.log.max.snapshot.interval.ms': '5000' };
+const usualSourceSettings = { 'log.cleaner.backoff.ms': '500', 'metadata.log.max.snapshot.interval.ms': '5000' };
 
-export async function setStage(running: RunningSide[], { version, hasKills }: StageOptions): Promise<Stage> {
+export async function setStage(running: RunningSide[], options: StageOptions): Promise<Stage> {
+  const { version, hasKills, targetSettings = [] } = options;
+  const sourceSettings = { ...usualSourceSettings, ...options.sourceSettings };
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-move-'));
   stopWith(running, async () => rmSync(directory, { recursive: true }));
   const kafka =
@@ -55,7 +60,12 @@ export async function setStage(running: RunningSide[], { version, hasKills }: St
   const loginPorts = await freePorts(3);
   const jackdaw = await FaultCluster.start({
     // A mirrored topic gets its source's replication factor, or the default one if that is higher.
-    settings: ['default.replication.factor=3', 'offsets.topic.num.partitions=1', 'transaction.state.log.num.partitions=1'],
+    settings: [
+      'default.replication.factor=3',
+      'offsets.topic.num.partitions=1',
+      'transaction.state.log.num.partitions=1',
+      ...targetSettings,
+    ],
     launch: ({ nodeId }, command) => {
       const login = `SASL_PLAINTEXT://127.0.0.1:${loginPorts[nodeId - 1]}`;
       const args = command.args.map((arg) => (arg.startsWith('listeners=') ? `${arg},${login}` : arg));

@@ -88,17 +88,17 @@ export async function electUncleanly(stage: Stage, topic: string): Promise<void>
 }
 
 /** Kills one broker of each cluster with SIGKILL and restarts it. */
-export async function killOnBothSides({ kafka, jackdaw, from, to }: Stage, brokerId: number): Promise<void> {
-  await Promise.all([kafka.killBroker(brokerId), jackdaw.kill(brokerId)]);
-  console.log(`broker ${brokerId} of both clusters is killed`);
+export async function killOnBothSides({ kafka, jackdaw, from, to }: Stage, brokerId: number, targetId = brokerId): Promise<void> {
+  await Promise.all([kafka.killBroker(brokerId), jackdaw.kill(targetId)]);
+  console.log(`Kafka's broker ${brokerId} and Jackdaw's broker ${targetId} are killed`);
   await until('leaders elsewhere', async () => {
     const { topics } = await from.fetchMetadata(null);
     return topics.every(({ partitions }) => partitions.every(({ leaderId }) => leaderId !== brokerId));
   });
-  jackdaw.start(brokerId);
+  jackdaw.start(targetId);
   await kafka.startBroker(brokerId);
   await Promise.all([whenInSync(from), whenInSync(to)]);
-  console.log(`broker ${brokerId} of both clusters is in sync again`);
+  console.log('both brokers are in sync again');
 }
 
 async function expectStopAndCopyAgain(

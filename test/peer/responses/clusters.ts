@@ -23,6 +23,8 @@ export interface RunningSide {
 /** A running Kafka cluster. The lists are ordered by broker id, starting at 1. */
 export interface KafkaBrokers {
   readonly ports: readonly number[];
+  /** The SASL_SSL listeners. Empty unless the settings have a key store. */
+  readonly securedPorts: readonly number[];
   readonly logDirs: readonly string[];
   readonly stopBroker: (brokerId: number) => Promise<void>;
   readonly killBroker: (brokerId: number) => Promise<void>;
@@ -61,8 +63,9 @@ export async function startKafka(running: RunningSide[], more: Settings = {}): P
 export async function startKafkaBrokers(running: RunningSide[], more: Settings = {}): Promise<KafkaBrokers> {
   installJava();
   const directory = mkdtempSync(join(tmpdir(), 'jackdaw-answers-'));
-  const ports = await freePorts(2 * brokerIds.length);
+  const ports = await freePorts(3 * brokerIds.length);
   const controllers = ports.slice(brokerIds.length);
+  const securedPorts = more['ssl.keystore.key'] === undefined ? [] : ports.slice(2 * brokerIds.length);
   // Until Kafka's authorizer has loaded its ACLs it admits only super users, so several voters could never form a quorum.
   const voterIds = more['authorizer.class.name'] === undefined ? brokerIds : [1];
   const voters = voterIds.map((id, i) => `${id}@127.0.0.1:${controllers[i]}`).join(',');
@@ -92,7 +95,7 @@ export async function startKafkaBrokers(running: RunningSide[], more: Settings =
         `node.id=${id}`,
         ...listenerSettings(
           voterIds.includes(id),
-          `PLAINTEXT://127.0.0.1:${ports[i]}`,
+          `PLAINTEXT://127.0.0.1:${ports[i]}${securedPorts.length === 0 ? '' : `,SASL_SSL://127.0.0.1:${securedPorts[i]}`}`,
           `CONTROLLER://127.0.0.1:${controllers[i]}`,
         ),
         `controller.quorum.voters=${voters}`,
@@ -112,7 +115,14 @@ export async function startKafkaBrokers(running: RunningSide[], more: Settings =
   const clientPorts = ports.slice(0, brokerIds.length);
   for (const port of clientPorts) await whenListening(port, children);
   const startBroker = (brokerId: number): Promise<void> => whenListening(ports[brokerId - 1] ?? 0, [launch(brokerId)]);
-  return { ports: clientPorts, logDirs, stopBroker, killBroker: (brokerId) => end(brokerId, 'SIGKILL'), startBroker };
+  return {
+    ports: clientPorts,
+    securedPorts,
+    logDirs,
+    stopBroker,
+    killBroker: (brokerId) => end(brokerId, 'SIGKILL'),
+    startBroker,
+  };
 }
 
 function listenerSettings(isVoter: boolean, clients: string, controller: string): string[] {
