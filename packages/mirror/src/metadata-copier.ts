@@ -29,6 +29,8 @@ export interface SyncStatus {
 
 /** The polling interval during a promotion. It is short, because an operator is waiting. */
 const promotionPollMs = 200;
+/** A new problem is often a coordinator that is still loading, so the status should not show it for a whole interval. */
+const firstRetryMs = 1_000;
 
 export class MetadataCopier {
   readonly #options: MetadataCopierOptions;
@@ -85,8 +87,10 @@ export class MetadataCopier {
     while (!this.#isClosed) {
       this.#interrupt = new AbortController();
       const { isPaused, refreshMs } = this.#options.definition();
+      const hadProblems = this.#problems.length > 0;
       if (!isPaused) await this.#sync();
-      await this.#sleep(refreshMs, this.#interrupt.signal);
+      const isNewProblem = !hadProblems && this.#problems.length > 0;
+      await this.#sleep(isNewProblem ? Math.min(refreshMs, firstRetryMs) : refreshMs, this.#interrupt.signal);
     }
   }
 
