@@ -2,7 +2,8 @@
  * Checks quickly whether a topic exists. The client library treats an unknown topic as retriable and would wait for it to
  * appear.
  */
-import { describeConfigs, KafkaError, type Cluster, type TopicMetadata } from '@jackdaw/client';
+import { KafkaError, type Cluster, type TopicMetadata } from '@jackdaw/client';
+import { settingsOfBrokers } from './broker-settings.ts';
 import { shellQuote } from './invocation.ts';
 import { CommandError, UsageError } from './failure.ts';
 
@@ -58,8 +59,10 @@ function isUnknownTopic(error: unknown): boolean {
 
 /** Whether the cluster auto-creates topics. Assumes so if the config cannot be read. */
 async function createsTopics(cluster: Cluster): Promise<boolean> {
-  const [nodeId] = cluster.brokers.keys();
-  const resources = [{ type: 'broker' as const, name: String(nodeId) }];
-  const found = await describeConfigs(cluster, resources, { keys: ['auto.create.topics.enable'] }).catch(() => []);
-  return found[0]?.entries[0]?.value !== 'false';
+  const key = 'auto.create.topics.enable';
+  const [settings] = await settingsOfBrokers(cluster, [key], () => true).then(
+    (found) => [...found.values()],
+    () => [],
+  );
+  return settings?.get(key) !== 'false';
 }

@@ -51,6 +51,14 @@ export {
   type RecordHeader,
   type TopicPartition,
 } from './records.ts';
+export {
+  schemaFrameOf,
+  schemaKeyOf,
+  withIdPrefix,
+  type FramedRecord,
+  type RecordPart,
+  type SchemaFrame,
+} from './schema-frame.ts';
 export { sleepUnlessAborted } from './sleep.ts';
 export { softwareVersion } from './software-version.ts';
 export { systemClientPlatform } from './system-client-platform.ts';

@@ -390,9 +390,22 @@ export interface TailProgress {
 
 export interface NewMessage {
   readonly partition?: number;
-  readonly key?: { readonly text: string } | { readonly base64: string } | null;
-  readonly value: { readonly text: string } | { readonly base64: string } | null;
+  readonly key?: NewData | null;
+  readonly value: NewData | null;
   readonly headers?: readonly { readonly key: string; readonly value: string }[];
+  /** True to write text as it is, even if the topic has a schema. */
+  readonly isRaw?: boolean;
+}
+
+/** Text is serialized with the topic's latest schema, if it has one. `message` selects a Protobuf message. */
+export type NewData = { readonly text: string; readonly message?: string } | { readonly base64: string };
+
+export interface ProducedMessage {
+  readonly partition: number;
+  readonly offset: number;
+  /** Set if the text was serialized with a schema. */
+  readonly keySchemaId?: number;
+  readonly valueSchemaId?: number;
 }
 
 export interface GroupRow {

@@ -3,11 +3,12 @@
  */
 import type { Buffer } from 'node:buffer';
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
-import type { BrokerSocket } from '@jackdaw/client';
+import type { BrokerSocket, SchemaFrame } from '@jackdaw/client';
 import type { BrokerState, ClusterState, LargeBatches, PartitionState, TopicState } from '@jackdaw/http';
 import type { Codecs } from '@jackdaw/protocol';
 import type { BrokerStats, HistoryStats, SharePartitionStats } from './stats/stats.ts';
 import type { SeenEvents } from './timeline/cluster-event.ts';
+import type { RegisteredSchema, SchemaName } from './messages/scan-schemas.ts';
 import type { ScannedPart, ScanRequest } from './messages/scan.ts';
 
 /** An ACL binding, with Kafka's numeric codes. */
@@ -148,8 +149,18 @@ export interface SchemaAccess {
     request: { readonly method: string; readonly url: string; readonly body: unknown },
     user: ConsoleUser,
   ): Promise<{ readonly status: number; readonly text: string }>;
+  /** Returns null if the schema is not registered, or the user may not read it. */
+  schemaOf(name: SchemaName, user: ConsoleUser): Promise<RegisteredSchema | null>;
   /** Decodes a key or value to JSON. Returns null if it has no schema that the user may read, or does not match its schema. */
-  decode(bytes: Uint8Array, user: ConsoleUser): Promise<{ readonly schemaId: number; readonly json: string } | null>;
+  decode(frame: SchemaFrame, user: ConsoleUser): Promise<{ readonly schemaId: number; readonly json: string } | null>;
+  /**
+   * Serializes JSON with the subject's latest schema. Returns null if the subject has no schema that the user may read, and
+   * rejects with status 400 if the JSON does not match it. `message` selects a Protobuf message.
+   */
+  encode(
+    data: { readonly subject: string; readonly json: Uint8Array; readonly message: string | undefined },
+    user: ConsoleUser,
+  ): Promise<{ readonly schemaId: number; readonly bytes: Uint8Array } | null>;
 }
 
 export interface StatsSource {

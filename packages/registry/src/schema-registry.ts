@@ -43,7 +43,7 @@ import { subjectRoutes } from './routes/subjects.ts';
 import { NotLeaderError, SchemaLog } from './schema-log.ts';
 import { withinSizeLimit } from './size-limit.ts';
 import { StateRefresher } from './state-refresher.ts';
-import { storedSchemaOf } from './stored-schema.ts';
+import { storedSchemaOf, undeletedVersion, versionWithGuid } from './stored-schema.ts';
 
 /** A schema to register. */
 export interface NewSchema {
@@ -153,9 +153,15 @@ export class SchemaRegistry {
     return sizes === null ? null : { registrations: this.#registrations, ...sizes };
   }
 
-  /** Looks up a schema by id, and returns null if it is not registered. Rejects with status 403 if the caller may not read it. */
-  schemaOf(id: number, caller: Caller): Promise<StoredSchema | null> {
-    const find = (state: RegistryState): StoredSchema | null => storedSchemaOf(state, versionWithId(state, id, ''), caller);
+  /**
+   * Looks up a schema by id or GUID, and returns null if it is not registered. `subject` selects the context of an id. Rejects
+   * with status 403 if the caller may not read the schema.
+   */
+  schemaOf(id: number | string, caller: Caller, subject = ''): Promise<StoredSchema | null> {
+    const find = (state: RegistryState): StoredSchema | null => {
+      const version = typeof id === 'number' ? versionWithId(state, id, subject) : versionWithGuid(state, id, caller);
+      return storedSchemaOf(state, version, caller);
+    };
     return audited(caller, async () => {
       await this.#refresher.whenFresh();
       return this.#fromKnownState(find) ?? this.#log.read(find);
@@ -163,15 +169,16 @@ export class SchemaRegistry {
   }
 
   /**
-   * Returns the subject's latest undeleted version, or null if there is none. Rejects with status 403 if the caller may not
+   * Returns an undeleted version of the subject, or null if there is none. Rejects with status 403 if the caller may not
    * read it.
    */
-  latestOf(subject: string, caller: Caller): Promise<StoredSchema | null> {
+  versionOf(subject: string, version: number | 'latest', caller: Caller): Promise<StoredSchema | null> {
     return audited(caller, async () => {
       expectAuthorized({ caller }, 'read', subject);
-      return this.#log.read((state) =>
-        storedSchemaOf(state, state.latest(resolveAlias(state, subject, { caller, right: 'read' })), caller),
-      );
+      return this.#log.read((state) => {
+        const target = resolveAlias(state, subject, { caller, right: 'read' });
+        return storedSchemaOf(state, undeletedVersion(state, target, version), caller);
+      });
     });
   }
 

@@ -1,15 +1,34 @@
 /**
  * Resolves a schema and its references, for serializing and deserializing records.
  */
-import type { RegistryState, SchemaType, SchemaVersion, StoredSchema } from '@jackdaw/schemas';
+import {
+  idsOfGuid,
+  normalSubject,
+  type RegistryState,
+  type SchemaType,
+  type SchemaVersion,
+  type StoredSchema,
+} from '@jackdaw/schemas';
 import { expectReadableReferences, readableVersion } from './authorization.ts';
 import type { Caller } from './host.ts';
 
 /** Returns null if `version` is null. Throws a `ForbiddenError` unless the caller may read the schema and all its references. */
 export function storedSchemaOf(state: RegistryState, version: SchemaVersion | null, caller: Caller): StoredSchema | null {
   if (version === null) return null;
-  const { id, subject, content } = readableVersion(state, version, caller);
+  const { id, subject, version: number, content } = readableVersion(state, version, caller);
   expectReadableReferences(state, { subject, references: content.references }, caller);
   const references = Array.from(state.schemas.importsOf(subject, content.references), ([name, text]) => ({ name, text }));
-  return { id, type: content.type as SchemaType, text: content.text, references };
+  return { id, type: content.type as SchemaType, text: content.text, references, subject, version: number };
+}
+
+/** A GUID can be registered in several contexts. Prefers a version that the caller may read. */
+export function versionWithGuid(state: RegistryState, guid: string, caller: Caller): SchemaVersion | null {
+  const versions = idsOfGuid(state, guid).ids.flatMap(({ context, id }) => state.withId(context, id));
+  return versions.find(({ subject }) => caller.may('read', subject)) ?? versions[0] ?? null;
+}
+
+export function undeletedVersion(state: RegistryState, subject: string, version: number | 'latest'): SchemaVersion | null {
+  const name = normalSubject(subject);
+  const found = version === 'latest' ? state.latest(name) : state.version(name, version);
+  return found === null || found.isDeleted ? null : found;
 }

@@ -118,7 +118,7 @@ test('an alias redirects requests, and needs the permission on both subjects', a
     [['other']],
   );
   const registry = brokers.registry(0);
-  assert.equal((await registry.latestOf('other', brokers.caller))?.id, 2);
+  assert.equal((await registry.versionOf('other', 'latest', brokers.caller))?.id, 2);
   assert.equal(await registry.isRegistered(2, (subject) => subject === 'other', 0), true);
 
   for (const allowed of ['other', 'real']) {
@@ -131,7 +131,7 @@ test('an alias redirects requests, and needs the permission on both subjects', a
     }
     assert.equal(await brokers.send('DELETE', '/subjects/other'), 403);
     assert.deepEqual(await brokers.get('/schemas?subjectPrefix=oth&aliases=true'), []);
-    await assert.rejects(registry.latestOf('other', brokers.caller), { status: 403 });
+    await assert.rejects(registry.versionOf('other', 'latest', brokers.caller), { status: 403 });
   }
   brokers.caller = { may: (_, subject) => subject !== 'real' };
   assert.equal(await brokers.get('/schemas/ids/1?subject=other'), 403);

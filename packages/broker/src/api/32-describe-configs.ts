@@ -17,6 +17,7 @@ import {
 import type { DescribedResource } from '@jackdaw/metadata';
 import { apis, ErrorCode } from '@jackdaw/protocol';
 import type { DescribeConfigsRequest, DescribeConfigsResponseDraft } from '@jackdaw/protocol';
+import type { ElementRule } from './access-rules.ts';
 import type { BrokerServices } from './broker-services.ts';
 import { describeLoggers } from './broker-loggers.ts';
 import { intOf } from './config-alterations.ts';
@@ -40,10 +41,12 @@ const nameableTypes: ReadonlySet<number> = new Set([
   configResourceTypes.mirror,
 ]);
 const maxNamedResources = 1_000;
+/** Any client may read these, as it may read the brokers' addresses, so that it can find the schema registry. */
+const registryAddressKeys: ReadonlySet<string> = new Set(['schema.registry.port', 'schema.registry.security.protocol']);
 
 export const describeConfigsHandler = defineHandler({
   api: apis.describeConfigs,
-  access: ({ requiresOfEach }) => requiresOfEach('resources', 'results', configAccess('DESCRIBE_CONFIGS')),
+  access: ({ requiresOfEach }) => requiresOfEach('resources', 'results', describeAccess()),
   handle: async (broker, request) => {
     const unsupported = request.resources.find(({ resourceType }) => !knownTypes.has(resourceType));
     if (unsupported !== undefined) {
@@ -60,6 +63,18 @@ export const describeConfigsHandler = defineHandler({
   },
   errorResponse: (request, rejection) => rejectAll(request, rejection),
 });
+
+/** Like `configAccess`, except that a request for only the registry's address needs no ACL. */
+function describeAccess(): ElementRule<Resource> {
+  const rule = configAccess('DESCRIBE_CONFIGS');
+  return { ...rule, requiredAccessOf: (resource, broker) => (isRegistryAddress(resource) ? null : rule.requiredAccessOf(resource, broker)) };
+}
+
+function isRegistryAddress({ resourceType, configurationKeys: keys }: Resource): boolean {
+  // An empty list selects all configs.
+  if (resourceType !== configResourceTypes.broker || keys === null || keys.length === 0) return false;
+  return keys.every((key) => registryAddressKeys.has(key));
+}
 
 /** Removes duplicate resources, because a description can be ten thousand times larger than the resource's name. */
 function distinct(resources: readonly Resource[]): Resource[] {

@@ -5,8 +5,10 @@ import { readFileSync } from 'node:fs';
 import { MessageChannel, parentPort } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
 import { errorMessageOf } from '@jackdaw/base';
+import { withIdPrefix, type SchemaFrame } from '@jackdaw/client';
 import { codecGzip, DecompressedTooLargeError, type Codecs } from '@jackdaw/protocol';
 import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
+import { DataConverter, type ConversionTask } from '@jackdaw/gateway';
 import { nodeCodecs } from '../codecs/codecs.ts';
 import { installNodeRsCrc32c } from '../codecs/native-crc32c.ts';
 
@@ -21,7 +23,8 @@ export interface ScanResult {
 }
 
 installNodeRsCrc32c();
-const scanner = new Scanner({ ...nodeCodecs, decompress }, release);
+const scanner = new Scanner({ ...nodeCodecs, decompress }, release, decode);
+const converter = new DataConverter('full');
 const { port1: nowhere, port2: closed } = new MessageChannel();
 closed.close();
 /** Smaller buffers are left to the garbage collector. */
@@ -33,6 +36,12 @@ parentPort?.on('message', (request: ScanRequest) => {
   parentPort?.postMessage({ ...result, busyMs: processorMs() - beganMs } satisfies ScanResult);
   for (const { bytes } of request.parts) release(bytes);
 });
+
+function decode(frame: SchemaFrame, registered: object): Uint8Array | null {
+  // The console passes on what `consoleSchemas` has looked up.
+  const schema = registered as ConversionTask['schema'];
+  return converter.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) })?.bytes ?? null;
+}
 
 /** Inflates a large gzip batch into one buffer of its declared size. Joining chunks would need twice the memory. */
 function decompress(...[codec, bytes, maxBytes]: Parameters<Codecs['decompress']>): Uint8Array {

@@ -121,8 +121,9 @@ function schemaNamedBy(cursor: RecordCursor, part: 'key' | 'value'): NamedSchema
   const header = headerValue(cursor, schemaHeaders[part]);
   // Deserializers disagree on which of several headers applies.
   if (header === 'conflicting') return { problem: `the record has __${part}_schema_id headers that differ; send only one` };
-  if (header !== null && header.length === 17 && header[0] === 1) {
-    const hex = Buffer.from(header.subarray(1)).toString('hex');
+  // Protobuf serializers append the message indexes to the GUID.
+  if (header !== null && header.length >= 17 && header[0] === 1) {
+    const hex = Buffer.from(header.subarray(1, 17)).toString('hex');
     return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
   }
   if (data.length < 5 || data[0] !== 0) return { problem: `the ${part} does not begin with a zero byte and a schema id` };

@@ -9,6 +9,7 @@ import { controllerFor } from '../api/03-metadata.ts';
 import type { ClientLinks } from '../console/client-links.ts';
 import type { ConversionThread } from '../console/conversion-thread.ts';
 import type { ScanThread } from '../console/scan-thread.ts';
+import { schemaSourceOf } from '../console/schema-source.ts';
 import type { Platform } from '../platform/platform.ts';
 import { to } from '../security/access-guard.ts';
 import type { WebBroker } from './web-broker.ts';
@@ -67,12 +68,7 @@ function gatewayHostOf(parts: GatewayParts): GatewayHost {
     largeBatches,
     decodeLarge: (batch) => decodeLarge(scans, batch),
     convertLarge: (task, owner) => conversions.run(task, owner),
-    schemas: {
-      schemaOf: async (id, user) => (await registry.get()).schemaOf(id, registry.callerOf(user)),
-      latestOf: async (subject, user) => (await registry.get()).latestOf(subject, registry.callerOf(user)),
-      aclVersion: () => access.aclVersion,
-      idFor: async (subject, schema, user) => (await registry.get()).idFor(subject, schema, registry.callerOf(user)),
-    },
+    schemas: schemaSourceOf(registry, access, { isAudited: true }),
     onError,
   };
 }

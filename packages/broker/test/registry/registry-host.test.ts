@@ -78,14 +78,14 @@ test('below the feature level, schemas are read from the local replica without c
 
 test('at the feature level, reads and registrations go to the leader', async () => {
   const { registry, asked } = registryAt(2);
-  assert.equal((await registry.latestOf('orders-value', caller))?.id, 7);
+  assert.equal((await registry.versionOf('orders-value', 'latest', caller))?.id, 7);
   assert.equal(await registry.idFor('notes-value', schema, caller), 8);
   assert.deepEqual(new Set(asked), new Set(['20002 of 2', '20003 of 2']));
 });
 
 test('a backlog is read from the local replica, and the rest from the leader', async () => {
   const { registry, offsets } = registryAt(2, { hasBacklog: true });
-  assert.equal((await registry.latestOf('orders-value', caller))?.id, 7);
+  assert.equal((await registry.versionOf('orders-value', 'latest', caller))?.id, 7);
   assert.deepEqual(offsets, [1]);
 });
 

@@ -91,7 +91,7 @@ export const command = defineCommand({
     const whenWaiting = waitingText({ group: args.group, isFromEnd: range.start === 'latest' && ranges === null });
     const count = await printRecords(context, { source, printer, limits, whenWaiting });
     if (context.out.format === 'kafka') context.out.note(`Processed a total of ${count} messages`);
-    return exitCodes.done;
+    return decoder.isIncomplete ? exitCodes.failed : exitCodes.done;
   },
 });
 

@@ -55,6 +55,8 @@ export const command = defineCommand({
         text('value-schema', 'Serialize JSON values with this schema: latest, an id, a file or an inline schema'),
       )
       .option('key-schema', text('key-schema', 'Serialize JSON keys with this schema'))
+      .option('value-message', text('value-message', 'The Protobuf message of the values; default the first in the file'))
+      .option('key-message', text('key-message', 'The Protobuf message of the keys'))
       .option('schema-type', text('schema-type', 'avro, json or protobuf, if the type cannot be inferred from the schema'))
       .option('schema-registry', registryOption)
       .option('reader-property', { ...repeated('parse.key=true, key.separator=…, null.marker=…'), alias: 'property' }),

@@ -5,7 +5,8 @@
  */
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { describeCluster, describeConfigs, type ClientOptions } from '@jackdaw/client';
+import type { ClientOptions } from '@jackdaw/client';
+import { settingsOfBrokers } from '../broker-settings.ts';
 import type { Context } from '../command.ts';
 import { CommandError, exitCodes, UsageError } from '../failure.ts';
 import { text } from '../input/options.ts';
@@ -69,21 +70,25 @@ function parsedUrl(given: string): URL {
   throw new UsageError(`--schema-registry: "${given}" is not a URL`, 'for example http://localhost:8081');
 }
 
-/** Returns the registry URL of the first broker that serves one. */
+/** Returns the registry URL of the first broker that responds and serves one. These two configs need no ACL. */
 async function urlOfCluster(context: Context): Promise<URL> {
   const cluster = await context.connect();
-  const { brokers } = await describeCluster(cluster);
-  const keys = ['schema.registry.port', 'schema.registry.security.protocol'];
-  const resources = brokers.map(({ nodeId }) => ({ type: 'broker' as const, name: String(nodeId) }));
-  const described = await describeConfigs(cluster, resources, { keys });
-  for (const [i, { entries, error }] of described.entries()) {
-    if (error !== undefined) throw error;
-    const valueOf = (key: string): string => entries.find(({ name }) => name === key)?.value ?? '';
-    const port = Number(valueOf('schema.registry.port') || -1);
-    const host = brokers[i]?.host ?? '';
-    if (port <= 0 || host === '') continue;
-    const protocol = valueOf('schema.registry.security.protocol') === 'SSL' ? 'https' : 'http';
-    return new URL(`${protocol}://${host.includes(':') ? `[${host}]` : host}:${port}`);
+  const [portKey, protocolKey] = ['schema.registry.port', 'schema.registry.security.protocol'];
+  const hasRegistry = (settings: ReadonlyMap<string, string>): boolean => Number(settings.get(portKey)) > 0;
+  const described = await settingsOfBrokers(cluster, [portKey, protocolKey], hasRegistry);
+  for (const [id, settings] of described) {
+    const host = cluster.brokers.get(id)?.host ?? '';
+    if (!hasRegistry(settings) || host === '') continue;
+    const protocol = settings.get(protocolKey) === 'SSL' ? 'https' : 'http';
+    return new URL(`${protocol}://${host.includes(':') ? `[${host}]` : host}:${settings.get(portKey)}`);
+  }
+  if (described.size === 0) {
+    const options = { exitCode: exitCodes.unreachable, hint: 'pass --schema-registry' };
+    throw new CommandError(
+      'CANNOT_CONNECT',
+      'no broker responded to the request for the address of the schema registry',
+      options,
+    );
   }
   throw new CommandError('NO_SCHEMA_REGISTRY', `no broker at ${context.bootstrap} serves a schema registry`, {
     hint: 'set schema.registry.port=8081 on the brokers, or pass --schema-registry',

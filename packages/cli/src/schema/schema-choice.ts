@@ -13,6 +13,8 @@ export interface SchemaChoice {
   readonly text: string;
   /** The value of `--schema-type`. If undefined, the type is inferred from the schema. */
   readonly type: string | undefined;
+  /** The Protobuf message to encode. Defaults to the file's first. */
+  readonly message?: string | undefined;
 }
 
 const types: ReadonlyMap<string, SchemaType> = new Map([
@@ -30,7 +32,7 @@ export async function codecFor(schemas: StoredSchemas, subject: string, choice: 
   const { dataCodecOf } = await import('@jackdaw/schemas');
   const schema = await schemaFor(schemas, subject, choice);
   try {
-    return dataCodecOf(schema);
+    return dataCodecOf(choice.message === undefined ? schema : { ...schema, message: choice.message });
   } catch (error) {
     if (!(error instanceof Error) || error.name !== 'InvalidSchemaError') throw error;
     throw new CommandError('SCHEMA', `${choice.option}: ${error.message}`);
@@ -45,7 +47,7 @@ async function schemaFor(schemas: StoredSchemas, subject: string, choice: Schema
     throw new CommandError('NO_SCHEMA', `the registry has no subject ${subject}`, { hint: `specify the schema with ${option}` });
   }
   const id = /^\d+$/.test(text) ? Number(text) : await schemas.register(subject, newSchema(choice));
-  const schema = await schemas.withId(id);
+  const schema = await schemas.withId(id, subject);
   if (schema !== null) return schema;
   throw new CommandError('NO_SCHEMA', `the registry has no schema with id ${id}`);
 }

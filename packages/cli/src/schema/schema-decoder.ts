@@ -1,25 +1,40 @@
 /**
- * Decodes schema-encoded records, which start with a zero byte and a schema id, to JSON for display. The registry is located
- * when the first such record arrives.
+ * Decodes records with a schema to JSON for display. The registry is located when the first such record arrives.
+ *
+ * Data without a schema can resemble the wire format: a 64-bit number usually starts with a zero byte. Undecodable data is
+ * therefore printed as it is, and `isIncomplete` reports whether the user had reason to expect JSON.
  */
-import type { ConsumedRecord } from '@jackdaw/client';
-import type { DataCodec } from '@jackdaw/schemas';
+import {
+  schemaFrameOf,
+  schemaKeyOf,
+  withIdPrefix,
+  type ConsumedRecord,
+  type RecordPart,
+  type SchemaFrame,
+} from '@jackdaw/client';
+import type { DataCodec, StoredSchema } from '@jackdaw/schemas';
 import type { Context } from '../command.ts';
 import type { RecordSource } from '../consume/record-source.ts';
 import { registryOf } from './registry-client.ts';
 import { StoredSchemas } from './stored-schemas.ts';
 
-/** The codec cache size. Unknown ids are cached too, because records without a schema can also start with a zero byte. */
-const maxCodecs = 10_000;
-/** The size of Confluent's wire format header: a magic byte and a schema id. */
-const headerBytes = 5;
+type Lookup =
+  | { readonly kind: 'found'; readonly schema: StoredSchema; readonly codec: DataCodec }
+  | { readonly kind: 'unknown' }
+  | { readonly kind: 'failed'; readonly reason: string; readonly isUnreachable: boolean };
+
+/** The lookup cache size. Unknown ids are cached too. */
+const maxLookups = 10_000;
+/** Lookups are repeated after this time, because a schema can be deleted and its id reused. */
+const recheckMs = 10_000;
 
 export class SchemaDecoder {
   readonly #context: Context;
   readonly #given: string | undefined;
   #schemas: Promise<StoredSchemas> | undefined;
-  /** Codecs by schema id. Null means that the schema is unavailable and its records are shown undecoded. */
-  readonly #codecs = new Map<number, DataCodec | null>();
+  /** Keyed by `schemaKeyOf`. */
+  readonly #lookups = new Map<string, { readonly lookup: Lookup; readonly expiresMs: number }>();
+  #isIncomplete = false;
   /** Maps a key's or value's original bytes to its decoded JSON. */
   readonly #decoded = new WeakMap<Uint8Array, Uint8Array>();
   readonly #texts = new WeakSet<Uint8Array>();
@@ -32,13 +47,19 @@ export class SchemaDecoder {
     this.#given = given;
   }
 
+  /** Whether a value was left undecoded although `--schema-registry` was given, or because the registry was unreachable. */
+  get isIncomplete(): boolean {
+    return this.#isIncomplete;
+  }
+
   /** Wraps a source so that polled records are decoded in advance for `shown`. */
   source(source: RecordSource): RecordSource {
+    if (this.#given === 'off') return source;
     const poll = async (timeoutMs: number): Promise<ConsumedRecord[]> => {
       const records = await source.poll(timeoutMs);
-      for (const { key, value } of records) {
-        await this.#decode(key);
-        await this.#decode(value);
+      for (const record of records) {
+        await this.#decode(record, 'key');
+        await this.#decode(record, 'value');
       }
       return records;
     };
@@ -54,43 +75,64 @@ export class SchemaDecoder {
   /** Whether these bytes are decoded JSON produced by `shown`. */
   isJson = (data: Uint8Array | null): boolean => data !== null && this.#texts.has(data);
 
-  async #decode(data: Uint8Array | null): Promise<void> {
-    if (data === null || data.length < headerBytes || data[0] !== 0) return;
-    const id = new DataView(data.buffer, data.byteOffset).getInt32(1);
-    let codec = this.#codecs.get(id);
-    if (codec === undefined) {
-      codec = await this.#codecOf(id);
-      if (this.#codecs.size >= maxCodecs) this.#codecs.clear();
-      this.#codecs.set(id, codec);
-    }
-    if (codec === null) return;
+  async #decode(record: ConsumedRecord, part: RecordPart): Promise<void> {
+    const frame = schemaFrameOf(record, part);
+    if (frame === null) return;
+    const lookup = await this.#cachedLookup(frame);
+    const problem = lookup.kind === 'found' ? this.#convert(frame, lookup) : problemOf(frame, lookup);
+    if (problem === null) return;
+    const isExpected = this.#given !== undefined || (lookup.kind === 'failed' && lookup.isUnreachable);
+    // Keys are often plain numbers in topics whose values have a schema, and small numbers look like the id 0.
+    if (isExpected && part === 'value' && frame.schema !== 0) {
+      if (!this.#isIncomplete) this.#context.out.warn(`${problem}; use --schema-registry off to read the bytes without an error`);
+      this.#isIncomplete = true;
+    } else if (lookup.kind !== 'unknown') this.#warn(problem);
+  }
+
+  /** Returns the reason why the data cannot be decoded, or null on success. */
+  #convert(frame: SchemaFrame, { schema, codec }: Extract<Lookup, { kind: 'found' }>): string | null {
     try {
-      const text = Buffer.from(this.#text(codec.decode(data)));
-      this.#decoded.set(data, text);
+      const text = Buffer.from(this.#text(codec.decode(withIdPrefix(frame, schema))));
+      this.#decoded.set(frame.data, text);
       this.#texts.add(text);
+      return null;
     } catch (error) {
       if (!(error instanceof Error) || error.name !== 'InvalidDataError') throw error;
-      this.#warn(`a record does not match schema ${id}: ${error.message}`);
+      return `a record does not match schema ${frame.schema}: ${error.message}`;
     }
   }
 
-  async #codecOf(id: number): Promise<DataCodec | null> {
-    try {
-      if (this.#given === 'off') return null;
-      this.#schemas ??= registryOf(this.#context, this.#given).then((registry) => new StoredSchemas(registry));
-      const schema = await (await this.#schemas).withId(id);
-      if (schema === null) return null;
-      const { dataCodecOf, exactJsonText } = await import('@jackdaw/schemas');
-      this.#text = exactJsonText;
-      return dataCodecOf(schema);
-    } catch (error) {
-      if (!(error instanceof Error)) throw error;
-      // Fail only if --schema-registry was given. Otherwise the record may not be schema-encoded at all.
-      if (this.#given !== undefined) throw error;
-      if ('code' in error && error.code === 'NO_SCHEMA_REGISTRY') return null;
-      this.#warn(`showing records without decoding them: ${error.message}`);
-      return null;
-    }
+  async #cachedLookup(frame: SchemaFrame): Promise<Lookup> {
+    const key = schemaKeyOf(frame);
+    const cached = this.#lookups.get(key);
+    if (cached !== undefined && cached.expiresMs > performance.now()) return cached.lookup;
+    const previous = cached?.lookup.kind === 'found' ? cached.lookup : null;
+    const lookup = await this.#lookUp(frame).catch((error: unknown) => previous ?? this.#failure(error));
+    if (this.#lookups.size >= maxLookups) this.#lookups.clear();
+    this.#lookups.set(key, { lookup, expiresMs: performance.now() + recheckMs });
+    return lookup;
+  }
+
+  async #lookUp({ schema: id, subject }: SchemaFrame): Promise<Lookup> {
+    this.#schemas ??= registryOf(this.#context, this.#given).then((registry) => new StoredSchemas(registry));
+    const schemas = await this.#schemas;
+    const schema = await schemas.withId(id, subject).catch((error: unknown) => {
+      // Locate the registry again for the next lookup, because its broker may be gone.
+      if (codeOf(error) === 'CANNOT_CONNECT') this.#schemas = undefined;
+      throw error;
+    });
+    if (schema === null) return { kind: 'unknown' };
+    const { dataCodecOf, exactJsonText } = await import('@jackdaw/schemas');
+    this.#text = exactJsonText;
+    return { kind: 'found', schema, codec: dataCodecOf(schema) };
+  }
+
+  /** Throws if `--schema-registry` was given. Otherwise the record may not have a schema at all. */
+  #failure(error: unknown): Lookup {
+    if (!(error instanceof Error) || this.#given !== undefined) throw error;
+    const code = codeOf(error);
+    if (code === 'NO_SCHEMA_REGISTRY') return { kind: 'unknown' };
+    return { kind: 'failed', reason: error.message, isUnreachable: code === 'CANNOT_CONNECT' || code.startsWith('REGISTRY_5') };
   }
 
   #warn(text: string): void {
@@ -98,4 +140,12 @@ export class SchemaDecoder {
     this.#hasWarned = true;
     this.#context.out.warn(text);
   }
+}
+
+function problemOf({ schema }: SchemaFrame, lookup: Exclude<Lookup, { kind: 'found' }>): string {
+  return `showing records without decoding them: ${lookup.kind === 'failed' ? lookup.reason : `the registry has no schema ${schema}`}`;
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : '';
 }

@@ -1,6 +1,7 @@
 /**
  * Encodes the JSON input of `produce` with a registry schema.
  */
+import { isUtf8 } from 'node:buffer';
 import type { DataCodec } from '@jackdaw/schemas';
 import type { Context } from '../command.ts';
 import { UsageError } from '../failure.ts';
@@ -13,6 +14,8 @@ export interface SchemaArguments {
   readonly 'schema-type': string | undefined;
   readonly 'key-schema': string | undefined;
   readonly 'value-schema': string | undefined;
+  readonly 'key-message': string | undefined;
+  readonly 'value-message': string | undefined;
 }
 
 /** Fills in missing schema options from `--property`, like kafka-avro-console-producer. */
@@ -25,6 +28,8 @@ export function schemaArguments(args: SchemaArguments, properties: ReadonlyMap<s
     'schema-type': args['schema-type'],
     'key-schema': ofPart('key'),
     'value-schema': ofPart('value'),
+    'key-message': args['key-message'],
+    'value-message': args['value-message'],
   };
 }
 
@@ -43,7 +48,10 @@ export type Encode = <T extends { readonly key: Data; readonly value: Data }>(re
 export async function schemaEncoder(context: Context, topic: string, args: SchemaArguments): Promise<Encode | null> {
   const choices = (['key', 'value'] as const).map((part): SchemaChoice | null => {
     const text = args[`${part}-schema`];
-    return text === undefined ? null : { option: `--${part}-schema`, text, type: args['schema-type'] };
+    const message = args[`${part}-message`];
+    if (text !== undefined) return { option: `--${part}-schema`, text, type: args['schema-type'], message };
+    if (message !== undefined) throw new UsageError(`--${part}-message needs --${part}-schema`);
+    return null;
   });
   if (choices.every((choice) => choice === null)) return null;
   const schemas = new StoredSchemas(await registryOf(context, args['schema-registry']));
@@ -54,6 +62,9 @@ export async function schemaEncoder(context: Context, topic: string, args: Schem
   const { parseExactJson } = await import('@jackdaw/schemas');
   const encode = (codec: DataCodec | null | undefined, part: string, data: Data): Data => {
     if (codec === null || codec === undefined || data === null || data === undefined) return data;
+    if (typeof data !== 'string' && !isUtf8(data)) {
+      throw new UsageError(`the ${part} is not valid UTF-8`, 'convert the input to UTF-8, for example with iconv');
+    }
     try {
       return codec.encode(parseExactJson(Buffer.from(data).toString()));
     } catch (error) {

@@ -13,6 +13,8 @@ export interface NewSchema {
 /** A schema in the registry's response format. */
 interface Described {
   readonly id?: number;
+  /** The subject under which the schema was found. Older registries omit it from lookups by id. */
+  readonly subject?: string;
   readonly schema: string;
   readonly schemaType?: string;
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
@@ -27,9 +29,10 @@ export class StoredSchemas {
     this.#registry = registry;
   }
 
-  /** Returns the schema with this id, or null if there is none. */
-  withId(id: number): Promise<StoredSchema | null> {
-    return this.#schemaAt(`/schemas/ids/${id}`, id);
+  /** Returns the schema with this id or GUID, or null if there is none. `subject` selects the context of an id. */
+  withId(id: number | string, subject: string): Promise<StoredSchema | null> {
+    if (typeof id === 'string') return this.#schemaAt(`/schemas/guids/${id}`);
+    return this.#schemaAt(`/schemas/ids/${id}?subject=${encodeURIComponent(subject)}`, id);
   }
 
   /** Returns the subject's latest schema, or null if the subject does not exist. */
@@ -59,11 +62,12 @@ export class StoredSchemas {
   }
 
   /** Collects the referenced schemas recursively, dependencies first. */
-  async #addReferences({ references = [] }: Described, texts: Map<string, string>): Promise<void> {
+  async #addReferences({ references = [], subject: referrer = '' }: Described, texts: Map<string, string>): Promise<void> {
+    const { referredSubject } = await import('@jackdaw/schemas');
     for (const { name, subject, version } of references) {
       if (texts.has(name)) continue;
       // Include soft-deleted versions, which other schemas may still reference.
-      const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`;
+      const path = `/subjects/${encodeURIComponent(referredSubject(referrer, subject))}/versions/${version}?deleted=true`;
       const found = await this.#registry.request<Described>(path);
       await this.#addReferences(found, texts);
       texts.set(name, found.schema);

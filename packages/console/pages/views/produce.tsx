@@ -1,17 +1,13 @@
 // The form for producing one record. It keeps its input, so that a similar record is quick to send.
 import { useState } from 'preact/hooks';
-import type { NewMessage } from '../../src/contract.ts';
+import type { NewMessage, ProducedMessage } from '../../src/contract.ts';
 import { count } from '../format.ts';
 import { useAction } from '../parts/dialog.tsx';
 import { Field, Select } from '../parts/fields.tsx';
 import { Problem } from '../parts/texts.tsx';
 import { call } from '../state/api.ts';
 import { linkTo } from '../state/route.ts';
-
-interface Written {
-  readonly partition: number;
-  readonly offset: number;
-}
+import { session } from '../state/session.ts';
 
 export function Produce({ topic, partitions }: { topic: string; partitions: number }) {
   const [key, setKey] = useState('');
@@ -19,16 +15,19 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
   const [headers, setHeaders] = useState('');
   const [partition, setPartition] = useState('');
   const [isTombstone, setIsTombstone] = useState(false);
-  const [written, setWritten] = useState<readonly Written[]>([]);
+  const [isRaw, setIsRaw] = useState(false);
+  const [message, setMessage] = useState('');
+  const [written, setWritten] = useState<readonly ProducedMessage[]>([]);
   const { run, isBusy, error } = useAction();
   async function write(): Promise<void> {
     const body: NewMessage = {
       key: key === '' ? null : { text: key },
-      value: isTombstone ? null : { text: value },
+      value: isTombstone ? null : { text: value, ...(message === '' || isRaw ? {} : { message }) },
+      isRaw,
       headers: headersOf(headers),
       ...(partition === '' ? {} : { partition: Number(partition) }),
     };
-    const position = await call<Written>(['topics', topic, 'messages'], { method: 'POST', body });
+    const position = await call<ProducedMessage>(['topics', topic, 'messages'], { method: 'POST', body });
     setWritten((before) => [position, ...before].slice(0, 10));
   }
   const choices = [
@@ -67,6 +66,15 @@ export function Produce({ topic, partitions }: { topic: string; partitions: numb
         <input type="checkbox" checked={isTombstone} onChange={(event) => setIsTombstone(event.currentTarget.checked)} />
         Null value (tombstone): deletes the key in a compacted topic
       </label>
+      {session.value?.hasSchemas === true && (
+        <>
+          <label class="check">
+            <input type="checkbox" checked={isRaw} onChange={(event) => setIsRaw(event.currentTarget.checked)} />
+            Plain text: do not serialize with the topic's schema
+          </label>
+          {!isRaw && <Field label="Protobuf message" value={message} onText={setMessage} placeholder="the first in the file" />}
+        </>
+      )}
       <HeadersField value={headers} onText={setHeaders} />
       {error !== null && <Problem text={error} />}
       <div class="actions">
@@ -95,7 +103,7 @@ function HeadersField({ value, onText }: { value: string; onText: (text: string)
   );
 }
 
-function WrittenRecords({ topic, written }: { topic: string; written: readonly Written[] }) {
+function WrittenRecords({ topic, written }: { topic: string; written: readonly ProducedMessage[] }) {
   return (
     <ul class="written" aria-live="polite">
       {written.map((position) => (
@@ -104,6 +112,7 @@ function WrittenRecords({ topic, written }: { topic: string; written: readonly W
           <a href={linkTo(['topics', topic, 'messages'], { partition: position.partition, from: String(position.offset) })}>
             offset {count(position.offset)}
           </a>
+          {position.valueSchemaId !== undefined && ` with schema ${position.valueSchemaId}`}
         </li>
       ))}
     </ul>

@@ -3,7 +3,7 @@
  */
 import type { Cluster } from '@jackdaw/client';
 import { writeAndDrain, writeCostOf, type RequestScope } from '@jackdaw/http';
-import { unreadFirst, type LogReader } from './log-reader.ts';
+import { unreadFirst, type LogReader, type SchemaLookup } from './log-reader.ts';
 import type { Positions, OffsetRange } from './positions.ts';
 import type { RecordQuery } from './query.ts';
 import type { FoundRecord } from './scan.ts';
@@ -11,6 +11,7 @@ import type { FoundRecord } from './scan.ts';
 export interface DownloadRequest {
   readonly topic: string;
   readonly query: RecordQuery;
+  readonly schemaOf: SchemaLookup | undefined;
   readonly positions: Positions;
   /** The maximum number of records, or Infinity for all. */
   readonly limit: number;
@@ -23,7 +24,7 @@ const maxText = 1024 * 1024;
 const maxDownloadedRecordText = 12 * 1024 * 1024;
 
 export async function download(cluster: Cluster, logs: LogReader, request: DownloadRequest): Promise<void> {
-  const { topic, query, positions, limit, scope } = request;
+  const { topic, query, positions, limit, scope, schemaOf } = request;
   const { response, signal, owner } = scope;
   const { terms, isCommittedOnly } = query;
   response.writeHead(200, {
@@ -39,6 +40,7 @@ export async function download(cluster: Cluster, logs: LogReader, request: Downl
     if (unread.length === 0) break;
     const parts = await logs.take(cluster, {
       ...step,
+      schemaOf,
       wanted: unread,
       maxRecordText: maxDownloadedRecordText,
       limit: Math.min(left, Number.MAX_SAFE_INTEGER),

@@ -4,10 +4,11 @@
  * Each search runs one step at a time, only a few steps run concurrently, and users take turns. This bounds memory however many
  * users search, and an abandoned search stops after its current step.
  */
-import { fetchBatches, listOffsets, type Cluster, type FetchedRange } from '@jackdaw/client';
+import { fetchBatches, listOffsets, schemaKeyOf, type Cluster, type FetchedRange } from '@jackdaw/client';
 import { ApiError, isBatchPrefix } from '@jackdaw/http';
 import type { ConsoleHost } from '../host.ts';
 import type { OffsetRange } from './positions.ts';
+import type { RegisteredSchema, SchemaName } from './scan-schemas.ts';
 import type { ScannedPart, ScanRequest } from './scan.ts';
 
 /** An offset range and the offset to fetch from in this step. For a tail, the range ends at Infinity. */
@@ -21,7 +22,11 @@ export interface SteppedPart extends ScannedPart {
   readonly end: number;
 }
 
-export interface Step extends Omit<ScanRequest, 'parts'> {
+export type SchemaLookup = (name: SchemaName) => Promise<RegisteredSchema | null>;
+
+export interface Step extends Omit<ScanRequest, 'parts' | 'schemas'> {
+  /** Looks up a schema as the user, so that a filter can match decoded records. Absent if the broker has no registry. */
+  readonly schemaOf?: SchemaLookup | undefined;
   readonly wanted: readonly RequestedRange[];
   readonly isCommittedOnly: boolean;
   /** The user that the step is scheduled under. */
@@ -92,13 +97,20 @@ export class LogReader {
   }
 
   async #scanFetched(cluster: Cluster, step: Step, fetched: readonly FetchedRange[]): Promise<SteppedPart[]> {
-    const { wanted: requested, isCommittedOnly: _isCommittedOnly, owner, signal: _signal, ...request } = step;
+    const {
+      wanted: requested,
+      isCommittedOnly: _isCommittedOnly,
+      owner: _owner,
+      signal: _signal,
+      schemaOf: _schemaOf,
+      ...request
+    } = step;
     const { topic, isBackward } = request;
     const withData = requested.flatMap((range, i) => {
       const { kind, bytes, aborted } = fetched[i] as FetchedRange;
       return kind === 'data' ? [{ ...range, bytes, aborted }] : [];
     });
-    const scanned = withData.length === 0 ? [] : await this.#host.scan({ ...request, parts: withData }, owner);
+    const scanned = withData.length === 0 ? [] : await this.#scanWithSchemas({ ...request, parts: withData }, step);
     const byPartition = new Map(scanned.map((part) => [part.partition, part]));
     const within = fetched.some(({ kind }) => kind === 'outside') ? await boundsOf(cluster, topic, requested) : null;
     return requested.map((range, i): SteppedPart => {
@@ -110,6 +122,21 @@ export class LogReader {
       if (kind === 'later' || to === Number.POSITIVE_INFINITY) return untouched;
       return { ...untouched, ...(isBackward ? { to: Math.max(from, Math.min(to, offset)) } : { from: to }) };
     });
+  }
+
+  /** Repeats the scan until the filter has had the schemas of all records that it examined. */
+  async #scanWithSchemas(request: ScanRequest, step: Step): Promise<ScannedPart[]> {
+    const { schemaOf, owner } = step;
+    if (schemaOf === undefined) return this.#host.scan(request, owner);
+    const schemas = new Map<string, RegisteredSchema | null>();
+    for (;;) {
+      const parts = await this.#host.scan({ ...request, schemas }, owner);
+      const missing = parts[0]?.missingSchemas ?? [];
+      const found = await Promise.all(missing.map(schemaOf));
+      if (found.every((schema) => schema === null)) return parts;
+      for (const [i, name] of missing.entries()) schemas.set(schemaKeyOf(name), found[i] ?? null);
+      throwIfCancelled(step);
+    }
   }
 }
 

@@ -7,7 +7,7 @@
 import type { Clock } from '@jackdaw/base';
 import type { Cluster, SearchTerms } from '@jackdaw/client';
 import type { RequestScope } from '@jackdaw/http';
-import { foundLengthOf, type LogReader, type RequestedRange } from './log-reader.ts';
+import { foundLengthOf, type LogReader, type RequestedRange, type SchemaLookup } from './log-reader.ts';
 import { cursorOf, type Positions, type OffsetRange } from './positions.ts';
 import type { FoundRecord, ScannedPart } from './scan.ts';
 
@@ -16,6 +16,7 @@ export interface PageRequest {
   readonly positions: Positions;
   readonly isCommittedOnly: boolean;
   readonly terms: SearchTerms;
+  readonly schemaOf: SchemaLookup | undefined;
   readonly limit: number;
   readonly clock: Clock;
   readonly scope: RequestScope;
@@ -87,12 +88,13 @@ export async function readPage(cluster: Cluster, logs: LogReader, request: PageR
   return { messages: page.messages, scanned, next: cursorOf({ isBackward, stretches: page.rest }) };
 }
 
-function stepOf({ topic, positions, isCommittedOnly, terms, limit, scope }: PageRequest) {
+function stepOf({ topic, positions, isCommittedOnly, terms, schemaOf, limit, scope }: PageRequest) {
   return {
     topic,
     isBackward: positions.isBackward,
     isCommittedOnly,
     terms,
+    schemaOf,
     limit,
     signal: scope.signal,
     owner: scope.owner,

@@ -12,9 +12,11 @@ import {
   type ConsumedRecord,
   type FetchedBatch,
   type RecordSearch,
+  type SearchedRecord,
   type SearchTerms,
 } from '@jackdaw/client';
 import { readHeaders, RecordCursor, uncompressedRecords, type Codecs } from '@jackdaw/protocol';
+import { ScanSchemas, type DecodeFrame, type KnownSchemas, type SchemaName } from './scan-schemas.ts';
 import { shownMessage } from './shown-message.ts';
 
 /** A partition's offset range to scan, [from, to), and the batches fetched for it. */
@@ -48,6 +50,8 @@ export interface ScanRequest {
   readonly maxRecordText?: number;
   /** True to keep scanning after the limit, in order to count the matches. */
   readonly isCounting?: boolean;
+  /** If set, the filter matches the decoded JSON of records with one of these schemas. */
+  readonly schemas?: KnownSchemas;
 }
 
 export interface FoundRecord {
@@ -73,6 +77,8 @@ export interface ScannedPart {
   readonly missingFrom: number | null;
   /** The average stored size of the batches per offset. */
   readonly bytesPerOffset: number;
+  /** The schemas that records named, and that the request lacks. Only the first part has them, for the whole scan. */
+  readonly missingSchemas?: readonly SchemaName[];
 }
 
 /** The size of the cache of decompressed batches. A page often starts in the batch where the previous page ended. */
@@ -103,13 +109,15 @@ interface MatchPosition {
 
 export class Scanner {
   readonly #codecs: Codecs;
+  readonly #decode: DecodeFrame;
   readonly #release: (bytes: Buffer) => void;
   /** An LRU cache of decompressed batches. The most recently used one is last and is kept regardless of its size. */
   readonly #decompressed = new Map<string, Buffer>();
   #decompressedBytes = 0;
 
   /** `release` is called with each buffer that is evicted from the cache. */
-  constructor(codecs: Codecs, release: (bytes: Buffer) => void = () => undefined) {
+  constructor(codecs: Codecs, release: (bytes: Buffer) => void = () => undefined, decode: DecodeFrame = () => null) {
+    this.#decode = decode;
     this.#codecs = codecs;
     this.#release = release;
   }
@@ -118,7 +126,10 @@ export class Scanner {
   scan(request: ScanRequest): ScannedPart[] {
     const search = recordSearch(request.terms);
     const room = { text: request.maxText, inflatedBytes: maxDecompressedPerScan };
-    return request.parts.map((part) => this.#scanPart(part, { request, search, room }));
+    const schemas = search === null || request.schemas === undefined ? null : new ScanSchemas(request.schemas, this.#decode);
+    const parts = request.parts.map((part) => this.#scanPart(part, { request, search, room, schemas }));
+    const missingSchemas = schemas?.missing ?? [];
+    return parts.map((part, i) => (i === 0 && missingSchemas.length > 0 ? { ...part, missingSchemas } : part));
   }
 
   #scanPart(part: ScanPart, scan: Scan): ScannedPart {
@@ -178,6 +189,7 @@ export class Scanner {
 interface Scan {
   readonly request: ScanRequest;
   readonly search: RecordSearch | null;
+  readonly schemas: ScanSchemas | null;
   /** The remaining allowance of output characters and decompressed bytes. */
   readonly room: { text: number; inflatedBytes: number };
 }
@@ -270,7 +282,7 @@ interface Matches {
 
 function matchesIn(
   { header, records }: Batch,
-  { request, search, part }: Scan & { readonly part: ScanPart },
+  { request, search, part, schemas }: Scan & { readonly part: ScanPart },
   requestedCount: number,
 ): Matches {
   const { isBackward, isCounting = false } = request;
@@ -278,11 +290,12 @@ function matchesIn(
   const maxMatches = Math.max(0, requestedCount) + 1;
   const findCandidate = search?.candidatesIn(records) ?? null;
   let next = findCandidate?.(0) ?? 0;
-  // Fast path: most batches contain no candidate, so their records need not be decoded.
-  if (next < 0 && header.baseOffset >= from && header.lastOffset < to) {
+  // Fast path: most batches contain no candidate, so their records need not be decoded. Data with a schema can match without one.
+  if (schemas === null && next < 0 && header.baseOffset >= from && header.lastOffset < to) {
     return { matchPositions: [], matched: 0, scanned: header.recordsCount };
   }
   const cursor = new RecordCursor(records);
+  const hasSchemaHeaders = schemas !== null && records.includes('_schema_id');
   let positions: MatchPosition[] = [];
   let [scanned, matched] = [0, 0];
   for (let index = 0; index < header.recordsCount; index++) {
@@ -293,7 +306,13 @@ function matchesIn(
     const ordinal = scanned++;
     if (findCandidate !== null && next >= 0 && next < cursor.recordStart) next = findCandidate(cursor.recordStart);
     const isPossible = findCandidate === null || (next >= 0 && next < cursor.recordEnd);
-    if (!isPossible || search?.matches(searched(cursor)) === false) continue;
+    const mayHaveSchema = schemas !== null && (hasSchemaHeaders || startsWithZero(cursor));
+    const decoded = mayHaveSchema
+      ? schemas.decoded({ topic: request.topic, key: cursor.key(), value: cursor.value(), headers: headersOf(cursor) })
+      : null;
+    if (decoded === null && !isPossible) continue;
+    if (search?.matches(searched(decoded ?? { key: cursor.key(), value: cursor.value(), headers: headersOf(cursor) })) === false)
+      continue;
     matched++;
     if (isBackward || positions.length < maxMatches) positions.push({ start: cursor.recordStart, offset, ordinal });
     if (!isBackward && !isCounting && positions.length >= maxMatches) break;
@@ -303,12 +322,13 @@ function matchesIn(
   return { matchPositions: isBackward ? positions.slice(-maxMatches).reverse() : positions, matched, scanned };
 }
 
-function searched(cursor: RecordCursor): Pick<ConsumedRecord, 'key' | 'value' | 'headers'> {
-  return {
-    key: cursor.key()?.subarray(0, maxSearchedBytes) ?? null,
-    value: cursor.value()?.subarray(0, maxSearchedBytes) ?? null,
-    headers: headersOf(cursor),
-  };
+/** Whether the key or the value starts with the magic byte of the schema wire format. */
+function startsWithZero({ bytes, keyPosition, keyLength, valuePosition, valueLength }: RecordCursor): boolean {
+  return (keyLength > 0 && bytes[keyPosition] === 0) || (valueLength > 0 && bytes[valuePosition] === 0);
+}
+
+function searched({ key, value, headers }: SearchedRecord): SearchedRecord {
+  return { key: key?.subarray(0, maxSearchedBytes) ?? null, value: value?.subarray(0, maxSearchedBytes) ?? null, headers };
 }
 
 function headersOf(cursor: RecordCursor): ConsumedRecord['headers'] {

@@ -5,13 +5,14 @@ import type { Clock, Timers } from '@jackdaw/base';
 import { sleepUnlessAborted, type Cluster } from '@jackdaw/client';
 import type { EventStream, RequestScope } from '@jackdaw/http';
 import type { TailProgress } from '../contract.ts';
-import { foundLengthOf, unreadFirst, type LogReader } from './log-reader.ts';
+import { foundLengthOf, unreadFirst, type LogReader, type SchemaLookup } from './log-reader.ts';
 import { firstPositions } from './positions.ts';
 import type { RecordQuery } from './query.ts';
 
 export interface TailRequest {
   readonly topic: string;
   readonly query: RecordQuery;
+  readonly schemaOf: SchemaLookup | undefined;
   readonly stream: EventStream;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -30,7 +31,7 @@ const maxBehind = 100_000;
 
 /** Tails the topic until the client disconnects. */
 export async function tail(cluster: Cluster, logs: LogReader, request: TailRequest): Promise<void> {
-  const { topic, query, stream, clock, timers, scope, shown } = request;
+  const { topic, query, stream, clock, timers, scope, shown, schemaOf } = request;
   const { signal, owner } = scope;
   const { terms, isCommittedOnly } = query;
   const step = { topic, terms, isCommittedOnly, isBackward: false, form: 'message', maxText, isCounting: true, signal } as const;
@@ -41,7 +42,7 @@ export async function tail(cluster: Cluster, logs: LogReader, request: TailReque
   stream.send('progress', progress);
   while (!signal.aborted) {
     const requested = positions.map(({ partition, from }) => ({ partition, from, offset: from, to: Number.POSITIVE_INFINITY }));
-    const parts = await logs.take(cluster, { ...step, owner, wanted: requested, limit: maxPerSecond - second.sent });
+    const parts = await logs.take(cluster, { ...step, owner, schemaOf, wanted: requested, limit: maxPerSecond - second.sent });
     const foundLength = foundLengthOf(parts);
     scope.reserve(foundLength);
     for (const { found, matched, scanned } of parts) {

@@ -2,10 +2,12 @@
  * Routes that browse, tail, download and produce a topic's records.
  */
 import { Slices } from '@jackdaw/base';
-import type { ProducerRecord } from '@jackdaw/client';
-import { ApiError, badRequest, type Fields, fieldsOf, optionalWhole, textOf, wholeIn } from '@jackdaw/http';
+import type { ProducerRecord, RecordPart } from '@jackdaw/client';
+import { ApiError, badRequest, type Fields, fieldsOf, optionalText, optionalWhole, textOf, wholeIn } from '@jackdaw/http';
+import type { ProducedMessage } from '../contract.ts';
 import { responseSent, JsonText, type Call, type Route } from '../http/call.ts';
 import { download } from '../messages/download.ts';
+import type { SchemaLookup } from '../messages/log-reader.ts';
 import { firstPositions, positionsOfCursor } from '../messages/positions.ts';
 import { recordQueryOf } from '../messages/query.ts';
 import { readPage } from '../messages/read-page.ts';
@@ -38,7 +40,7 @@ export const messageRoutes: readonly Route[] = [
       const from = recordQuery.from === 'latest' ? 'earliest' : recordQuery.from;
       await withClient(async (cluster) => {
         const positions = await firstPositions(cluster, topic, { ...recordQuery, from });
-        await download(cluster, logs, { topic, query: recordQuery, positions, limit, scope });
+        await download(cluster, logs, { topic, query: recordQuery, positions, limit, scope, schemaOf: schemaLookupOf(call) });
       });
       return responseSent;
     },
@@ -53,7 +55,15 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
   const cursor = query.get('cursor') ?? '';
   const { messages, scanned, next } = await withClient(async (cluster) => {
     const positions = cursor === '' ? await firstPositions(cluster, topic, recordQuery) : positionsOfCursor(cursor);
-    return await readPage(cluster, logs, { ...recordQuery, topic, positions, limit, clock: host.clock, scope });
+    return await readPage(cluster, logs, {
+      ...recordQuery,
+      topic,
+      positions,
+      limit,
+      clock: host.clock,
+      scope,
+      schemaOf: schemaLookupOf(call),
+    });
   });
   const shown: string[] = [];
   const slices = new Slices('messages with schemas', host, { owner: scope.owner });
@@ -62,7 +72,7 @@ async function pageOfMessages(call: Call): Promise<JsonText> {
   for (const message of messages) {
     if (slices.isOver) await new Promise<void>(slices.next);
     const mayDecode = decodedLength < maxDecodedPageLength && host.clock.monotonicMs() < deadlineMs;
-    const json = mayDecode ? await withSchemas(host.schemas, message, call.user) : message;
+    const json = mayDecode ? await withSchemas(host.schemas, message, { topic, user: call.user }) : message;
     const growth = Math.max(0, json.length - message.length);
     scope.reserve(growth);
     decodedLength += growth;
@@ -86,7 +96,8 @@ function follow(call: Call): typeof responseSent {
       clock,
       timers,
       scope,
-      shown: (json) => withSchemas(host.schemas, json, user),
+      schemaOf: schemaLookupOf(call),
+      shown: (json) => withSchemas(host.schemas, json, { topic, user }),
     }),
   );
   // On an error, end the stream. The page reconnects automatically and gets the error then.
@@ -94,29 +105,59 @@ function follow(call: Call): typeof responseSent {
   return responseSent;
 }
 
-async function produce(call: Call): Promise<{ partition: number; offset: number }> {
+function schemaLookupOf({ host: { schemas }, user }: Call): SchemaLookup | undefined {
+  return schemas === null ? undefined : (name) => schemas.schemaOf(name, user);
+}
+
+async function produce(call: Call): Promise<ProducedMessage> {
   const { withClient, body, rights, producers } = call;
   const { name: topic, partitions } = topicOf(call, call.name);
   const fields = fieldsOf(body);
   const partition = optionalWhole(fields, 'partition', { min: 0, max: partitions.size - 1 });
   if (fields['value'] === undefined) throw badRequest('value is required; use null for a tombstone');
+  const { isRaw = false } = fields;
+  if (typeof isRaw !== 'boolean') throw badRequest('isRaw must be true or false');
+  const key = await dataOf(call, fields, 'key', { isRaw });
+  const value = await dataOf(call, fields, 'value', { isRaw });
   const record: ProducerRecord = {
     topic,
-    key: bytesOf(fields, 'key'),
-    value: bytesOf(fields, 'value'),
+    key: key.bytes,
+    value: value.bytes,
     headers: headersOf(fields['headers']),
     ...(partition !== undefined && { partition }),
   };
   const mayWrite = rights.on('TOPIC', topic, 'WRITE');
   const delivery = await withClient((cluster) => producers.send(cluster, record, { mayWrite }));
-  return { partition: delivery.partition, offset: delivery.offset };
+  return {
+    partition: delivery.partition,
+    offset: delivery.offset,
+    ...(key.schemaId !== undefined && { keySchemaId: key.schemaId }),
+    ...(value.schemaId !== undefined && { valueSchemaId: value.schemaId }),
+  };
 }
 
-/** `{ "text": … }`, `{ "base64": … }` or null. */
-function bytesOf(fields: Fields, name: string): Uint8Array | null {
-  const value = fields[name] ?? null;
-  if (value === null) return null;
-  const { text, base64 } = fieldsOf(value, name);
+/** Text is serialized with the topic's schema if there is one, because the topic's consumers could not read it otherwise. */
+async function dataOf(
+  { host, user, name: topic }: Call,
+  body: Fields,
+  part: RecordPart,
+  { isRaw }: { readonly isRaw: boolean },
+): Promise<{ readonly bytes: Uint8Array | null; readonly schemaId?: number }> {
+  const given = body[part] ?? null;
+  if (given === null) return { bytes: null };
+  const fields = fieldsOf(given, part);
+  const bytes = bytesOf(fields, part);
+  const message = optionalText(fields, 'message');
+  const isJson = !isRaw && fields['text'] !== undefined;
+  const encoded = isJson
+    ? ((await host.schemas?.encode({ subject: `${topic}-${part}`, json: bytes, message }, user)) ?? null)
+    : null;
+  if (encoded !== null) return encoded;
+  if (message !== undefined) throw badRequest(`${part}.message needs text that is serialized with a Protobuf schema; remove it`);
+  return { bytes };
+}
+
+function bytesOf({ text, base64 }: Fields, name: string): Uint8Array {
   if (typeof text === 'string' && base64 === undefined) return Buffer.from(text);
   const isBase64 = typeof base64 === 'string' && text === undefined && /^[A-Za-z0-9+/]*={0,2}$/.test(base64);
   if (isBase64 && base64.length % 4 === 0) return Buffer.from(base64, 'base64');

@@ -1,23 +1,34 @@
 /**
  * Adds the decoded JSON to messages that were serialized with a schema.
  */
+import { schemaFrameOf, type RecordPart } from '@jackdaw/client';
 import type { Bytes, Message } from '../contract.ts';
 import type { ConsoleUser, SchemaAccess } from '../host.ts';
 
-/** Matches a key or value, in text or base64, that starts with the schema wire format's zero magic byte. */
-const mayHaveSchema = /"(?:key|value)":\{(?:"text":"\\u0000|"base64":"AA)/;
+/** Matches a key or value, in text or base64, that starts with the wire format's zero magic byte, or a schema header. */
+const mayHaveSchema = /"(?:key|value)":\{(?:"text":"\\u0000|"base64":"AA)|"key":"__(?:key|value)_schema_id"/;
 
 /** Takes and returns a {@link Message} as JSON. */
-export async function withSchemas(schemas: SchemaAccess | null, json: string, user: ConsoleUser): Promise<string> {
+export async function withSchemas(
+  schemas: SchemaAccess | null,
+  json: string,
+  { topic, user }: { readonly topic: string; readonly user: ConsoleUser },
+): Promise<string> {
   if (schemas === null || !mayHaveSchema.test(json)) return json;
   const message = JSON.parse(json) as Message;
-  const [key, value] = [await withData(schemas, message.key, user), await withData(schemas, message.value, user)];
-  return JSON.stringify({ ...message, key, value });
+  const headers = message.headers.map(({ key, value }) => ({ key, value: rawOf(value) }));
+  const record = { topic, key: rawOf(message.key), value: rawOf(message.value), headers };
+  const withData = async (part: RecordPart): Promise<Bytes | null> => {
+    const bytes = message[part];
+    const frame = schemaFrameOf(record, part);
+    const data = frame === null ? null : await schemas.decode(frame, user);
+    return bytes === null || data === null ? bytes : { ...bytes, data };
+  };
+  return JSON.stringify({ ...message, key: await withData('key'), value: await withData('value') });
 }
 
-async function withData(schemas: SchemaAccess, bytes: Bytes | null, user: ConsoleUser): Promise<Bytes | null> {
-  if (bytes === null || bytes.isCut === true) return bytes;
-  const raw = bytes.text === undefined ? Buffer.from(bytes.base64 ?? '', 'base64') : Buffer.from(bytes.text);
-  const data = await schemas.decode(raw, user);
-  return data === null ? bytes : { ...bytes, data };
+/** Returns null for truncated bytes, which cannot be decoded. */
+function rawOf(bytes: Bytes | null): Uint8Array | null {
+  if (bytes === null || bytes.isCut === true) return null;
+  return bytes.text === undefined ? Buffer.from(bytes.base64 ?? '', 'base64') : Buffer.from(bytes.text);
 }

@@ -22,8 +22,8 @@ export async function eventText(record: ConsumedRecord, id: string, shown: Shown
   const shownHeaders = headers.map(({ key: name, value }) => ({ name, value: value === null ? null : base64Of(value) }));
   const parts = [
     `"partition":${partition},"offset":${offset},"timestamp":${timestamp}`,
-    await dataText('key', record.key, { format: shown.key, shown }),
-    await dataText('value', record.value, { format: shown.value, shown }),
+    await dataText('key', record, { format: shown.key, shown }),
+    await dataText('value', record, { format: shown.value, shown }),
     `"headers":${JSON.stringify(shownHeaders)}`,
   ];
   return `id: ${id}\ndata: {${parts.join(',')}}\n\n`;
@@ -31,14 +31,14 @@ export async function eventText(record: ConsumedRecord, id: string, shown: Shown
 
 async function dataText(
   name: 'key' | 'value',
-  bytes: Uint8Array | null,
+  record: ConsumedRecord,
   { format, shown: { slices, schemas } }: { readonly format: DataFormat; readonly shown: ShownFormats },
 ): Promise<string> {
   try {
-    return `"${name}":${await decodeData(format, bytes, { what: `this ${name}`, record: 'this record', slices, schemas })}`;
+    return `"${name}":${await decodeData(format, record, name, { what: `this ${name}`, record: 'this record', slices, schemas })}`;
   } catch (error) {
     const isTooExpensive = error instanceof ApiError && error.code === 'CONVERSION_FAILED';
     if (!(error instanceof RestError) && !isTooExpensive) throw error;
-    return `"${name}":${JSON.stringify(bytesData(bytes))},"${name}_error":${JSON.stringify(error.message)}`;
+    return `"${name}":${JSON.stringify(bytesData(record[name]))},"${name}_error":${JSON.stringify(error.message)}`;
   }
 }

@@ -7,7 +7,7 @@ import { readBody, unavailable } from '@jackdaw/http';
 import { maxBodyBytes } from '../http/bodies.ts';
 import type { RouteResponse, Call, Route } from '../http/call.ts';
 import { sentFormat } from '../http/media-types.ts';
-import { restProblemOf, restCodes, statusOf } from '../http/rest-error.ts';
+import { restProblemOf, restCodes, RestError, statusOf } from '../http/rest-error.ts';
 import { expectReadableSize } from '../records/record-decoder.ts';
 import { noPartition, partitionIn, writablePartitions } from '../topics/find-topic.ts';
 import { sendCostOf } from './producers.ts';
@@ -48,6 +48,9 @@ async function produce(call: Call): Promise<RouteResponse> {
       throw unavailable(`only ${encoded.length} records were converted in ${maxEncodingMs} ms, and none was written; send fewer`);
     }
     const target = partition ?? record.partition;
+    if (record.partition !== null && record.partition !== target) {
+      throw new RestError(restCodes.invalidPayload, `a record has partition ${record.partition}, but the path names ${target}`);
+    }
     if (target !== null && target >= count) throw noPartition(String(target), count);
     const key = record.key === null ? null : await writers.key.write(record.key, slices);
     const value = record.value === null ? null : await writers.value.write(record.value, slices);

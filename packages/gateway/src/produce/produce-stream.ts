@@ -112,7 +112,6 @@ async function send(call: Call, cluster: Cluster, { bytes, count, slices, respon
   try {
     const record = await streamedRecordOf(bytes, {
       topic: call.parameters['topic'] ?? '',
-      user: call.user,
       schemas: call.schemas,
       slices,
     });
@@ -152,8 +151,9 @@ async function produce({ producers, may, host, parameters }: Call, cluster: Clus
   return `${JSON.stringify(response)}\r\n`;
 }
 
-function described({ type, subject, schemaId, bytes }: StreamedData): object {
-  const schema = schemaId === null ? {} : { schema_id: schemaId, ...(subject !== null && { subject }) };
+function described({ type, subject, schemaId, schemaVersion, bytes }: StreamedData): object {
+  const schema =
+    schemaId === null ? {} : { schema_id: schemaId, ...(subject !== null && { subject, schema_version: schemaVersion }) };
   return { type, ...schema, size: bytes?.length ?? 0 };
 }
 

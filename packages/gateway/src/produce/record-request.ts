@@ -4,7 +4,7 @@
 import type { Slices } from '@jackdaw/base';
 import type { RequestScope } from '@jackdaw/http';
 import { restCodes, RestError } from '../http/rest-error.ts';
-import { JsonCursor } from '../json/json-cursor.ts';
+import { JsonCursor, textIn } from '../json/json-cursor.ts';
 import { sendCostOf } from './producers.ts';
 
 export interface RecordRequest {
@@ -24,7 +24,9 @@ export interface RequestedRecord {
 const maxRequestRecords = 10_000;
 /** The estimated overhead of a parsed record, which holds views into the body. */
 const parsedRecordBytes = 256;
-const schemaFields = new Set(['key_schema', 'key_schema_id', 'value_schema', 'value_schema_id']);
+const schemaFields = new Set(['key', 'value'].flatMap((part) => [`${part}_schema`, `${part}_schema_id`, `${part}_message_name`]));
+/** The maximum length of a subject or a message name, which are used as cache keys. */
+const maxNameLength = 4_096;
 
 /** The memory for parsing a body of this size and sending its records. The number of records is not known before parsing. */
 export function produceCostOf(bodyBytes: number, records = Math.min(maxRequestRecords, Math.ceil(bodyBytes / 3))): number {
@@ -52,7 +54,10 @@ export async function recordRequestOf(
       }
     } else if (schemaFields.has(name)) {
       if (!cursor.takesNull()) schemas.set(name, cursor.value());
-    } else cursor.value();
+    } else {
+      const known = ['records', ...schemaFields].join(', ');
+      throw new RestError(restCodes.invalidPayload, `unknown field ${shownName(name)}; use ${known}`);
+    }
   }
   cursor.expectEnd();
   if (records.length > 0) return { records, schemas };
@@ -72,12 +77,19 @@ function recordAt(cursor: JsonCursor): RequestedRecord {
   return { key: key ?? null, value: value ?? null, partition };
 }
 
+/** Accepts a number in quotes too, as the REST Proxy does. */
 export function wholeIn(value: Buffer, name: string): number {
-  const number = Number(value.toString('latin1', 0, 20));
-  if (value.length <= 16 && /^\d+$/.test(value.toString('latin1')) && Number.isSafeInteger(number)) return number;
+  const digits = /^("?)(\d{1,16})\1$/.exec(value.toString('latin1', 0, 20))?.[2];
+  if (digits !== undefined && Number.isSafeInteger(Number(digits))) return Number(digits);
   throw new RestError(restCodes.badRequest, `${name} is ${value.toString('utf8', 0, 40)}; it must be a non-negative integer`);
 }
 
 export function shownName(name: string): string {
   return JSON.stringify(name.slice(0, 60));
+}
+
+export function nameIn(value: Buffer, field: string): string {
+  const name = textIn(value);
+  if (name.length <= maxNameLength) return name;
+  throw new RestError(restCodes.badRequest, `${field} has ${name.length} characters; the limit is ${maxNameLength}`);
 }

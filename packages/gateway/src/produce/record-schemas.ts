@@ -1,13 +1,14 @@
 /**
  * Resolves the key and value schemas of a v2 produce request.
  */
+import type { StoredSchema } from '@jackdaw/schemas';
 import type { Call } from '../http/call.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { textIn } from '../json/json-cursor.ts';
 import { schemaTypes, type DataFormat, type PlainFormat } from '../records/data-formats.ts';
 import { plainWriter, schemaWriter, type DataWriter } from '../records/data-writer.ts';
 import { unknownSchema } from '../records/schema-codecs.ts';
-import { wholeIn, type RecordRequest } from './record-request.ts';
+import { nameIn, wholeIn, type RecordRequest } from './record-request.ts';
 
 export interface RecordWriters {
   readonly key: DataWriter;
@@ -24,18 +25,24 @@ async function writerFor(
   { format, request }: { readonly format: DataFormat; readonly request: RecordRequest },
 ): Promise<DataWriter> {
   const type = schemaTypes.get(format);
-  if (type === undefined) return plainWriter(format as PlainFormat);
-  const id = request.schemas.get(`${part}_schema_id`);
-  const text = request.schemas.get(`${part}_schema`);
+  if (type === undefined) {
+    const [unused] = request.schemas.keys();
+    if (unused === undefined) return plainWriter(format as PlainFormat);
+    const remedy = `remove ${unused}, or use a content type such as application/vnd.kafka.avro.v2+json`;
+    throw new RestError(restCodes.invalidPayload, `the ${format} format has no schema; ${remedy}`);
+  }
+  const [id, text, message] = ['schema_id', 'schema', 'message_name'].map((name) => request.schemas.get(`${part}_${name}`));
+  const subject = `${parameters['topic']}-${part}`;
+  const writerOf = (schema: StoredSchema): DataWriter =>
+    schemaWriter(message === undefined ? schema : { ...schema, message: nameIn(message, `${part}_message_name`) }, schemas);
+  // As in the REST Proxy, the id takes precedence if a client sends both.
   if (id !== undefined) {
-    const schema = (await schemas.withId(wholeIn(id, `${part}_schema_id`))) ?? unknownSchema(Number(id.toString()));
-    if (schema.type === type) return schemaWriter(schema, schemas);
+    const schemaId = wholeIn(id, `${part}_schema_id`);
+    const schema = (await schemas.withId(schemaId, subject)) ?? unknownSchema(schemaId);
+    if (schema.type === type) return writerOf(schema);
     throw new RestError(restCodes.invalidSchema, `Invalid schema: schema ${schema.id} has type ${schema.type}, not ${type}`);
   }
-  if (text !== undefined) {
-    const subject = `${parameters['topic']}-${part}`;
-    return schemaWriter(await schemas.withText({ subject, type, text: textIn(text) }), schemas);
-  }
+  if (text !== undefined) return writerOf(await schemas.withText({ subject, type, text: textIn(text) }));
   // A null key or value needs no schema.
   if (request.records.every((record) => record[part] === null)) return plainWriter('binary');
   const code = part === 'key' ? restCodes.keySchemaMissing : restCodes.valueSchemaMissing;

@@ -2,18 +2,17 @@
  * Resolves the format and schema of a v3 record from its type or schema fields, or else from the topic's latest schema.
  */
 import type { Slices } from '@jackdaw/base';
-import type { HttpUser } from '@jackdaw/http';
-import type { SchemaType, StoredSchema } from '@jackdaw/schemas';
+import type { RecordPart } from '@jackdaw/client';
+import { parseSubject, type SchemaType, type StoredSchema } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { textIn } from '../json/json-cursor.ts';
 import type { PlainFormat } from '../records/data-formats.ts';
 import { plainWriter, schemaWriter, type DataWriter } from '../records/data-writer.ts';
 import { unknownSchema, type SchemaCodecs } from '../records/schema-codecs.ts';
-import { shownName, wholeIn } from './record-request.ts';
+import { nameIn, shownName, wholeIn } from './record-request.ts';
 
 export interface StreamContext {
   readonly topic: string;
-  readonly user: HttpUser;
   readonly schemas: SchemaCodecs;
   readonly slices: Slices;
 }
@@ -24,6 +23,18 @@ export interface StreamWriter {
   readonly subject: string | null;
   readonly writer: DataWriter;
 }
+
+/** The raw JSON of the fields of a key or value, other than `data` and those that are null. */
+type DataFields = ReadonlyMap<string, Buffer>;
+
+interface FoundSchema {
+  readonly schema: StoredSchema;
+  /** Null if the request names only an id. */
+  readonly subject: string | null;
+}
+
+const schemaFields = ['subject', 'subject_name_strategy', 'schema_id', 'schema_version', 'schema', 'message_name'];
+export const dataFields: ReadonlySet<string> = new Set(['type', ...schemaFields]);
 
 const plain: ReadonlyMap<string, DataWriter> = new Map(
   (Object.entries({ BINARY: 'binary', JSON: 'json', STRING: 'text' }) as [string, PlainFormat][]).map(([type, format]) => [
@@ -37,46 +48,95 @@ const withSchema: ReadonlyMap<string, SchemaType> = new Map<string, SchemaType>(
   ['JSONSCHEMA', 'JSON'],
   ['PROTOBUF', 'PROTOBUF'],
 ]);
+const strategies = ['TOPIC_NAME', 'RECORD_NAME', 'TOPIC_RECORD_NAME'] as const;
 
-/** The maximum length of a subject name, which is used as a cache key. */
-const maxSubjectLength = 4_096;
-
-/** Creates the writer for a key or value. `named` holds the raw JSON of the fields other than `data`. */
-export async function streamWriter(
-  named: ReadonlyMap<string, Buffer>,
-  part: 'key' | 'value',
-  { topic, schemas }: StreamContext,
-): Promise<StreamWriter> {
-  const [type, id, text] = ['type', 'schema_id', 'schema'].map((name) => named.get(name));
-  const requestedType = type === undefined ? null : textIn(type);
+/** Creates the writer for a key or value. */
+export async function streamWriter(fields: DataFields, part: RecordPart, context: StreamContext): Promise<StreamWriter> {
+  const requestedType = optionalName(fields, 'type');
   const simple = plain.get(requestedType ?? '');
-  if (simple !== undefined && requestedType !== null) return { type: requestedType, subject: null, writer: simple };
+  if (simple !== undefined && requestedType !== null) {
+    const unused = schemaFields.find((name) => fields.has(name));
+    if (unused !== undefined) throw badRequest(`${part} has the type ${requestedType}, which has no schema; remove ${unused}`);
+    return { type: requestedType, subject: null, writer: simple };
+  }
   const schemaType = withSchema.get(requestedType ?? 'AVRO');
   if (schemaType === undefined) {
     const types = [...plain.keys(), ...withSchema.keys()].join(', ');
-    throw new RestError(
-      restCodes.badRequest,
-      `${part} has the unknown type ${shownName(requestedType ?? '')}; use one of ${types}`,
-    );
+    throw badRequest(`${part} has the unknown type ${shownName(requestedType ?? '')}; use one of ${types}`);
   }
-  if (id !== undefined) {
-    const schemaId = wholeIn(id, 'schema_id');
-    return written((await schemas.withId(schemaId)) ?? unknownSchema(schemaId), null, schemas);
+  expectAtMostOne(fields, ['schema_id', 'schema_version', 'schema']);
+  expectAtMostOne(fields, ['subject', 'subject_name_strategy']);
+  const { schema, subject } = await findSchema({ ...context, fields, part }, schemaType);
+  const [type = schema.type] = [...withSchema].find(([, one]) => one === schema.type) ?? [];
+  if (requestedType !== null && requestedType !== type) {
+    throw new RestError(restCodes.invalidSchema, `Invalid schema: schema ${schema.id} has type ${type}, not ${requestedType}`);
   }
-  const givenSubject = named.get('subject');
-  const subject = givenSubject === undefined ? `${topic}-${part}` : textIn(givenSubject);
-  if (subject.length > maxSubjectLength) {
-    throw new RestError(restCodes.badRequest, `subject has ${subject.length} characters; the limit is ${maxSubjectLength}`);
+  return { type, subject, writer: schemaWriter(withMessage(schema, fields), context.schemas) };
+}
+
+interface SchemaQuery extends StreamContext {
+  readonly fields: DataFields;
+  readonly part: RecordPart;
+}
+
+async function findSchema(query: SchemaQuery, type: SchemaType): Promise<FoundSchema> {
+  const { fields, schemas } = query;
+  const [id, text, version] = ['schema_id', 'schema', 'schema_version'].map((name) => fields.get(name));
+  if (id !== undefined) return findById(query, wholeIn(id, 'schema_id'));
+  if (text !== undefined) {
+    const unregistered = { id: 0, type, text: textIn(text), references: [] };
+    const subject = await subjectOf(query, unregistered);
+    return { schema: await schemas.withText({ subject, type, text: unregistered.text }), subject };
   }
-  if (text !== undefined)
-    return written(await schemas.withText({ subject, type: schemaType, text: textIn(text) }), subject, schemas);
-  const latest = await schemas.latestOf(subject);
-  if (latest !== null) return written(latest, subject, schemas);
+  const subject = await subjectOf(query, null);
+  const number = version === undefined ? 'latest' : wholeIn(version, 'schema_version');
+  const schema = await schemas.versionOf(subject, number);
+  if (schema !== null) return { schema, subject };
+  if (number !== 'latest') throw badRequest(`subject ${subject} has no version ${number}`);
   const remedy = 'use "type": "JSON" for data without a schema';
   throw new RestError(restCodes.serialization, `Error serializing message. Subject ${subject} has no schema; ${remedy}`);
 }
 
-function written(schema: StoredSchema, subject: string | null, schemas: SchemaCodecs): StreamWriter {
-  const [type = schema.type] = [...withSchema].find(([, one]) => one === schema.type) ?? [];
-  return { type, subject, writer: schemaWriter(schema, schemas) };
+/** If the request also names a subject or a strategy, the schema must be registered under that subject. */
+async function findById(query: SchemaQuery, id: number): Promise<FoundSchema> {
+  const { fields, schemas, topic, part } = query;
+  const givenSubject = optionalName(fields, 'subject');
+  const found = (await schemas.withId(id, givenSubject ?? `${topic}-${part}`)) ?? unknownSchema(id);
+  if (givenSubject === null && !fields.has('subject_name_strategy')) return { schema: found, subject: null };
+  const subject = await subjectOf(query, found);
+  const schema = await schemas.withId(id, subject);
+  if (schema !== null && parseSubject(schema.subject ?? '').name === parseSubject(subject).name) return { schema, subject };
+  throw new RestError(restCodes.invalidSchema, `Invalid schema: schema ${id} is not registered under the subject ${subject}`);
+}
+
+/** `schema` is null if the subject is needed to find the schema. */
+async function subjectOf({ fields, topic, part, schemas }: SchemaQuery, schema: StoredSchema | null): Promise<string> {
+  const requested = optionalName(fields, 'subject_name_strategy') ?? 'TOPIC_NAME';
+  const strategy = strategies.find((one) => one === requested);
+  if (strategy === undefined) {
+    throw badRequest(`subject_name_strategy is ${shownName(requested)}; use one of ${strategies.join(', ')}`);
+  }
+  if (strategy === 'TOPIC_NAME') return optionalName(fields, 'subject') ?? `${topic}-${part}`;
+  if (schema === null) throw badRequest(`${strategy} takes the subject from the schema; send schema or schema_id, or a subject`);
+  const recordName = await schemas.recordNameOf(withMessage(schema, fields));
+  return strategy === 'RECORD_NAME' ? recordName : `${topic}-${recordName}`;
+}
+
+function withMessage(schema: StoredSchema, fields: DataFields): StoredSchema {
+  const message = optionalName(fields, 'message_name');
+  return message === null ? schema : { ...schema, message };
+}
+
+function optionalName(fields: DataFields, name: string): string | null {
+  const value = fields.get(name);
+  return value === undefined ? null : nameIn(value, name);
+}
+
+function expectAtMostOne(fields: DataFields, names: readonly string[]): void {
+  const given = names.filter((name) => fields.has(name));
+  if (given.length > 1) throw badRequest(`${given.join(' and ')} cannot be combined; send only one of them`);
+}
+
+function badRequest(message: string): RestError {
+  return new RestError(restCodes.badRequest, message);
 }

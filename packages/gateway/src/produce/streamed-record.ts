@@ -8,7 +8,7 @@ import { timeOf } from '../http/times.ts';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { expectReadableSize, maxRecordHeaders } from '../records/record-decoder.ts';
 import { shownName, wholeIn } from './record-request.ts';
-import { streamWriter, type StreamContext } from './stream-schemas.ts';
+import { dataFields, streamWriter, type StreamContext } from './stream-schemas.ts';
 
 export interface StreamedRecord {
   readonly partition: number | null;
@@ -25,10 +25,10 @@ export interface StreamedData {
   /** The schema's subject. Null if the schema was looked up by id, or there is none. */
   readonly subject: string | null;
   readonly schemaId: number | null;
+  /** The schema's version in `subject`. */
+  readonly schemaVersion: number | null;
   readonly bytes: Uint8Array | null;
 }
-
-const dataFields = new Set(['type', 'subject', 'schema_id', 'schema']);
 
 export async function streamedRecordOf(bytes: Buffer, context: StreamContext): Promise<StreamedRecord> {
   const cursor = new JsonCursor(bytes);
@@ -61,6 +61,7 @@ async function dataAt(cursor: JsonCursor, part: 'key' | 'value', context: Stream
     type,
     subject,
     schemaId: writer.schema?.id ?? null,
+    schemaVersion: writer.schema?.version ?? null,
     bytes: data === null ? null : await writer.write(data, context.slices),
   };
 }

@@ -21,8 +21,8 @@ import { bufferOf, utf8Text } from '../json/json-text.ts';
 
 export interface ConversionTask {
   readonly schema: StoredSchema;
-  /** `write` converts JSON to the schema wire format, and `read` does the reverse. */
-  readonly to: 'read' | 'write';
+  /** `write` converts JSON to the schema wire format, and `read` does the reverse. `name` returns the schema's record name. */
+  readonly to: 'read' | 'write' | 'name';
   readonly bytes: Uint8Array;
 }
 
@@ -44,8 +44,8 @@ const maxConvertedBytes = 2 * 1024 * 1024;
 
 export class DataConverter {
   readonly #effort: Effort;
-  /** The codecs by schema id, least recently used first. */
-  readonly #codecs = new Map<number, { readonly codec: DataCodec; readonly text: string; readonly length: number }>();
+  /** The codecs, least recently used first. */
+  readonly #codecs = new Map<string, { readonly codec: DataCodec; readonly schema: StoredSchema; readonly length: number }>();
   #cachedLength = 0;
 
   constructor(effort: Effort) {
@@ -65,6 +65,7 @@ export class DataConverter {
     if (effort === 'quick' && bytes.length > maxQuickBytes) return null;
     try {
       const codec = this.#codecOf(schema);
+      if (to === 'name') return { bytes: Buffer.from(recordNameOf(codec)), problem: '', isOfSchema: false };
       const converted =
         to === 'write'
           ? codec.encode(parseExactJson(utf8Text(bytes) ?? ''))
@@ -79,20 +80,35 @@ export class DataConverter {
   }
 
   #codecOf(schema: StoredSchema): DataCodec {
-    const cached = this.#codecs.get(schema.id);
-    const { text } = schema;
-    const entry =
-      cached?.text === text ? cached : { codec: dataCodecOf(schema, this.#effort), text, length: schemaLengthOf(schema) };
-    this.#cachedLength += entry.length - (cached?.length ?? 0);
-    this.#codecs.delete(schema.id);
-    this.#codecs.set(schema.id, entry);
-    for (const [id, { length }] of this.#codecs) {
-      if (id === schema.id || (this.#codecs.size <= maxCodecs && this.#cachedLength <= maxCachedLength[this.#effort])) break;
-      this.#codecs.delete(id);
-      this.#cachedLength -= length;
+    // An id does not identify a schema: contexts have their own ids, and an import can reuse one.
+    const length = schemaLengthOf(schema);
+    const key = `${schema.type} ${schema.id} ${length} ${schema.message ?? ''}`;
+    const cached = this.#codecs.get(key);
+    const isCached = cached !== undefined && hasSameTexts(cached.schema, schema);
+    const entry = { codec: isCached ? cached.codec : dataCodecOf(schema, this.#effort), schema, length };
+    this.#cachedLength += length - (cached?.length ?? 0);
+    this.#codecs.delete(key);
+    this.#codecs.set(key, entry);
+    for (const [oldestKey, oldest] of this.#codecs) {
+      if (oldestKey === key || (this.#codecs.size <= maxCodecs && this.#cachedLength <= maxCachedLength[this.#effort])) break;
+      this.#codecs.delete(oldestKey);
+      this.#cachedLength -= oldest.length;
     }
     return entry.codec;
   }
+}
+
+function hasSameTexts(a: StoredSchema, b: StoredSchema): boolean {
+  if (a.text !== b.text || a.references.length !== b.references.length) return false;
+  return a.references.every(({ name, text }, i) => name === b.references[i]?.name && text === b.references[i].text);
+}
+
+function recordNameOf(codec: DataCodec): string {
+  const name = codec.recordName();
+  if (name !== null) return name;
+  throw new InvalidSchemaError(
+    'the subject name strategy needs an Avro record, a Protobuf message or a JSON Schema with a title',
+  );
 }
 
 /** Verify that the record can be read back. An unreadable record would block every HTTP consumer of its partition. */

@@ -2,7 +2,8 @@
  * The key and value formats, and their representation in JSON.
  */
 import type { Slices } from '@jackdaw/base';
-import { schemaIdOf, type SchemaType } from '@jackdaw/schemas';
+import { schemaFrameOf, withIdPrefix, type FramedRecord, type RecordPart, type SchemaFrame } from '@jackdaw/client';
+import type { SchemaType } from '@jackdaw/schemas';
 import { restCodes, RestError } from '../http/rest-error.ts';
 import { base64Of, bufferOf, compactJson, utf8Text } from '../json/json-text.ts';
 import { textOf } from './data-conversion.ts';
@@ -32,7 +33,13 @@ export interface DataSource {
 }
 
 /** Returns the data as compact JSON, or throws if it is not in the given format. `json` also accepts data with a schema. */
-export async function decodeData(format: DataFormat, bytes: Uint8Array | null, source: DataSource): Promise<string> {
+export async function decodeData(
+  format: DataFormat,
+  record: FramedRecord,
+  part: RecordPart,
+  source: DataSource,
+): Promise<string> {
+  const bytes = record[part];
   const { what, slices } = source;
   if (bytes === null) return 'null';
   if (bytes === tooLargeData) {
@@ -45,19 +52,19 @@ export async function decodeData(format: DataFormat, bytes: Uint8Array | null, s
     if (text !== null) return JSON.stringify(text);
     throw otherFormat(what, 'not UTF-8 text');
   }
-  // The schema wire format starts with a zero byte, which JSON never does.
-  const id = schemaIdOf(bytes);
-  if (id !== null) return dataWithSchema(id, bytes, source);
+  const frame = schemaFrameOf(record, part);
+  if (frame !== null) return dataWithSchema(frame, source);
   const json = format === 'json' ? await compactJson(bytes, slices) : null;
   if (json !== null) return bufferOf(json).toString();
   throw otherFormat(what, format === 'json' ? 'not JSON' : 'data without a schema');
 }
 
-async function dataWithSchema(id: number, bytes: Uint8Array, { what, schemas }: DataSource): Promise<string> {
-  const schema = await schemas.withId(id);
+async function dataWithSchema(frame: SchemaFrame, { what, schemas }: DataSource): Promise<string> {
+  const { schema: id, subject } = frame;
+  const schema = await schemas.withId(id, subject);
   if (schema === null) throw otherFormat(what, `data with the unregistered schema id ${id}`);
   const toError = (problem: string): RestError => otherFormat(what, `not valid for its schema ${id} (${problem})`);
-  return textOf(await schemas.convert({ schema, to: 'read', bytes }, toError));
+  return textOf(await schemas.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) }, toError));
 }
 
 function otherFormat(what: string, is: string): RestError {

@@ -54,13 +54,14 @@ async function fittingRows(call: Call, records: readonly ConsumedRecord[], forma
 }
 
 async function rowOf(
-  { topic, partition, offset, key, value }: ConsumedRecord,
+  record: ConsumedRecord,
   format: DataFormat,
   { slices, schemas }: Pick<DataSource, 'slices' | 'schemas'>,
 ): Promise<string> {
+  const { topic, partition, offset } = record;
   const location = `of ${topic}-${partition} at offset ${offset}`;
   const source = { record: `the record ${location}`, slices, schemas };
-  const keyText = await decodeData(format, key, { what: `the key ${location}`, ...source });
-  const valueText = await decodeData(format, value, { what: `the value ${location}`, ...source });
+  const keyText = await decodeData(format, record, 'key', { what: `the key ${location}`, ...source });
+  const valueText = await decodeData(format, record, 'value', { what: `the value ${location}`, ...source });
   return `{"topic":${JSON.stringify(topic)},"key":${keyText},"value":${valueText},"partition":${partition},"offset":${offset}}`;
 }

@@ -5,8 +5,9 @@
 import { utf8Encode } from '@jackdaw/base';
 import { storedAvroType } from '../avro/avro-format.ts';
 import type { Imports, SchemaType } from '../format.ts';
+import { InvalidSchemaError } from '../invalid-schema-error.ts';
 import { decodeAvro } from './avro-decode.ts';
-import { encodeAvro } from './avro-encode.ts';
+import { encodeAvro, labelOf } from './avro-encode.ts';
 import type { DataForm } from './data-form.ts';
 import { maxDecodedLength, NotQuickError, type Effort } from './data-limits.ts';
 import { exactJsonText, limitedJsonText, parseExactJson } from './exact-json.ts';
@@ -21,6 +22,11 @@ export interface StoredSchema {
   readonly text: string;
   /** All transitive references, in dependency order. */
   readonly references: readonly { readonly name: string; readonly text: string }[];
+  /** The subject and version under which the schema was found, if the source reports them. */
+  readonly subject?: string;
+  readonly version?: number;
+  /** The Protobuf message type to encode, with or without its package. Defaults to the file's first message. */
+  readonly message?: string;
 }
 
 /**
@@ -37,6 +43,8 @@ export interface DataCodec {
   decode(record: Uint8Array): unknown;
   /** Throws an {@link InvalidDataError} if a record that `encode` has returned is too large to decode to JSON text. */
   expectReadable(record: Uint8Array): void;
+  /** Returns the name for RecordNameStrategy: an Avro record's or a Protobuf message's full name, or a JSON Schema's title. */
+  recordName(): string | null;
 }
 
 const headerSize = 5;
@@ -45,10 +53,14 @@ const maxQuickSchemaLength = 4 * 1024;
 
 /** Creates a codec, or throws an InvalidSchemaError. Reuse the codec, because parsing a schema is slow. */
 export function dataCodecOf(schema: StoredSchema, effort: Effort = 'full'): DataCodec {
-  const { id, type, text, references } = schema;
+  const { id, type, text, references, message } = schema;
   if (effort === 'quick' && schemaLengthOf(schema) > maxQuickSchemaLength) throw new NotQuickError();
-  const form = forms[type](text, new Map(references.map((reference) => [reference.name, reference.text])), effort);
+  if (message !== undefined && type !== 'PROTOBUF') {
+    throw new InvalidSchemaError(`only a Protobuf schema has messages to choose from, and this one has type ${type}`);
+  }
+  const form = forms[type](text, new Map(references.map((reference) => [reference.name, reference.text])), effort, message);
   return {
+    recordName: () => form.recordName(),
     encode(json) {
       const data = form.encode(json);
       const record = new Uint8Array(headerSize + data.length);
@@ -85,15 +97,20 @@ export function schemaIdOf(record: Uint8Array): number | null {
   return new DataView(record.buffer, record.byteOffset).getInt32(1);
 }
 
-const forms: Readonly<Record<SchemaType, (text: string, imports: Imports, effort: Effort) => DataForm>> = {
+const forms: Readonly<Record<SchemaType, (text: string, imports: Imports, effort: Effort, message?: string) => DataForm>> = {
   AVRO(text, imports, effort) {
     const schema = storedAvroType(text, imports);
-    return { encode: (json) => encodeAvro(schema, json), decode: (bytes) => decodeAvro(schema, bytes, effort) };
+    return {
+      recordName: () => (schema.type === 'record' ? labelOf(schema) : null),
+      encode: (json) => encodeAvro(schema, json),
+      decode: (bytes) => decodeAvro(schema, bytes, effort),
+    };
   },
   JSON(text, imports, effort) {
     // Create the validator lazily, because only encoding needs it.
     let check: Check | undefined;
     return {
+      recordName: () => titleOf(parseExactJson(text)),
       encode(json) {
         const data = exactJsonText(json);
         check ??= checkOf(text, imports, effort);
@@ -106,3 +123,9 @@ const forms: Readonly<Record<SchemaType, (text: string, imports: Imports, effort
   },
   PROTOBUF: protobufData,
 };
+
+function titleOf(schema: unknown): string | null {
+  return typeof schema === 'object' && schema !== null && 'title' in schema && typeof schema.title === 'string'
+    ? schema.title
+    : null;
+}

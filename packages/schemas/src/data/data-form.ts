@@ -2,6 +2,8 @@
  * The per-format conversion of a record's payload, which follows the schema id.
  */
 export interface DataForm {
+  /** Null if the schema has no name. */
+  recordName(): string | null;
   /** Throws an InvalidDataError if the value does not match the schema. */
   encode(json: unknown): Uint8Array;
   /** Throws only InvalidDataError for invalid bytes, however malformed they are. */

@@ -24,7 +24,7 @@ import { alwaysReadableBytesOf } from './protobuf-expansion.ts';
 const maxNesting = 32;
 const maxQuickFields = 50_000;
 
-export function protobufData(text: string, imports: Imports, effort: Effort): DataForm {
+export function protobufData(text: string, imports: Imports, effort: Effort, message?: string): DataForm {
   const messages = new Messages(text, imports);
   // Each message can cost as much as its type has fields, so the work is estimated before it begins.
   const expectAffordable = (messageCount: number): void => {
@@ -37,12 +37,12 @@ export function protobufData(text: string, imports: Imports, effort: Effort): Da
     const type = messages.at(readPath(reader));
     return decodeProtobuf(type, reader.rest(), { types: messages.byName, hasDefaults });
   };
-  // Records are always written as the file's first message type.
-  const writtenPath = [0];
+  const writtenPath = message === undefined ? [0] : messages.pathOf(message);
   const prefix = pathBytes(writtenPath);
   let writtenType: protobuf.Type | undefined;
   let alwaysReadableBytes: number | undefined;
   return {
+    recordName: () => messages.at(writtenPath).fullName.slice(1),
     encode(json) {
       if (effort === 'quick') expectAffordable(objectsIn(json));
       const type = (writtenType ??= messages.at(writtenPath));
@@ -88,6 +88,25 @@ class Messages {
     } catch (error) {
       throw new InvalidSchemaError(`the schema cannot be used to read data: ${errorMessageOf(error)}`);
     }
+  }
+
+  /** Returns the index path of a message type of this file. The package may be left out of the name. */
+  pathOf(name: string): readonly number[] {
+    const paths = new Map<string, readonly number[]>();
+    const addAll = (messages: readonly ProtoMessage[], parent: string, parentPath: readonly number[]): void => {
+      for (const [index, message] of messages.entries()) {
+        const [fullName, path] = [joined(parent, message.name), [...parentPath, index]];
+        // Map entries have an index, but are not types of their own.
+        if (this.byName.has(fullName)) paths.set(fullName, path);
+        addAll(message.nestedType, fullName, path);
+      }
+    };
+    addAll(this.#messages, this.#space, []);
+    const path = paths.get(name) ?? paths.get(joined(this.#space, name));
+    if (path !== undefined) return path;
+    throw new InvalidSchemaError(
+      `the schema has no message ${name.slice(0, 200)}; use one of ${[...paths.keys()].slice(0, 20).join(', ')}`,
+    );
   }
 
   /** Returns the message type at the index path. Throws an {@link InvalidDataError} if there is none. */

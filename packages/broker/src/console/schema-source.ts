@@ -1,0 +1,24 @@
+/**
+ * Looks up schemas in this broker's registry on behalf of a user of the console or the HTTP gateway.
+ */
+import type { SchemaSource } from '@jackdaw/gateway';
+import type { HttpUser } from '@jackdaw/http';
+import type { Caller } from '@jackdaw/registry';
+import type { ConsoleBroker } from './console-broker.ts';
+
+export function schemaSourceOf(
+  registry: ConsoleBroker['features']['registry'],
+  access: { readonly aclVersion: number },
+  { isAudited }: { readonly isAudited: boolean },
+): SchemaSource {
+  const readerOf = (user: HttpUser): Caller => {
+    const caller = registry.callerOf(user);
+    return isAudited ? caller : { may: (right, subject) => caller.may(right, subject) };
+  };
+  return {
+    schemaOf: async (id, subject, user) => (await registry.get()).schemaOf(id, readerOf(user), subject),
+    versionOf: async (subject, version, user) => (await registry.get()).versionOf(subject, version, readerOf(user)),
+    aclVersion: () => access.aclVersion,
+    idFor: async (subject, schema, user) => (await registry.get()).idFor(subject, schema, registry.callerOf(user)),
+  };
+}

@@ -1,0 +1,79 @@
+/**
+ * Finds the schema that a key or value was serialized with, as Confluent's deserializers do. A `__key_schema_id` or
+ * `__value_schema_id` header takes precedence. Without one, the data starts with a zero byte and a schema id.
+ *
+ * The gateway, the console and the CLI all decode through this file. It does not load the schema parsers, so records without
+ * a schema stay cheap.
+ */
+import type { RecordHeader } from './records.ts';
+
+export type RecordPart = 'key' | 'value';
+
+export interface SchemaFrame {
+  /** A schema id, or a GUID. */
+  readonly schema: number | string;
+  /** The topic's subject. Ids are unique only within a context, and the registry finds the context through this subject. */
+  readonly subject: string;
+  /** The serialized key or value. */
+  readonly data: Uint8Array;
+  /** The Protobuf message indexes that follow the schema in the header. Null if the schema id is a prefix of `data`. */
+  readonly headerIndexes: Uint8Array | null;
+}
+
+export interface FramedRecord {
+  readonly topic: string;
+  readonly key: Uint8Array | null;
+  readonly value: Uint8Array | null;
+  readonly headers: readonly RecordHeader[];
+}
+
+const headerNames = { key: '__key_schema_id', value: '__value_schema_id' } as const;
+const idMagic = 0;
+const guidMagic = 1;
+/** The sizes of the two forms, including the magic byte. */
+const idBytes = 5;
+const guidBytes = 17;
+const firstMessageIndexes = Uint8Array.of(0);
+
+/** Returns null if the key or value does not name a schema. */
+export function schemaFrameOf(record: FramedRecord, part: RecordPart): SchemaFrame | null {
+  const data = record[part];
+  if (data === null) return null;
+  const header = record.headers.findLast(({ key }) => key === headerNames[part])?.value ?? null;
+  const frameOf = (schema: number | string, headerIndexes: Uint8Array | null): SchemaFrame => {
+    return { schema, subject: `${record.topic}-${part}`, data, headerIndexes };
+  };
+  if (header?.[0] === guidMagic && header.length >= guidBytes) return frameOf(guidIn(header), header.subarray(guidBytes));
+  if (header !== null && hasId(header)) return frameOf(idIn(header), header.subarray(idBytes));
+  return hasId(data) ? frameOf(idIn(data), null) : null;
+}
+
+/** Identifies a frame's schema in a cache. */
+export function schemaKeyOf({ schema, subject }: Pick<SchemaFrame, 'schema' | 'subject'>): string {
+  return `${schema} ${subject}`;
+}
+
+/** Returns the data with the schema id as a prefix, which is the form that codecs read. */
+export function withIdPrefix(
+  { data, headerIndexes }: SchemaFrame,
+  { id, type }: { readonly id: number; readonly type: string },
+): Uint8Array {
+  if (headerIndexes === null) return data;
+  const prefix = Buffer.alloc(idBytes);
+  prefix.writeInt32BE(id, 1);
+  if (type !== 'PROTOBUF') return Buffer.concat([prefix, data]);
+  return Buffer.concat([prefix, headerIndexes.length === 0 ? firstMessageIndexes : headerIndexes, data]);
+}
+
+function hasId(bytes: Uint8Array): boolean {
+  return bytes.length >= idBytes && bytes[0] === idMagic;
+}
+
+function idIn(bytes: Uint8Array): number {
+  return new DataView(bytes.buffer, bytes.byteOffset).getInt32(1);
+}
+
+function guidIn(header: Uint8Array): string {
+  const hex = Buffer.from(header.subarray(1, guidBytes)).toString('hex');
+  return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
+}
