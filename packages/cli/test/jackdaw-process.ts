@@ -14,7 +14,7 @@ export interface Finished {
 
 export function jackdaw(
   args: readonly string[],
-  options: { readonly input?: string; readonly env?: Record<string, string>; readonly cwd?: string } = {},
+  options: { readonly input?: string | Uint8Array; readonly env?: Record<string, string>; readonly cwd?: string } = {},
 ): Promise<Finished> {
   const env = { ...process.env, NO_COLOR: '1', ...options.env };
   const child = spawn(process.execPath, [bin, ...args], { env, cwd: options.cwd });

@@ -9,8 +9,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { during, settleWork } from '@jackdaw/base';
 import {
   ApiError,
+  expectOnly,
   expectOwnHost,
   expectOwnPage,
+  fieldsOf,
   findRoute,
   notFound,
   ownerOf,
@@ -237,6 +239,8 @@ export class Console {
     onAuthenticated?.(ownerOf(user));
     await this.#scopes.run({ request, response }, user, async (scope) => {
       const body = route.method === 'GET' ? undefined : await readJson(scope);
+      const { fields = [] } = route;
+      if (body !== undefined && body !== null && fields !== 'checked-by-handler') expectOnly(fieldsOf(body), fields);
       // The label under which the broker reports event-loop stalls caused by this request.
       const work = `${route.method} ${apiPrefix}${route.path}`;
       const json = await scope.respond(async () => {

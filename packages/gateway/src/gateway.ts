@@ -31,8 +31,13 @@ import { PrefetchBuffers } from './records/prefetch-buffers.ts';
 import { partitionReadRoutes } from './records/read-partition.ts';
 import { RecordDecoder } from './records/record-decoder.ts';
 import { SchemaCodecs } from './records/schema-codecs.ts';
-import { clusterRoutes } from './topics/clusters.ts';
 import { topicRoutes } from './topics/topic-routes.ts';
+import { aclRoutes } from './v3/acls.ts';
+import { clusterRoutes } from './v3/clusters.ts';
+import { configRoutes } from './v3/configs.ts';
+import { consumerGroupRoutes } from './v3/consumer-groups.ts';
+import { consumerLagRoutes } from './v3/consumer-lags.ts';
+import { partitionRoutes } from './v3/partitions.ts';
 
 const routes: readonly Route[] = [
   ...topicRoutes,
@@ -41,6 +46,11 @@ const routes: readonly Route[] = [
   ...eventRoutes,
   ...consumerRoutes,
   ...clusterRoutes,
+  ...partitionRoutes,
+  ...configRoutes,
+  ...aclRoutes,
+  ...consumerGroupRoutes,
+  ...consumerLagRoutes,
   ...streamRoutes,
 ];
 

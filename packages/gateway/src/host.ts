@@ -51,6 +51,8 @@ export interface GatewayHost extends ClientsHost {
   /** Compiles an RE2 topic pattern, which matches in linear time, as for consumer groups. `error` is a sentence fragment. */
   topicPattern(text: string): { readonly matches: (topic: string) => boolean } | { readonly error: string };
   mayDo(user: HttpUser): MayDo;
+  /** Like `mayDo`, this is not audited. */
+  mayDescribeGroup(user: HttpUser, groupId: string): boolean;
   /** Checks a permission that decides a request's outcome. Denials are audited and counted. */
   authorize(user: HttpUser, action: Action): boolean;
   /** Authenticates the request. On failure, throws an error that `problemOf` recognizes. */

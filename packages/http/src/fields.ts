@@ -10,6 +10,14 @@ export function fieldsOf(value: unknown, what = 'the body'): Fields {
   throw badRequest(`${what} must be a JSON object`);
 }
 
+/** Rejects fields other than `names`, which would otherwise be dropped without notice. `advice` is appended to the error. */
+export function expectOnly(fields: Fields, names: readonly string[], advice = ''): void {
+  const unknown = Object.keys(fields).find((name) => !names.includes(name));
+  if (unknown === undefined) return;
+  const known = names.length === 0 ? 'this request has no fields' : `the fields are ${names.join(', ')}`;
+  throw badRequest(`unknown field ${JSON.stringify(unknown.slice(0, 80))}; ${known}${advice}`);
+}
+
 export function textOf(fields: Fields, name: string): string {
   const value = fields[name];
   if (typeof value === 'string' && value !== '') return value;

@@ -5,6 +5,7 @@ export { BodyBuffer, bodyTimeoutMs, chunksOf, expectIdentityEncoding, readBody }
 export type { BrokerState, ClusterState, PartitionState, TopicState } from './cluster-state.ts';
 export { openEventStream, writeAndDrain, writeCostOf, type EventStream } from './event-stream.ts';
 export {
+  expectOnly,
   fieldsOf,
   isOn,
   optionalText,

@@ -81,7 +81,10 @@ export class RequestScopes {
   async run<T>(exchange: Exchange, user: HttpUser, handle: (scope: RequestScope) => Promise<T>): Promise<T> {
     const scope = new RequestScope(exchange, ownerOf(user), this.#shared);
     this.#open.set(scope, user.principal.name);
-    const onSessionEnded = (): void => scope.abort(sessionEnded);
+    const onSessionEnded = (): void => {
+      const reason: unknown = user.sessionEnded?.reason;
+      scope.abort(reason instanceof ApiError ? reason : sessionEnded);
+    };
     if (user.sessionEnded?.aborted === true) onSessionEnded();
     user.sessionEnded?.addEventListener('abort', onSessionEnded);
     try {

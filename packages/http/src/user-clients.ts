@@ -9,8 +9,13 @@ import { Cluster, type BrokerSocket, type ClientOptions, type ClientPlatform } f
 export interface HttpUser {
   readonly principal: { readonly type: string; readonly name: string; readonly isTokenAuthenticated: boolean };
   readonly address: string;
-  /** Aborted when the user's console session ends. Absent for other kinds of login. */
+  /**
+   * Aborted when the user's console session ends or bearer token expires. Absent for other kinds of login. If the reason is an
+   * `ApiError`, the user's requests fail with it.
+   */
   readonly sessionEnded?: AbortSignal;
+  /** The monotonic time at which the user's bearer token expires. Absent for other kinds of login. */
+  readonly expiresMs?: number;
 }
 
 /** The broker services that the clients need. */

@@ -67,7 +67,10 @@ export const describeConfigsHandler = defineHandler({
 /** Like `configAccess`, except that a request for only the registry's address needs no ACL. */
 function describeAccess(): ElementRule<Resource> {
   const rule = configAccess('DESCRIBE_CONFIGS');
-  return { ...rule, requiredAccessOf: (resource, broker) => (isRegistryAddress(resource) ? null : rule.requiredAccessOf(resource, broker)) };
+  return {
+    ...rule,
+    requiredAccessOf: (resource, broker) => (isRegistryAddress(resource) ? null : rule.requiredAccessOf(resource, broker)),
+  };
 }
 
 function isRegistryAddress({ resourceType, configurationKeys: keys }: Resource): boolean {

@@ -1,5 +1,5 @@
 /**
- * Verifies passwords and client certificates for an HTTP port.
+ * Verifies passwords, bearer tokens and client certificates for an HTTP port.
  *
  * Failures are counted and logged as on a Kafka port. Every failure takes the same time, so that timing does not reveal which
  * users exist.
@@ -15,6 +15,7 @@ import { principalOfPassword } from '../security/password-login.ts';
 import { userPrincipal, type Principal } from '../security/principal.ts';
 import type { PrincipalMapping } from '../security/principal-mapping.ts';
 import { scramExchange } from '../security/scram-exchange.ts';
+import { logInWithToken, type TokenLogin } from '../security/token-login.ts';
 import { sleep } from '../time/sleep.ts';
 
 export interface ConsoleLoginsOptions {
@@ -35,6 +36,7 @@ export interface ConsoleLoginsOptions {
 const minFailureMs = 250;
 /** The maximum number of concurrent password checks. Each occupies a thread for a few milliseconds. */
 const maxChecks = 8;
+const tokenMechanism = 'OAUTHBEARER';
 
 export class ConsoleLogins {
   readonly #options: ConsoleLoginsOptions;
@@ -72,6 +74,27 @@ export class ConsoleLogins {
     }
   }
 
+  get acceptsTokens(): boolean {
+    return this.#tokenGuards().length > 0;
+  }
+
+  /** Accepts the tokens that the port's source listeners accept through OAUTHBEARER. */
+  async logInWithToken(token: string, address: string): Promise<TokenLogin> {
+    const { loginMethod, clock, timers, log, failureDelayMs } = this.#options;
+    const guards = this.#tokenGuards();
+    const mechanisms = guards.flatMap((guard) => guard.mechanisms.get(tokenMechanism) ?? []);
+    const login = await logInWithToken(mechanisms, token, () => clock.wallMs());
+    const report = { ...loginMethod, mechanism: tokenMechanism, client: address };
+    const counts = guards[0]?.counts;
+    if (counts !== undefined) counts[login.kind]++;
+    if (login.kind === 'accepted') log.onLogin({ ...report, user: login.principal.name });
+    else {
+      log.onLoginFailed({ ...report, user: null }, login.reason);
+      await sleep(timers, failureDelayMs);
+    }
+    return login;
+  }
+
   userOfCertificate(certificate: Buffer, address: string): ConsoleUser | null {
     const name = this.#options.certificateNames?.(subjectOf(certificate)) ?? null;
     return name === null ? null : { principal: userPrincipal(name), address };
@@ -82,6 +105,10 @@ export class ConsoleLogins {
     return listeners.named.flatMap(({ name, listener: { guard } }) =>
       guard !== null && sources.listeners.includes(name) ? [guard] : [],
     );
+  }
+
+  #tokenGuards(): ListenerGuard[] {
+    return this.#guards().filter(({ mechanisms }) => mechanisms.has(tokenMechanism));
   }
 
   #failureReason(): string {

@@ -62,6 +62,8 @@ function gatewayHostOf(parts: GatewayParts): GatewayHost {
       const guard = access.guardFor({ principal, remoteAddress: address }, noApi);
       return (operation, topic) => guard.wouldAllow(needs[operation], topic);
     },
+    mayDescribeGroup: ({ principal, address }, groupId) =>
+      access.guardFor({ principal, remoteAddress: address }, noApi).wouldAllow(to('DESCRIBE', 'GROUP'), groupId),
     authorize: ({ principal, address }, { operation, resourceType, name }) =>
       access.guardFor({ principal, remoteAddress: address }, 'gateway').allows(to(operation, resourceType), name),
     userOf: (request) => callers.userOf(request),

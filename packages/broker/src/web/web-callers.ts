@@ -1,16 +1,16 @@
 /**
- * Authenticates requests to the API port by client certificate, password or console session cookie. If the cluster has no
- * authentication, callers are anonymous. Cross-origin requests are rejected unless CORS allows them.
+ * Authenticates requests to the API port by client certificate, password, bearer token or console session cookie. If the
+ * cluster has no authentication, callers are anonymous. Cross-origin requests are rejected unless CORS allows them.
  *
  * Programs send their password with each request, and verifying one deliberately takes milliseconds of CPU. Successful logins
- * are therefore cached briefly, under a keyed hash.
+ * are therefore cached briefly, under a keyed hash. Tokens share that cache and its queue.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TLSSocket } from 'node:tls';
-import type { Clock } from '@jackdaw/base';
+import { expectDefined, type Clock, type Timers } from '@jackdaw/base';
 import type { ConsoleUser } from '@jackdaw/console';
-import { ApiError, expectOwnHost, expectOwnPage, isPrivateName, unavailable } from '@jackdaw/http';
+import { ApiError, expectOwnHost, expectOwnPage, isPrivateName, onClosed, unavailable, type HttpUser } from '@jackdaw/http';
 import type { ConsoleLogins } from '../console/console-logins.ts';
 import { anonymous } from '../security/principal.ts';
 import type { Cors } from './cors.ts';
@@ -18,7 +18,7 @@ import type { Cors } from './cors.ts';
 export interface WebCallersOptions {
   /** Whether callers must authenticate. */
   readonly hasUsers: boolean;
-  readonly logins: Pick<ConsoleLogins, 'logIn' | 'userOfCertificate'>;
+  readonly logins: Pick<ConsoleLogins, 'logIn' | 'logInWithToken' | 'acceptsTokens' | 'userOfCertificate'>;
   /** Returns the user of the request's console session, if any. */
   readonly userOfSession: (request: IncomingMessage) => ConsoleUser | null;
   /** Returns the host names accepted in the Host header. */
@@ -26,11 +26,17 @@ export interface WebCallersOptions {
   readonly onAuthenticated: (request: IncomingMessage, user: ConsoleUser) => void;
   readonly cors: Cors;
   readonly clock: Clock;
+  readonly timers: Timers;
 }
 
 interface Login {
   readonly user: string;
   readonly principal: ConsoleUser['principal'];
+  /** The monotonic time at which a token expires. Infinity for a password. */
+  readonly expiresMs: number;
+}
+
+interface CachedLogin extends Login {
   readonly untilMs: number;
 }
 
@@ -40,15 +46,19 @@ const maxCachedLogins = 1_000;
 const maxChecks = 8;
 const maxWaiting = 200;
 const challenge = 'Basic realm="Jackdaw", charset="UTF-8"';
+const tokenChallenge = 'Bearer realm="Jackdaw"';
+const tokenExpired = new ApiError(401, 'LOGIN_REQUIRED', 'the bearer token has expired; send a new one');
+/** The longest delay that a timer supports, about 25 days. */
+const maxTimerMs = 2 ** 31 - 1;
 const named = { name: 'the schema registry', remedy: 'add it to schema.registry.names' };
 
 export class WebCallers {
   readonly #options: WebCallersOptions;
   readonly #secret = randomBytes(32);
-  /** The cached logins, keyed by a hash of user name and password, oldest first. */
-  readonly #known = new Map<string, Login>();
-  /** The password checks in progress, keyed by the same hash. */
-  readonly #checks = new Map<string, Promise<ConsoleUser['principal'] | null>>();
+  /** The cached logins, keyed by a hash of the credentials, oldest first. */
+  readonly #known = new Map<string, CachedLogin>();
+  /** The checks in progress, keyed by the same hash. */
+  readonly #checks = new Map<string, Promise<Login | null>>();
   readonly #waiting: (() => void)[] = [];
   #running = 0;
   /**
@@ -68,7 +78,7 @@ export class WebCallers {
   }
 
   /** Returns the authenticated user, or throws an `ApiError`. */
-  async userOf(request: IncomingMessage): Promise<ConsoleUser> {
+  async userOf(request: IncomingMessage): Promise<HttpUser> {
     const { hasUsers, cors, hostNames } = this.#options;
     if (!cors.isAllowed(request)) expectOwnPage(request, { publicUrl: null });
     const address = (request.socket.remoteAddress ?? 'unknown').replace(/^::ffff:/, '');
@@ -76,15 +86,18 @@ export class WebCallers {
       if (!isPrivateName(request)) expectOwnHost(request, { publicUrl: null, hostNames }, named);
       return { principal: anonymous, address };
     }
-    const user = this.#userOfCertificate(request, address) ?? (await this.#userOfPassword(request, address));
+    const user = this.#userOfCertificate(request, address) ?? (await this.#userOfHeader(request, address));
     const found = user ?? this.#options.userOfSession(request);
     if (found !== null) {
       this.#options.onAuthenticated(request, found);
       return found;
     }
     const response = this.#responses.get(request);
-    if (response?.headersSent === false) response.setHeader('www-authenticate', challenge);
-    throw new ApiError(401, 'LOGIN_REQUIRED', 'Unauthorized: send a username and password');
+    const { acceptsTokens } = this.#options.logins;
+    if (response?.headersSent === false)
+      response.setHeader('www-authenticate', acceptsTokens ? [challenge, tokenChallenge] : challenge);
+    const remedy = `send a username and password${acceptsTokens ? ', or a valid bearer token' : ''}`;
+    throw new ApiError(401, 'LOGIN_REQUIRED', `Unauthorized: ${remedy}`);
   }
 
   /** Evicts the cached logins of users whose credentials were changed or deleted. */
@@ -104,31 +117,58 @@ export class WebCallers {
     return certificate === undefined ? null : this.#options.logins.userOfCertificate(certificate, address);
   }
 
-  async #userOfPassword({ headers }: IncomingMessage, address: string): Promise<ConsoleUser | null> {
-    const login = basicLogin(headers.authorization ?? '');
-    if (login === null) return null;
-    const key = createHmac('sha256', this.#secret).update(`${login.user}\0${login.password}`).digest('base64');
-    const known = this.#known.get(key);
-    if (known !== undefined && known.untilMs > this.#options.clock.monotonicMs()) return { principal: known.principal, address };
-    let check = this.#checks.get(key);
-    if (check === undefined) {
-      check = this.#check(key, { ...login, address }).finally(() => this.#checks.delete(key));
-      this.#checks.set(key, check);
-    }
-    const principal = await check;
-    return principal === null ? null : { principal, address };
+  async #userOfHeader(request: IncomingMessage, address: string): Promise<HttpUser | null> {
+    const { authorization = '' } = request.headers;
+    const token = /^bearer +([\w~+/.-]+=*)$/i.exec(authorization)?.[1];
+    if (token !== undefined) return this.#userOfToken(request, token, address);
+    const basic = basicLogin(authorization);
+    if (basic === null) return null;
+    const login = await this.#cachedLogin(`basic ${basic.user}\0${basic.password}`, async () => {
+      const found = await this.#options.logins.logIn({ ...basic, address });
+      return found === null ? null : { user: basic.user, principal: found.principal, expiresMs: Infinity };
+    });
+    return login === null ? null : { principal: login.principal, address };
   }
 
-  async #check(
-    key: string,
-    login: { readonly user: string; readonly password: string; readonly address: string },
-  ): Promise<ConsoleUser['principal'] | null> {
+  /** The returned user's `sessionEnded` aborts the request when the token expires. */
+  async #userOfToken(request: IncomingMessage, token: string, address: string): Promise<HttpUser | null> {
+    const { logins, clock, timers } = this.#options;
+    const login = await this.#cachedLogin(`bearer ${token}`, async () => {
+      const found = await logins.logInWithToken(token, address);
+      if (found.kind === 'rejected') return null;
+      return { user: found.principal.name, principal: found.principal, expiresMs: clock.monotonicMs() + found.lifetimeMs };
+    });
+    if (login === null) return null;
+    const { principal, expiresMs } = login;
+    const expired = new AbortController();
+    const timer = timers.setTimer(Math.min(maxTimerMs, Math.max(0, expiresMs - clock.monotonicMs())), () =>
+      expired.abort(tokenExpired),
+    );
+    const response = expectDefined(this.#responses.get(request), 'the server registers each response');
+    onClosed({ request, response }, () => timer.cancel());
+    return { principal, address, expiresMs, sessionEnded: expired.signal };
+  }
+
+  /** Concurrent requests with the same credentials share one check. */
+  async #cachedLogin(credentials: string, verify: () => Promise<Login | null>): Promise<Login | null> {
+    const key = createHmac('sha256', this.#secret).update(credentials).digest('base64');
+    const known = this.#known.get(key);
+    if (known !== undefined && known.untilMs > this.#options.clock.monotonicMs()) return known;
+    let check = this.#checks.get(key);
+    if (check === undefined) {
+      check = this.#check(key, verify).finally(() => this.#checks.delete(key));
+      this.#checks.set(key, check);
+    }
+    return check;
+  }
+
+  async #check(key: string, verify: () => Promise<Login | null>): Promise<Login | null> {
     await this.#turn();
     try {
       const changes = this.#changes;
-      const found = await this.#options.logins.logIn(login);
-      if (found !== null && changes === this.#changes) this.#remember(key, { user: login.user, principal: found.principal });
-      return found?.principal ?? null;
+      const login = await verify();
+      if (login !== null && changes === this.#changes) this.#remember(key, login);
+      return login;
     } finally {
       this.#running--;
       this.#waiting.shift()?.();
@@ -138,18 +178,18 @@ export class WebCallers {
   async #turn(): Promise<void> {
     if (this.#running >= maxChecks) {
       if (this.#waiting.length >= maxWaiting) {
-        throw unavailable(`more than ${maxWaiting} password checks are queued; try again`);
+        throw unavailable(`more than ${maxWaiting} password or token checks are queued; try again`);
       }
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
     this.#running++;
   }
 
-  #remember(key: string, login: Omit<Login, 'untilMs'>): void {
+  #remember(key: string, login: Login): void {
     this.#known.delete(key);
     const oldest = this.#known.keys().next().value;
     if (this.#known.size >= maxCachedLogins && oldest !== undefined) this.#known.delete(oldest);
-    this.#known.set(key, { ...login, untilMs: this.#options.clock.monotonicMs() + loginCacheMs });
+    this.#known.set(key, { ...login, untilMs: Math.min(login.expiresMs, this.#options.clock.monotonicMs() + loginCacheMs) });
   }
 }
 

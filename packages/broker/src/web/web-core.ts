@@ -148,6 +148,7 @@ export class WebCore {
       onAuthenticated: ({ socket }, user) => this.#connections.assign(socket, ownerOf(user)),
       cors: this.#cors,
       clock: platform.clock,
+      timers: platform.scheduler,
     });
   }
 }

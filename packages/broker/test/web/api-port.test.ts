@@ -11,6 +11,11 @@ import { Cors, type CorsSettings } from '../../src/web/cors.ts';
 import { WebCallers, type WebCallersOptions } from '../../src/web/web-callers.ts';
 import { startWebServer, type WebServer, type WebServerOptions } from '../../src/web/web-server.ts';
 
+const withoutTokens = {
+  acceptsTokens: false,
+  logInWithToken: () => Promise.resolve({ kind: 'rejected', reason: 'no tokens' } as const),
+};
+
 interface TestResponse {
   readonly status: number;
   readonly headers: IncomingMessage['headers'];
@@ -29,9 +34,10 @@ const { clock, scheduler: timers } = systemPlatform;
 async function start(context: TestContext, options: Options = {}): Promise<WebServer> {
   const cors = new Cors({ origins: [], methods: ['GET', 'POST'], ...options.cors });
   const callers = new WebCallers({
+    timers,
     onAuthenticated: () => undefined,
     hasUsers: false,
-    logins: { logIn: () => Promise.resolve(null), userOfCertificate: () => null },
+    logins: { logIn: () => Promise.resolve(null), ...withoutTokens, userOfCertificate: () => null },
     userOfSession: () => null,
     hostNames: () => ['Schemas.example.com'],
     cors,
@@ -99,6 +105,7 @@ function logins(): WebCallersOptions['logins'] & { checks: number; password: str
       const principal: ConsoleUser['principal'] = { type: 'User', name: user, isTokenAuthenticated: false };
       return Promise.resolve(user === 'anna' && password === this.password ? { principal, address } : null);
     },
+    ...withoutTokens,
     userOfCertificate: () => null,
   };
 }
@@ -155,6 +162,7 @@ test('a Basic password is verified once and then cached', async (context) => {
 test('a password change invalidates the cached password immediately', async () => {
   const users = logins();
   const callers = new WebCallers({
+    timers,
     onAuthenticated: () => undefined,
     hasUsers: true,
     logins: users,
@@ -182,7 +190,9 @@ test('concurrent password checks are limited and queued', async (context) => {
     running--;
     return { principal: { type: 'User', name: user, isTokenAuthenticated: false }, address };
   };
-  const server = await start(context, { callers: { hasUsers: true, logins: { logIn, userOfCertificate: () => null } } });
+  const server = await start(context, {
+    callers: { hasUsers: true, logins: { logIn, ...withoutTokens, userOfCertificate: () => null } },
+  });
   const results = await Promise.all(Array.from({ length: 60 }, (_unused, i) => send(server, basic(`user-${i}:x`))));
   assert.deepEqual(new Set(results.map(({ status }) => status)), new Set([200]));
   assert.ok(most <= 8, `${most} at once`);

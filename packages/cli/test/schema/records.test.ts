@@ -76,3 +76,37 @@ test('a line that violates the schema is reported with its field, and later line
   const unknown = await run(['produce', 'strict', '--value-schema', 'missing.avsc'], '');
   assert.match(unknown.stderr, /--value-schema: file not found: missing\.avsc/);
 });
+
+test('a record is encoded and decoded with the schema of its context', async () => {
+  await cluster.createTopic('sales');
+  const file = join(directory, 'sale.avsc');
+  writeFileSync(file, JSON.stringify({ type: 'record', name: 'Sale', fields: [{ name: 'cents', type: 'long' }] }));
+  assert.equal((await run(['schema', 'register', ':.shop:sales-value', file])).code, 0);
+  assert.equal((await run(['produce', 'sales', '--value-schema', '1'], '{"cents":5}\n')).code, 0);
+  assert.equal(await consumed('sales'), '{"cents":5}\n');
+});
+
+test('--value-message selects a Protobuf message', async () => {
+  await cluster.createTopic('events');
+  const schema = 'syntax = "proto3"; message A { int32 a = 1; } message B { string b = 1; }';
+  assert.equal((await run(['produce', 'events', '--value-schema', schema, '--value-message', 'B'], '{"b":"x"}\n')).code, 0);
+  assert.equal(await consumed('events'), '{"b":"x"}\n');
+});
+
+test('input that is not UTF-8 is rejected instead of being altered', async () => {
+  await cluster.createTopic('latin');
+  const args = ['produce', 'latin', '--value-schema', 'string', '-b', cluster.bootstrapServers];
+  const { code, stderr } = await jackdaw(args, { input: Buffer.from('"café"\n', 'latin1') });
+  assert.match(stderr, /not valid UTF-8/);
+  assert.equal(code, 2);
+});
+
+test('consume fails if it was given a registry and cannot decode a value', async () => {
+  await cluster.createTopic('unknown');
+  await cluster.produce('unknown', [{ value: Buffer.from([0, 0, 0, 9, 9, 1]) }]);
+  const registry = `127.0.0.1:${cluster.broker(1).broker?.registryPort}`;
+  const { code, stderr } = await run(['consume', 'unknown', '--from-beginning', '--exit', '--schema-registry', registry]);
+  assert.match(stderr, /the registry has no schema 2313/);
+  assert.equal(code, 1);
+  assert.equal((await consumed('unknown')).length, 7);
+});

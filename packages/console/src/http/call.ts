@@ -61,6 +61,8 @@ export class JsonText {
 export interface Route extends RoutePattern {
   /** Set if the route needs no login, in which case `user` may be a placeholder. Only the session routes set it. */
   readonly isOpen?: true;
+  /** The fields that the body may have. Others are rejected. `checked-by-handler` leaves that to the route. Defaults to none. */
+  readonly fields?: readonly string[] | 'checked-by-handler';
   /** Handles the request and returns the response body. */
   readonly handle: (call: Call) => unknown;
 }

@@ -23,6 +23,8 @@ import { expectSuccess } from './topics.ts';
 /** The SCRAM iteration count for new passwords. */
 const iterations = 8_192;
 
+const aclFields = ['principal', 'host', 'operation', 'permission', 'resourceType', 'resourceName', 'patternType'];
+
 export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
@@ -32,6 +34,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/acls',
+    fields: aclFields,
     handle: async ({ withClient, body }) => {
       const acl = aclOf(fieldsOf(body));
       expectSuccess(await withClient((cluster) => createAcls(cluster, [acl])));
@@ -41,6 +44,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/acls',
+    fields: aclFields,
     handle: async ({ withClient, body }) => {
       const acls = await withClient((cluster) => deleteAcls(cluster, [aclOf(fieldsOf(body))]));
       if (acls.length === 0) throw notFound('no matching ACL was found; nothing was deleted');
@@ -58,6 +62,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/users',
+    fields: ['name', 'password', 'mechanism'],
     handle: async ({ withClient, body }): Promise<UserRow> => {
       const fields = fieldsOf(body);
       const [name, password] = [textOf(fields, 'name'), textOf(fields, 'password')];
@@ -72,6 +77,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/users',
+    fields: ['name', 'mechanisms'],
     handle: async ({ withClient, body }) => {
       const name = textOf(fieldsOf(body), 'name');
       await withClient(async (cluster) => {
@@ -93,6 +99,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/quotas',
+    fields: ['entity', 'quotas'],
     handle: async ({ withClient, body }) => {
       const fields = fieldsOf(body);
       const entity = entityOf(fields);
@@ -104,6 +111,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/quotas',
+    fields: ['entity', 'quotas'],
     handle: async ({ withClient, body }) => {
       const entity = entityOf(fieldsOf(body));
       await withClient(async (cluster) => {

@@ -3,7 +3,7 @@
  * the user's client and smaller limits.
  */
 import { DeadLetterTopic, listDeadLetters, otherGroupsOf, redrive, type DeadLetterRange, type SendRecord } from '@jackdaw/client';
-import { badRequest, fieldsOf, isOn, wholeOf, type Fields } from '@jackdaw/http';
+import { badRequest, expectOnly, fieldsOf, isOn, wholeOf, type Fields } from '@jackdaw/http';
 import type { DeadLetterList, RedriveResult } from '../contract.ts';
 import type { Call, Route } from '../http/call.ts';
 import { topicOf } from './topics.ts';
@@ -18,7 +18,7 @@ const wholeNumbers = { min: 0, max: Number.MAX_SAFE_INTEGER };
 
 export const deadLetterRoutes: readonly Route[] = [
   { method: 'GET', path: '/topics/:name/dead-letters', handle: list },
-  { method: 'POST', path: '/topics/:name/redrive', handle: redriveSelection },
+  { method: 'POST', path: '/topics/:name/redrive', fields: 'checked-by-handler', handle: redriveSelection },
 ];
 
 function list(call: Call): Promise<DeadLetterList> {
@@ -79,12 +79,6 @@ function firstOffsets(all: readonly DeadLetterRange[], limit: number): { ranges:
 }
 
 /** A redrive sends everything by default, so a misspelled field must not be ignored. */
-function expectOnly(fields: Fields, names: readonly string[], advice = ''): void {
-  const unknown = Object.keys(fields).find((name) => !names.includes(name));
-  if (unknown !== undefined)
-    throw badRequest(`unknown field ${JSON.stringify(unknown.slice(0, 80))}; the fields are ${names.join(', ')}${advice}`);
-}
-
 function listIn<T>(fields: Fields, name: string, parse: (item: unknown) => T): T[] | undefined {
   const items = fields[name];
   if (items === undefined) return undefined;

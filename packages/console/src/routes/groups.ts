@@ -62,6 +62,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/groups/:name',
+    fields: ['name'],
     handle: async ({ withClient, body, name }) => {
       const repeated = textOf(fieldsOf(body), 'name');
       if (repeated !== name)
@@ -73,6 +74,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/groups/:name/offsets',
+    fields: ['topic', 'partitions', 'to'],
     handle: async ({ withClient, body, name, query }) => {
       const fields = fieldsOf(body);
       const topic = optionalText(fields, 'topic') ?? null;

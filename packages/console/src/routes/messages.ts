@@ -3,7 +3,17 @@
  */
 import { Slices } from '@jackdaw/base';
 import type { ProducerRecord, RecordPart } from '@jackdaw/client';
-import { ApiError, badRequest, type Fields, fieldsOf, optionalText, optionalWhole, textOf, wholeIn } from '@jackdaw/http';
+import {
+  ApiError,
+  badRequest,
+  expectOnly,
+  fieldsOf,
+  optionalText,
+  optionalWhole,
+  textOf,
+  wholeIn,
+  type Fields,
+} from '@jackdaw/http';
 import type { ProducedMessage } from '../contract.ts';
 import { responseSent, JsonText, type Call, type Route } from '../http/call.ts';
 import { download } from '../messages/download.ts';
@@ -22,7 +32,7 @@ const maxDecodeMs = 10_000;
 
 export const messageRoutes: readonly Route[] = [
   { method: 'GET', path: '/topics/:name/messages', handle: pageOfMessages },
-  { method: 'POST', path: '/topics/:name/messages', handle: produce },
+  { method: 'POST', path: '/topics/:name/messages', fields: ['key', 'value', 'headers', 'partition', 'isRaw'], handle: produce },
   { method: 'GET', path: '/topics/:name/tail', handle: follow },
   {
     method: 'GET',
@@ -146,6 +156,7 @@ async function dataOf(
   const given = body[part] ?? null;
   if (given === null) return { bytes: null };
   const fields = fieldsOf(given, part);
+  expectOnly(fields, ['text', 'base64', 'message']);
   const bytes = bytesOf(fields, part);
   const message = optionalText(fields, 'message');
   const isJson = !isRaw && fields['text'] !== undefined;
@@ -169,6 +180,7 @@ function headersOf(headers: unknown): { key: string; value: string }[] {
   if (!Array.isArray(headers)) throw badRequest('headers must be a list of {"key": "…", "value": "…"}');
   return headers.map((header: unknown) => {
     const fields = fieldsOf(header, 'a header');
+    expectOnly(fields, ['key', 'value']);
     return { key: textOf(fields, 'key'), value: typeof fields['value'] === 'string' ? fields['value'] : textOf(fields, 'value') };
   });
 }

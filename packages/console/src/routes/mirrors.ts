@@ -23,6 +23,7 @@ export const mirrorRoutes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/mirrors/:name',
+    fields: ['isPaused'],
     handle: async (call) => {
       const { isPaused } = fieldsOf(call.body);
       if (typeof isPaused !== 'boolean') throw badRequest('isPaused must be true or false');
@@ -32,7 +33,7 @@ export const mirrorRoutes: readonly Route[] = [
       return { name, isPaused };
     },
   },
-  { method: 'POST', path: '/mirrors/:name/promote', handle: promote },
+  { method: 'POST', path: '/mirrors/:name/promote', fields: ['topics', 'isNow'], handle: promote },
   { method: 'POST', path: '/mirrors/:name/cancel', handle: cancel },
 ];
 

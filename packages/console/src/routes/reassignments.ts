@@ -25,6 +25,7 @@ export const reassignmentRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/moves',
+    fields: ['topic', 'partitions', 'to'],
     handle: async (call) => {
       const moves = requestedReassignments(call);
       const outcomes = await call.withClient((cluster) => alterReassignments(cluster, moves));
@@ -50,6 +51,7 @@ export const reassignmentRoutes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/balance',
+    fields: ['isPaused'],
     handle: async ({ withClient, body }) => {
       const { isPaused } = fieldsOf(body);
       if (typeof isPaused !== 'boolean') throw badRequest('isPaused must be true or false');

@@ -32,6 +32,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/subjects/:name/check',
+    fields: ['text', 'type', 'references'],
     handle: async (call): Promise<SchemaCheck> => {
       const url = `/compatibility/subjects/${encodeURIComponent(call.name)}/versions?verbose=true`;
       const response = await callRegistry<{ readonly is_compatible: boolean; readonly messages?: readonly string[] }>(call, {
@@ -45,6 +46,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/subjects/:name/versions',
+    fields: ['text', 'type', 'references'],
     handle: async (call): Promise<{ id: number }> => {
       const url = `/subjects/${encodeURIComponent(call.name)}/versions`;
       const { id } = await callRegistry<{ readonly id: number }>(call, { method: 'POST', url, body: newSchemaOf(call) });

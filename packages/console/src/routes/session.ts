@@ -13,6 +13,7 @@ export const sessionRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/session',
+    fields: ['user', 'password'],
     isOpen: true,
     handle: async (call) => {
       const { host, sessions, request, response } = call;

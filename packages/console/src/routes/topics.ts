@@ -60,6 +60,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics',
+    fields: ['name', 'partitions', 'replicationFactor', 'configs'],
     handle: async ({ withClient, body, query }) => {
       const fields = fieldsOf(body);
       const name = textOf(fields, 'name');
@@ -79,10 +80,11 @@ export const topicRoutes: readonly Route[] = [
   },
   { method: 'GET', path: '/topics/:name', handle: detailOf },
   { method: 'GET', path: '/topics/:name/waiting', handle: listPendingRecords },
-  { method: 'POST', path: '/topics/:name/waiting', handle: alterPendingRecord },
+  { method: 'POST', path: '/topics/:name/waiting', fields: ['action', 'partition', 'offset'], handle: alterPendingRecord },
   {
     method: 'DELETE',
     path: '/topics/:name',
+    fields: ['name'],
     handle: async ({ withClient, body, name }) => {
       const repeated = textOf(fieldsOf(body), 'name');
       if (repeated !== name)
@@ -94,6 +96,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/topics/:name/partitions',
+    fields: ['count'],
     handle: async ({ withClient, body, name, query }) => {
       const partitions = wholeOf(fieldsOf(body), 'count', partitionCounts);
       expectSuccess(

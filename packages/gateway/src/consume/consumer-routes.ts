@@ -2,10 +2,10 @@
  * The `/consumers` routes of API v2. A consumer instance exists only on the broker that created it.
  */
 import { fetchOffsets, listOffsets, type OffsetToCommit, type TopicPartition } from '@jackdaw/client';
-import { fieldsOf, onClosed, optionalText, textOf, wholeIn, wholeOf, type Fields } from '@jackdaw/http';
+import { onClosed, optionalText, textOf, wholeIn, type Fields } from '@jackdaw/http';
 import { expectTopicAcl, groupDenial } from '../http/authorization.ts';
 import { baseUrlOf } from '../http/base-url.ts';
-import { readFields } from '../http/bodies.ts';
+import { integerOf, knownFields, readFields, readObject } from '../http/bodies.ts';
 import { responseSent, noContent, ok, type RouteResponse, type Call, type Route } from '../http/call.ts';
 import { mediaTypeOf, acceptedFormat } from '../http/media-types.ts';
 import { timeOf } from '../http/times.ts';
@@ -31,24 +31,32 @@ export const consumerRoutes: readonly Route[] = [
   },
   { method: 'GET', path: `${base}/subscription`, handle: (call) => ok({ topics: instanceOf(call).subscription }) },
   { method: 'POST', path: `${base}/subscription`, handle: subscribe },
-  { method: 'DELETE', path: `${base}/subscription`, handle: inTurn((_call, instance) => instance.unsubscribe()) },
+  { method: 'DELETE', path: `${base}/subscription`, handle: inTurn([], (_call, instance) => instance.unsubscribe()) },
   { method: 'GET', path: `${base}/assignments`, handle: (call) => ok({ partitions: instanceOf(call).assignment }) },
   {
     method: 'POST',
     path: `${base}/assignments`,
-    handle: inTurn((_call, instance, fields) => instance.assign(partitionsIn(fields))),
+    handle: inTurn(['partitions'], (_call, instance, fields) => instance.assign(partitionsIn(fields))),
   },
   { method: 'GET', path: `${base}/records`, handle: readRecords },
   { method: 'GET', path: `${base}/offsets`, handle: describeCommitted },
   { method: 'POST', path: `${base}/offsets`, handle: commit },
-  { method: 'POST', path: `${base}/positions`, handle: inTurn(seek) },
-  { method: 'POST', path: `${base}/positions/beginning`, handle: inTurn((call, ...rest) => seekTo(call, 'earliest', rest)) },
-  { method: 'POST', path: `${base}/positions/end`, handle: inTurn((call, ...rest) => seekTo(call, 'latest', rest)) },
+  { method: 'POST', path: `${base}/positions`, handle: inTurn(['offsets', 'timestamps'], seek) },
+  {
+    method: 'POST',
+    path: `${base}/positions/beginning`,
+    handle: inTurn(['partitions'], (call, ...rest) => seekTo(call, 'earliest', rest)),
+  },
+  {
+    method: 'POST',
+    path: `${base}/positions/end`,
+    handle: inTurn(['partitions'], (call, ...rest) => seekTo(call, 'latest', rest)),
+  },
 ];
 
 async function create(call: Call): Promise<RouteResponse> {
   const { group = '' } = call.parameters;
-  const options = instanceOptionsOf(call, await readFields(call));
+  const options = instanceOptionsOf(call, await readObject(call));
   await call.consumers.create(options, call.scope);
   const path = `/consumers/${encodeURIComponent(group)}/instances/${encodeURIComponent(options.name)}`;
   return ok({ instance_id: options.name, base_uri: `${baseUrlOf(call)}${path}` });
@@ -59,10 +67,13 @@ function instanceOf({ consumers, parameters, user }: Call): ConsumerInstance {
   return consumers.find({ group, name }, user);
 }
 
-function inTurn(change: (call: Call, instance: ConsumerInstance, fields: Fields) => Promise<void>): Route['handle'] {
+function inTurn(
+  fieldNames: readonly string[],
+  change: (call: Call, instance: ConsumerInstance, fields: Fields) => Promise<void>,
+): Route['handle'] {
   return async (call) => {
     const instance = instanceOf(call);
-    const fields = await readFields(call);
+    const fields = await readFields(call, fieldNames);
     await instance.inTurn(() => change(call, instance, fields));
     return noContent;
   };
@@ -70,7 +81,7 @@ function inTurn(change: (call: Call, instance: ConsumerInstance, fields: Fields)
 
 async function subscribe(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
-  const subscription = subscriptionOf(call, await readFields(call));
+  const subscription = subscriptionOf(call, await readFields(call, ['topics', 'topic_pattern']));
   for (const topic of subscription.topics) {
     // Let the broker deny the request, so that the denial is written to the audit log.
     if (!call.may('DESCRIBE', topic)) await call.withClient((cluster) => cluster.topic(topic, { isFresh: true }));
@@ -82,6 +93,9 @@ async function subscribe(call: Call): Promise<RouteResponse> {
 function subscriptionOf({ host }: Call, fields: Fields): Subscription {
   const { topics } = fields;
   const text = optionalText(fields, 'topic_pattern');
+  if (text !== undefined && topics !== undefined && !(Array.isArray(topics) && topics.length === 0)) {
+    throw new RestError(restCodes.badRequest, 'topics and topic_pattern cannot be combined; send only one of them');
+  }
   if (Array.isArray(topics) && topics.length > 0 && topics.every((topic: unknown) => typeof topic === 'string')) {
     return { topics: [...new Set(topics)], matches: null };
   }
@@ -143,23 +157,25 @@ function rewindUnlessSent({ request, response }: Call, instance: ConsumerInstanc
 /** Commits the offsets in the body or, if there are none, everything that has been read. */
 async function commit(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
-  const { offsets } = await readFields(call);
-  const positions = offsets === undefined || offsets === null ? null : listIn(offsets, 'offsets').map(commitOf);
+  const { offsets } = await readFields(call, ['offsets']);
+  const positions = offsets === undefined ? null : listIn(offsets, 'offsets', ['offset', 'metadata']).map(commitOf);
   await instance.inTurn(() => instance.commit(positions));
   return ok([]);
 }
 
 function commitOf(fields: Fields): OffsetToCommit {
   const { metadata } = fields;
+  if (metadata !== undefined && typeof metadata !== 'string')
+    throw new RestError(restCodes.badRequest, 'metadata must be a string');
   // The request names the last consumed record, but Kafka commits the offset of the next one.
-  const offset = wholeOf(fields, 'offset', { min: 0, max: maxOffset - 1 }) + 1;
-  return { ...partitionOf(fields), offset, ...(typeof metadata === 'string' && { metadata }) };
+  const offset = integerOf(fields, 'offset', { min: 0, max: maxOffset - 1 }) + 1;
+  return { ...partitionOf(fields), offset, ...(metadata !== undefined && { metadata }) };
 }
 
 /** Returns the committed offsets of the partitions in the body, or of all assigned partitions. */
 async function describeCommitted(call: Call): Promise<RouteResponse> {
   const instance = instanceOf(call);
-  const fields = await readFields(call);
+  const fields = await readFields(call, ['partitions']);
   const partitions = fields['partitions'] === undefined ? instance.assignment : partitionsIn(fields);
   if (partitions.length === 0) return ok({ offsets: [] });
   const found = await fetchOffsets(instance.cluster, instance.options.group, partitions);
@@ -168,20 +184,28 @@ async function describeCommitted(call: Call): Promise<RouteResponse> {
 }
 
 async function seek(_call: Call, instance: ConsumerInstance, { offsets, timestamps }: Fields): Promise<void> {
-  for (const fields of listIn(offsets ?? [], 'offsets')) {
-    instance.seek(partitionOf(fields), wholeOf(fields, 'offset', { min: 0, max: maxOffset }));
-  }
-  const positions = listIn(timestamps ?? [], 'timestamps').map((fields) => {
+  const byOffset = seeksIn(offsets, 'offsets', 'offset').map((fields) => ({
+    ...partitionOf(fields),
+    offset: integerOf(fields, 'offset', { min: 0, max: maxOffset }),
+  }));
+  const positions = seeksIn(timestamps, 'timestamps', 'timestamp').map((fields) => {
     const timestamp = timeOf(textOf(fields, 'timestamp'));
     if (timestamp === null) throw new RestError(restCodes.badRequest, 'timestamp must be a time such as 2026-01-31T12:00:00Z');
     return { ...partitionOf(fields), at: { timestamp } };
   });
+  for (const { topic, partition, offset } of byOffset) instance.seek({ topic, partition }, offset);
   const found = await listOffsets(instance.cluster, positions);
   for (const position of found) {
     // No record has this timestamp or a later one, so seek to the end.
     const [end] = position.offset < 0 ? await listOffsets(instance.cluster, [{ ...position, at: 'latest' }]) : [position];
     instance.seek(position, end?.offset ?? 0);
   }
+}
+
+function seeksIn(value: unknown, name: string, target: 'offset' | 'timestamp'): Fields[] {
+  const seeks = listIn(value ?? [], name, [target, 'metadata']);
+  if (seeks.every(({ metadata = '' }) => metadata === '')) return seeks;
+  throw new RestError(restCodes.badRequest, 'a seek does not store metadata; commit it through /offsets');
 }
 
 async function seekTo(
@@ -199,10 +223,12 @@ function partitionsIn(fields: Fields): TopicPartition[] {
 }
 
 function partitionOf(fields: Fields): TopicPartition {
-  return { topic: textOf(fields, 'topic'), partition: wholeOf(fields, 'partition', { min: 0, max: maxPartition }) };
+  return { topic: textOf(fields, 'topic'), partition: integerOf(fields, 'partition', { min: 0, max: maxPartition }) };
 }
 
-function listIn(value: unknown, name: string): Fields[] {
-  if (Array.isArray(value)) return value.map((one: unknown) => fieldsOf(one, `each element of ${name}`));
+/** Reads a list of partitions, which may have further fields. */
+function listIn(value: unknown, name: string, furtherFields: readonly string[] = []): Fields[] {
+  if (Array.isArray(value))
+    return value.map((one: unknown) => knownFields(one, ['topic', 'partition', ...furtherFields], `each element of ${name}`));
   throw new RestError(restCodes.badRequest, `${name} must be a list such as [{"topic": "orders", "partition": 0}]`);
 }

@@ -1,8 +1,11 @@
 /**
  * Tracks the REST consumers on this broker, by group and name.
  *
- * A consumer is deleted after five idle minutes, or when its user is deleted, changes password or loses the group ACL. One user
- * may use all slots. At the limit, a user with less than an equal share evicts the newest consumer of the user with the most.
+ * A consumer is deleted after five idle minutes, or when its user is deleted, changes password or loses the group ACL. It is
+ * also deleted when the bearer token of its latest request expires, so a client keeps it by switching to a new token in time.
+ *
+ * One user may use all slots. At the limit, a user with less than an equal share evicts the newest consumer of the user with
+ * the most.
  */
 import { FairBudget, setRepeating, type Timer } from '@jackdaw/base';
 import type { Cluster } from '@jackdaw/client';
@@ -22,6 +25,8 @@ interface Entry {
   readonly instance: ConsumerInstance;
   /** Releases the consumer's Kafka client and slot. */
   readonly release: () => void;
+  /** When the bearer token of the latest request expires, or Infinity for other kinds of login. */
+  expiresMs: number;
 }
 
 export class Consumers {
@@ -68,7 +73,7 @@ export class Consumers {
         throw this.#tooMany(owner);
       }
       const instance = new ConsumerInstance({ host: this.#host, cluster, prefetch: this.#prefetch }, options);
-      this.#entries.set(key, { instance, release });
+      this.#entries.set(key, { instance, release, expiresMs: options.user.expiresMs ?? Infinity });
     } catch (error) {
       slot.release();
       this.#entries.delete(key);
@@ -77,11 +82,14 @@ export class Consumers {
     this.#timer ??= setRepeating(this.#host.scheduler, checkMs, () => this.#deleteExpired());
   }
 
-  /** Looks up a consumer. Throws if it does not exist or belongs to another user. */
-  find(id: { readonly group: string; readonly name: string }, { principal }: HttpUser): ConsumerInstance {
-    const instance = this.#entries.get(keyOf(id))?.instance;
-    const owner = instance?.options.user.principal;
-    if (instance !== undefined && owner?.name === principal.name && owner.type === principal.type) return instance;
+  /** Looks up a consumer. Throws if it does not exist or belongs to another user. Renews the consumer's login. */
+  find(id: { readonly group: string; readonly name: string }, { principal, expiresMs = Infinity }: HttpUser): ConsumerInstance {
+    const entry = this.#entries.get(keyOf(id)) ?? null;
+    const owner = entry?.instance.options.user.principal;
+    if (entry !== null && owner?.name === principal.name && owner.type === principal.type) {
+      entry.expiresMs = expiresMs;
+      return entry.instance;
+    }
     const remedy = `send requests to its base_uri; it is deleted after ${idleMs / 60_000} minutes without a request`;
     throw new RestError(restCodes.consumerNotFound, `Consumer instance not found; ${remedy}`);
   }
@@ -118,13 +126,14 @@ export class Consumers {
   #deleteExpired(): void {
     const now = this.#host.clock.monotonicMs();
     this.#deleteWhere(({ usedMs, isBusy }) => !isBusy && now - usedMs >= idleMs);
+    this.#deleteWhere((_instance, { expiresMs }) => now >= expiresMs);
     this.#deleteWhere(({ options }) => groupDenial(this.#host, options) !== null);
   }
 
-  #deleteWhere(isOver: (instance: ConsumerInstance) => boolean): void {
+  #deleteWhere(isOver: (instance: ConsumerInstance, entry: Entry) => boolean): void {
     for (const entry of [...this.#entries.values()]) {
       // Do not wait for the consumer to leave its group.
-      if (entry !== null && isOver(entry.instance)) this.delete(entry.instance).catch(() => undefined);
+      if (entry !== null && isOver(entry.instance, entry)) this.delete(entry.instance).catch(() => undefined);
     }
   }
 

@@ -1,8 +1,8 @@
 /**
- * Defines the size limits for the gateway's request bodies. `@jackdaw/http` enforces them and charges each body to the shared
- * memory budget.
+ * Reads the gateway's request bodies and their fields. `@jackdaw/http` enforces the size limits and charges each body to the
+ * shared memory budget.
  */
-import { fieldsOf, readJson, type Fields } from '@jackdaw/http';
+import { badRequest, expectOnly, fieldsOf, readJson, wholeOf, type Fields, type Range } from '@jackdaw/http';
 import type { Call } from './call.ts';
 import { expectJson } from './media-types.ts';
 
@@ -11,9 +11,35 @@ export const maxBodyBytes = 8 * 1024 * 1024;
 /** The limit for requests without records, such as creating a topic or committing offsets. */
 const maxFieldBytes = 64 * 1024;
 
-/** Reads the body as a JSON object. A missing body yields an empty object. */
-export async function readFields({ request, scope }: Call): Promise<Fields> {
+/** Reads the body as a JSON object with only these fields. A missing body yields an empty object. */
+export async function readFields(call: Call, names: readonly string[]): Promise<Fields> {
+  return knownFields(await readObject(call), names);
+}
+
+/** Like `readFields`, for a route that checks the field names itself. */
+export async function readObject({ request, scope }: Call): Promise<Fields> {
   expectJson(request);
   const body = await readJson(scope, maxFieldBytes);
   return body === undefined ? {} : fieldsOf(body);
+}
+
+/** Returns an object's fields, and rejects unknown ones. As in the REST Proxy, a null field counts as missing. */
+export function knownFields(value: unknown, names: readonly string[], what?: string): Fields {
+  const fields = fieldsOf(value, what);
+  expectOnly(fields, names);
+  return Object.fromEntries(Object.entries(fields).filter(([, field]) => field !== null));
+}
+
+/** Reads an integer, with or without quotes. */
+export function integerOf(fields: Fields, name: string, range: Range): number {
+  const value = fields[name];
+  return wholeOf({ [name]: typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value }, name, range);
+}
+
+/** Reads a boolean, with or without quotes. A missing field is false. */
+export function booleanOf(fields: Fields, name: string): boolean {
+  const value = fields[name] ?? false;
+  if (value === true || value === 'true') return true;
+  if (value === false || value === 'false') return false;
+  throw badRequest(`${name} is ${JSON.stringify(value).slice(0, 40)}; it must be true or false`);
 }

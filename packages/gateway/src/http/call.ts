@@ -3,7 +3,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cluster } from '@jackdaw/client';
-import type { HttpUser, RequestScope, StreamSlots, UserClients } from '@jackdaw/http';
+import type { HttpUser, Method, RequestScope, StreamSlots, UserClients } from '@jackdaw/http';
 import type { Consumers } from '../consume/consumers.ts';
 import type { GatewayHost, MayDo } from '../host.ts';
 import type { Producers } from '../produce/producers.ts';
@@ -50,7 +50,7 @@ export interface RouteResponse {
 export const responseSent = Symbol('answered');
 
 export interface Route {
-  readonly method: 'GET' | 'POST' | 'DELETE';
+  readonly method: Method;
   /** The path pattern, in which `:name` matches one segment. */
   readonly path: string;
   readonly handle: (call: Call) => Promise<RouteResponse | typeof responseSent> | RouteResponse;

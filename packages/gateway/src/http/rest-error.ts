@@ -69,7 +69,9 @@ function codeOfKafka({ codeName, isRetriable }: KafkaError): number {
   if (codeName.endsWith('_AUTHORIZATION_FAILED')) return restCodes.forbidden;
   if (codeName === 'UNKNOWN_TOPIC_OR_PARTITION' || codeName === 'UNKNOWN_TOPIC_ID') return restCodes.topicNotFound;
   if (isRetriable) return restCodes.retriableKafka;
-  return /^(INVALID_|POLICY_VIOLATION|TOPIC_ALREADY_EXISTS|MESSAGE_TOO_LARGE|RECORD_LIST_TOO_LARGE)/.test(codeName)
+  return /^(INVALID_|POLICY_VIOLATION|SECURITY_DISABLED|TOPIC_ALREADY_EXISTS|MESSAGE_TOO_LARGE|RECORD_LIST_TOO_LARGE)/.test(
+    codeName,
+  )
     ? restCodes.badKafkaRequest
     : restCodes.kafka;
 }

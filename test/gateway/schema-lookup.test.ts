@@ -1,0 +1,169 @@
+/** Tests that the gateway and the console use each record's own schema, and the v3 fields that select a schema. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { MessagePage, ProducedMessage } from '@jackdaw/console';
+import { startCluster, type TestCluster } from '@jackdaw/testing';
+import { ApiClient } from '../console-api/api-client.ts';
+import { HttpClient, jsonRecords, plainJson } from './http-client.ts';
+
+interface Produced {
+  readonly error_code: number;
+  readonly message?: string;
+  readonly value?: { readonly subject?: string; readonly schema_id?: number; readonly schema_version?: number };
+}
+
+const avroRecords = 'application/vnd.kafka.avro.v2+json';
+const shop = 'syntax = "proto3"; package shop; message A { int32 a = 1; } message B { string b = 1; message C { bool c = 1; } }';
+const record = (name: string, field: string): string =>
+  JSON.stringify({ type: 'record', name, namespace: 'shop', fields: [{ name: field, type: 'long' }] });
+const base64 = (...bytes: readonly number[]): string => Buffer.from(bytes).toString('base64');
+let cluster: TestCluster;
+let http: HttpClient;
+let api: ApiClient;
+let clusterPath: string;
+
+before(async () => {
+  const topics = ['refunds', 'guids', 'messages', 'fields', 'book', 'search', 'form'];
+  cluster = await startCluster({
+    brokers: 1,
+    topics: Object.fromEntries(topics.map((name) => [name, { partitions: 1 }])),
+    config: { 'schema.registry.port': 0, 'admin.port': 0 },
+  });
+  [http, api] = [HttpClient.of(cluster), ApiClient.of(cluster)];
+  const { data } = (await http.request('GET', '/v3/clusters')).json as { data: { cluster_id: string }[] };
+  clusterPath = `/v3/clusters/${data[0]?.cluster_id}`;
+  assert.equal((await register('stock-value', record('Stock', 'pieces'))).id, 1);
+});
+after(() => cluster.stop());
+
+async function send<Result>(method: string, path: string, body: object, type = plainJson): Promise<Result> {
+  return (await http.request(method, path, { body: JSON.stringify(body), type })).json as Result;
+}
+
+function register(subject: string, schema: string, more: object = {}): Promise<{ id: number; guid: string }> {
+  return send('POST', `/subjects/${subject}/versions`, { schema, ...more });
+}
+
+function produce(topic: string, value: object, more: object = {}): Promise<Produced> {
+  return send('POST', `${clusterPath}/topics/${topic}/records`, { value, ...more });
+}
+
+async function gatewayValues(topic: string): Promise<unknown> {
+  const { json } = await http.request('GET', `/topics/${topic}/partitions/0/records?offset=0`, { accept: jsonRecords });
+  return Array.isArray(json) ? json.map(({ value }: { value: unknown }) => value) : json;
+}
+
+async function consoleValues(topic: string, query = ''): Promise<unknown[]> {
+  const { messages } = await api.get<MessagePage>(`/topics/${topic}/messages?from=start${query}`);
+  return messages.map(({ value }) => JSON.parse(value?.data?.json ?? value?.text ?? 'null') as unknown);
+}
+
+test('an id is resolved in the context of the topic’s subject', async () => {
+  assert.equal((await register(':.sales:refunds-value', record('Refund', 'cents'))).id, 1);
+  assert.equal((await produce('refunds', { subject: ':.sales:refunds-value', data: { cents: 42 } })).error_code, 200);
+  assert.equal((await produce('refunds', { schema_id: 1, data: { cents: 43 } })).error_code, 200);
+  assert.equal((await produce('refunds', { schema_id: 1, data: { pieces: 7 } })).error_code, 42203);
+  assert.deepEqual(await gatewayValues('refunds'), [{ cents: 42 }, { cents: 43 }]);
+  assert.deepEqual(await consoleValues('refunds'), [{ cents: 42 }, { cents: 43 }]);
+});
+
+test('a GUID header selects the schema and the Protobuf message', async () => {
+  const avro = await register('guids-value', record('Level', 'level'));
+  const proto = await register('other-value', shop, { schemaType: 'PROTOBUF' });
+  const withHeader = (guid: string, indexes: readonly number[], data: string): Promise<Produced> => {
+    const value = base64(1, ...Buffer.from(guid.replaceAll('-', ''), 'hex'), ...indexes);
+    return produce('guids', { type: 'BINARY', data }, { headers: [{ name: '__value_schema_id', value }] });
+  };
+  await withHeader(avro.guid, [], base64(6));
+  await withHeader(proto.guid, [2, 2], base64(10, 1, 120));
+  assert.deepEqual(await gatewayValues('guids'), [{ level: 3 }, { b: 'x' }]);
+  assert.deepEqual(await consoleValues('guids'), [{ level: 3 }, { b: 'x' }]);
+  assert.deepEqual(await consoleValues('guids', '&where=b%3Dx'), [{ b: 'x' }]);
+});
+
+test('any message of a .proto file can be produced', async () => {
+  const { id } = await register('messages-value', shop, { schemaType: 'PROTOBUF' });
+  await produce('messages', { data: { a: 1 } });
+  await produce('messages', { message_name: 'shop.B.C', data: { c: true } });
+  const v2 = { value_schema_id: String(id), value_message_name: 'B', records: [{ value: { b: 'v2' }, partition: '0' }] };
+  await send('POST', '/topics/messages', v2, 'application/vnd.kafka.protobuf.v2+json');
+  await api.send('POST', '/topics/messages/messages', { value: { text: '{"b":"form"}', message: 'B' } });
+  assert.deepEqual(await gatewayValues('messages'), [{ a: 1 }, { c: true }, { b: 'v2' }, { b: 'form' }]);
+  assert.match(
+    (await produce('messages', { message_name: 'D', data: {} })).message ?? '',
+    /use one of shop\.A, shop\.B, shop\.B\.C/,
+  );
+});
+
+test('schema_version and subject_name_strategy select the schema', async () => {
+  const schema = record('Note', 'n');
+  const { id } = await register('fields-value', schema);
+  const data = { n: 1 };
+  const subjectOf = async (fields: object) => (await produce('fields', { ...fields, data })).value?.subject;
+  const { value } = await produce('fields', { schema_version: 1, data });
+  assert.deepEqual([value?.subject, value?.schema_id, value?.schema_version], ['fields-value', id, 1]);
+  assert.equal(await subjectOf({ schema_id: id, subject_name_strategy: 'TOPIC_NAME' }), 'fields-value');
+  assert.equal(await subjectOf({ type: 'AVRO', schema, subject_name_strategy: 'RECORD_NAME' }), 'shop.Note');
+  assert.equal(await subjectOf({ type: 'AVRO', schema, subject_name_strategy: 'TOPIC_RECORD_NAME' }), 'fields-shop.Note');
+  assert.equal(await subjectOf({ schema_id: id, subject_name_strategy: 'RECORD_NAME' }), 'shop.Note');
+  for (const [fields, message] of [
+    [{ schema_version: 2 }, /has no version 2/],
+    [{ schema_id: id, subject: 'stock-value' }, /not registered under the subject stock-value/],
+    [{ schema_id: id, schema_version: 1 }, /cannot be combined/],
+    [{ schema_id: id, type: 'PROTOBUF' }, /has type AVRO, not PROTOBUF/],
+    [{ schema_id: id, type: 'JSON' }, /remove schema_id/],
+    [{ subject_name_strategy: 'RECORD_NAME' }, /send schema or schema_id/],
+    [{ message_name: 'Note' }, /only a Protobuf schema/],
+  ] as const) {
+    assert.match((await produce('fields', { ...fields, data })).message ?? '', message);
+  }
+});
+
+test('fields that would have no effect are rejected', async () => {
+  const records = [{ value: 1 }];
+  const messageOf = async (path: string, body: object, type = plainJson) =>
+    (await send<Produced>('POST', path, body, type)).message ?? '';
+  assert.match(await messageOf('/topics/fields', { records, acks: 1 }, jsonRecords), /unknown field "acks"/);
+  assert.match(await messageOf('/topics/fields', { records, value_schema_id: 1 }, jsonRecords), /remove value_schema_id/);
+  assert.match(await messageOf('/topics/fields/partitions/0', { records: [{ partition: 1 }] }, jsonRecords), /path names 0/);
+  assert.match(await messageOf(`${clusterPath}/topics`, { topic_name: 'x', partitions: 3 }), /unknown field "partitions"/);
+  await send('POST', '/consumers/g', { name: 'a' });
+  const consumer = '/consumers/g/instances/a';
+  assert.match(await messageOf(`${consumer}/offsets`, { offset: [] }), /unknown field "offset"/);
+  assert.match(await messageOf(`${consumer}/subscription`, { topics: ['a'], topic_pattern: 'b' }), /cannot be combined/);
+  assert.match(await api.errorOf('POST', '/topics', { name: 'x', partition: 3 }), /^400 /);
+  assert.match(await api.errorOf('POST', '/topics/fields/messages', { value: null, timestamp: 1 }), /^400 /);
+});
+
+test('a permanently deleted schema is not used, and neither is the old schema of a reused id', async () => {
+  const { id } = await register('book-value', record('Entry', 'debit'));
+  const body = JSON.stringify({ value_schema_id: id, records: [{ value: { debit: 1 } }] });
+  const write = () => http.request('POST', '/topics/book', { body, type: avroRecords });
+  assert.equal((await write()).status, 200);
+  await http.request('DELETE', '/subjects/book-value');
+  await http.request('DELETE', '/subjects/book-value?permanent=true');
+  await cluster.waitFor('the id is rejected', async () => (await write()).status === 422);
+  await send('PUT', '/mode/book-value', { mode: 'IMPORT' });
+  await register('book-value', record('Entry', 'total'), { id, version: 1 });
+  await cluster.waitFor('the new schema is used', async () => JSON.stringify(await gatewayValues('book')).includes('total'));
+});
+
+test('the console filters on decoded fields, also among records without a schema', async () => {
+  const { id } = await register('search-value', record('Hit', 'count'));
+  const records = Array.from({ length: 3_000 }, (_, count) => ({ value: { count } }));
+  await produce('search', { type: 'JSON', data: { count: 2_999 } });
+  await send('POST', '/topics/search', { value_schema_id: id, records }, avroRecords);
+  assert.deepEqual(await consoleValues('search', '&where=count%3D2999'), [{ count: 2_999 }, { count: 2_999 }]);
+  assert.deepEqual(await consoleValues('search', '&contains=%3A1234'), [{ count: 1_234 }]);
+});
+
+test('the console serializes text with the topic’s schema unless it is raw', async () => {
+  const { id } = await register('form-value', record('Form', 'n'));
+  const write = (body: object) => api.send<ProducedMessage>('POST', '/topics/form/messages', body);
+  const written = await write({ key: { text: 'k' }, value: { text: '{"n":1}' } });
+  assert.deepEqual(written, { partition: 0, offset: 0, valueSchemaId: id });
+  assert.match(await api.errorOf('POST', '/topics/form/messages', { value: { text: '{"n":"one"}' } }), /^400 /);
+  assert.deepEqual(await write({ value: { text: 'plain' }, isRaw: true }), { partition: 0, offset: 1 });
+  const values = (await cluster.messages('form', { count: 2 })).map(({ value }) => [...Buffer.from(value ?? '')]);
+  assert.deepEqual(values, [[0, 0, 0, 0, id, 2], [...Buffer.from('plain')]]);
+});
