@@ -9,6 +9,7 @@ import {
   commitOffsets,
   createPartitions,
   deleteUser,
+  describeConfigs,
   listTopics,
   listUsers,
   setPassword,
@@ -48,6 +49,25 @@ export const httpRows: Rows = {
     ].map(({ status }) => status);
     assert.deepEqual(statuses, [403, 403, 403, 403, 403]);
     assert.deepEqual(await cluster.values('blue.rest'), ['"before"']);
+  },
+
+  'Read or change configs, ACLs and consumer groups over HTTP': async (tenants) => {
+    const { red, blue, cluster } = tenants;
+    await topicOfBlue(tenants, 'blue.v3');
+    await commitOffsets(blue.kafka, 'blue.v3', { offsets: [{ topic: 'blue.v3', partition: 0, offset: 0 }] });
+    const base = `/v3/clusters/${cluster.broker(1).broker?.clusterId}`;
+    for (const path of ['/topics/blue.v3/configs', '/consumer-groups/blue.v3/lags']) {
+      assert.deepEqual([(await blue.send('GET', base + path)).status, (await red.send('GET', base + path)).status], [200, 403]);
+    }
+    for (const path of ['/acls', '/brokers/2/configs']) assert.equal((await blue.send('GET', base + path)).status, 403);
+    assert.doesNotMatch((await red.send('GET', `${base}/consumer-groups`)).text, /blue/);
+  },
+
+  'Find the schema registry': async ({ red }) => {
+    const errorOf = async (...keys: readonly string[]): Promise<string | undefined> =>
+      (await describeConfigs(red.kafka, [{ type: 'broker', name: '1' }], { keys }))[0]?.error?.codeName;
+    assert.equal(await errorOf('schema.registry.port'), undefined);
+    assert.equal(await errorOf('schema.registry.port', 'log.dirs'), 'CLUSTER_AUTHORIZATION_FAILED');
   },
 
   'Apply quotas to HTTP requests': async ({ cluster, admin, grant }) => {

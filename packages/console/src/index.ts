@@ -42,6 +42,7 @@ export type {
   Mirrors,
   Moves,
   NewMessage,
+  ProducedMessage,
   NewSchema,
   NewTopic,
   NewUser,

@@ -23,7 +23,6 @@ import {
   RegistryError,
   RegistryState,
   scopeOf,
-  versionWithId,
   type Formats,
   type Md5,
   type SchemaReference,
@@ -43,7 +42,7 @@ import { subjectRoutes } from './routes/subjects.ts';
 import { NotLeaderError, SchemaLog } from './schema-log.ts';
 import { withinSizeLimit } from './size-limit.ts';
 import { StateRefresher } from './state-refresher.ts';
-import { storedSchemaOf, undeletedVersion, versionWithGuid } from './stored-schema.ts';
+import { schemaWithId, storedSchemaOf, undeletedVersion, versionWithGuid } from './stored-schema.ts';
 
 /** A schema to register. */
 export interface NewSchema {
@@ -158,10 +157,10 @@ export class SchemaRegistry {
    * with status 403 if the caller may not read the schema.
    */
   schemaOf(id: number | string, caller: Caller, subject = ''): Promise<StoredSchema | null> {
-    const find = (state: RegistryState): StoredSchema | null => {
-      const version = typeof id === 'number' ? versionWithId(state, id, subject) : versionWithGuid(state, id, caller);
-      return storedSchemaOf(state, version, caller);
-    };
+    const find = (state: RegistryState): StoredSchema | null =>
+      typeof id === 'number'
+        ? schemaWithId(state, id, subject, caller)
+        : storedSchemaOf(state, versionWithGuid(state, id, caller), caller);
     return audited(caller, async () => {
       await this.#refresher.whenFresh();
       return this.#fromKnownState(find) ?? this.#log.read(find);

@@ -2,8 +2,10 @@
  * Resolves a schema and its references, for serializing and deserializing records.
  */
 import {
+  aliasTarget,
   idsOfGuid,
   normalSubject,
+  versionWithId,
   type RegistryState,
   type SchemaType,
   type SchemaVersion,
@@ -19,6 +21,14 @@ export function storedSchemaOf(state: RegistryState, version: SchemaVersion | nu
   expectReadableReferences(state, { subject, references: content.references }, caller);
   const references = Array.from(state.schemas.importsOf(subject, content.references), ([name, text]) => ({ name, text }));
   return { id, type: content.type as SchemaType, text: content.text, references, subject, version: number };
+}
+
+/** Looks up an id as `GET /schemas/ids/ID?subject=` does. A schema of an alias's target is reported under the alias. */
+export function schemaWithId(state: RegistryState, id: number, subject: string, caller: Caller): StoredSchema | null {
+  const target = subject !== '' && caller.may('read', subject) ? aliasTarget(state, subject) : null;
+  const isRedirected = target !== null && caller.may('read', target);
+  const schema = storedSchemaOf(state, versionWithId(state, id, isRedirected ? target : subject), caller);
+  return isRedirected && schema?.subject === target ? { ...schema, subject } : schema;
 }
 
 /** A GUID can be registered in several contexts. Prefers a version that the caller may read. */

@@ -35,6 +35,7 @@ async function start(context: TestContext) {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users': 'User:alice',
     'schema.registry.port': '0',
+    'schema.registry.security.protocol': 'PLAINTEXT',
   });
   const request = (token: string, path: string, body?: object): Promise<Response> =>
     fetch(`http://127.0.0.1:${secured.broker.registryPort}${path}`, {

@@ -1,7 +1,14 @@
 /**
  * The v3 routes that describe consumer groups, their members and their assignments. The coordinator authorizes each request.
  */
-import { describeGroup, listGroups, type GroupDescription, type GroupMember, type TopicPartition } from '@jackdaw/client';
+import {
+  describeGroup,
+  listGroups,
+  maxAssignmentElements,
+  type GroupDescription,
+  type GroupMember,
+  type TopicPartition,
+} from '@jackdaw/client';
 import { ok, type Call, type Route, type RouteResponse } from '../http/call.ts';
 import { RestError } from '../http/rest-error.ts';
 import { clusterRoute, expectListable, linkTo, listInSlices, resource, type ResourcePath } from './resources.ts';
@@ -10,8 +17,6 @@ const base = '/consumer-groups/:group';
 const assignments = `${base}/consumers/:consumer/assignments`;
 /** The number of groups that a listing describes at once. */
 const maxConcurrentDescribes = 16;
-/** The limit on the decoded assignments of a classic group, whose leader can assign anything. */
-const maxAssignmentElements = 100_000;
 
 export const consumerGroupRoutes: readonly Route[] = [
   clusterRoute('GET', '/consumer-groups', listAll),

@@ -9,7 +9,9 @@ import { liveBrokers } from '../topics/topic-routes.ts';
 
 export const root = '/v3/clusters';
 /** The limit on the ACLs, groups, consumers or partitions in one response. The API has no paging. */
-export const maxListed = 20_000;
+const maxListedItems = 20_000;
+/** Every row repeats its names in several links, and users choose how long group ids and principals are. */
+const maxListTextLength = 48 * 1024 * 1024;
 
 export interface Resource {
   readonly kind: string;
@@ -77,8 +79,8 @@ export async function listInSlices<Item>(
     if (call.scope.isTurnOver) await call.scope.nextTurn('continue');
     const row = JSON.stringify(rowOf(item));
     length += row.length;
-    if (length > maxListLength) {
-      throw new RestError(restCodes.badRequest, `the list has more than ${maxListLength} characters; use a Kafka client`);
+    if (length > maxListTextLength) {
+      throw new RestError(restCodes.badRequest, `the list has more than ${maxListTextLength} characters; use a Kafka client`);
     }
     rows.push(row);
   }
@@ -86,13 +88,10 @@ export async function listInSlices<Item>(
   return { status: 200, text: `${frame.slice(0, -2)}${rows.join(',')}]}` };
 }
 
-/** Every row repeats its names in several links, and users choose how long group ids and principals are. */
-const maxListLength = 48 * 1024 * 1024;
-
 export function expectListable(count: number, what: string, remedy = 'use a Kafka client'): void {
-  if (count <= maxListed) return;
+  if (count <= maxListedItems) return;
   throw new RestError(
     restCodes.badRequest,
-    `there are ${count} ${what}, and the limit for a response is ${maxListed}; ${remedy}`,
+    `there are ${count} ${what}, and the limit for a response is ${maxListedItems}; ${remedy}`,
   );
 }
