@@ -26,9 +26,8 @@ export function storedSchemaOf(state: RegistryState, version: SchemaVersion | nu
 /** Looks up an id as `GET /schemas/ids/ID?subject=` does. A schema of an alias's target is reported under the alias. */
 export function schemaWithId(state: RegistryState, id: number, subject: string, caller: Caller): StoredSchema | null {
   const target = subject !== '' && caller.may('read', subject) ? aliasTarget(state, subject) : null;
-  const isRedirected = target !== null && caller.may('read', target);
-  const schema = storedSchemaOf(state, versionWithId(state, id, isRedirected ? target : subject), caller);
-  return isRedirected && schema?.subject === target ? { ...schema, subject } : schema;
+  const schema = storedSchemaOf(state, versionWithId(state, id, target ?? subject), caller);
+  return schema?.subject === target ? { ...schema, subject } : schema;
 }
 
 /** A GUID can be registered in several contexts. Prefers a version that the caller may read. */

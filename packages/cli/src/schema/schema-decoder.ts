@@ -143,7 +143,8 @@ export class SchemaDecoder {
 }
 
 function problemOf({ schema }: SchemaFrame, lookup: Exclude<Lookup, { kind: 'found' }>): string {
-  return `showing records without decoding them: ${lookup.kind === 'failed' ? lookup.reason : `the registry has no schema ${schema}`}`;
+  const reason = lookup.kind === 'failed' ? lookup.reason : `the registry has no schema ${schema}`;
+  return `showing records without decoding them: ${reason}`;
 }
 
 function codeOf(error: unknown): string {

@@ -35,7 +35,8 @@ async function dataText(
   { format, shown: { slices, schemas } }: { readonly format: DataFormat; readonly shown: ShownFormats },
 ): Promise<string> {
   try {
-    return `"${name}":${await decodeData(format, record, name, { what: `this ${name}`, record: 'this record', slices, schemas })}`;
+    const source = { what: `this ${name}`, record: 'this record', slices, schemas };
+    return `"${name}":${await decodeData(format, record, name, source)}`;
   } catch (error) {
     const isTooExpensive = error instanceof ApiError && error.code === 'CONVERSION_FAILED';
     if (!(error instanceof RestError) && !isTooExpensive) throw error;

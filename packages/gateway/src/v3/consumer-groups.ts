@@ -1,6 +1,7 @@
 /**
  * The v3 routes that describe consumer groups, their members and their assignments. The coordinator authorizes each request.
  */
+import { pushAll } from '@jackdaw/base';
 import {
   describeGroup,
   listGroups,
@@ -84,7 +85,8 @@ async function listAll(call: Call): Promise<RouteResponse> {
   for (let start = 0; start < ids.length; start += maxConcurrentDescribes) {
     if (call.scope.isTurnOver) await call.scope.nextTurn('continue');
     call.signal.throwIfAborted();
-    groups.push(...(await Promise.all(ids.slice(start, start + maxConcurrentDescribes).map(summaryOf))).flat());
+    const described = await Promise.all(ids.slice(start, start + maxConcurrentDescribes).map(summaryOf));
+    pushAll(groups, described.flat());
   }
   return listInSlices(call, 'KafkaConsumerGroup', { items: groups, rowOf: (group) => groupResource(call, group) });
 }
