@@ -54,6 +54,31 @@ export const schemaRows: Rows = {
     }
   },
 
+  'Use a subject that is an alias': async (tenants) => {
+    const { red, grant, revoke } = tenants;
+    const { subject, read } = await schemaOfBlue(tenants, 'Aliased');
+    assert.equal((await red.send('PUT', '/config/red.alias-value', { alias: subject })).status, 403);
+    await grant(read);
+    assert.equal((await red.send('PUT', '/config/red.alias-value', { alias: subject })).status, 200);
+    assert.deepEqual((await red.send('GET', '/subjects/red.alias-value/versions')).json, [1]);
+    expectDenied(await red.send('POST', '/subjects/red.alias-value/versions', { schema: '"int"' }));
+    expectDenied(await red.send('DELETE', '/subjects/red.alias-value'));
+    await revoke(read);
+    expectDenied(await red.send('GET', '/subjects/red.alias-value/versions/1'));
+  },
+
+  'Register with `force=true`': async ({ red, blue, grant, revoke }) => {
+    await blue.register('blue.forced-value', 'int');
+    const [write, configure] = [allow('red', 'WRITE', 'TOPIC:blue.forced'), allow('red', 'ALTER_CONFIGS', 'TOPIC:blue.forced')];
+    const force = (): Promise<Reply> =>
+      red.send('POST', '/subjects/blue.forced-value/versions?force=true', { schema: '"string"' });
+    await grant(write);
+    expectDenied(await force());
+    await grant(configure);
+    assert.equal((await force()).status, 200);
+    for (const acl of [write, configure]) await revoke(acl);
+  },
+
   'Look up a schema by id or GUID': async (tenants) => {
     const { red, grant } = tenants;
     const { id, guid, read } = await schemaOfBlue(tenants, 'ById');
