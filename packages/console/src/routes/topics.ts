@@ -31,6 +31,21 @@ import { visibleTopics } from './partitions.ts';
 const partitionCounts = { min: 1, max: 100_000 };
 const replicaCounts = { min: 1, max: 1_000 };
 
+/** A client may send back a record as it was listed, although only its partition and offset identify it. */
+const pendingRecordFields = [
+  'action',
+  'topic',
+  'partition',
+  'offset',
+  'dueMs',
+  'target',
+  'deliverId',
+  'deliverIdHex',
+  'attempt',
+  'sizeInBytes',
+  'stuckReason',
+];
+
 export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
@@ -80,7 +95,7 @@ export const topicRoutes: readonly Route[] = [
   },
   { method: 'GET', path: '/topics/:name', handle: detailOf },
   { method: 'GET', path: '/topics/:name/waiting', handle: listPendingRecords },
-  { method: 'POST', path: '/topics/:name/waiting', fields: ['action', 'partition', 'offset'], handle: alterPendingRecord },
+  { method: 'POST', path: '/topics/:name/waiting', fields: pendingRecordFields, handle: alterPendingRecord },
   {
     method: 'DELETE',
     path: '/topics/:name',
