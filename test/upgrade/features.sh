@@ -42,8 +42,10 @@ create_feature_data() {
   seq 21 40 | node "$old" -q produce jobs
 
   start_mirror_source
-  node "$old" -q topic create remote --partitions 2 -b "$mirror_source"
-  seq 1 100 | node "$old" -q produce remote -b "$mirror_source"
+  for topic in remote mixed migrated; do
+    node "$old" -q topic create $topic --partitions 3 -b "$mirror_source"
+    seq 1 100 | node "$old" -q produce $topic -b "$mirror_source"
+  done
   node "$old" -q mirror create legacy --source "$mirror_source"
   expect 'a mirrored topic' "$(seq 1 100)" read_records remote 100
 } > /dev/null
@@ -65,9 +67,34 @@ check_feature_data() {
   expect 'the share group' "$(seq 21 40)" node "$new" consume jobs -g workers --share -n 20 --timeout-ms 30000
   echo 'ok    the share group gets only the records that it had not acknowledged'
 
-  seq 101 200 | node "$new" -q produce remote -b "$mirror_source"
-  node "$new" -q mirror promote legacy > /dev/null || fail 'the mirror cannot be promoted'
-  echo 201 | node "$new" -q produce remote
-  expect 'the promoted topic' "$(seq 1 201)" node "$new" consume remote --from-beginning --exit
+  promote_mirrored "$new" remote
   echo 'ok    the mirror resumes and can be promoted'
+}
+
+# promote_mirrored CLI TOPIC: writes more records to the source, promotes the topic, and writes to it here.
+promote_mirrored() {
+  seq 101 200 | node "$new" -q produce "$2" -b "$mirror_source"
+  node "$1" -q mirror promote legacy "$2" > "$work/promote.log" 2>&1 || fail "$2 cannot be promoted: $(cat "$work/promote.log")"
+  echo 201 | node "$new" -q produce "$2"
+  expect "the promoted topic $2" "$(seq 1 201)" node "$new" consume "$2" --from-beginning --exit
+}
+
+# Runs while broker 3 has the old release.
+check_mixed_mirror() {
+  # Moving a partition to one broker makes that broker its leader.
+  local leader
+  for leader in 2 3; do
+    node "$new" -q partition move "mixed:$((leader - 2))" --to $leader --watch --interval 100ms > /dev/null
+  done
+  node "$new" -q partition move mixed --to 3,2,1 --watch --interval 100ms > /dev/null
+  promote_mirrored "$new" mixed
+  echo 'ok    a topic is promoted by brokers of both releases'
+}
+
+# Runs after the feature level was raised, which migrates the mirror to its own metadata records.
+check_migrated_mirror() {
+  promote_mirrored "$old" migrated
+  node "$new" mirror verify legacy migrated --deep > "$work/verify.log" 2>&1 || fail "verify: $(cat "$work/verify.log")"
+  node "$old" -q mirror delete legacy > /dev/null || fail 'the migrated mirror cannot be deleted'
+  echo 'ok    the mirror is migrated, and the old CLI promotes and deletes it'
 }

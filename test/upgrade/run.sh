@@ -57,14 +57,15 @@ start() {
   node "$1" server start --set node.id="$2" --set log.dirs="$work/data-$2" --set admin.port=-1 \
     --set controller.quorum.voters="$voters" \
     --set "listeners=PLAINTEXT://127.0.0.1:$((port + $2 - 1)),CONTROLLER://127.0.0.1:$((port + 3 + $2))" \
-    --set min.insync.replicas=2 --set offsets.topic.num.partitions=3 "${registry[@]}" >> "$work/broker-$2.log" 2>&1 &
+    --set min.insync.replicas=2 --set default.replication.factor=3 --set offsets.topic.num.partitions=3 \
+    "${registry[@]}" >> "$work/broker-$2.log" 2>&1 &
   pids[$2]=$!
 }
 
 in_sync() {
-  local try
-  for try in $(seq 300); do
-    if node "$new" cluster health > "$work/health" 2>&1; then return 0; fi
+  local deadline=$((SECONDS + 60))
+  while [ $SECONDS -lt $deadline ]; do
+    if node "$new" cluster health --exit-code > "$work/health" 2>&1; then return 0; fi
     sleep 0.2
   done
   cat "$work/health" >&2
@@ -129,6 +130,7 @@ for program in "$old" "$new"; do
   wait "${pids[3]}" || true
   start "$program" 3
   in_sync 'broker 3, during the rollback and second upgrade'
+  if $has_features && [ "$program" = "$old" ]; then check_mixed_mirror; fi
 done
 echo "ok    broker 3 was rolled back to $release and upgraded again"
 
@@ -156,6 +158,7 @@ node "$new" cluster features upgrade > "$work/features" 2>&1 || fail "the featur
 [ "$(level jackdaw.version)" = "$latest_level" ] || fail "the feature level was not raised to $latest_level"
 in_sync 'after the feature level was raised'
 echo "ok    the feature level stayed at $level_before while releases were mixed, and is now $latest_level"
+if $has_features; then check_migrated_mirror; fi
 [ "$(level transaction.version)" = 2 ] || fail "transaction.version was not raised: $(level transaction.version)"
 echo within | node "$new" produce many --transactional-id early > "$work/within" 2>&1 ||
   fail "a transaction failed: $(cat "$work/within")"

@@ -2,8 +2,8 @@
  * Migrates running applications from an Apache Kafka cluster that requires SASL_SSL and ACLs, and keeps records for a year by a
  * broker config. A broker of each cluster is killed during the promotion.
  *
- * A Kafka Streams application (a streams group, exactly once) and a Kafka Connect worker are killed at the source and restarted on
- * Jackdaw without any local state. Every word must be counted once, and every line copied once.
+ * A Kafka Streams application (a streams group, exactly once) and a Kafka Connect worker are killed at the source and restarted
+ * on Jackdaw without any local state. Every word must be counted once, and every line copied once.
  *
  *   node dist/test/peer/mirror/secured.js
  */

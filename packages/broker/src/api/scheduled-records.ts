@@ -137,7 +137,7 @@ function find(broker: BrokerServices, name: string, index: number): SchedulePart
     const errorMessage =
       mirrored === null
         ? `${name} is not a schedule topic: it has neither jackdaw.schedule.enable=true nor jackdaw.retry.to`
-        : `${name} has no pending records while mirror ${mirrored.mirror} copies it; ask the source cluster, or promote the topic`;
+        : `${name} has no pending records while mirror ${mirrored.mirror} copies it; ask the source, or promote the topic`;
     return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
   }
   const waiting = broker.features.schedules.waitingIn(leaderPartition.replica);
