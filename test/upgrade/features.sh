@@ -81,12 +81,11 @@ promote_mirrored() {
 
 # Runs while broker 3 has the old release.
 check_mixed_mirror() {
-  # Moving a partition to one broker makes that broker its leader.
-  local leader
-  for leader in 2 3; do
-    node "$new" -q partition move "mixed:$((leader - 2))" --to $leader --watch --interval 100ms > /dev/null
+  local deadline=$((SECONDS + 60))
+  until node "$new" topic describe mixed -o kafka | grep 'Leader: 3' > /dev/null; do
+    [ $SECONDS -lt $deadline ] || fail 'the old broker leads no partition of the mirrored topic'
+    sleep 0.2
   done
-  node "$new" -q partition move mixed --to 3,2,1 --watch --interval 100ms > /dev/null
   promote_mirrored "$new" mixed
   echo 'ok    a topic is promoted by brokers of both releases'
 }

@@ -58,7 +58,7 @@ start() {
     --set controller.quorum.voters="$voters" \
     --set "listeners=PLAINTEXT://127.0.0.1:$((port + $2 - 1)),CONTROLLER://127.0.0.1:$((port + 3 + $2))" \
     --set min.insync.replicas=2 --set default.replication.factor=3 --set offsets.topic.num.partitions=3 \
-    "${registry[@]}" >> "$work/broker-$2.log" 2>&1 &
+    --set leader.imbalance.check.interval.seconds=1 "${registry[@]}" >> "$work/broker-$2.log" 2>&1 &
   pids[$2]=$!
 }
 
@@ -179,13 +179,15 @@ if [ "$level_before" -gt 0 ] && [ "$level_before" -lt "$latest_level" ]; then
   kill "${pids[3]}"
   wait "${pids[3]}" || true
   start "$old" 3
+  # The old broker stops at the first record that it does not know (F15), unless the controller rejects it first.
+  rejection='the registration of broker 3: UNSUPPORTED_VERSION|unknown metadata record type'
   for _ in $(seq 150); do
-    if grep -q 'the registration of broker 3: UNSUPPORTED_VERSION' "$work/broker-3.log"; then break; fi
+    if grep -qE "$rejection" "$work/broker-3.log"; then break; fi
     sleep 0.2
   done
-  grep -q 'the registration of broker 3: UNSUPPORTED_VERSION' "$work/broker-3.log" ||
+  grep -qE "$rejection" "$work/broker-3.log" ||
     fail "a broker of $release was not rejected after the feature level was raised"
-  kill -9 "${pids[3]}"
+  kill -9 "${pids[3]}" 2> /dev/null || true
   wait "${pids[3]}" 2> /dev/null || true
   start "$new" 3
   in_sync 'broker 3, upgraded again after the rejected rollback'
