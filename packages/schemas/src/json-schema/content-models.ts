@@ -3,8 +3,7 @@
  * allows none, and a partially open one requires them to match a schema. The model determines what a new version may add or
  * remove.
  */
-import { RE2JS, RE2JSSyntaxException } from 're2js';
-import { toRe2Syntax } from './re2-syntax.ts';
+import { matchesPattern } from '../data/json-schema-patterns.ts';
 import type { Compare, Pair } from './comparison.ts';
 import { isAllowed, type Difference } from './differences.ts';
 import type { ArraySchema, ObjectSchema, Rest, Schema } from './model.ts';
@@ -21,7 +20,7 @@ export function isOpen(schema: ObjectSchema | ArraySchema): boolean {
 /** Returns the schema that an undeclared property or item must match, or undefined if there is none. */
 export function ruleFor({ schema, name, compare }: Missing): Schema | undefined {
   if (schema.kind === 'object') {
-    for (const [pattern, rule] of schema.patternProperties) if (matches(pattern, name, compare)) return rule;
+    for (const [pattern, rule] of schema.patternProperties) if (matchesPattern(pattern, name, compare.spend)) return rule;
   }
   if (schema.additional !== undefined) return schema.additional.kind === 'none' ? undefined : schema.additional;
   return schema.unevaluated?.kind === 'none' || schema.unevaluated?.kind === 'any' ? undefined : schema.unevaluated;
@@ -71,27 +70,4 @@ export interface Missing {
   readonly schema: ObjectSchema | ArraySchema;
   readonly name: string;
   readonly compare: Compare;
-}
-
-/**
- * The limit on a pattern's length and on the product of its repetition counts. Patterns are user-supplied and run in the
- * broker.
- */
-const maxPatternSize = 1000;
-
-/**
- * Matches a property name using RE2, which always runs in linear time. Unsupported patterns, such as those with lookahead,
- * match nothing.
- */
-function matches(pattern: string, name: string, { spend }: Compare): boolean {
-  const counts = [...pattern.matchAll(/\{(\d+)(?:,(\d*))?\}/g)];
-  const repeated = counts.reduce((all, [, least, most]) => all * Math.max(1, Number(least), Number(most ?? 0)), 1);
-  if (pattern.length > maxPatternSize || repeated > maxPatternSize) return false;
-  spend(pattern.length * repeated);
-  try {
-    return RE2JS.compile(toRe2Syntax(pattern)).matcher(name).find();
-  } catch (error) {
-    if (!(error instanceof RE2JSSyntaxException)) throw error;
-    return false;
-  }
 }

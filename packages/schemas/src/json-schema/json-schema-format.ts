@@ -2,6 +2,7 @@
  * The JSON Schema format: parses a schema, validates it against its draft, and checks whether it accepts another schema's data.
  * This is the folder's entry point.
  */
+import { UnsupportedPatternError } from '../data/pattern-syntax.ts';
 import { differOnlyIn } from '../documentation.ts';
 import type { CompatibilityPolicy, Imports, ParsedSchema, SchemaFormat } from '../format.ts';
 import { InvalidSchemaError } from '../invalid-schema-error.ts';
@@ -51,9 +52,10 @@ class JsonSchema implements ParsedSchema {
         .filter((found) => !isAllowed(found))
         .map(describeDifference);
     } catch (error) {
-      if (!(error instanceof TooComplexError)) throw error;
+      if (!(error instanceof TooComplexError || error instanceof UnsupportedPatternError)) throw error;
       if (differOnlyIn(['title', 'description', '$comment'], this, writer)) return [];
-      return [`the schemas cannot be compared: ${error.message}`];
+      const subject = error instanceof UnsupportedPatternError ? 'a pattern in patternProperties ' : '';
+      return [`the schemas cannot be compared: ${subject}${error.message}`];
     }
   }
 }

@@ -190,7 +190,11 @@ describe('patternProperties', () => {
     const older = (pattern: string): ParsedSchema =>
       parse({ patternProperties: { [pattern]: { type: 'number' } }, additionalProperties: false });
     const newer = parse({ properties: { [`${'a'.repeat(5000)}b`]: { type: 'string' } } });
-    for (const pattern of ['^(a+)+$', '((a{1000}){1000}){1000}', '(?=a)a', '('])
-      assert.deepEqual(problems(older(pattern), newer), []);
+    assert.deepEqual(problems(older('^(a+)+$'), newer), []);
+    assert.deepEqual(problems(older('(?=a)a'), newer), problems(older('a'), newer));
+    assert.notDeepEqual(problems(older('a'), newer), []);
+    for (const pattern of ['((a{1000}){1000}){1000}', '(']) {
+      assert.match(problems(older(pattern), newer).join(), /cannot be compared: a pattern in patternProperties/);
+    }
   });
 });
