@@ -84,6 +84,8 @@ test('repeated schema id headers are accepted only if they are equal', async () 
     return cluster.produce('orders', [{ value: 'data', headers }]);
   };
   await produce(registered, registered);
+  // Protobuf serializers append the message indexes.
+  await produce(`${registered}00`);
   await assert.rejects(produce(registered, `01${'07'.repeat(16)}`), /__value_schema_id headers that differ/);
   await assert.rejects(produce(registered, ''), /__value_schema_id headers that differ/);
 });

@@ -3,16 +3,16 @@
  */
 
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };
-declare const TextDecoder: new (label: string, options: { fatal: boolean }) => { decode(bytes: Uint8Array): string };
+declare const TextDecoder: new (label: string, options: { ignoreBOM: boolean }) => { decode(bytes: Uint8Array): string };
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder('utf-8', { fatal: false });
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 export function utf8Encode(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** Decodes UTF-8; malformed sequences become U+FFFD, as in Kafka. */
+/** Decodes UTF-8 as Java does: malformed sequences become U+FFFD, and a leading U+FEFF is kept. */
 export function utf8Decode(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }

@@ -259,7 +259,7 @@ export class Reader {
     }
     this.addElements(Math.floor(length / stringBytesPerElement));
     if (length >= longNameBytes) this.hasLongName = true;
-    const text = decodeText(this.bytes.subarray(start, start + length));
+    const text = utf8Decode(this.bytes.subarray(start, start + length));
     if (length > maxStringBytes / replacementBytes) expectWritable(text);
     return text;
   }
@@ -289,10 +289,4 @@ function asciiText(bytes: Uint8Array, start: number, length: number): string | n
     codes[i] = code;
   }
   return String.fromCharCode.apply(null, codes);
-}
-
-/** Decodes UTF-8, preserving a leading byte order mark as Java does. The platform's decoder would strip it. */
-function decodeText(bytes: Uint8Array): string {
-  const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-  return hasMark ? `\ufeff${utf8Decode(bytes.subarray(3))}` : utf8Decode(bytes);
 }

@@ -11,14 +11,7 @@ export const replacementCharacter = '\ufffd';
 /** An exact key has the lone surrogate U+DC00 + byte for each byte. Decoded text never contains lone surrogates. */
 const firstByteCode = 0xdc00;
 
-/** Returns the text that a note stores for the id. */
-export function idText(bytes: Uint8Array): string {
-  // The decoder drops a leading byte order mark.
-  const hasByteOrderMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-  return (hasByteOrderMark ? '\ufeff' : '') + utf8Decode(bytes);
-}
-
-/** Returns a key that only these bytes have, or null if `idText` is such a key. */
+/** Returns a key that only these bytes have, or null if their decoded text is such a key. */
 export function exactIdKey(bytes: Uint8Array): string | null {
   if (!utf8Decode(bytes).includes(replacementCharacter)) return null;
   return String.fromCharCode(...Array.from(bytes, (byte) => firstByteCode + byte));
@@ -35,5 +28,5 @@ export function showId(key: string): ShownId {
   const isExactKey = key.charCodeAt(0) >> 8 === firstByteCode >> 8;
   if (!isExactKey && !/[\p{Cc}\p{Cf}]/u.test(key)) return { text: key, hex: null };
   const bytes = isExactKey ? Uint8Array.from(key, (character) => character.charCodeAt(0) - firstByteCode) : utf8Encode(key);
-  return { text: idText(bytes), hex: Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('') };
+  return { text: utf8Decode(bytes), hex: Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('') };
 }

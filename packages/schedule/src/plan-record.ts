@@ -3,7 +3,6 @@
  */
 import { utf8Decode, type ValidationError, expectDefined } from '@jackdaw/base';
 import type { DecodedRecord, RecordHeader } from '@jackdaw/protocol';
-import { idText } from './deliver-id.ts';
 import { DueTimeCache } from './due-time-cache.ts';
 import type { PlannedRecord } from './notes.ts';
 
@@ -59,7 +58,7 @@ function planDelivery({ value, headers }: GivenRecord, dueTimes: DueTimeCache): 
     if (length > maxScheduleHeaderBytes) return `${name} has ${length} bytes, but the limit is ${maxScheduleHeaderBytes}`;
   }
   const idBytes = valueOf(headers, 'deliver-id');
-  const id = idBytes === null ? null : idText(idBytes);
+  const id = idBytes === null ? null : utf8Decode(idBytes);
   if (id !== null && (id === '' || id.length > maxIdLength))
     return `deliver-id must have 1 to ${maxIdLength} characters, not ${id.length}`;
   const at = textOf(headers, 'deliver-at');
@@ -84,5 +83,5 @@ function valueOf(headers: readonly RecordHeader[], name: string): Uint8Array | n
 
 function textOf(headers: readonly RecordHeader[], name: string): string | null {
   const value = valueOf(headers, name);
-  return value === null || value.length > maxScheduleHeaderBytes ? null : utf8Decode(value);
+  return value === null || value.length > maxScheduleHeaderBytes ? null : utf8Decode(value).replace(/^\ufeff/, '');
 }

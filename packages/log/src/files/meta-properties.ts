@@ -25,7 +25,8 @@ export function readMetaProperties(fs: Fs, directory: string): MetaProperties | 
   const path = join(directory, metaPropertiesFile);
   const bytes = readSmallFile(fs, path);
   if (bytes === null) return null;
-  const values = parseProperties(utf8Decode(bytes));
+  // An editor may have added a byte order mark.
+  const values = parseProperties(utf8Decode(bytes).replace(/^\ufeff/, ''));
   const clusterId = values.get('cluster.id');
   const nodeId = Number(values.get('node.id'));
   const directoryId = values.get('directory.id');

@@ -220,3 +220,9 @@ const platformaticHex =
   '0000000000000000000000690000000002669458580000000000010000018bcfe568000000018bcfe5687b00000000ee6b28' +
   '000002000000000000000222000000046b311276616c7565206f6e65004a00f60102011276616c75652074776f040a747261' +
   '63650661626312c3bc6ec3af636f646500';
+
+test('a header key keeps a leading U+FEFF', () => {
+  const key = '\ufeffname';
+  const batch = records.encodeBatch({ records: [{ key: null, value: null, headers: [{ key, value: null }] }] });
+  assert.equal(records.decodeRecords(batch, gzipCodecs, limits)[0]?.headers[0]?.key, key);
+});

@@ -6,9 +6,7 @@ import { InvalidDataError } from './invalid-data-error.ts';
 
 /** Throws an {@link InvalidDataError} if the bytes are not UTF-8. */
 export function exactText(bytes: Uint8Array): string {
-  // The decoder drops a leading U+FEFF as a byte order mark.
-  const hasMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-  const text = (hasMark ? '\ufeff' : '') + utf8Decode(bytes);
+  const text = utf8Decode(bytes);
   if (!text.includes('\ufffd')) return text;
   const encoded = utf8Encode(text);
   if (encoded.length === bytes.length && encoded.every((byte, at) => byte === bytes[at])) return text;
