@@ -25,6 +25,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
   [/^idempotent producers that a partition remembers/, 'log/maxProducersPerLog'],
   [/^records and headers in one batch/, 'protocol/maxRecordsAndHeaders'],
   [/^decompressed bytes of one produce request/, 'broker/maxDecompressedRequestBytes'],
+  [/^part of the decompression limit/, 'broker/bytesPerBlock'],
   [/^bytes that a produce request checks/, 'broker/maxBytesPerTurn'],
   [/^timestamp searches of one user/, 'broker/maxSearchesPerUser'],
   [/^decompressed size of a batch that is searched/, 'log/maxLookupInflateBytes'],
@@ -188,6 +189,7 @@ const constants: readonly (readonly [limit: RegExp, constant: string])[] = [
 const describedInProse: readonly RegExp[] = [
   /^batches of an idempotent producer/,
   /^voters$/,
+  /^highest value of that config/,
   /^members of a group$/,
   /^producers that all partitions/,
   /^memory for (groups|the requests|the configs|pending records|the state of records)/,

@@ -75,6 +75,7 @@ function validate(
     isCompacted: config.isCompacting,
     codecs: work,
     maxDecompressedBytes: config.maxDecompressedMessageBytes,
+    decompressionCeilingBytes: broker.topicConfigs.decompressionCeilingBytes,
     requestVersion: version,
   });
 }

@@ -148,17 +148,17 @@ export class AppendWork implements Codecs {
   async #useLargeBatch({ codec, bytes, maxBytes }: CompressedBatch, use: () => Promise<void>): Promise<void> {
     await this.nextTurn();
     const { decompressGzip } = this.#queues.platform;
+    const cost = { blockBytes: 0 };
     try {
       const isAsync = codec === codecGzip && decompressGzip !== undefined;
-      const records = isAsync ? await decompressGzip(bytes, maxBytes) : this.#codecs.decompress(codec, bytes, maxBytes);
-      this.#decompressedBytes += records.length;
+      const records = isAsync
+        ? await decompressGzip(bytes, maxBytes, cost)
+        : this.#codecs.decompress(codec, bytes, maxBytes, cost);
+      this.#decompressedBytes += Math.max(records.length, cost.blockBytes);
       this.#current = { bytes, result: () => records };
     } catch (error) {
       this.#decompressedBytes += maxBytes;
-      const result = (): never => {
-        throw error;
-      };
-      this.#current = { bytes, result };
+      this.#cacheFailure(bytes, error);
     }
     await this.nextTurn();
     try {
@@ -174,18 +174,29 @@ export class AppendWork implements Codecs {
     if (current?.bytes.buffer === bytes.buffer && current.bytes.byteOffset === bytes.byteOffset) return current.result();
     // If decompression fails, assume that it used the whole allowance.
     let spentBytes = Math.min(maxBytes, maxBytesPerTurn);
+    const cost = { blockBytes: 0 };
     try {
-      const records = this.#codecs.decompress(codec, bytes, spentBytes);
-      spentBytes = records.length;
+      const records = this.#codecs.decompress(codec, bytes, spentBytes, cost);
+      spentBytes = Math.max(records.length, cost.blockBytes);
       this.#current = { bytes, result: () => records };
       return records;
     } catch (error) {
       const isLarge = error instanceof DecompressedTooLargeError && maxBytes > maxBytesPerTurn;
-      throw isLarge ? new LargeBatchError({ codec, bytes, maxBytes }) : error;
+      if (isLarge) throw new LargeBatchError({ codec, bytes, maxBytes });
+      this.#cacheFailure(bytes, error);
+      throw error;
     } finally {
       this.#turnBytes += spentBytes;
       this.#decompressedBytes += spentBytes;
     }
+  }
+
+  /** Append checks leave an unreadable batch to the validation, which must then fail too, even if memory has become available. */
+  #cacheFailure(bytes: Uint8Array, error: unknown): void {
+    const result = (): never => {
+      throw error;
+    };
+    this.#current = { bytes, result };
   }
 
   /** Drops the decompressed records, so that a waiting request does not keep them in memory. */

@@ -19,10 +19,10 @@ export class BoundedOutput {
   readonly codec: CodecId;
   readonly #maxBytes: number;
 
-  constructor(codec: CodecId, maxBytes: number, inputBytes: number) {
+  constructor(codec: CodecId, maxBytes: number, inputBytes: number, expectedBytes = inputBytes * expectedRatio) {
     this.codec = codec;
     this.#maxBytes = maxBytes;
-    this.bytes = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(inputBytes * expectedRatio, minCapacityBytes)));
+    this.bytes = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(expectedBytes, minCapacityBytes)));
   }
 
   /** Throws `DecompressedTooLargeError` if `count` more bytes would exceed the limit. */

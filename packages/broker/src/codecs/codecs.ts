@@ -14,11 +14,13 @@ import {
   DecompressedTooLargeError,
   type CodecId,
   type Codecs,
+  type DecompressionCost,
 } from '@jackdaw/protocol';
 
 import { compressionEffort } from './compression-effort.ts';
 import { compressGzip, decompressGzip } from './gzip.ts';
 import { compressLz4, decompressLz4, hasDependentBlocks } from './lz4-frame.ts';
+import { tooLargeIfOutOfMemory } from './out-of-memory.ts';
 import { compressSnappy, decompressSnappy } from './snappy.ts';
 import { compressZstd, decompressZstd } from './zstd.ts';
 
@@ -26,6 +28,22 @@ import { compressZstd, decompressZstd } from './zstd.ts';
 export const nodeCodecs: Codecs = { compress, decompress, isReadableByAll };
 
 function compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array {
+  try {
+    return compressWith(codec, bytes, level);
+  } catch (error) {
+    throw tooLargeIfOutOfMemory(error, codec, bytes.length);
+  }
+}
+
+function decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Uint8Array {
+  try {
+    return decompressWith(codec, bytes, maxBytes, cost);
+  } catch (error) {
+    throw tooLargeIfOutOfMemory(error, codec, maxBytes);
+  }
+}
+
+function compressWith(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array {
   switch (codec) {
     case codecNone:
       return bytes;
@@ -40,19 +58,19 @@ function compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array
   }
 }
 
-function decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
+function decompressWith(codec: CodecId, bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Uint8Array {
   switch (codec) {
     case codecNone:
       if (bytes.length > maxBytes) throw new DecompressedTooLargeError(codec, maxBytes);
       return bytes;
     case codecGzip:
-      return decompressGzip(bytes, maxBytes);
+      return decompressGzip(bytes, maxBytes, cost);
     case codecSnappy:
-      return decompressSnappy(bytes, maxBytes);
+      return decompressSnappy(bytes, maxBytes, cost);
     case codecLz4:
-      return decompressLz4(bytes, maxBytes);
+      return decompressLz4(bytes, maxBytes, cost);
     case codecZstd:
-      return decompressZstd(bytes, maxBytes);
+      return decompressZstd(bytes, maxBytes, cost);
   }
 }
 

@@ -1,57 +1,75 @@
 /**
- * The gzip codec. It uses Node's zlib, which enforces the output limit itself.
+ * The gzip codec. It uses Node's zlib, and checks the limits after every block.
  */
-import { promisify } from 'node:util';
-import { gunzip, gunzipSync, gzipSync } from 'node:zlib';
+import { setImmediate } from 'node:timers/promises';
+import { gzipSync } from 'node:zlib';
 
-import { errorMessageOf } from '@jackdaw/base';
-import { codecGzip, CorruptCompressedError, DecompressedTooLargeError } from '@jackdaw/protocol';
+import { codecGzip, DecompressedTooLargeError, type DecompressionCost } from '@jackdaw/protocol';
 
-const minChunkBytes = 1024;
-const maxChunkBytes = 262_144;
+import { BlockBudget } from './block-budget.ts';
+import { BoundedOutput } from './bounded-output.ts';
+import { GzipInflater } from './gzip-inflater.ts';
+import { tooLargeIfOutOfMemory } from './out-of-memory.ts';
+
+/** The work between two chances to yield to the event loop, in output bytes. */
+const stepBytes = 1024 * 1024;
+/** The highest compression ratio that deflate can reach. */
+const maxRatio = 1032;
+/** Receives the byte that shows whether more output follows when the buffer is full. */
+const probe = new Uint8Array(1);
 
 /** `level` is zlib's compression level from 1 to 9, or −1 for its default. */
 export function compressGzip(bytes: Uint8Array, level = -1): Buffer {
   return gzipSync(bytes, { level });
 }
 
-export function decompressGzip(bytes: Uint8Array, maxBytes: number): Buffer {
-  // zlib collects output in fixed-size chunks. Four times the input size fits most batches into one chunk.
-  const chunkSize = Math.min(maxChunkBytes, Math.max(minChunkBytes, bytes.length * 4));
-  try {
-    return gunzipSync(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
-  } catch (error) {
-    throw gzipError(error, bytes, maxBytes);
+export function decompressGzip(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Buffer {
+  for (const steps = inflateInSteps(bytes, maxBytes, cost); ;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
   }
 }
 
-/** Like {@link decompressGzip}, but runs on Node's thread pool. Used for large batches. */
-export async function decompressGzipAsync(bytes: Uint8Array, maxBytes: number): Promise<Buffer> {
-  // If the output fits one chunk, the event loop does not have to join chunks afterwards.
-  const chunkSize = Math.max(maxChunkBytes, Math.min(claimedSize(bytes), maxBytes) + 1);
+/** Like {@link decompressGzip}, but yields to the event loop between steps. Used for large batches. */
+export async function decompressGzipAsync(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Promise<Buffer> {
   try {
-    return await promisify(gunzip)(bytes, { maxOutputLength: Math.max(maxBytes, 1), chunkSize });
+    for (const steps = inflateInSteps(bytes, maxBytes, cost); ; await setImmediate()) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
   } catch (error) {
-    throw gzipError(error, bytes, maxBytes);
+    throw tooLargeIfOutOfMemory(error, codecGzip, maxBytes);
   }
 }
 
-function gzipError(cause: unknown, bytes: Uint8Array, maxBytes: number): Error {
-  if (!isTooLarge(cause)) return inflateError(cause, codecGzip, maxBytes);
-  return new DecompressedTooLargeError(codecGzip, maxBytes, claimedSize(bytes));
+function* inflateInSteps(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Generator<void, Buffer> {
+  const budget = new BlockBudget(codecGzip, bytes.length, maxBytes, cost);
+  const claimedBytes = claimedSize(bytes);
+  // If the claimed size is right, as it is for a single member, the buffer never has to grow.
+  const output = new BoundedOutput(codecGzip, maxBytes, bytes.length, Math.min(claimedBytes, bytes.length * maxRatio));
+  const inflater = new GzipInflater(bytes);
+  try {
+    for (let stepEnd = stepBytes; !inflater.isFinished;) {
+      budget.addBlock();
+      if (output.length < output.bytes.length) {
+        const end = Math.min(output.bytes.length, output.length + stepBytes);
+        output.length += inflater.inflateBlock(output.bytes, output.length, end);
+      } else if (inflater.inflateBlock(probe, 0, 1) === 1) {
+        if (output.isLimit(output.length)) throw new DecompressedTooLargeError(codecGzip, maxBytes, claimedBytes);
+        output.reserve(1);
+        output.bytes.set(probe, output.length++);
+      }
+      if (output.length + budget.spentBytes < stepEnd) continue;
+      stepEnd = output.length + budget.spentBytes + stepBytes;
+      yield;
+    }
+    return output.result();
+  } finally {
+    inflater.close();
+  }
 }
 
-/** The last four bytes state the decompressed size, modulo 2^32. */
+/** The last four bytes state the decompressed size of the last member, modulo 2^32. */
 function claimedSize(bytes: Uint8Array): number {
   return bytes.length < 4 ? 0 : new DataView(bytes.buffer, bytes.byteOffset + bytes.length - 4, 4).getUint32(0, true);
-}
-
-/** Maps a zlib error to a "too large" or a "corrupt" error. */
-export function inflateError(cause: unknown, codec: 1 | 4, maxBytes: number): Error {
-  if (isTooLarge(cause)) return new DecompressedTooLargeError(codec, maxBytes);
-  return new CorruptCompressedError(codec, errorMessageOf(cause), { cause });
-}
-
-function isTooLarge(cause: unknown): boolean {
-  return cause instanceof Error && 'code' in cause && cause.code === 'ERR_BUFFER_TOO_LARGE';
 }

@@ -5,8 +5,9 @@
  * accepts larger blocks, dependent blocks, and block and content checksums. As in Kafka, it rejects the incorrect descriptor
  * checksum of old clients, which was allowed only for message formats 0 and 1.
  */
-import { codecLz4, CorruptCompressedError } from '@jackdaw/protocol';
+import { codecLz4, CorruptCompressedError, type DecompressionCost } from '@jackdaw/protocol';
 
+import { BlockBudget } from './block-budget.ts';
 import { BoundedOutput } from './bounded-output.ts';
 import { deflateLz4Block, inflateLz4Block, lz4BlockBound } from './lz4-block.ts';
 import { xxHash32 } from './xxhash32.ts';
@@ -60,14 +61,16 @@ export function hasDependentBlocks(bytes: Uint8Array): boolean {
 }
 
 /** Decompresses the frame at the start of `bytes`. As in Kafka, anything after its end mark is ignored. */
-export function decompressLz4(bytes: Uint8Array, maxBytes: number): Buffer {
+export function decompressLz4(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Buffer {
   const descriptor = readDescriptor(bytes);
+  const budget = new BlockBudget(codecLz4, bytes.length, maxBytes, cost);
   const output = new BoundedOutput(codecLz4, maxBytes, bytes.length);
   let position = descriptor.end;
   for (;;) {
     const header = wordAt(bytes, position);
     position += 4;
     if (header === 0) break;
+    budget.addBlock();
     const sizeInBytes = header & 0x7fff_ffff;
     if (sizeInBytes > descriptor.maxBlockBytes) corrupt(`a block of ${sizeInBytes} bytes exceeds the frame's maximum block size`);
     if (sizeInBytes > bytes.length - position) corrupt('truncated block');

@@ -5,8 +5,9 @@
  * send one raw block. Both formats are read, and the Java one is written. A block starts with its decompressed size, so a
  * decompression bomb is rejected up front. The format is specified in the Snappy project's format_description.txt.
  */
-import { codecSnappy, CorruptCompressedError } from '@jackdaw/protocol';
+import { codecSnappy, CorruptCompressedError, type DecompressionCost } from '@jackdaw/protocol';
 
+import { BlockBudget } from './block-budget.ts';
 import { BoundedOutput, copyLiterals, copyLongMatch, longRunBytes } from './bounded-output.ts';
 import { findMatches, type Match, type MatchSink } from './match-finder.ts';
 
@@ -33,7 +34,8 @@ export function compressSnappy(bytes: Uint8Array): Buffer {
 }
 
 /** Decompresses xerial-framed or raw Snappy. */
-export function decompressSnappy(bytes: Uint8Array, maxBytes: number): Buffer {
+export function decompressSnappy(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Buffer {
+  const budget = new BlockBudget(codecSnappy, bytes.length, maxBytes, cost);
   const output = new BoundedOutput(codecSnappy, maxBytes, bytes.length);
   if (!hasXerialMagic(bytes, 0)) {
     inflateBlock(bytes, output);
@@ -41,6 +43,7 @@ export function decompressSnappy(bytes: Uint8Array, maxBytes: number): Buffer {
   }
   let position = 0;
   while (position < bytes.length) {
+    budget.addBlock();
     // Concatenated streams each have a header. The magic reads as a negative number, so it cannot be mistaken for a length.
     if (hasXerialMagic(bytes, position)) {
       position += xerialHeader.length;

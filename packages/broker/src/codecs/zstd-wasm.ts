@@ -19,6 +19,8 @@ const pageBytes = 65_536;
 const maxErrorCode = 120;
 /** ZSTD_error_dstSize_tooSmall. */
 const tooSmallCode = 70;
+/** ZSTD_error_memory_allocation. */
+const noMemoryCode = 64;
 
 /** The exports of zstd.wasm that are used. Sizes and addresses are 32-bit integers. */
 interface ZstdExports {
@@ -52,6 +54,7 @@ export function compressZstdByWasm(bytes: Uint8Array, level: number): Buffer {
   const capacity = zstd.i(bytes.length);
   return withMemory(zstd, bytes, capacity, (to, from) => {
     const size = zstd.m(to, capacity, from, bytes.length, level);
+    if (-size === noMemoryCode) outOfMemory();
     assert(!isError(size), `zstd compression of ${bytes.length} bytes failed with code ${-size}`);
     return size;
   });
@@ -64,6 +67,7 @@ export function decompressZstdByWasm(bytes: Uint8Array, limits: { maxBytes: numb
   return withMemory(zstd, bytes, capacity, (to, from) => {
     const size = zstd.r(to, capacity, from, bytes.length);
     if (!isError(size)) return size;
+    if (-size === noMemoryCode) outOfMemory();
     if (-size === tooSmallCode && limits.bound > limits.maxBytes) throw new DecompressedTooLargeError(codecZstd, limits.maxBytes);
     throw new CorruptCompressedError(codecZstd, `libzstd error ${-size}`);
   });
@@ -87,8 +91,14 @@ function withMemory(zstd: ZstdExports, bytes: Uint8Array, capacity: number, run:
 
 function allocate(zstd: ZstdExports, size: number): number {
   const address = zstd.s(Math.max(size, 1));
-  assert(address !== 0, `zstd has no memory for ${size} bytes`);
+  if (address === 0) outOfMemory();
   return address >>> 0;
+}
+
+/** Drops the instance, which frees what the batch has allocated so far. */
+function outOfMemory(): never {
+  kept = undefined;
+  throw new RangeError('WebAssembly memory allocation failed');
 }
 
 function isError(size: number): boolean {

@@ -6,9 +6,11 @@
  */
 import * as zlib from 'node:zlib';
 
-import { codecZstd, CorruptCompressedError, DecompressedTooLargeError } from '@jackdaw/protocol';
+import { errorMessageOf } from '@jackdaw/base';
+import { codecZstd, CorruptCompressedError, DecompressedTooLargeError, type DecompressionCost } from '@jackdaw/protocol';
 
-import { inflateError } from './gzip.ts';
+import { BlockBudget } from './block-budget.ts';
+import { isOutOfMemory } from './out-of-memory.ts';
 import { compressZstdByWasm, decompressZstdByWasm } from './zstd-wasm.ts';
 
 /** Kafka's default of `compression.zstd.level`. */
@@ -32,14 +34,17 @@ export function compressZstd(bytes: Uint8Array, level = defaultLevel): Uint8Arra
   return native.zstdCompressSync(bytes, { params: { [levelParameter]: level } });
 }
 
-export function decompressZstd(bytes: Uint8Array, maxBytes: number): Uint8Array {
-  const { bound, isOneFrame } = scanZstd(bytes, maxBytes);
+export function decompressZstd(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Uint8Array {
+  const { bound, isOneFrame } = scanZstd(bytes, maxBytes, cost);
   // Node's decoder stops after the first frame, but Kafka's Java client reads all of them.
   if (native === undefined || !isOneFrame) return decompressZstdByWasm(bytes, { maxBytes, bound });
   try {
     return native.zstdDecompressSync(bytes, { maxOutputLength: Math.max(maxBytes, 1) });
   } catch (error) {
-    throw inflateError(error, codecZstd, maxBytes);
+    if (isOutOfMemory(error)) throw error;
+    const isTooLarge = error instanceof Error && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
+    if (isTooLarge) throw new DecompressedTooLargeError(codecZstd, maxBytes);
+    throw new CorruptCompressedError(codecZstd, errorMessageOf(error), { cause: error });
   }
 }
 
@@ -52,23 +57,25 @@ interface ZstdScan {
 }
 
 /**
- * Reads only the frame and block headers. Throws `DecompressedTooLargeError` if a declared size exceeds `maxBytes`, and
- * `CorruptCompressedError` if the frames are truncated or malformed.
+ * Reads only the frame and block headers. Throws `DecompressedTooLargeError` if a declared size exceeds `maxBytes` or there
+ * are too many blocks, and `CorruptCompressedError` if the frames are truncated or malformed.
  */
-export function scanZstd(bytes: Uint8Array, maxBytes: number): ZstdScan {
+export function scanZstd(bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): ZstdScan {
+  const budget = new BlockBudget(codecZstd, bytes.length, maxBytes, cost);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let bound = 0;
   let position = 0;
   let frames = 0;
   try {
     for (; position < bytes.length; frames++) {
+      budget.addBlock();
       const magic = view.getUint32(position, true);
       if ((magic & 0xffff_fff0) >>> 0 === skippableMagic) {
         position += 8 + view.getUint32(position + 4, true);
         continue;
       }
       if (magic !== frameMagic) corrupt('invalid frame magic number');
-      const frame = measureFrame(view, position + 4);
+      const frame = measureFrame(view, position + 4, budget);
       bound += frame.bound;
       position = frame.end;
       if (frame.isDeclared && bound > maxBytes) throw new DecompressedTooLargeError(codecZstd, maxBytes, bound);
@@ -85,7 +92,7 @@ export function scanZstd(bytes: Uint8Array, maxBytes: number): ZstdScan {
 /**
  * Returns the end and maximum decompressed size of the frame whose header is at `start`. Throws RangeError if it is truncated.
  */
-function measureFrame(view: DataView, start: number): { end: number; bound: number; isDeclared: boolean } {
+function measureFrame(view: DataView, start: number, budget: BlockBudget): { end: number; bound: number; isDeclared: boolean } {
   const descriptor = view.getUint8(start);
   if ((descriptor & 0x08) !== 0) corrupt('a reserved bit of the frame header is set');
   const isSingleSegment = (descriptor & 0x20) !== 0;
@@ -97,6 +104,7 @@ function measureFrame(view: DataView, start: number): { end: number; bound: numb
   position += sizeBytes;
   let blocksBound = 0;
   for (let isLast = false; !isLast;) {
+    budget.addBlock();
     const block = view.getUint16(position, true) | (view.getUint8(position + 2) << 16);
     isLast = (block & 1) !== 0;
     const kind = (block >>> 1) & 3;

@@ -3,10 +3,9 @@
  */
 import { readFileSync } from 'node:fs';
 import { MessageChannel, parentPort } from 'node:worker_threads';
-import { gunzipSync } from 'node:zlib';
 import { errorMessageOf } from '@jackdaw/base';
 import { withIdPrefix, type SchemaFrame } from '@jackdaw/client';
-import { codecGzip, DecompressedTooLargeError, type Codecs } from '@jackdaw/protocol';
+import { DecompressedTooLargeError } from '@jackdaw/protocol';
 import { Scanner, type ScannedPart, type ScanRequest } from '@jackdaw/console';
 import { DataConverter, type ConversionTask } from '@jackdaw/gateway';
 import { nodeCodecs } from '../codecs/codecs.ts';
@@ -23,7 +22,7 @@ export interface ScanResult {
 }
 
 installNodeRsCrc32c();
-const scanner = new Scanner({ ...nodeCodecs, decompress }, release, decode);
+const scanner = new Scanner(nodeCodecs, release, decode);
 const converter = new DataConverter('full');
 const { port1: nowhere, port2: closed } = new MessageChannel();
 closed.close();
@@ -41,18 +40,6 @@ function decode(frame: SchemaFrame, registered: object): Uint8Array | null {
   // The console passes on what `consoleSchemas` has looked up.
   const schema = registered as ConversionTask['schema'];
   return converter.convert({ schema, to: 'read', bytes: withIdPrefix(frame, schema) })?.bytes ?? null;
-}
-
-/** Inflates a large gzip batch into one buffer of its declared size. Joining chunks would need twice the memory. */
-function decompress(...[codec, bytes, maxBytes]: Parameters<Codecs['decompress']>): Uint8Array {
-  const declaredBytes = codec === codecGzip && bytes.length > 4 ? Buffer.from(bytes.subarray(-4)).readUInt32LE() : 0;
-  if (declaredBytes < largeBytes || declaredBytes > maxBytes) return nodeCodecs.decompress(codec, bytes, maxBytes);
-  try {
-    return gunzipSync(bytes, { maxOutputLength: declaredBytes, chunkSize: declaredBytes + 1 });
-  } catch {
-    // The declared size covers only the last of several gzip members, or the data is corrupt.
-    return nodeCodecs.decompress(codec, bytes, maxBytes);
-  }
 }
 
 /**
@@ -80,8 +67,11 @@ function runScan(request: ScanRequest): Omit<ScanResult, 'busyMs'> {
     return { parts: scanner.scan(request), error: null };
   } catch (error) {
     if (error instanceof DecompressedTooLargeError) {
-      const problem = `a batch of ${request.topic} has more than ${error.maxBytes} bytes after decompression`;
-      return { parts: [], error: `${problem}, the limit for HTTP; read it with a Kafka client`, status: 422 };
+      const problem =
+        error.reason === 'output'
+          ? `has more than ${error.maxBytes} bytes after decompression, the limit for HTTP`
+          : `is too large for HTTP: its ${error.message}`;
+      return { parts: [], error: `a batch of ${request.topic} ${problem}; read it with a Kafka client`, status: 422 };
     }
     return { parts: [], error: errorMessageOf(error) };
   }

@@ -72,7 +72,7 @@ export class ReplicaCore {
   constructor(options: ReplicaCoreOptions) {
     this.#options = options;
     const { config, image } = options;
-    this.topicConfigs = new TopicConfigs({ view: config.view, image, durability: config.durability });
+    this.topicConfigs = new TopicConfigs({ view: config.view, image, durability: config.durability, platform: options.platform });
     this.throttles = { leader: this.#newThrottle('leader'), follower: this.#newThrottle('follower') };
     this.pace = new PacedThrottle({
       clock: options.platform.clock,

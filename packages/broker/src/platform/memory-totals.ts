@@ -10,6 +10,10 @@ const fixedBytes = 512 * mebibyte;
 /** From this memory size on, the pools' fractions leave enough for the fixed part. */
 const largeMemoryBytes = 4096 * mebibyte;
 const maxResponseMemoryBytes = 256 * mebibyte;
+/** The default of `max.decompressed.message.bytes`. */
+const minDecompressionCeilingBytes = 100 * mebibyte;
+/** A larger batch would block the event loop for too long, however much memory there is. */
+const maxDecompressionCeilingBytes = 256 * mebibyte;
 
 /** The size of each pool, in bytes. */
 export interface MemoryTotals {
@@ -35,4 +39,12 @@ export function memoryTotalsOf(view: Pick<ConfigView, 'number'>, platform: Pick<
     // A fraction of the whole memory, so that ten million records fit in 1 GiB.
     schedules: configuredOr('jackdaw.schedule.max.bytes', memory / 5),
   };
+}
+
+/** The largest size to which the broker decompresses a batch. Only broker configs affect it, so no topic's owner can raise it. */
+export function decompressionCeilingOf(view: Pick<ConfigView, 'number'>, platform: Pick<Platform, 'memoryLimitBytes'>): number {
+  const configured = view.number('jackdaw.max.decompressed.bytes');
+  if (configured > 0) return configured;
+  const automatic = Math.min(Math.floor(memoryLimitOf(platform) / 8), maxDecompressionCeilingBytes);
+  return Math.max(automatic, minDecompressionCeilingBytes, view.number('max.decompressed.message.bytes'));
 }

@@ -8,6 +8,7 @@
 import type { Clock, Randomness, Scheduler } from '@jackdaw/base';
 import type { ClientPlatform } from '@jackdaw/client';
 import type { DamagedFile, Fs, Processes } from '@jackdaw/log';
+import type { DecompressionCost } from '@jackdaw/protocol';
 import type { SocketNetwork } from './socket-network.ts';
 import type { Database } from '../database/database.ts';
 import type { RpcNetwork } from '../rpc/rpc-network.ts';
@@ -31,7 +32,7 @@ export interface Platform {
   /** The memory that the process may use; see {@link memoryLimitOf}. */
   readonly memoryLimitBytes?: number;
   /** Decompresses gzip without blocking the event loop. Absent in the simulator. */
-  readonly decompressGzip?: (bytes: Uint8Array, maxBytes: number) => Promise<Uint8Array>;
+  readonly decompressGzip?: (bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost) => Promise<Uint8Array>;
   /** The network between clients and brokers. */
   readonly sockets: SocketNetwork;
   /** Connects to a broker of another cluster, as a client. */

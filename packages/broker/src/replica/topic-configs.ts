@@ -12,10 +12,20 @@ import {
   type ScheduledTopic,
   type TopicConfig,
 } from '@jackdaw/metadata';
+import { decompressionCeilingOf } from '../platform/memory-totals.ts';
+import type { Platform } from '../platform/platform.ts';
 
 type Durability = 'fsync' | 'page-cache';
 
+interface TopicConfigsOptions {
+  readonly view: ConfigView;
+  readonly image: () => MetadataImage;
+  readonly durability: Durability;
+  readonly platform: Pick<Platform, 'memoryLimitBytes'>;
+}
+
 export class TopicConfigs {
+  readonly #platform: TopicConfigsOptions['platform'];
   readonly #view: ConfigView;
   readonly #image: () => MetadataImage;
   readonly #durability: Durability;
@@ -25,11 +35,21 @@ export class TopicConfigs {
   readonly #scheduled = new Map<string, ScheduledTopic>();
   /** The configuration shared by all topics without overrides, which are the majority. */
   #common: TopicConfig | null = null;
+  #decompressionCeilingBytes: number | null = null;
 
-  constructor(options: { view: ConfigView; image: () => MetadataImage; durability: Durability }) {
+  constructor(options: TopicConfigsOptions) {
+    this.#platform = options.platform;
     this.#view = options.view;
     this.#image = options.image;
     this.#durability = options.durability;
+  }
+
+  /**
+   * The limit on every topic's `max.decompressed.message.bytes`. Stored batches are read with this limit, because the topic's may
+   * have been higher when they were appended.
+   */
+  get decompressionCeilingBytes(): number {
+    return (this.#decompressionCeilingBytes ??= decompressionCeilingOf(this.#view, this.#platform));
   }
 
   of(topicName: string): TopicConfig {
@@ -39,8 +59,8 @@ export class TopicConfigs {
     const mirrored = this.#image().mirrors.copyOf(topicName);
     const config =
       overrides.size === 0 && mirrored === null
-        ? (this.#common ??= effectiveTopicConfig(overrides, this.#view))
-        : effectiveTopicConfig(overrides, this.#view, mirrored);
+        ? (this.#common ??= this.#resolve(overrides, null))
+        : this.#resolve(overrides, mirrored);
     this.#configs.set(topicName, config);
     const scheduled = overrides.size === 0 || config.mirrored !== null ? null : scheduledTopicOf(overrides);
     if (scheduled !== null) this.#scheduled.set(topicName, scheduled);
@@ -68,6 +88,13 @@ export class TopicConfigs {
     this.#configs.clear();
     this.#scheduled.clear();
     this.#common = null;
+    this.#decompressionCeilingBytes = null;
+  }
+
+  #resolve(overrides: ReadonlyMap<string, string>, mirrored: MirrorTopic | null): TopicConfig {
+    const config = effectiveTopicConfig(overrides, this.#view, mirrored);
+    const ceilingBytes = this.decompressionCeilingBytes;
+    return config.maxDecompressedMessageBytes > ceilingBytes ? { ...config, maxDecompressedMessageBytes: ceilingBytes } : config;
   }
 }
 

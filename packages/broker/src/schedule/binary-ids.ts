@@ -40,12 +40,12 @@ export class BinaryIds {
 
   #readKeys(batches: readonly Uint8Array[], keys: Map<Offset, string>): Promise<void> {
     const { replica, broker } = this.#options;
-    const { maxDecompressedMessageBytes } = broker.topicConfigs.of(replica.topicName);
+    const { decompressionCeilingBytes } = broker.topicConfigs;
     return broker.copier.read({ user: 'binary ids', source: replica.topicName, maxRecordBytes: 0 }, async () => {
       for (const batch of batches) {
         const baseOffset = batchBaseOffset(batch, 0);
         await broker.copier
-          .withRecords(batch, maxDecompressedMessageBytes, (records) => addKeys(records, baseOffset, keys))
+          .withRecords(batch, decompressionCeilingBytes, (records) => addKeys(records, baseOffset, keys))
           // A batch that cannot be decoded keeps its lossy ids, and must not keep the others from loading.
           .catch((error: unknown) => broker.onError(replica.topicName, error));
       }

@@ -7,7 +7,7 @@
  */
 import { maxOf, type Offset } from '@jackdaw/base';
 import { partitionForKey } from '@jackdaw/client';
-import { ErrorCode, errorName } from '@jackdaw/protocol';
+import { DecompressedTooLargeError, ErrorCode, errorName } from '@jackdaw/protocol';
 import {
   compose,
   encodeNotes,
@@ -52,6 +52,8 @@ type SendResult = SendOutcome | { readonly kind: 'retry'; readonly reason: strin
 const retryBackoffMs = 200;
 /** The backoff when delivery is blocked until an operator acts. */
 const blockedRetryMs = 5_000;
+/** The backoff for a stored batch that is too large to read. Each attempt decompresses it up to the limit. */
+const tooLargeRetryMs = 60_000;
 /** A route whose retriable errors last longer than a failover counts as stuck. */
 const stuckAfterMs = 10_000;
 const timeoutMs = 10_000;
@@ -83,7 +85,8 @@ export class DeliveryRounds {
 
   /** Runs the next step. Resolves to null if a control record now drives the route, and otherwise to the retry backoff. */
   async advance(work: Work): Promise<Backoff | null> {
-    const backoff = await (work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round));
+    const step = work.kind === 'begin' ? this.#begin(work) : this.#send(work.route, work.round);
+    const backoff = await step.catch(backOffIfTooLarge);
     if (backoff === null) this.#failingSinceMs.delete(work.route);
     if (backoff?.delayMs !== retryBackoffMs) return backoff;
     const nowMs = this.#options.broker.clock.monotonicMs();
@@ -297,6 +300,13 @@ export class DeliveryRounds {
   #appendBackoff(errorCode = this.#options.leader.checkAppend(-1)): Backoff {
     return retrySoon(`${this.#options.replica.name} is not accepting writes: ${errorName(errorCode)}`);
   }
+}
+
+/** The records of a batch above the broker's decompression limit stay pending until an operator raises it. */
+function backOffIfTooLarge(error: unknown): Backoff {
+  if (!(error instanceof DecompressedTooLargeError) || error.reason === 'memory') throw error;
+  const stuckReason = `a stored batch is too large to read: its ${error.message}. Raise jackdaw.max.decompressed.bytes`;
+  return { delayMs: tooLargeRetryMs, stuckReason };
 }
 
 function retrySoon(stuckReason: string): Backoff {

@@ -102,7 +102,7 @@ export class PendingRecords {
     if (isError(read) || read.kind !== 'data' || read.nextOffset <= offset) {
       throw new Error(`failed to read ${replica.name} at offset ${offset}`);
     }
-    const maxDecompressedBytes = broker.topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;
+    const maxDecompressedBytes = broker.topicConfigs.decompressionCeilingBytes;
     const ascending = [...scan.remaining].toSorted((one, other) => one - other);
     for (const chunk of read.chunks) {
       for (const position of eachBatch(chunk)) {

@@ -264,7 +264,7 @@ export class DeadLetterWriter {
       // The other ranges may still be readable.
       return { records, endOffset: lastOfFirstRange + 1 };
     }
-    const maxDecompressedBytes = topicConfigs.of(replica.topicName).maxDecompressedMessageBytes;
+    const maxDecompressedBytes = topicConfigs.decompressionCeilingBytes;
     let copiedBytes = 0;
     let copiedHeaders = 0;
     let decompressedBytes = 0;
@@ -323,6 +323,8 @@ function splitAfter(ranges: readonly DeadLetters[], count: number): { head: Dead
 
 /** Ignores an unreadable batch, which may be the very reason why its records are being dead-lettered. */
 function skipUnreadable(error: unknown): null {
+  // A failed allocation may succeed when the write is retried.
+  if (error instanceof DecompressedTooLargeError && error.reason === 'memory') throw error;
   if ([CorruptRecordError, CorruptCompressedError, DecompressedTooLargeError].some((one) => error instanceof one)) return null;
   throw error;
 }

@@ -91,7 +91,8 @@ test('F6: a decompression bomb of any codec fails with MESSAGE_TOO_LARGE', () =>
     const result = validateBatches(bomb, options);
     assert.equal(result.error, ErrorCode.MESSAGE_TOO_LARGE, codecNames[codec]);
     const [, size, limit] =
-      /(\d+) bytes or more; the limit is max\.decompressed\.message\.bytes=(\d+)$/.exec(result.message) ?? [];
+      /(\d+) bytes or more; the limit is max\.decompressed\.message\.bytes=(\d+)\. Send smaller batches/.exec(result.message) ??
+      [];
     assert.equal(Number(limit), options.maxDecompressedBytes);
     assert.ok(Number(size) > options.maxDecompressedBytes && Number(size) < 9_100_000, result.message);
   }

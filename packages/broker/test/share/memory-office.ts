@@ -51,7 +51,7 @@ export class MemoryOffice {
             ? await this.#take(request as ProduceRequestDraft)
             : this.onReminder(request as ShareAcknowledgeRequest),
       },
-      topicConfigs: { of: () => ({ maxMessageBytes: this.maxMessageBytes, maxDecompressedMessageBytes: 1 << 20 }) },
+      topicConfigs: { of: () => ({ maxMessageBytes: this.maxMessageBytes }), decompressionCeilingBytes: 1 << 20 },
       nextProducerId: () => Promise.resolve(this.#nextProducerId++),
       createTopic: (name: string) => Promise.resolve(void this.created.push(name)),
       onBlocked: (_group: string, _topic: string, reason: string) => void this.reasons.push(reason),

@@ -102,6 +102,7 @@ export type NumberKey =
   | 'jackdaw.log.min.free.bytes'
   | 'jackdaw.login.timeout.ms'
   | 'jackdaw.max.config.bytes'
+  | 'jackdaw.max.decompressed.bytes'
   | 'jackdaw.max.logins.per.ip'
   | 'jackdaw.max.replicas.per.broker'
   | 'jackdaw.max.request.elements'

@@ -219,6 +219,10 @@ admin.port int 9644 -1..65535 ro medium
 jackdaw.coordinator.max.bytes long -1 >=-1 ro medium
   Limit on the estimated memory for the groups, members, committed offsets and transactional IDs that this broker coordinates.
   Requests that would exceed it are rejected. -1 means up to 1/8 of the broker's memory (1/16 at 1 GiB).
+jackdaw.max.decompressed.bytes int -1 1..2147483639|-1 ro medium
+  Upper limit for every topic's max.decompressed.message.bytes, and for the stored batches that the broker reads to deliver
+  scheduled records or write dead letters. -1 means an eighth of the broker's memory, between 100 and 256 MiB, or the broker's
+  max.decompressed.message.bytes if that is more.
 jackdaw.schedule.max.bytes long -1 >=-1 ro medium
   Limit on the estimated memory for pending records in the schedule and retry partitions that this broker leads. Batches that
   would exceed it are rejected. -1 means a fifth of the broker's memory.

@@ -25,10 +25,10 @@ export interface Codecs {
    */
   compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array;
   /**
-   * Decompresses `bytes`. Throws {@link DecompressedTooLargeError} as soon as the output would exceed `maxBytes`, and {@link
-   * CorruptCompressedError} for malformed input.
+   * Decompresses `bytes`. Throws {@link DecompressedTooLargeError} as soon as the output would exceed `maxBytes` or the input
+   * takes more work than such an output, and {@link CorruptCompressedError} for malformed input.
    */
-  decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array;
+  decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number, cost?: DecompressionCost): Uint8Array;
   /**
    * Whether all Kafka clients can read this compressed data, which `decompress` has already accepted. If not, the batch is
    * recompressed before it is stored. Assumed true if not implemented.
@@ -36,17 +36,34 @@ export interface Codecs {
   isReadableByAll?(codec: CodecId, bytes: Uint8Array): boolean;
 }
 
-/** Thrown when decompressed data would exceed `max.decompressed.message.bytes`, as with a decompression bomb. */
+/** Collects the work that the size of the output does not show. */
+export interface DecompressionCost {
+  /** The work of starting blocks and frames, as the number of output bytes that take as long. */
+  blockBytes: number;
+}
+
+/** A limit other than the output size. `detail` completes a sentence about the data. */
+interface OtherExcess {
+  readonly reason: 'input' | 'memory';
+  readonly detail: string;
+}
+
+/** Thrown when data cannot be decompressed within the caller's limit. It may be valid, and readable with a higher limit. */
 export class DecompressedTooLargeError extends Error {
   override readonly name = 'DecompressedTooLargeError';
+  /** What was too large: the output, the input (its size or its number of blocks), or an allocation. */
+  readonly reason: 'output' | OtherExcess['reason'];
   readonly maxBytes: number;
-  /** A lower bound on the decompressed size. */
+  /** A lower bound on the decompressed size, if the reason is `output`. */
   readonly sizeBytes: number;
 
-  constructor(codec: CodecId, maxBytes: number, sizeBytes = maxBytes + 1) {
-    super(`${codecNames[codec]} data decompresses to more than ${maxBytes} bytes`);
+  /** `excess` is the decompressed size as far as it is known, or another limit that was exceeded. */
+  constructor(codec: CodecId, maxBytes: number, excess: number | OtherExcess = maxBytes + 1) {
+    const isOutput = typeof excess === 'number';
+    super(`${codecNames[codec]} data ${isOutput ? `decompresses to more than ${maxBytes} bytes` : excess.detail}`);
+    this.reason = isOutput ? 'output' : excess.reason;
     this.maxBytes = maxBytes;
-    this.sizeBytes = Math.max(sizeBytes, maxBytes + 1);
+    this.sizeBytes = isOutput ? Math.max(excess, maxBytes + 1) : 0;
   }
 }
 

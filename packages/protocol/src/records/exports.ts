@@ -18,6 +18,7 @@ export {
   type CodecId,
   type CodecName,
   type Codecs,
+  type DecompressionCost,
 } from './codecs.ts';
 export {
   controlAbort,

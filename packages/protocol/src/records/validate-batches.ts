@@ -54,6 +54,8 @@ export interface ValidateOptions {
   codecs: Codecs;
   /** `max.decompressed.message.bytes`: the maximum decompressed size of the batch's records. */
   maxDecompressedBytes: number;
+  /** The broker's limit on `maxDecompressedBytes`. It cannot read larger compressed batches, so it creates none. */
+  decompressionCeilingBytes?: number;
   /** `client` (the default) enforces the restrictions on producers. `coordinator` is for the broker's own writes. */
   origin?: 'client' | 'coordinator';
   /** The Produce request's version; zstd requires 7 or later. Defaults to the latest version. */
@@ -93,7 +95,7 @@ export function validateBatches(bytes: Uint8Array, options: ValidateOptions): Va
     if (typeof end !== 'number') return end;
     return validateBatch(end === bytes.length ? bytes : bytes.subarray(0, end), options);
   } catch (error) {
-    return rejectionOf(error);
+    return rejectionOf(error, options);
   }
 }
 
@@ -129,9 +131,15 @@ function validateBatch(batch: Uint8Array, options: ValidateOptions): ValidBatche
   const target = targetCodec(source, header, options);
   let result = batch;
   if (target !== source || (source !== codecNone && options.codecs.isReadableByAll?.(source, stored) === false)) {
+    const ceilingBytes = options.decompressionCeilingBytes ?? Number.POSITIVE_INFINITY;
+    if (records.length > ceilingBytes) {
+      const problem = `compression.type would compress ${records.length} bytes of records`;
+      return reject(ErrorCode.MESSAGE_TOO_LARGE, `${problem}; ${ceilingText(ceilingBytes)}`);
+    }
     const packed = target === codecNone ? records : options.codecs.compress(target, records, options.compressionLevel);
+    const sizeInBytes = batchHeaderBytes + packed.length;
+    if (sizeInBytes > options.maxMessageBytes) return rejectTooLarge(sizeInBytes, options);
     result = replaceRecords(batch, { records: packed, codec: target });
-    if (result.length > options.maxMessageBytes) return rejectTooLarge(result.length, options);
   }
   const isAppendTime = options.timestampType === 'LogAppendTime';
   const maxTimestamp = isAppendTime ? options.nowMs : checked.maxTimestamp;
@@ -195,19 +203,29 @@ function targetCodec(source: CodecId, header: BatchHeader, options: ValidateOpti
   return codecIdOf(options.compressionType) ?? codecNone;
 }
 
-function rejectionOf(error: unknown): RejectedBatches {
+function rejectionOf(error: unknown, options: ValidateOptions): RejectedBatches {
   if (error instanceof CorruptRecordError) {
     return reject(error.reason === 'corrupt' ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.INVALID_RECORD, error.message);
   }
   // On MESSAGE_TOO_LARGE a producer splits the batch and retries, which is the right response for legitimate data.
-  if (error instanceof DecompressedTooLargeError) {
-    const { sizeBytes, maxBytes } = error;
-    const limit = `the limit is max.decompressed.message.bytes=${maxBytes}`;
-    return reject(ErrorCode.MESSAGE_TOO_LARGE, `the batch decompresses to ${sizeBytes} bytes or more; ${limit}`);
-  }
+  if (error instanceof DecompressedTooLargeError) return reject(ErrorCode.MESSAGE_TOO_LARGE, tooLargeText(error, options));
   // The CRC matched, so the producer sent bad data and a retry cannot help. Kafka returns UNKNOWN_SERVER_ERROR here.
   if (error instanceof CorruptCompressedError) return reject(ErrorCode.INVALID_RECORD, error.message);
   throw error;
+}
+
+function tooLargeText({ reason, message, sizeBytes, maxBytes }: DecompressedTooLargeError, options: ValidateOptions): string {
+  if (reason === 'memory') return `the batch's ${message}. Send smaller batches, or give the broker more memory`;
+  const problem = reason === 'output' ? `the batch decompresses to ${sizeBytes} bytes or more` : `the batch's ${message}`;
+  if (maxBytes === options.decompressionCeilingBytes) return `${problem}; ${ceilingText(maxBytes)}`;
+  return `${problem}; the limit is max.decompressed.message.bytes=${maxBytes}. Send smaller batches, or raise that topic config`;
+}
+
+function ceilingText(ceilingBytes: number): string {
+  return (
+    `the limit is max.decompressed.message.bytes=${ceilingBytes}, the most that this broker allows for any topic. ` +
+    'Send smaller batches, or have an operator raise jackdaw.max.decompressed.bytes as well'
+  );
 }
 
 function rejectTooLarge(sizeInBytes: number, options: ValidateOptions): RejectedBatches {

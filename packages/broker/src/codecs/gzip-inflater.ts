@@ -1,0 +1,81 @@
+/**
+ * Runs Node's zlib one deflate block at a time, so that the caller can count the blocks.
+ *
+ * zlib stops at every block boundary in `Z_BLOCK` mode, but Node's public functions cannot resume from there. This file therefore
+ * calls the native handle of a `Gunzip` stream, as `gunzipSync` does. The codec tests fail if a Node release changes that handle.
+ */
+import { constants, createGunzip } from 'node:zlib';
+
+import { codecGzip, CorruptCompressedError } from '@jackdaw/protocol';
+
+/** The undocumented members of a zlib stream that are used. */
+interface ZlibInternals {
+  readonly _handle: ZlibHandle;
+  /** The unused output space and the unread input after the last write, in bytes. */
+  readonly _writeState: Uint32Array;
+}
+
+interface ZlibHandle {
+  onerror: (message: string) => void;
+  writeSync(
+    flush: number,
+    input: Uint8Array,
+    inputStart: number,
+    inputBytes: number,
+    output: Uint8Array,
+    outputStart: number,
+    outputBytes: number,
+  ): void;
+  close(): void;
+}
+
+export class GzipInflater {
+  readonly #input: Uint8Array;
+  readonly #handle: ZlibHandle;
+  readonly #state: Uint32Array;
+  #position = 0;
+  #error: string | null = null;
+  #isFinished = false;
+
+  constructor(input: Uint8Array) {
+    // The stream's own buffer is never used.
+    const { _handle: handle, _writeState: state } = createGunzip({
+      chunkSize: constants.Z_MIN_CHUNK,
+    }) as unknown as ZlibInternals;
+    this.#input = input;
+    this.#handle = handle;
+    this.#state = state;
+    handle.onerror = (message) => {
+      this.#error = message;
+    };
+  }
+
+  get isFinished(): boolean {
+    return this.#isFinished;
+  }
+
+  /**
+   * Writes to `output[start, end)`, which must not be empty, until a block or a header ends or the range is full. Returns the
+   * number of bytes written, or throws `CorruptCompressedError`.
+   */
+  inflateBlock(output: Uint8Array, start: number, end: number): number {
+    const before = this.#position;
+    const count = this.#write(constants.Z_BLOCK, this.#input.length - before, output, start, end);
+    if (count > 0 || this.#position > before) return count;
+    // zlib is at the end of the data or of the input. Only `Z_FINISH` reports the latter as an error.
+    const rest = this.#write(constants.Z_FINISH, 0, output, start, end);
+    this.#isFinished = start + rest < end;
+    return rest;
+  }
+
+  close(): void {
+    this.#handle.close();
+  }
+
+  #write(flush: number, inputBytes: number, output: Uint8Array, start: number, end: number): number {
+    this.#handle.writeSync(flush, this.#input, this.#position, inputBytes, output, start, end - start);
+    if (this.#error !== null) throw new CorruptCompressedError(codecGzip, this.#error);
+    this.#position += inputBytes - (this.#state[1] as number);
+    return end - start - (this.#state[0] as number);
+  }
+}
