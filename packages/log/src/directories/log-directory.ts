@@ -147,12 +147,15 @@ export class LogDirectory {
       this.wasCleanlyShutDown = marker.isClean;
       this.previousBrokerEpoch = marker.brokerEpoch;
       this.hadFailed = fs.stat(join(path, failureMarkerFile)) !== null;
-      this.hadOlderWriter = [recoveryPointFile, highWatermarkFile].some((name) => lacksChecksum(fs, join(path, name)));
       [this.recoveryPoints, this.#recoveryPointWriter] = this.#openCheckpoint(recoveryPointFile);
       [this.logStartOffsets, this.#logStartWriter] = this.#openCheckpoint(logStartOffsetFile);
       [this.highWatermarks, this.#highWatermarkWriter] = this.#openCheckpoint(highWatermarkFile);
       [this.compactedOffsets, this.#compactedWriter] = this.#openCheckpoint(compactedOffsetFile);
       [this.dueOffsets, this.#dueWriter] = this.#openCheckpoint(dueOffsetFile);
+      // A corrupt checkpoint may have lost its checksum entry, and does not show which release wrote it.
+      this.hadOlderWriter = [recoveryPointFile, highWatermarkFile].some(
+        (name) => !this.damagedCheckpoints.has(name) && lacksChecksum(fs, join(path, name)),
+      );
       this.journaled = this.wasCleanlyShutDown ? noJournal : readJournal(fs, path, options.onDamagedFile);
     } catch (error) {
       this.#lock.release();
@@ -229,8 +232,9 @@ export class LogDirectory {
 
   /** Whether corruption may have lost records, log start offsets or due offsets in this directory. */
   get hasLostState(): boolean {
-    // After a crash, the saved high watermarks are the only evidence that a log's tail was more than a torn write.
-    if (!this.wasCleanlyShutDown && this.damagedCheckpoints.has(highWatermarkFile)) return true;
+    // A log that has lost its last batches can look intact. After a clean shutdown the recovery points show where each log
+    // ended, and after a crash the saved high watermarks show how far it reached at least.
+    if (this.damagedCheckpoints.has(this.wasCleanlyShutDown ? recoveryPointFile : highWatermarkFile)) return true;
     return (
       this.journaled.isDamaged || this.damagedCheckpoints.has(logStartOffsetFile) || this.damagedCheckpoints.has(dueOffsetFile)
     );

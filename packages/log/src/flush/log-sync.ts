@@ -3,7 +3,8 @@
  *
  * The order matters. Index and epoch files are written before the recovery point passes the data that they describe. Data is
  * synced before it is acknowledged. Directory entries, including that of the partition directory, are synced together with the
- * first data that depends on them (B8).
+ * first data that depends on them (B8). A closed segment's size file is written after its data is synced, and before any record
+ * in a later segment is acknowledged.
  */
 
 import { isTransientError } from '../disk/fs.ts';
@@ -27,10 +28,12 @@ export async function syncFiles({ segments, epochs, producers }: StoredLog, sync
   const firstUnsynced = segments.indexFor(syncedOffset);
   const unsynced = segments.all.filter((segment, index) => index >= firstUnsynced || segment.hasUnsyncedTruncation);
   for (const segment of [...segments.all]) if (!segment.isActive) await saveIndexes(segment);
+  const sealed = segments.all.filter((segment) => segment.hasUnsavedSize);
   // Recovery will not scan the rolled segments again, so their epochs must be checkpointed.
   if (unsynced.length > 1) await writeEpochsIfRoom(epochs, segments);
   if (producers.snapshots.hasUnsynced) await producers.snapshots.syncNew();
   for (const segment of unsynced) await syncSegment(segment);
+  for (const segment of sealed) if (segment.hasUnsavedSize) await saveSize(segment);
   if (directory.hasUnsyncedNames) await directory.syncNames();
 }
 
@@ -66,6 +69,15 @@ async function saveIndexes(segment: Segment): Promise<void> {
   }
 }
 
+/** Recovery can do without a size file, so a full disk must not fail the sync. */
+async function saveSize(segment: Segment): Promise<void> {
+  try {
+    await segment.saveSize();
+  } catch (error) {
+    if (!isTransientError(error) && !segment.isDeleted) throw error;
+  }
+}
+
 /** Saves indexes, epochs and producer state after the final flush, so that the next open reads only the end of the log. */
 export async function saveForClose({ segments, epochs, producers }: StoredLog): Promise<void> {
   const { fs, directory } = segments.context;
@@ -73,6 +85,11 @@ export async function saveForClose({ segments, epochs, producers }: StoredLog): 
   // Most of a broker's logs are empty or unchanged since startup, and their indexes need no write or sync.
   if (segments.active.hasUnsavedIndexes) segments.active.indexes.complete();
   for (const segment of [...segments.all]) await saveIndexes(segment);
+  for (const segment of [...segments.all]) {
+    // After a clean shutdown, a torn tail that a power loss brought back would be reported as damage.
+    if (segment.hasUnsyncedTruncation) await syncSegment(segment);
+    if (segment.hasUnsavedSize) await saveSize(segment);
+  }
   if (segments.endOffset > 0) producers.takeSnapshot();
   await fs.syncDirectory(directory.path);
 }

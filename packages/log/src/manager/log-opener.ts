@@ -3,6 +3,7 @@
  */
 import type { LogDirectory } from '../directories/log-directory.ts';
 import type { RemovedLogs } from '../directories/removed-logs.ts';
+import { highWatermarkFile, recoveryPointFile } from '../files/file-names.ts';
 import { rangeOf } from '../journal/found-journal.ts';
 import type { LogMoves, LogToOpen } from '../moves/log-moves.ts';
 import { PartitionLog } from '../partition/partition-log.ts';
@@ -58,6 +59,8 @@ export class LogOpener {
       compactedOffset: log.isNew ? 0 : (directory.compactedOffsets.get(name) ?? 0),
       hadCleanShutdown: log.isNew || directory.wasCleanlyShutDown,
       hadOlderWriter: directory.hadOlderWriter,
+      isRecoveryPointCorrupt: !log.isNew && directory.damagedCheckpoints.has(recoveryPointFile),
+      isHighWatermarkCorrupt: !log.isNew && directory.damagedCheckpoints.has(highWatermarkFile),
       journaled: log.isNew ? undefined : rangeOf(directory.journaled, log),
       flusher: directory.flusher,
       tailCache: this.#tailCache,

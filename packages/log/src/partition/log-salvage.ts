@@ -28,7 +28,7 @@ import { maxRelativeOffset } from '../segment/offset-index.ts';
 import { readSavedOffsetIndex } from '../segment/saved-offset-indexes.ts';
 import { readSavedTransactions } from '../segment/saved-transactions.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
-import { abortedWithin, abortMarkerFor, type OffsetRange } from './lost-markers.ts';
+import { abortedWithin, abortMarkerFor, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
 import type { MaintainedLog } from './maintained-log.ts';
 import { appendReplicated } from './replicated-append.ts';
 import { keepDamagedBytes, type RepairResult } from './segment-repair.ts';
@@ -160,22 +160,7 @@ function skipTo(
     log.appendAsFollower(abortMarkerFor(transaction, producers, log.latestEpoch() ?? 0));
   }
   appendEmptyBatch(log, offset);
-  reportOpenTransactions(log, range);
-}
-
-/** Reports the open transactions whose marker may have been among the lost offsets. */
-function reportOpenTransactions(log: MaintainedLog, { firstOffset, lastOffset }: OffsetRange): void {
-  const { producers, segments } = log.current;
-  const open = producers.activeProducers().filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
-  if (open.length === 0) return;
-  const names = open.map((producer) => `producer ${producer.producerId} from offset ${producer.currentTxnStartOffset}`);
-  segments.context.onDamagedFile?.({
-    path: log.directory,
-    problem: `the lost offsets ${firstOffset}-${lastOffset} may have ended a transaction (${names.join(', ')})`,
-    consequence:
-      "its outcome is unknown, and its producer's next marker decides it: read_committed consumers may see aborted records " +
-      'or miss committed ones. If no marker follows, run "jackdaw transaction find-hanging"',
-  });
+  reportUnknownOutcomes(segments.context, openTransactions(producers), range);
 }
 
 function appendEmptyBatch(log: MaintainedLog, offset: Offset): void {

@@ -68,6 +68,7 @@ export function truncateLog(log: TruncatedLog, offset: Offset): void {
   if (removed.length > 0) {
     sometimes('log: truncation over several segments');
     segments.active.hasUnsyncedTruncation = true;
+    segments.active.forgetSize();
     deleteSegments(log, removed.toReversed());
     segments.context.directory.syncNow();
   }

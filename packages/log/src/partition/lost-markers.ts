@@ -2,11 +2,12 @@
  * Recreates the abort markers in a range of offsets that a partition's only replica has lost.
  *
  * Without its marker, a transaction would merge with the producer's next one and share its outcome. The transaction index
- * records where each abort marker was. Commit markers are not recorded anywhere.
+ * records where each abort marker was. Commit markers are not recorded anywhere, so their possible loss is reported.
  */
 import type { LeaderEpoch, Offset } from '@jackdaw/base';
 import { encodeEndTxnMarker } from '@jackdaw/protocol';
-import type { ProducerState } from '../producers/producer-state.ts';
+import type { ActiveProducer, ProducerState } from '../producers/producer-state.ts';
+import type { SegmentContext } from '../segment/segment.ts';
 import type { AbortedTransaction } from '../segment/transaction-index.ts';
 
 export interface OffsetRange {
@@ -34,5 +35,22 @@ export function abortMarkerFor(
     timestamp: producer?.lastTimestamp ?? -1,
     baseOffset: lastOffset,
     leaderEpoch,
+  });
+}
+
+export function openTransactions(producers: ProducerState): ActiveProducer[] {
+  return producers.activeProducers().filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
+}
+
+/** Reports the transactions that were open where the lost offsets begin, because their markers may have been among them. */
+export function reportUnknownOutcomes(context: SegmentContext, open: readonly ActiveProducer[], lost: OffsetRange): void {
+  if (open.length === 0) return;
+  const names = open.map((producer) => `producer ${producer.producerId} from offset ${producer.currentTxnStartOffset}`);
+  context.onDamagedFile?.({
+    path: context.directory.path,
+    problem: `the lost offsets ${lost.firstOffset}-${lost.lastOffset} may have ended a transaction (${names.join(', ')})`,
+    consequence:
+      "its outcome is unknown, and its producer's next marker decides it: read_committed consumers may see aborted records " +
+      'or miss committed ones. If no marker follows, run "jackdaw transaction find-hanging"',
   });
 }

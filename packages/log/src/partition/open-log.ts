@@ -228,6 +228,9 @@ export async function openLog(options: PartitionLogOptions): Promise<OpenedLog> 
     isLogStartIdentified: options.isLogStartIdentified ?? true,
     hadOlderWriter: options.hadOlderWriter ?? false,
     highWatermark: config.flushMode === 'durable' ? (options.highWatermark ?? 0) : 0,
+    isDurableOffsetUnknown:
+      !hadCleanShutdown &&
+      ((config.flushMode === 'durable' ? options.isHighWatermarkCorrupt : options.isRecoveryPointCorrupt) ?? false),
     context: {
       fs,
       directory,

@@ -33,6 +33,9 @@ export interface PartitionLogOptions {
   hadCleanShutdown: boolean;
   /** See `LogDirectory`. Default: false. */
   hadOlderWriter?: boolean;
+  /** True if the checkpoint file is corrupt, so that the offset is unknown rather than 0. */
+  isRecoveryPointCorrupt?: boolean;
+  isHighWatermarkCorrupt?: boolean;
   /** `producer.id.expiration.ms`. */
   maxProducerIdExpirationMs: () => number;
   flusher: SharedFlusher;

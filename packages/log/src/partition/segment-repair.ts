@@ -11,10 +11,11 @@ import { CompactedFile } from '../compaction/compacted-file.ts';
 import { replaceSegments } from '../compaction/segment-swap.ts';
 import { isTransientError, readSmallFile, StorageError, writeFully } from '../disk/fs.ts';
 import { damagedSuffix, offsetIndexSuffix } from '../files/file-names.ts';
+import type { ActiveProducer } from '../producers/producer-state.ts';
 import { readIntactBatches } from '../segment/intact-batches.ts';
 import { OffsetIndex } from '../segment/offset-index.ts';
 import type { Segment } from '../segment/segment.ts';
-import { abortedWithin, abortMarkerFor, type OffsetRange } from './lost-markers.ts';
+import { abortedWithin, abortMarkerFor, openTransactions, reportUnknownOutcomes, type OffsetRange } from './lost-markers.ts';
 import type { OpenLog } from './open-log.ts';
 
 export interface RepairResult {
@@ -35,13 +36,14 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
   if (segment === undefined || next === undefined || isInterrupted()) return null;
   const file = new CompactedFile(log, segment.baseOffset);
   try {
-    const { lost, unusable } = await copyIntactBatches(log, segment, file, next.baseOffset);
+    const { lost, unusable, undecided } = await copyIntactBatches(log, segment, file, next.baseOffset);
     await file.finish(next.baseOffset);
     if (isInterrupted()) return null;
     const keptBefore = readSmallFile(segment.context.fs, segment.path(damagedSuffix));
     for (const aborted of segment.aborted) file.aborted.push(aborted);
     replaceSegments(log, [segment], file);
     keepDamagedBytes(segment, keptBefore === null ? unusable : [keptBefore, ...unusable]);
+    for (const { range, open } of undecided) reportUnknownOutcomes(segments.context, open, range);
     segments.corruptOffset = null;
     // No other replica has the lost batches, so the producer state cannot get any better.
     log.producers.isIncomplete &&= segments.all.some(({ damagedFrom }) => damagedFrom !== null);
@@ -56,23 +58,38 @@ export async function repairSegment(log: OpenLog, offset: Offset): Promise<Repai
   }
 }
 
+interface CopyResult extends RepairResult {
+  readonly unusable: Uint8Array[];
+  /** For each lost range, the transactions that may have ended in it. */
+  readonly undecided: { readonly range: OffsetRange; readonly open: readonly ActiveProducer[] }[];
+}
+
 async function copyIntactBatches(
-  { epochs, producers }: OpenLog,
+  { clock, epochs, producers }: OpenLog,
   segment: Segment,
   file: CompactedFile,
   endOffset: Offset,
-): Promise<RepairResult & { readonly unusable: Uint8Array[] }> {
+): Promise<CopyResult> {
   const lost: OffsetRange[] = [];
   const unusable: Uint8Array[] = [];
+  const undecided: CopyResult['undecided'] = [];
   let nextOffset = segment.baseOffset;
+  // The log's producer state is that of its end, so replay the segment to learn which transactions were open at the damage.
+  const replayed = producers.emptyCopy();
+  replayed.readNewestSnapshot(producers.snapshots, { limit: nextOffset, firstOffset: nextOffset, nowMs: clock.wallMs() });
+  const add = (batch: Uint8Array): void => {
+    replayed.replayBatch(batch, 0);
+    file.add(batch);
+  };
   const skipTo = (offset: Offset): void => {
     if (offset <= nextOffset) return;
     const range = { firstOffset: nextOffset, lastOffset: offset - 1 };
     lost.push(range);
     // A consumer drops a producer's records until it sees the abort marker.
     for (const aborted of abortedWithin(segment.aborted, range)) {
-      file.add(abortMarkerFor(aborted, producers, epochs.epochForOffset(aborted.lastOffset) ?? noLeaderEpoch));
+      add(abortMarkerFor(aborted, producers, epochs.epochForOffset(aborted.lastOffset) ?? noLeaderEpoch));
     }
+    undecided.push({ range, open: openTransactions(replayed) });
   };
   await segment.acquire();
   try {
@@ -88,13 +105,13 @@ async function copyIntactBatches(
       nextOffset = batchLastOffset(bytes, 0) + 1;
       const epoch = epochs.epochForOffset(nextOffset - 1);
       if (epoch !== null) new DataView(bytes.buffer, bytes.byteOffset).setInt32(leaderEpochPosition, epoch);
-      file.add(bytes);
+      add(bytes);
     }
   } finally {
     segment.release();
   }
   skipTo(endOffset);
-  return { lost, unusable };
+  return { lost, unusable, undecided };
 }
 
 /** Saves unusable bytes beside a segment, for an operator. The broker never reads them, and deletes them with the segment. */

@@ -6,6 +6,9 @@
  * torn, the truncated data is kept for salvage (`files/salvage-files.ts`). The scan also rebuilds indexes, epochs, producer
  * state and aborted transactions (B4–B6). Loading throws only if the disk fails, never because of the state that a crash left.
  *
+ * Invalid bytes count as a torn write only if nothing shows that they were synced: no checkpoint, no clean shutdown marker and no
+ * size file (`synced-segments.ts`). If the checkpoint that would show it is corrupt, the intact batches after them are kept.
+ *
  * State is never rebuilt past damage. If the rebuild of epochs, producer state or aborted transactions meets a damaged batch in
  * an earlier segment, the scan starts at that segment instead.
  */
@@ -40,6 +43,7 @@ import {
   segmentFileName,
   segmentSuffixes,
   timeIndexSuffix,
+  transactionIndexSuffix,
 } from '../files/file-names.ts';
 import { findGap, type Gap } from '../files/gap-markers.ts';
 import { isTransientError } from '../disk/fs.ts';
@@ -55,6 +59,7 @@ import { Segment, type SegmentContext } from '../segment/segment.ts';
 import { SegmentIndexes } from '../segment/segment-indexes.ts';
 import { SegmentList } from '../segment/segment-list.ts';
 import { recoverInterruptedSwaps } from './swap-recovery.ts';
+import { baseOffsetsIn, endOfIntactBatches, endOfSyncedSegments, newestSnapshotOffset } from './synced-segments.ts';
 
 export interface LoadOptions {
   clock: Clock;
@@ -67,6 +72,8 @@ export interface LoadOptions {
   recoveryPoint: Offset;
   /** Every record below it was durable, in the log's files or in the journal. */
   highWatermark: Offset;
+  /** True if the checkpoint that shows which records were durable is corrupt, so that any of them may have been. */
+  isDurableOffsetUnknown: boolean;
   /** The checkpointed log start offset. Records below it count as deleted even if they are still on disk. */
   logStartOffset: Offset;
   /** False if the checkpoint does not say which topic id `logStartOffset` was written for. */
@@ -113,6 +120,10 @@ class Loader {
   #emptied: readonly Segment[] = [];
   /** The base offset of the first segment in which a rebuild has met a damaged batch. */
   #firstDamaged: Offset = Infinity;
+  /** The closed segments below this offset were synced, so none of their writes was torn. */
+  #syncedSegmentsEnd: Offset = 0;
+  /** The log reached this offset before a clean shutdown. Set only if there is no recovery point to show that. */
+  #closedEndOffset: Offset = 0;
   #epochsInFile: readonly EpochEntry[] = [];
   #unconfirmedEpoch: LeaderEpoch | null = null;
   #hasSalvage = false;
@@ -168,12 +179,18 @@ class Loader {
     }
     this.#findStart();
     this.#moveFirstMarker(this.#segments.count > 1 ? this.#segments.first.baseOffset : null);
-    this.#report.lostDurableRecords = this.#segments.endOffset < recoveryPoint;
+    this.#report.lostDurableRecords = this.#segments.endOffset < Math.max(recoveryPoint, this.#closedEndOffset);
     if (this.#report.lostDurableRecords) {
       sometimes('log: records below the recovery point are gone');
       this.#options.onDamage?.();
       // A clean shutdown records the exact end. Even with nothing to salvage, a sole replica must skip the lost offsets.
       this.#hasSalvage ||= hadCleanShutdown;
+      if (this.#segments.endOffset < this.#closedEndOffset) saveSyncedOffset(fs, directory.path, this.#closedEndOffset);
+    }
+    if (this.#wasSynced(this.#segments.endOffset)) {
+      // The active segment's transaction index may list abort markers among the lost offsets, and is about to be rewritten.
+      saveTransactionIndex(fs, directory.path, this.#segments.active.baseOffset);
+      this.#hasSalvage ||= fs.list(directory.path).some((name) => name.endsWith(salvageSuffix));
     }
     this.#epochs.truncateFromEnd(this.#segments.endOffset);
     this.#epochs.truncateFromStart(this.#segments.startOffset);
@@ -231,19 +248,27 @@ class Loader {
     const { context, config, logStartOffset } = this.#options;
     const { fs } = context;
     const directory = context.directory.path;
+    this.#findSyncedOffsets();
     const marked = this.#segments.firstMarker.baseOffset;
-    const synced = { startOffset: logStartOffset, endOffset: this.#syncedOffset };
+    const synced = {
+      startOffset: logStartOffset,
+      endOffset: this.#options.isDurableOffsetUnknown ? Infinity : this.#syncedOffset,
+    };
     const isFirstLost = marked !== null && recreateFirstSegment(context, marked, synced);
     const names = fs.list(directory);
-    const bases = names.map((name) => offsetOfFileName(name, logSuffix)).filter((offset) => offset !== null);
+    const bases = baseOffsetsIn(names);
     const known = new Set(bases);
+    // The transaction index of a missing active segment lists the abort markers that it had.
+    for (const offset of names.flatMap((name) => offsetOfFileName(name, transactionIndexSuffix) ?? [])) {
+      if (offset > (bases.at(-1) ?? Infinity) && this.#wasSynced(offset)) saveTransactionIndex(fs, directory, offset);
+    }
     for (const suffix of segmentSuffixes) {
       for (const name of names) {
         const offset = offsetOfFileName(name, suffix);
         if (offset !== null && !known.has(offset)) fs.unlink(join(directory, name));
       }
     }
-    for (const baseOffset of [...known].sort((a, b) => a - b)) {
+    for (const baseOffset of bases) {
       const stat = fs.stat(join(directory, segmentFileName(baseOffset, logSuffix)));
       const state = { sizeBytes: stat?.sizeBytes ?? 0, createdMs: stat?.modifiedMs ?? 0 };
       this.#segments.add(new Segment(context, baseOffset, state));
@@ -265,9 +290,19 @@ class Loader {
     if (this.#options.hadOlderWriter) forgetSizes(this.#segments.all);
     const resized = findResizedSegments(this.#segments.all, {
       startOffset: logStartOffset,
-      endOffset: this.#options.recoveryPoint,
+      endOffset: this.#syncedOffset,
     });
     this.#emptied = [...this.#emptied, ...resized].sort((a, b) => a.baseOffset - b.baseOffset);
+  }
+
+  /** Collects the evidence of syncs that does not depend on the checkpoints. */
+  #findSyncedOffsets(): void {
+    const { context, hadCleanShutdown, hadOlderWriter, recoveryPoint } = this.#options;
+    const names = context.fs.list(context.directory.path);
+    const bases = baseOffsetsIn(names);
+    if (hadCleanShutdown) this.#syncedSegmentsEnd = bases.at(-1) ?? 0;
+    else if (!hadOlderWriter) this.#syncedSegmentsEnd = endOfSyncedSegments(context, bases);
+    if (hadCleanShutdown && recoveryPoint === 0) this.#closedEndOffset = newestSnapshotOffset(names);
   }
 
   /**
@@ -356,25 +391,29 @@ class Loader {
       if (segment === undefined) break;
       if (!chain.canContinueWith(segment)) {
         if (chain.suspect !== null) return chain.suspect;
-        this.#report.wasCutInTheMiddle = !this.#isCovered(chain.nextOffset) && (await hasValidBatchFrom(segment, 0));
+        const isDamage = !this.#canBeTorn(chain.nextOffset) || this.#options.isDurableOffsetUnknown;
+        this.#report.wasCutInTheMiddle =
+          isDamage || (!this.#isCovered(chain.nextOffset) && (await hasValidBatchFrom(segment, 0)));
         if (this.#report.wasCutInTheMiddle) this.#options.onDamage?.();
-        this.#dropFrom(index, this.#wasSynced(chain.nextOffset));
+        const isKept = isDamage || this.#wasSynced(chain.nextOffset);
+        if (isKept) await this.#saveSyncedOffset();
+        this.#dropFrom(index, isKept);
         break;
       }
       this.#takeSnapshotAt(index);
       const end = await segment.whilePinned(() => this.#walk(segment, chain));
       if (end < segment.sizeBytes && chain.suspect !== null) return chain.suspect;
       if (end === segment.sizeBytes && this.#emptied.includes(segment)) {
-        this.#cutAtEmptied(index);
+        await this.#cutAtEmptied(index);
         break;
       }
       if (end === segment.sizeBytes) continue;
       // A following segment means that this one was complete, and probably synced.
-      const hasNext = index + 1 < this.#segments.count;
+      const isFollowed = index + 1 < this.#segments.count || (await hasValidBatchFrom(segment, end));
       const isCovered = this.#isCovered(segment.indexes.nextOffset);
       // Corruption counts even in the last batch or if the journal has a copy, since later records may have been acknowledged.
-      const isTorn = (await segment.whilePinned(() => examineDamage(segment.indexedLog(), end))).kind === 'torn';
-      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && (hasNext || (await hasValidBatchFrom(segment, end))));
+      const isTorn = await this.#isTornWrite(segment, end, isFollowed);
+      this.#report.wasCutInTheMiddle = !isTorn || (!isCovered && isFollowed);
       if (this.#report.wasCutInTheMiddle) {
         sometimes('log: damage in the middle found by recovery');
         this.#options.onDamage?.();
@@ -389,11 +428,20 @@ class Loader {
     return chain.gap ?? this.#checkLastEpoch(chain);
   }
 
-  #cutAtEmptied(index: number): void {
-    const { fs, directory } = this.#options.context;
+  /** Whether the invalid bytes at `position` count as a torn write. `isFollowed`: a valid batch or a segment comes after them. */
+  async #isTornWrite(segment: Segment, position: BytePosition, isFollowed: boolean): Promise<boolean> {
+    if (!this.#canBeTorn(segment.baseOffset) || (isFollowed && this.#options.isDurableOffsetUnknown)) return false;
+    return (await segment.whilePinned(() => examineDamage(segment.indexedLog(), position))).kind === 'torn';
+  }
+
+  #canBeTorn(offset: Offset): boolean {
+    return !this.#options.hadCleanShutdown && offset >= this.#syncedSegmentsEnd;
+  }
+
+  async #cutAtEmptied(index: number): Promise<void> {
     this.#report.wasCutInTheMiddle = true;
     this.#options.onDamage?.();
-    saveSyncedOffset(fs, directory.path, this.#syncedOffset);
+    await this.#saveSyncedOffset();
     this.#dropFrom(index + 1, true);
   }
 
@@ -413,7 +461,20 @@ class Loader {
 
   get #syncedOffset(): Offset {
     const { recoveryPoint, journaled, highWatermark } = this.#options;
-    return Math.max(recoveryPoint, journaled?.from ?? highWatermark);
+    // A high watermark within the journal's range may cover records that never reached the segments.
+    const committed = journaled === undefined || highWatermark > journaled.to ? highWatermark : journaled.from;
+    return Math.max(recoveryPoint, committed, this.#syncedSegmentsEnd, this.#closedEndOffset);
+  }
+
+  /**
+   * Saves the offset below which salvage must treat a gap as damage, even if it looks like a torn write. Call this before the
+   * truncation removes the evidence. If no checkpoint shows where the durable records ended, every intact batch counts.
+   */
+  async #saveSyncedOffset(): Promise<void> {
+    const { context, hadCleanShutdown, recoveryPoint, isDurableOffsetUnknown } = this.#options;
+    const isEndUnknown = hadCleanShutdown ? recoveryPoint === 0 : isDurableOffsetUnknown;
+    const intactEnd = isEndUnknown ? await endOfIntactBatches(this.#segments.active) : 0;
+    saveSyncedOffset(context.fs, context.directory.path, Math.max(this.#syncedOffset, intactEnd));
   }
 
   /**
@@ -422,8 +483,7 @@ class Loader {
    */
   async #keepEnd(segment: Segment, position: BytePosition): Promise<void> {
     const { fs, directory } = this.#options.context;
-    // Salvage must know that a gap below this offset is damage, even if it looks like a torn write.
-    if (this.#syncedOffset > this.#options.recoveryPoint) saveSyncedOffset(fs, directory.path, this.#syncedOffset);
+    await this.#saveSyncedOffset();
     await saveSegmentEnd(fs, directory.path, {
       file: segment.file(),
       baseOffset: segment.indexes.nextOffset,

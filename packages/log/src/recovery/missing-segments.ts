@@ -84,7 +84,7 @@ export async function recreateMissingSegments(context: SegmentContext, logStartO
 export function recreateFirstSegment({ fs, directory }: SegmentContext, baseOffset: Offset, synced: SyncedRange): boolean {
   const bases = fs.list(directory.path).flatMap((name) => offsetOfFileName(name, logSuffix) ?? []);
   const next = bases.reduce((lowest, base) => Math.min(lowest, base), Infinity);
-  if (next <= Math.max(baseOffset, synced.startOffset) || next > synced.endOffset) return false;
+  if (next <= Math.max(baseOffset, synced.startOffset) || next > synced.endOffset || bases.length === 0) return false;
   fs.close(fs.open(join(directory.path, segmentFileName(baseOffset, logSuffix)), 'write'));
   directory.syncNow();
   return true;

@@ -57,6 +57,8 @@ export class Segment {
   hasUnsyncedTruncation = false;
   /** True if the file was truncated, or a failed append was rolled back, and the next append must sync it first. */
   #mayGrowBack = false;
+  /** True if the segment is sealed and its indexes are saved, but its size file is not. */
+  #hasUnsavedSize = false;
   #sizeBytes: BytePosition;
   /** The loaded indexes, or null. Always loaded for the active segment. */
   #indexes: SegmentIndexes | null = null;
@@ -337,7 +339,7 @@ export class Segment {
 
   /** Truncates the file at a batch boundary. `indexes` must describe the remaining batches. */
   truncateTo(position: BytePosition, indexes: SegmentIndexes): void {
-    this.context.fs.unlink(this.path(sizeSuffix));
+    this.forgetSize();
     this.context.fs.truncate(this.file(), position);
     this.hasUnsyncedTruncation = true;
     this.#mayGrowBack = true;
@@ -357,6 +359,7 @@ export class Segment {
     try {
       // An active segment stays dirty, because it may be appended to during the write.
       this.hasUnsavedIndexes = this.isActive;
+      const [isSealed, truncations] = [!this.isActive, this.#truncations];
       // A crash must not leave the indexes without the segment: recovery would report it as lost.
       const { fs, directory } = this.context;
       if (!this.isActive && fs.stat(this.path(timeIndexSuffix)) === null) await fs.syncDirectory(directory.path);
@@ -375,13 +378,30 @@ export class Segment {
       // These come last: recovery takes a time index as proof that the transaction index was saved.
       await this.#saveFile(offsetIndexSuffix, indexes.offsets.toBytes().slice());
       await this.#saveFile(timeIndexSuffix, indexes.times.toBytes().slice());
-      if (!this.isActive && !this.#isDeleted) writeSizeFile(fs, this.path(sizeSuffix), this.#sizeBytes);
+      this.#hasUnsavedSize = isSealed && truncations === this.#truncations;
     } catch (error) {
       this.hasUnsavedIndexes = true;
       if (!this.#isDeleted) throw error;
     } finally {
       this.release();
     }
+  }
+
+  get hasUnsavedSize(): boolean {
+    return this.#hasUnsavedSize && !this.#isDeleted;
+  }
+
+  /** Writes the size file. This segment and all earlier ones must have been synced. Rejects with StorageError. */
+  async saveSize(): Promise<void> {
+    this.#hasUnsavedSize = false;
+    this.context.directory.onNamesChanged();
+    await writeSizeFile(this.context.fs, this.path(sizeSuffix), this.#sizeBytes);
+  }
+
+  /** Removes the size file, because the segment is about to change. Throws StorageError. */
+  forgetSize(): void {
+    this.#hasUnsavedSize = false;
+    this.context.fs.unlink(this.path(sizeSuffix));
   }
 
   /** Creates the `.hasaborts` marker. Most segments have no transaction index, so a lost one would otherwise go unnoticed. */

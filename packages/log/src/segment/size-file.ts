@@ -2,18 +2,23 @@
  * Records a closed segment's size in `<baseOffset>.size`, so that recovery notices a segment that was cut between two batches or
  * replaced by its version from before compaction. Every batch in such a file is valid, and a compacted log may have gaps.
  *
- * The file is not synced, and is ignored unless its own CRC matches. It is removed before its segment changes.
+ * The file is written only after its segment and all earlier ones have been synced, so it also proves that none of their writes
+ * was torn. It is ignored unless its own CRC matches, and is removed before its segment changes.
  */
 import { utf8Decode, utf8Encode, type BytePosition } from '@jackdaw/base';
 import { crc32c } from '@jackdaw/protocol';
 import { readSmallFile, writeFully, type Fs } from '../disk/fs.ts';
 
-/** Keeps an existing file, because rebuilding a damaged segment's indexes must not replace the evidence. Throws StorageError. */
-export function writeSizeFile(fs: Fs, path: string, sizeBytes: BytePosition): void {
+/**
+ * Keeps an existing file, because rebuilding a damaged segment's indexes must not replace the evidence. Rejects with
+ * StorageError.
+ */
+export async function writeSizeFile(fs: Fs, path: string, sizeBytes: BytePosition): Promise<void> {
   if (fs.stat(path) !== null) return;
   const file = fs.open(path, 'write');
   try {
     writeFully(fs, file, [utf8Encode(textOf(sizeBytes))], 0);
+    await fs.dataSync(file);
   } finally {
     fs.close(file);
   }

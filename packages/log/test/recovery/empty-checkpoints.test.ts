@@ -28,7 +28,7 @@ async function restart(disk: MemoryFs): Promise<{ reported: string[]; isEligible
 }
 
 const checkpoints = [
-  { name: 'recovery-point-offset-checkpoint', isEligible: true },
+  { name: 'recovery-point-offset-checkpoint', isEligible: false },
   { name: 'replication-offset-checkpoint', isEligible: true },
   { name: 'cleaner-offset-checkpoint', isEligible: true },
   { name: 'log-start-offset-checkpoint', isEligible: false },

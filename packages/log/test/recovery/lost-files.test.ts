@@ -248,6 +248,38 @@ test('records stay aborted when the segment with their marker is missing', async
   assert.deepEqual(reported(), [segmentFileName(5, '.log')]);
 });
 
+for (const [how, lose] of Object.entries(losses)) {
+  test(`records stay aborted when the active segment with their marker is ${how}`, async () => {
+    const disk = await stoppedLog('clean', [9]);
+    lose(disk, pathOf(9));
+    const { manager, reports } = await open(disk);
+    const log = logOf(manager, 't');
+    await log.upkeep.salvage(1);
+    // Without the abort marker at offset 9, this commit would include the record at offset 8.
+    const producer = { producerId: 7, producerEpoch: 0, coordinatorEpoch: 3, timestamp: startMs };
+    log.appendAsFollower(encodeEndTxnMarker({ ...producer, baseOffset: 12, leaderEpoch: 0, isCommit: true }));
+    assert.deepEqual(await committedOffsets(log), [2, 6]);
+    assert.ok(!reports.some(({ consequence }) => consequence.includes('outcome is unknown')));
+  });
+}
+
+test('a repair reports a transaction whose commit marker is lost, but not one whose abort marker it replaces', async () => {
+  for (const [base, offset, expected] of [
+    [0, 3, ['the lost offsets 3-3 may have ended a transaction (producer 7 from offset 2)']],
+    [3, 3, ['the lost offsets 3-3 may have ended a transaction (producer 7 from offset 2)']],
+    [0, 5, []],
+  ] as const) {
+    const disk = await stoppedLog('clean', [base, 9]);
+    overwrite(disk, pathOf(base), { batch: offset - base, from: 43 });
+    const { manager, reports } = await open(disk);
+    await logOf(manager, 't').upkeep.repair(offset);
+    assert.deepEqual(
+      reports.map(({ problem }) => problem),
+      expected,
+    );
+  }
+});
+
 test('a transaction whose commit marker is lost is reported', async () => {
   const disk = await stoppedLog('clean', [3, 4]);
   disk.unlink(pathOf(3));
@@ -272,8 +304,9 @@ test('a crash during retention is not damage, whichever files were renamed', asy
 test("index files of a merged segment, and a segment that Kafka's cleaner emptied, are not damage", async () => {
   const disk = await stoppedLog();
   putFile(disk, pathOf(0), Buffer.concat([0, 3].map((base) => disk.contentOf(pathOf(base)) ?? assert.fail())));
-  // A swap removes the transaction index that the first of the merged segments had.
-  for (const path of [pathOf(3), pathOf(0, '.txnindex'), pathOf(0, '.txnindex.crc'), pathOf(0, '.hasaborts')]) disk.unlink(path);
+  // A swap removes the transaction index and the size file that the first of the merged segments had.
+  disk.unlink(pathOf(3));
+  for (const suffix of ['.txnindex', '.txnindex.crc', '.hasaborts', '.size']) disk.unlink(pathOf(0, suffix));
   for (const suffix of ['.log', '.index', '.timeindex']) putFile(disk, pathOf(6, suffix), nothing);
   const { manager, reports } = await open(disk, { isCompact: true });
   assert.deepEqual([reports, manager.damagedLogs, logOf(manager, 't').logEndOffset], [[], 0, 12]);

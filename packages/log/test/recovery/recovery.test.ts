@@ -2,6 +2,7 @@
 import { Prng } from '@jackdaw/base';
 import { batchBaseOffset, batchLeaderEpoch, eachBatch, isValidCrc } from '@jackdaw/protocol';
 import assert from 'node:assert/strict';
+import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { readSmallFile } from '../../src/disk/fs.ts';
 import { MemoryFs } from '../../src/disk/memory-fs.ts';
@@ -332,6 +333,8 @@ test('a segment is dropped if its predecessor lost its tail in a crash, unless t
     // A whole batch is missing, so the file looks valid on its own.
     const lastBatch = [...eachBatch(bytes)].at(-1) ?? 0;
     putFile(fs, first, bytes.slice(0, lastBatch));
+    // A crash can lose the tail only before the segment is synced, and no segment from there on has a size file then.
+    for (const name of fs.list(dirname(first))) if (name.endsWith('.size')) fs.unlink(baseOf(name));
     const again = await openTestLog(fs, { settings: { ...settings, isCompact }, tailBytes: 0, hadCleanShutdown: false });
     assert.equal(again.log.logEndOffset, isCompact ? 6 : batchBaseOffset(bytes, lastBatch));
   }

@@ -43,7 +43,8 @@ for (const kind of ['log-start', 'recovery-point', 'replication', 'cleaner']) {
       const log = logOf(manager, 't');
       assert.deepEqual([log.logStartOffset, log.logEndOffset, log.current.segments.compactedOffset], [0, 8, 0]);
       assert.equal(manager.highWatermarkCheckpoint(log), kind === 'replication' ? 0 : 8);
-      assert.deepEqual([reported, log.upkeep.hasSalvage, manager.damagedLogs > 0], [[file], false, kind === 'log-start']);
+      const isIneligible = kind === 'log-start' || kind === 'recovery-point';
+      assert.deepEqual([reported, log.upkeep.hasSalvage, manager.damagedLogs > 0], [[file], false, isIneligible]);
       manager.abandon();
       assert.deepEqual((await open(disk)).reported, []);
     }
