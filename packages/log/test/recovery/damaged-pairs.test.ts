@@ -190,6 +190,9 @@ test('B2: a power cut while segments are rolled and synced never causes a salvag
 test('B2: a torn tail that recovery removed does not return after a clean shutdown and a power cut', async () => {
   const disk = await stoppedLog('kill', endOffset);
   faults['appended bytes']?.apply(disk, pathOf(activeBase));
+  const file = disk.open(pathOf(activeBase), 'write');
+  disk.dataSyncNow(file);
+  disk.close(file);
   await (await open(disk)).shutdown({ brokerEpoch: 2 });
   disk.crash('loseUnsynced', new Prng(1));
   assert.equal(contentOf(disk, pathOf(activeBase)).length, 4 * batchBytes);
