@@ -91,6 +91,7 @@ test('ACLs are created, searched and deleted, and an incomplete filter deletes n
   assert.equal((await send('GET', '/acls', undefined, anna)).status, 403);
   assert.equal((await send('POST', '/acls', { ...bob, operation: 'ANY' })).status, 400);
   assert.equal((await send('DELETE', '/acls')).status, 400);
+  assert.equal((await send('DELETE', `/acls${query.replace(/principal=[^&]*/, 'principal=')}`)).status, 400);
   assert.equal((await send('DELETE', `/acls${query.replace('principal', 'principle')}`)).status, 400);
   const { data } = (await send('DELETE', `/acls${query}`)).json as { data: Row[] };
   assert.deepEqual(

@@ -67,6 +67,59 @@ test('an id is resolved in the context of the topic’s subject', async () => {
   assert.deepEqual(await consoleValues('refunds'), [{ cents: 42 }, { cents: 43 }]);
 });
 
+test('a record is rejected if its readers would find another schema under its id', async () => {
+  assert.equal((await register(':.returns:any', record('Return', 'quantity'))).id, 1);
+  const { error_code, message } = await produce('guids', { subject: ':.returns:any', data: { quantity: 5 } });
+  assert.equal(error_code, 42205);
+  assert.match(message ?? '', /readers of topic guids would find another schema under id 1/);
+});
+
+test('text that UTF-8 cannot encode and days that do not exist are rejected, not changed', async () => {
+  const refused = await Promise.all([
+    produce('guids', { type: 'STRING', data: '\ud800' }),
+    produce('guids', { type: 'STRING', data: 'a' }, { timestamp: '2024-02-30T00:00:00Z' }),
+    send<Produced>('POST', '/subjects/text/versions', { schemaType: 'JSON', schema: '{"const":"\ud800"}' }),
+    send<Produced>('PUT', `${clusterPath}/topics/guids/configs/retention.ms?validate_only=true`, { value: '1' }),
+  ]);
+  assert.deepEqual(
+    refused.map(({ error_code }) => error_code),
+    [400, 400, 400, 400],
+  );
+  const body = Buffer.from('{"schemaType":"JSON","schema":"{\\"const\\":\\"caf\u00e9\\"}"}', 'latin1');
+  assert.equal((await http.request('POST', '/subjects/text/versions', { body, type: plainJson })).status, 400);
+  assert.equal(typeof (await register('text', '{"const":"\ud83d\ude00"}', { schemaType: 'JSON' })).id, 'number');
+});
+
+test('a registration field is kept exactly or rejected', async () => {
+  const errorOf = async (more: object) =>
+    (await send<Produced>('POST', '/subjects/exact/versions', { schema: '"int"', ...more })).message ?? '';
+  assert.match(await errorOf({ metdata: { properties: { a: 'b' } } }), /Unknown field metdata; the fields are/);
+  assert.match(await errorOf({ metadata: { properties: { major: 1.1 } } }), /major must be a string/);
+  await send('PUT', '/mode/exact', { mode: 'IMPORT' });
+  assert.match(await errorOf({ id: 900, version: 1, guid: '00000000-0000-0000-0000-000000000001' }), /cannot be chosen/);
+  const both = { compatibility: 'FULL', compatibilityLevel: 'NONE' };
+  assert.equal((await send<Produced>('PUT', '/config/exact', both)).error_code, 42203);
+});
+
+test('with compatibility groups, a check gives the same verdict as a registration', async () => {
+  await send('PUT', '/config/grouped', { compatibilityGroup: 'major' });
+  const major = (value: string) => ({ metadata: { properties: { major: value } } });
+  await register('grouped', '"int"', major('1'));
+  await register('grouped', '"string"', major('2'));
+  for (const path of ['versions', 'versions/latest']) {
+    const check = async (schema: string, more = {}) =>
+      (await send<{ is_compatible: boolean }>('POST', `/compatibility/subjects/grouped/${path}`, { schema, ...more }))
+        .is_compatible;
+    const verdicts = [
+      check('"boolean"'),
+      check('"boolean"', major('1')),
+      check('"long"', major('1')),
+      check('"boolean"', major('3')),
+    ];
+    assert.deepEqual(await Promise.all(verdicts), [false, false, true, true], path);
+  }
+});
+
 test('a GUID header selects the schema and the Protobuf message', async () => {
   const avro = await register('guids-value', record('Level', 'level'));
   const proto = await register('other-value', shop, { schemaType: 'PROTOBUF' });

@@ -99,10 +99,14 @@ function having(condition: string): RecordSearch {
   const needle = condition.slice(at + 1).trim();
   // Numbers and arrays have several JSON spellings, so only strings can be found by a byte scan, and only without escapes.
   const literal = needle === '' || parsed(needle) !== undefined ? null : Buffer.from(needle);
+  const isLongInteger = /^-?\d+$/.test(needle) && !Number.isSafeInteger(Number(needle));
   return {
     matches: ({ value }) => {
       if (value === null || !mayBeJson(value)) return false;
-      const found = valueAt(parsed(textOf(value)), path);
+      const text = textOf(value);
+      const found = valueAt(parsed(text), path);
+      // Parsing has rounded such an integer, so its digits are looked up in the text.
+      if (isLongInteger && typeof found === 'number') return found === Number(needle) && text.includes(needle);
       return (typeof found === 'string' ? found : JSON.stringify(found)) === needle;
     },
     candidatesIn: (bytes) => (literal === null || bytes.includes('\\') ? null : (from) => bytes.indexOf(literal, from)),

@@ -39,6 +39,12 @@ test('a JSON path filter matches only at that path', () => {
   assert.throws(() => recordSearch({ contains: 'x'.repeat(1_001), where: '' }), /1001 characters, but the limit is 1000/);
 });
 
+test('a path filter compares 64-bit integers exactly', () => {
+  const record = { key: null, value: Buffer.from('{"id":9007199254740993}'), headers: [] };
+  const matches = (id: string) => recordSearch({ contains: '', where: `id=${id}` })?.matches(record);
+  assert.deepEqual([matches('9007199254740993'), matches('9007199254740992')], [true, false]);
+});
+
 test('the prefilter reports every matching record for arbitrary characters', () => {
   const letters = fc.string({
     unit: fc.constantFrom('a', 'B', 'k', 'K', '\u212a', 'İ', 'i', '=', '.', '"', '\\', 'ä', 'Ä', 'σ', 'Σ', '\u0000'),

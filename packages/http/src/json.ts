@@ -1,6 +1,7 @@
 /**
  * Reads and writes JSON bodies, with limits on size and complexity.
  */
+import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { readBody } from './body.ts';
 import { badRequest } from './problem.ts';
@@ -27,11 +28,19 @@ export async function readJson(scope: RequestScope, maxBytes = maxJsonBodyBytes)
     throw badRequest(`the body has ${values} JSON values, but the limit is ${maxJsonValues}; send less in each request`);
   }
   await scope.reserveSoon(bytes.length + values * bytesPerValue);
+  if (!isUtf8(bytes)) throw badRequest('the body is not valid UTF-8');
+  const text = bytes.toString();
   try {
-    return JSON.parse(bytes.toString()) as unknown;
-  } catch {
-    throw badRequest('the body is not JSON');
+    return JSON.parse(text, /\\ud[89a-f]/i.test(text) ? expectWholeCharacters : undefined) as unknown;
+  } catch (error) {
+    throw error instanceof SyntaxError ? badRequest('the body is not JSON') : error;
   }
+}
+
+/** JSON can spell half of a surrogate pair, as in "\ud800". Encoding that as UTF-8 would replace it with U+FFFD. */
+function expectWholeCharacters(key: string, value: unknown): unknown {
+  if (!/\p{Cs}/u.test(key) && !(typeof value === 'string' && /\p{Cs}/u.test(value))) return value;
+  throw badRequest('a string in the body has half of a surrogate pair, which UTF-8 cannot encode');
 }
 
 const [quote, backslash, comma, openBrace, openBracket, closeBrace, closeBracket] = Buffer.from('"\\,{[}]');

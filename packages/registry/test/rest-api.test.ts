@@ -184,7 +184,7 @@ test('any path can be prefixed with a context', async () => {
   });
 });
 
-test('JSON content types, trailing slashes and unknown fields are accepted; forms and bad bodies are rejected', async () => {
+test('JSON content types, trailing slashes and empty fields are accepted; forms and bad bodies are rejected', async () => {
   await withBroker(async (broker) => {
     const body = { schema: 'a', schemaType: '', references: null, metadata: null, ruleSet: null, schemaTagsToAdd: [], new: {} };
     for (const type of ['application/json', 'application/vnd.schemaregistry+json', 'application/json; charset=utf-8']) {

@@ -3,7 +3,7 @@
  * codecs, and the schema registry's state machine.
  */
 export type { CompatibilityPolicy, Imports, ParsedSchema, SchemaFormat, SchemaType } from './format.ts';
-export { dataCodecOf, schemaIdOf, schemaLengthOf, type DataCodec, type StoredSchema } from './data/data-codec.ts';
+export { dataCodecOf, schemaIdOf, schemaLengthOf, type DataCodec, isSameSchema, type StoredSchema } from './data/data-codec.ts';
 export { NotQuickError, type Effort } from './data/data-limits.ts';
 export { exactJsonText, limitedJsonText, parseExactJson } from './data/exact-json.ts';
 export { InvalidDataError } from './data/invalid-data-error.ts';

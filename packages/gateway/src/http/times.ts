@@ -6,5 +6,7 @@ const isoTime = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)
 /** Returns epoch milliseconds, or null if the text is not a valid time or is before 1970. */
 export function timeOf(text: string): number | null {
   const time = isoTime.test(text) ? Date.parse(text) : Number.NaN;
-  return time >= 0 ? time : null;
+  // `Date.parse` turns 30 February into a day in March.
+  const day = text.slice(0, 10);
+  return time >= 0 && new Date(day).toISOString().startsWith(day) ? time : null;
 }

@@ -4,6 +4,7 @@
  *
  * It validates only the structure around the values. `json-check.ts` validates the values.
  */
+import { isUtf8 } from 'node:buffer';
 import { isJsonSpace, JsonByte, skipJsonSpace } from '@jackdaw/base';
 import { restCodes, RestError } from '../http/rest-error.ts';
 
@@ -120,15 +121,17 @@ function tooLarge(): RestError {
   return new RestError(restCodes.tooLarge, `a key or a value has more than ${maxValueBytes} bytes as JSON; ${remedy}`);
 }
 
-/** Decodes a JSON string. */
+/** Decodes a JSON string. Rejects text that UTF-8 cannot encode, instead of replacing a character with U+FFFD. */
 export function textIn(value: Buffer): string {
+  let text: unknown = null;
   try {
-    const text: unknown = JSON.parse(value.toString());
-    if (typeof text === 'string') return text;
+    text = JSON.parse(value.toString());
   } catch {
     // The error is reported below.
   }
-  throw new RestError(restCodes.badRequest, `${value.toString('utf8', 0, 60)} is not a JSON string`);
+  if (typeof text === 'string' && isUtf8(value) && !/\p{Cs}/u.test(text)) return text;
+  const problem = typeof text === 'string' ? 'is not valid Unicode' : 'is not a JSON string';
+  throw new RestError(restCodes.badRequest, `${value.toString('utf8', 0, 60)} ${problem}`);
 }
 
 function notJson(at: number): RestError {

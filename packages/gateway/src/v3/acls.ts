@@ -50,6 +50,10 @@ async function create({ withClient }: Call, acls: readonly Acl[]): Promise<void>
 
 /** The four enum parameters have no default here, so that a request without parameters cannot delete every ACL. */
 async function deleteMatching(call: Call): Promise<RouteResponse> {
+  // An unset variable in a script must not widen a deletion.
+  const [empty] = [...call.query].find(([, value]) => value === '') ?? [];
+  if (empty !== undefined)
+    throw new RestError(restCodes.badRequest, `${empty.slice(0, 40)} is empty; omit it to match everything`);
   const filter = filterOf(queryOf(call));
   return listAll(call, await call.withClient((cluster) => deleteAcls(cluster, [filter])));
 }

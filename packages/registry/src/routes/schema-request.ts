@@ -1,6 +1,6 @@
 /**
- * Parses the schema in a request body. It tolerates empty values and unknown fields, because clients send back whole responses.
- * A field that is unsupported, has the wrong type or is a misspelling of a known one is rejected.
+ * Parses the schema in a request body. It tolerates empty values and the fields of responses, because clients send back whole
+ * responses. Any other field that is unknown, unsupported or of the wrong type is rejected.
  */
 import { fieldsOf } from '@jackdaw/http';
 import {
@@ -21,6 +21,7 @@ import { isTrue, subjectOf, type Call } from '../call.ts';
 const maxVersion = 2 ** 31 - 1;
 const maxReferences = 1_000;
 const supportedFields = ['schema', 'schemaType', 'references', 'metadata', 'ruleSet', 'version', 'id'];
+const responseFields = new Set(['subject', 'guid', 'ts', 'deleted', 'maxId', 'schemaTags']);
 const tagFields = new Set(['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']);
 
 export function schemaRequestOf(state: RegistryState, call: Call): SchemaRequest {
@@ -62,12 +63,23 @@ export function versionIn(text: string): number {
 
 function expectSupportedFields(fields: Readonly<Record<string, unknown>>): void {
   for (const [name, value] of Object.entries(fields)) {
-    if (supportedFields.includes(name) || value === false || isEmpty(value)) continue;
+    if (supportedFields.includes(name) || responseFields.has(name) || value === false || isEmpty(value)) continue;
     if (tagFields.has(name))
       throw registryErrors.invalidSchema(`${name} is not supported; put the tags in the schema or in metadata.tags`);
     const intended = supportedFields.find((one) => one.toLowerCase() === name.replace(/[-_]/, '').toLowerCase());
-    if (intended !== undefined) throw registryErrors.invalidSchema(`Unknown field ${name}; use ${intended}`);
+    const remedy = intended === undefined ? `the fields are ${supportedFields.join(', ')}` : `use ${intended}`;
+    throw registryErrors.invalidSchema(`Unknown field ${name.slice(0, 100)}; ${remedy}`);
   }
+}
+
+/** Rejects an import that names another GUID than the schema gets here, because records with that GUID would not resolve. */
+export function expectGuid(call: Call, computed: string): void {
+  const guid = stringOf('guid', fieldsOf(call.body)['guid']).toLowerCase();
+  if (guid === '' || guid === computed) return;
+  throw registryErrors.invalidSchema(
+    `The guid is ${guid.slice(0, 100)}, but a GUID follows from the schema and cannot be chosen: it is ${computed} here. ` +
+      'Omit the field if no record has that GUID in a header',
+  );
 }
 
 function stringOf(field: string, value: unknown): string {

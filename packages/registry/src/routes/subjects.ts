@@ -27,7 +27,7 @@ import { expectAuthorized, expectImportAuthorized, unreadableReference } from '.
 import { isTrue, pageOf, PlainText, subjectOf, type Call, type Route } from '../call.ts';
 import { describeVersion, formattedFields, textOf } from '../described.ts';
 import { nameIn } from '../paths.ts';
-import { schemaRequestOf, versionIn } from './schema-request.ts';
+import { expectGuid, schemaRequestOf, versionIn } from './schema-request.ts';
 
 const hiddenDetails =
   'The schema is incompatible with an earlier schema. The details involve a reference that the user may not read';
@@ -117,6 +117,7 @@ function* registerSchema(state: RegistryState, call: Call): Steps<Decision<objec
   if (request.isForced) expectAuthorized(call, 'configure', request.subject);
   try {
     const { records, result } = yield* register(state, request);
+    if (request.id !== null) expectGuid(call, result.content.guid);
     return { records, result: describeFormatted(state, call, { isDeleted: false, ...result }) };
   } catch (error) {
     const isIncompatible = error instanceof RegistryError && error.code === errorCodes.incompatible;
@@ -186,19 +187,23 @@ function checkWithOne(state: RegistryState, call: Call): Steps<object> {
   const subject = subjectOf(call);
   expectAuthorized(call, 'read', subject);
   const version = versionIn(call.parameters['version'] ?? '');
-  const latest = state.latest(subject);
-  // Everything is compatible with a subject that has no version yet.
-  if (version === latestVersion) return checked(state, call, latest === null ? [] : [latest]);
+  // With compatibility groups, this is the latest version of the schema's group.
+  if (version === latestVersion) return checked(state, call, versionsOf(state, subject, 'without'), { isLatestOnly: true });
   const found = state.version(subject, version);
   if (found === null || found.isDeleted) throw registryErrors.versionNotFound(version);
   return checked(state, call, [found]);
 }
 
-function* checked(state: RegistryState, call: Call, versions: readonly SchemaVersion[]): Steps<object> {
+function* checked(
+  state: RegistryState,
+  call: Call,
+  versions: readonly SchemaVersion[],
+  options = { isLatestOnly: false },
+): Steps<object> {
   const isVerbose = isTrue(call, 'verbose');
   let messages: readonly string[];
   try {
-    messages = yield* problemsOf(state, schemaRequestOf(state, call), versions);
+    messages = yield* problemsOf(state, schemaRequestOf(state, call), versions, options);
     if (messages.length > 0 && !mayCompare(state, call, versions)) messages = [hiddenDetails];
   } catch (error) {
     if (!isVerbose || !(error instanceof RegistryError)) throw error;

@@ -29,6 +29,15 @@ export interface StoredSchema {
   readonly message?: string;
 }
 
+/** Whether the two have the same text and references, wherever they were found. */
+export function isSameSchema(a: StoredSchema, b: StoredSchema): boolean {
+  const isSameReference = ({ name, text }: StoredSchema['references'][number], i: number): boolean =>
+    b.references[i]?.name === name && b.references[i].text === text;
+  return (
+    a.type === b.type && a.text === b.text && a.references.length === b.references.length && a.references.every(isSameReference)
+  );
+}
+
 /**
  * Converts between records and the JSON that Confluent's console tools use. Parse that JSON with {@link parseExactJson} to keep
  * its numbers exact.

@@ -26,14 +26,18 @@ const maxShownCharacters = 10 * 1024;
 export function* incompatibilities(
   state: RegistryState,
   candidate: Candidate,
-  { versions, config }: { readonly versions: readonly SchemaVersion[]; readonly config: Config },
+  {
+    versions,
+    config,
+    isLatestOnly = false,
+  }: { readonly versions: readonly SchemaVersion[]; readonly config: Config; readonly isLatestOnly?: boolean },
 ): Steps<string[]> {
   const { compatibilityLevel: level, compatibilityGroup: group } = config;
   if (level === 'NONE') return [];
   const inGroup = versions.filter(
     ({ content }) => group === undefined || propertyOf(content.metadata, group) === propertyOf(candidate.metadata, group),
   );
-  const compared = level.endsWith('_TRANSITIVE') ? inGroup.toReversed() : inGroup.slice(-1);
+  const compared = level.endsWith('_TRANSITIVE') && !isLatestOnly ? inGroup.toReversed() : inGroup.slice(-1);
   for (const version of compared) {
     const problems = problemsWithVersion(state, candidate, { version, config });
     if (problems.length > 0) return [...problems, `{validateFields: 'false', compatibility: '${level}'}`];

@@ -93,6 +93,13 @@ export function changedConfig(record: JsonObject, { compatibility, ...change }: 
   // Responses call the level `compatibilityLevel`, and some clients send both names.
   const level =
     compatibility === undefined ? change['compatibilityLevel'] : (compatibility ?? change['compatibilityLevel'] ?? null);
+  const { compatibilityLevel: other } = change;
+  if (!isEmpty(compatibility) && !isEmpty(other) && parseLevel('', compatibility) !== parseLevel('', other)) {
+    throw new RegistryError(
+      errorCodes.invalidCompatibility,
+      'compatibility and compatibilityLevel differ; send only one of them',
+    );
+  }
   const changed = { ...record };
   for (const [name, value] of Object.entries({ ...change, compatibilityLevel: level })) {
     if (value === undefined || (!configFields.has(name) && isEmpty(value))) continue;

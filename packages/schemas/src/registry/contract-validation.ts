@@ -17,7 +17,9 @@ const maxShownLength = 100;
 const maxValues = 5_000;
 const ruleName = /^[\p{L}_][\p{L}\p{Nd}_-]{0,255}$/u;
 
-const text: Check = (value, path) => (textOf(value) === null ? `${path} must be a string` : null);
+/** An integer counts as its digits. Any other number has already lost its spelling, so that 1.10 would become 1.1. */
+const text: Check = (value, path) =>
+  textOf(value) === null || (typeof value === 'number' && !Number.isSafeInteger(value)) ? `${path} must be a string` : null;
 const flag: Check = (value, path) => (typeof value === 'boolean' ? null : `${path} must be true or false`);
 
 const metadata = fields({ tags: mapOf(listOf(text)), properties: mapOf(text), sensitive: listOf(text) });

@@ -62,9 +62,11 @@ export function* problemsOf(
   state: RegistryState,
   request: SchemaRequest,
   versions: readonly SchemaVersion[],
+  { isLatestOnly = false } = {},
 ): Steps<readonly string[]> {
-  const prepared = prepare(state, request, { isNew: true });
-  return yield* incompatibilities(state, prepared, { versions, config: configFor(state, request.subject) });
+  // Inherit the metadata as a registration would, because it selects the compatibility group.
+  const prepared = { ...prepare(state, request, { isNew: true }), ...mergedContract(state, request) };
+  return yield* incompatibilities(state, prepared, { versions, config: configFor(state, request.subject), isLatestOnly });
 }
 
 /** Returns a new version's metadata and rules. The version property is set if it exists or the request names a version. */
